@@ -230,7 +230,7 @@ fn number_of_servers_is_limited() {
         assert_eq!((architecture.servers, architecture.validate()), (servers, Ok(())));
     }
     architecture.set("views", "external").expect("a valid option");
-    assert_eq!((architecture.servers, architecture.view_service()), (5, None));
+    assert_eq!((architecture.servers, architecture.has_view_service()), (5, false));
     architecture.set("replicas", "6").expect("it is a number");
     assert!(architecture.validate().is_err());
 }

@@ -8,12 +8,14 @@ use kvs_core::explore::first_breach;
 use kvs_core::sim::schedule::Schedule;
 
 /// The names of the schedules, each with the option that switches its rule off, if there is one.
-const RULES: [(&str, Option<&str>); 21] = [
+const RULES: [(&str, Option<&str>); 23] = [
     ("abd_deletion_is_not_undone", None),
     ("abd_write_keeps_its_tag", Some("dedupe=off")),
     ("acknowledgment_of_an_older_view", None),
     ("answer_of_an_older_term", Some("replies-by-term=off")),
     ("awakened_certificate", None),
+    ("chain_confirms_keys_at_its_tail", None),
+    ("chain_hands_over_at_its_tail", None),
     ("deletion_has_causes", None),
     ("dormant_certificate_lives_for_both_periods", None),
     ("former_tail_still_has_its_lease", Some("leases-bind=off")),

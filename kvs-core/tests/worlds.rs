@@ -40,8 +40,18 @@ impl Run {
     }
 }
 
+/// The options of shards with a primary or a chain.
+const WITH_PRIMARIES: &[(&str, &[&str])] = &[
+    ("ordering", &["chain", "primary-backup"]),
+    ("journal", &["on", "off"]),
+    ("backups", &["2", "1"]),
+    ("primary-reads", &["in-order", "lease"]),
+    ("latency-max", &["5ms", "60ms"]),
+    ("replicas", &["3", "2"]),
+];
+
 /// The runs of the test command.
-const RUNS: [Run; 44] = [
+const RUNS: [Run; 46] = [
     Run::of("Single server", StoreKind::Local),
     Run::of("Gossip replication", StoreKind::Replicated),
     Run::of("Sharded", StoreKind::Sharded),
@@ -77,6 +87,7 @@ const RUNS: [Run; 44] = [
         ],
         ..Run::rare("Sharded Multi-Paxos", StoreKind::ShardedRaft)
     },
+    Run { options: WITH_PRIMARIES, ..Run::rare("Sharded primary-backup and chain", StoreKind::ShardedRaft) },
     Run::of("Rabia", StoreKind::Smr),
     Run::of("Primary-backup", StoreKind::PrimaryBackup),
     Run { options: &[("form", &["chain"])], ..Run::of("Chain replication", StoreKind::PrimaryBackup) },
@@ -106,6 +117,7 @@ const RUNS: [Run; 44] = [
         ],
         ..Run::rare("Transactions over Multi-Paxos", StoreKind::Transactions)
     },
+    Run { options: WITH_PRIMARIES, ..Run::rare("Transactions over primary-backup and chain", StoreKind::Transactions) },
     // A crash keeps any subset of the unsynced writes.
     Run {
         options: &[("crash-fate", &["reordered"])],
@@ -410,6 +422,18 @@ fn sharded_paxos_keeps_its_invariants() {
     use kvs_core::sharding::{HANDED_OVER, INSTALLED, WRONG_SHARD};
     assert_seen(&run("Sharded Multi-Paxos"), &[HANDED_OVER, INSTALLED, WRONG_SHARD, REROUTED]);
     run("Transactions over Multi-Paxos");
+}
+
+#[test]
+fn shards_with_primaries_keep_their_invariants() {
+    use kvs_core::consensus::primary_backup::{FINISHED, IN_PLACE};
+    use kvs_core::sharding::{HANDED_OVER, INSTALLED, WRONG_SHARD};
+    assert_seen(&run("Sharded primary-backup and chain"), &[FINISHED, IN_PLACE, HANDED_OVER, INSTALLED, WRONG_SHARD]);
+}
+
+#[test]
+fn transactions_over_primaries_keep_their_invariants() {
+    assert_seen(&run("Transactions over primary-backup and chain"), &[kvs_core::sharding::HANDED_OVER]);
 }
 
 #[test]

@@ -21,7 +21,7 @@ pub fn parse_store(words: &[String]) -> Result<Architecture> {
     // server can be replaced without it.
     let default = match architecture.paxos() {
         Some(_) => Some(("proxies", "3")),
-        None => architecture.view_service().map(|_| ("replicas", "2")),
+        None => architecture.has_view_service().then_some(("replicas", "2")),
     };
     if let Some((option, value)) = default {
         architecture.set(option, value).map_err(|why| error(why.to_string()))?;

@@ -240,6 +240,11 @@ impl Server {
         }
     }
 
+    /// Whether the server is neither primary nor backup in a store that has these roles. Its data may be old.
+    pub fn is_idle(&self) -> bool {
+        self.as_replicated_log().is_some_and(|log| log.agreement().is_idle())
+    }
+
     /// Returns how many slots the server has executed; None if it executes requests before they are decided, or without agreement.
     pub fn applied(&self) -> Option<u64> {
         self.as_replicated_log()?.agreement().applied()

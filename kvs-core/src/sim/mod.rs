@@ -87,10 +87,10 @@ impl Sim {
             world: world.with_load(architecture.load),
             servers: architecture.servers,
             views: architecture.has_views().then(|| architecture.first_map().view().clone()).into_iter().collect(),
-            view_refusal: match (architecture.raft(), architecture.view_service()) {
+            view_refusal: match (architecture.raft(), architecture.has_view_service()) {
                 (Some(_), _) => Refusal::NoSpares,
-                (None, Some(_)) => Refusal::ViewService,
-                (None, None) => Refusal::NotSharded,
+                (None, true) => Refusal::ViewService,
+                (None, false) => Refusal::NotSharded,
             },
             tells_who_starts: architecture.has_views() && architecture.is_ordered(),
             homes: {

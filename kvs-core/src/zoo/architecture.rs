@@ -326,7 +326,7 @@ impl Architecture {
     pub fn role(&self, node: NodeId) -> Role {
         match self.protocol() {
             _ if !self.is_server(node) => Role::Client,
-            _ if self.view_service() == Some(node) => Role::ViewService,
+            _ if self.view_service(node) == Some(node) => Role::ViewService,
             _ if self.service() == Some(node) => Role::Service,
             _ if self.timestamp_server() == Some(node) => Role::TimestampServer,
             Some(protocol) => protocol.role(NodeId(node.0 % self.group_size().max(1))),
@@ -462,10 +462,15 @@ impl Architecture {
         self.transactions().map(|_| NodeId(self.servers.saturating_sub(1)))
     }
 
-    /// Returns the view service, if there is one: the last node that is not a client.
-    pub fn view_service(&self) -> Option<NodeId> {
-        let has_one = self.primary_backup().is_some_and(|options| options.views == Views::Service);
-        has_one.then(|| NodeId(self.servers.saturating_sub(1)))
+    /// Whether a view service names the primary. If there are shards, each has one.
+    pub fn has_view_service(&self) -> bool {
+        self.primary_backup().is_some_and(|options| options.views == Views::Service)
+    }
+
+    /// Returns the view service of a server's group, if there is one: the last node of the group.
+    pub fn view_service(&self, server: NodeId) -> Option<NodeId> {
+        let mut groups = self.has_view_service().then(|| self.groups())?;
+        groups.find(|group| group.contains(&server.0))?.next_back().map(NodeId)
     }
 
     /// Returns the store that users' programs use, if there is one: the last node that is not a client.

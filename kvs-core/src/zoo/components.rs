@@ -119,6 +119,11 @@ impl StoreComponent {
         }
     }
 
+    /// Whether the choices are protocols between servers. A store has at most one.
+    fn is_protocol(self) -> bool {
+        matches!(self, Self::Ordering | Self::Replication)
+    }
+
     /// Returns the kind of a choice. Choices of one kind differ only in an option of the same store.
     fn kind(self, name: &'static str) -> &'static str {
         match (self, name) {
@@ -171,6 +176,12 @@ impl Architecture {
         };
         let known = component.parts().iter().find(|part| part.name == name);
         known.copied().unwrap_or(part(name, name))
+    }
+
+    /// Returns the choice that names the protocol between the servers.
+    fn protocol_part(&self) -> Part {
+        let has_log = self.ordering != OrderingOptions::Arrival;
+        self.part(if has_log { StoreComponent::Ordering } else { StoreComponent::Replication })
     }
 
     /// Returns the store with another choice for one component, and with the changes that it requires. Returns an error if the choice
@@ -228,25 +239,27 @@ impl Architecture {
     /// Returns the exhibit that has this choice and otherwise the same components. The values may differ if ordering or replication
     /// changes.
     fn exhibit_with(&self, component: StoreComponent, part: Part) -> Result<Self, String> {
-        let takes_values_along = match component {
-            StoreComponent::Ordering | StoreComponent::Replication => true,
-            StoreComponent::Keys => self.is_ordered(),
-            _ => false,
-        };
+        let takes_values_along = component.is_protocol() || (component == StoreComponent::Keys && self.is_ordered());
         let mut nearest: Option<(Self, Vec<StoreComponent>)> = None;
         for exhibit in &EXHIBITS {
             let mut other = exhibit.architecture();
             if other.has_groups() {
                 // The servers of a shard can use one of several protocols. The others are refused, and then the ordering differs.
-                let own = self.part(StoreComponent::Ordering);
-                let wanted = if component == StoreComponent::Ordering { part } else { own };
+                let wanted = if component.is_protocol() { part } else { self.protocol_part() };
                 let _is_offered = other.set("ordering", wanted.name);
+                if other.validate().is_err() {
+                    // Not every protocol works with one server in a shard.
+                    other.set("replicas", "3").map_err(|error| error.to_string())?;
+                }
             }
             if component.kind(other.part(component).name) != component.kind(part.name) {
                 continue;
             }
+            let swaps_protocol = component.is_protocol() && self.has_groups() && other.has_groups();
             let differs = |at: &StoreComponent| {
-                let is_free = *at == component || (takes_values_along && *at == StoreComponent::Values);
+                let is_free = *at == component
+                    || (swaps_protocol && at.is_protocol())
+                    || (takes_values_along && *at == StoreComponent::Values);
                 !is_free && at.kind(other.part(*at).name) != at.kind(self.part(*at).name)
             };
             let differences: Vec<StoreComponent> = OF_A_KIND.into_iter().filter(differs).collect();
@@ -263,6 +276,9 @@ impl Architecture {
         match nearest {
             Some((mut other, differences)) if differences.is_empty() => {
                 other.clients = self.clients;
+                if other.primary_backup().and(self.primary_backup()).is_some() {
+                    other.set_choice(StoreComponent::Replication, self.protocol_part())?;
+                }
                 let (own, its) = (self.part(StoreComponent::Values), other.part(StoreComponent::Values));
                 if own != its
                     && StoreComponent::Values.kind(own.name) == StoreComponent::Values.kind(its.name)
@@ -273,13 +289,6 @@ impl Architecture {
                 Ok(other)
             }
             Some((other, differences)) => {
-                // Some protocols can't run in each shard. They say why.
-                for (store, shards) in [(&other, &self.sharding), (self, &other.sharding)] {
-                    let sharded = Self { sharding: shards.clone(), ..store.clone() };
-                    if let (None, Some(_), Some(protocol)) = (&store.sharding, shards, store.protocol()) {
-                        protocol.validate(&sharded).map_err(|why| why.to_string())?;
-                    }
-                }
                 let needs = differences.iter().map(|at| format!("“{}: {}”", at.title(), other.part(*at).label));
                 let needs = needs.collect::<Vec<_>>().join(" and ");
                 Err(format!("“{}” needs {needs}. Choose that first.", part.label))
@@ -363,12 +372,25 @@ mod tests {
     }
 
     #[test]
+    fn shards_can_have_a_primary_or_a_chain() {
+        for form in ["primary-backup", "chain"] {
+            for name in ["sharded", "sharded-raft", "transactions"] {
+                let after = change(name, StoreComponent::Replication, form).expect(name);
+                assert_eq!(choice(&after, "ordering"), Some(form));
+                assert_eq!(after.storage, of(name).storage);
+            }
+            let whole = change("primary-backup", StoreComponent::Replication, form).expect(form);
+            let sharded = whole.with_part(StoreComponent::Keys, KEYS[1]).expect(form);
+            assert_eq!(choice(&sharded, "ordering"), Some(form));
+            assert_eq!(sharded.with_part(StoreComponent::Keys, KEYS[0]), Ok(whole));
+        }
+    }
+
+    #[test]
     fn invalid_combinations_get_clear_errors() {
         for (name, component, part, words) in [
             ("replicated", StoreComponent::Ordering, "raft", "“Raft” needs “Replication: None”. Choose that first."),
             ("sharded", StoreComponent::Replication, "majorities", "“Keys: All on every server”"),
-            ("sharded-raft", StoreComponent::Replication, "chain", "before they are decided"),
-            ("primary-backup", StoreComponent::Keys, "ring", "before they are decided"),
             ("local", StoreComponent::Values, "lww", "“Replication: Gossip”"),
             ("replicated", StoreComponent::Asked, "leader", "routing=leader needs a store with a leader"),
             ("replicated", StoreComponent::Engine, "embedded", "This store doesn't support"),

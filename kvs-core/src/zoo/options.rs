@@ -8,6 +8,7 @@ use alloc::vec::Vec;
 use super::protocols::StoreProtocol;
 use super::{Architecture, OrderingOptions, ReplicationOptions, Shards, StorageOptions, catalog};
 use crate::consensus::paxos::{self, PaxosConfig};
+use crate::consensus::primary_backup::{self, Form};
 use crate::consensus::rabia::RabiaOptions;
 use crate::consensus::raft::{self, RaftOptions};
 use crate::consensus::vr::{self, VrOptions};
@@ -221,7 +222,7 @@ impl Architecture {
 
     /// Returns how many servers store no copy at first: the services, the timestamp server and Raft's spares.
     fn servers_without_copies(&self) -> u32 {
-        u32::from(self.view_service().or(self.service()).or(self.timestamp_server()).is_some())
+        u32::from(self.has_view_service() || self.service().or(self.timestamp_server()).is_some())
             + self.raft().map_or(0, |options| options.spares)
     }
 
@@ -252,7 +253,7 @@ impl Options for Architecture {
                 _ => None,
             },
             "routing" => Some(self.routing.to_value()),
-            "ordering" if self.has_groups() => GroupOrdering::of(&self.ordering).map(GroupOrdering::to_value),
+            "ordering" if self.has_groups() => GroupOrdering::of(self).map(GroupOrdering::to_value),
             "preset" => self.gossip().map(|config| Preset::of(config).to_value()),
             _ => None,
         }
@@ -265,7 +266,9 @@ impl Options for Architecture {
             ("values", value) => self.storage = Values::from_value(value).map_or(self.storage, StorageOptions::Lattice),
             ("routing", value) => self.routing = RoutingOptions::from_value(value).unwrap_or(self.routing),
             ("ordering", value) => {
-                self.ordering = GroupOrdering::from_value(value).map_or(self.ordering.clone(), GroupOrdering::options);
+                if let Some(ordering) = GroupOrdering::from_value(value) {
+                    (self.ordering, self.replication) = ordering.options();
+                }
             }
             ("preset", value) => {
                 if let (ReplicationOptions::EpidemicGossip(config), Some(preset)) =
@@ -290,28 +293,44 @@ choices! {
         MultiPaxos = ("multi-paxos", "Multi-Paxos"),
         /// Rabia.
         Rabia = ("rabia", "Rabia"),
+        /// A primary and its backups, with a view service.
+        PrimaryBackup = ("primary-backup", "Primary and backups"),
+        /// A chain, with a view service.
+        Chain = ("chain", "Chain"),
     }
 }
 
 impl GroupOrdering {
-    fn of(ordering: &OrderingOptions) -> Option<Self> {
-        match ordering {
+    fn of(store: &Architecture) -> Option<Self> {
+        match store.ordering {
             OrderingOptions::Raft(_) => Some(Self::Raft),
             OrderingOptions::Vr(_) => Some(Self::Vr),
             OrderingOptions::MultiPaxos(_) => Some(Self::MultiPaxos),
             OrderingOptions::Rabia(_) => Some(Self::Rabia),
-            OrderingOptions::Arrival => None,
+            OrderingOptions::Arrival => store.primary_backup().map(|options| match options.form {
+                Form::PrimaryBackup => Self::PrimaryBackup,
+                Form::Chain => Self::Chain,
+            }),
         }
     }
 
     /// Returns the default options of the protocol.
-    fn options(self) -> OrderingOptions {
+    fn options(self) -> (OrderingOptions, ReplicationOptions) {
+        let with_log = |ordering| (ordering, ReplicationOptions::NoReplication);
+        let with_primary = |form| {
+            let options = primary_backup::Options { form, ..Default::default() };
+            (OrderingOptions::Arrival, ReplicationOptions::PrimaryBackup(options))
+        };
         match self {
-            Self::Raft => OrderingOptions::Raft(RaftOptions::default()),
-            Self::Vr => OrderingOptions::Vr(VrOptions::default()),
+            Self::Raft => with_log(OrderingOptions::Raft(RaftOptions::default())),
+            Self::Vr => with_log(OrderingOptions::Vr(VrOptions::default())),
             // Two proposers are enough, and leave room in the picture.
-            Self::MultiPaxos => OrderingOptions::MultiPaxos(PaxosConfig { proposers: 2, ..PaxosConfig::default() }),
-            Self::Rabia => OrderingOptions::Rabia(RabiaOptions::default()),
+            Self::MultiPaxos => {
+                with_log(OrderingOptions::MultiPaxos(PaxosConfig { proposers: 2, ..Default::default() }))
+            }
+            Self::Rabia => with_log(OrderingOptions::Rabia(RabiaOptions::default())),
+            Self::PrimaryBackup => with_primary(Form::PrimaryBackup),
+            Self::Chain => with_primary(Form::Chain),
         }
     }
 }

@@ -2,6 +2,7 @@ use alloc::vec::Vec;
 
 use super::{Architecture, Role};
 use crate::process::NodeId;
+use crate::sorted::SortedMap;
 
 /// The servers of an architecture by site.
 ///
@@ -14,13 +15,17 @@ impl Sites {
     /// Assigns the servers of an architecture to a number of sites.
     pub fn new(architecture: &Architecture, sites: usize) -> Self {
         let mut servers = vec![Vec::new(); sites.max(1)];
-        let mut places: Vec<(Role, usize)> = Vec::new();
+        let mut counts: SortedMap<Role, usize> = SortedMap::new();
         for server in architecture.server_ids() {
             let role = architecture.role(server);
-            let index = places.iter().filter(|(other, _)| *other == role).count();
-            places.push((role, index));
-            // The view service goes to the last site, away from the first of the servers that it watches.
-            let site = if role == Role::ViewService { sites.saturating_sub(1) } else { index % sites.max(1) };
+            let count = counts.entry(role).or_default();
+            let mut site = *count % servers.len();
+            *count += 1;
+            if role == Role::ViewService {
+                // The view service goes to the last site, away from the first of the servers that it watches. The next shard begins anew.
+                site = servers.len() - 1;
+                counts.clear();
+            }
             servers[site].push(server);
         }
         Self(servers)

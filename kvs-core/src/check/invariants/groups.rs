@@ -12,19 +12,39 @@ use crate::storage::{Group, Sessions, Storage};
 use crate::world::{World, WorldEvent};
 use crate::zoo::Architecture;
 
+/// How many decided slots a server has executed.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Decided {
+    /// With a primary and backups: the view, which begins with a transfer of the whole state. Otherwise 0.
+    view: u32,
+    slots: u64,
+}
+
+impl Decided {
+    /// Returns None if the server may also have executed requests that are not decided.
+    fn at(server: &Server) -> Option<Self> {
+        match server.primary_backup() {
+            Some(part) => part.completes().then(|| Self { view: part.view().number, slots: part.last_op() }),
+            None => Some(Self { view: 0, slots: server.applied()? }),
+        }
+    }
+}
+
 #[derive(Clone, Default)]
 pub(super) struct Watch {
-    /// The number of slots that each group has executed, with the keys that it owns then.
-    groups: SortedMap<ShardName, (u64, Group)>,
+    /// How far each group has got, with the keys that it owns then.
+    groups: SortedMap<ShardName, (Decided, Group)>,
     /// Whether a slot can have several requests. Then keys may change in the slot in which they arrive.
     has_batches: bool,
     /// Whether a group has only one server. A crash can then undo what it has executed.
     are_single: bool,
+    /// Whether groups have a primary. It can be the only server that is left.
+    has_primaries: bool,
     /// The servers that were alone in their group and have crashed. Such a server executes its log again, and its state doesn't show that it
     /// answers for no key meanwhile.
     restarted: SortedSet<NodeId>,
-    /// The keys that each server's group owned, the number of slots that it had executed, and its last responses.
-    past: Past<(Group, u64, Sessions)>,
+    /// The keys that each server's group owned, how far it had got, and its last responses.
+    past: Past<(Group, Decided, Sessions)>,
     /// The writes that clients have requested, and the group that has executed each.
     writes: SortedMap<RequestId, Option<ShardName>>,
     keys: SortedSet<Key>,
@@ -44,9 +64,11 @@ impl Invariant for Watch {
             WorldEvent::Asked { message: Message::Sharding(sharding::Message::View { views }), .. } => {
                 self.newest = views.last().map_or(0, |view| view.epoch).max(self.newest);
             }
-            WorldEvent::Crashed { node } if self.are_single => {
-                self.restarted.insert(*node);
-                self.groups.retain(|name, (_, group)| !group.servers_of(name).contains(node));
+            WorldEvent::Crashed { node } if self.are_single || self.has_primaries => {
+                if self.are_single {
+                    self.restarted.insert(*node);
+                    self.groups.retain(|name, (_, group)| !group.servers_of(name).contains(node));
+                }
                 // Other nodes have not seen what its disk has lost.
                 if let Some((.., served)) = self.past.get(*node) {
                     served.iter().for_each(|response| drop(self.writes.remove(&response.id)));
@@ -59,16 +81,15 @@ impl Invariant for Watch {
 
     fn look(&mut self, change: &Change<'_>) -> Found {
         let Some(server) = change.server() else { return Ok(()) };
-        let Some(group) = server.group() else { return Ok(()) };
-        let applied = server.applied().unwrap_or(0);
+        let (Some(group), Some(applied)) = (server.group(), Decided::at(server)) else { return Ok(()) };
         let now = (group.clone(), applied, server.sessions().cloned().unwrap_or_default());
         if let Some((before, executed, served)) = self.past.replace(change, now)
-            && before.epoch() == group.epoch()
+            && (before.epoch(), executed.view) == (group.epoch(), applied.view)
         {
             self.check_deletion(&before, group)?;
             if before.waiting_for() == group.waiting_for() {
                 self.check_writes(&served, server, group)?;
-            } else if executed + 1 == applied && !self.has_batches {
+            } else if executed.slots + 1 == applied.slots && !self.has_batches {
                 self.check_arrival(&before, server, group, change.world)?;
             }
         }
@@ -92,7 +113,7 @@ impl Invariant for Watch {
     fn when_quiet(&self, world: &World<Node>, _facts: &Facts) -> FoundAt {
         for node in world.node_ids().filter(|node| world.is_up(*node)) {
             let Some(server) = world.node(node).as_server() else { continue };
-            let Some(group) = server.group() else { continue };
+            let Some(group) = server.group().filter(|_| !server.is_idle()) else { continue };
             let fail = |what| Err(("S3", node, what));
             if group.epoch() < self.newest {
                 return fail(format!("its group uses shard map {}, but the newest is {}", group.epoch(), self.newest));
@@ -114,6 +135,7 @@ impl Watch {
             has_batches: architecture.paxos().is_some_and(|config| config.batch > 1)
                 || architecture.rabia().is_some_and(|options| options.batch_max > 1),
             are_single: architecture.groups().any(|servers| servers.len() == 1),
+            has_primaries: architecture.primary_backup().is_some(),
             newest: 1,
             ..Self::default()
         })
@@ -164,7 +186,7 @@ impl Watch {
     fn check_arrival(&self, before: &Group, server: &Server, group: &Group, world: &World<Node>) -> Found {
         for giver in before.waiting_for().iter().filter(|giver| !group.waiting_for().contains(*giver)) {
             let hands_over = |other: &&Server| {
-                other.group().is_some_and(|it| {
+                other.group().filter(|_| Decided::at(other).is_some()).is_some_and(|it| {
                     it.name() == giver && it.epoch() == group.epoch() && it.leaving().contains(group.name())
                 })
             };

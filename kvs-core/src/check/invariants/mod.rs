@@ -143,14 +143,14 @@ use crate::server::{ClerkMessage, Message, Node, Request, Response, Server};
 use crate::sorted::{SortedMap, SortedSet};
 use crate::time::Time;
 use crate::world::{Observer, World, WorldEvent};
-use crate::zoo::Architecture;
+use crate::zoo::{Architecture, Role};
 
 /// Whether a store has stopped by design, because no server that may lead has the state any more. A user's program must
 /// survive only one crash: it may need the memory of all other servers.
 pub fn is_stuck(architecture: &Architecture, world: &World<Node>) -> bool {
     let has_lost_memory = architecture.program.is_some() && world.crashes() > 1;
     has_lost_memory
-        || primary_backup::is_stuck(architecture, world)
+        || architecture.groups().any(|servers| primary_backup::is_stuck(architecture, world, &servers))
         || architecture.groups().any(|servers| vr::is_stuck(world, &servers))
         || lacks_damaged_server(architecture, world)
 }
@@ -161,7 +161,7 @@ fn lacks_damaged_server(architecture: &Architecture, world: &World<Node>) -> boo
     let are_enough = architecture.groups().all(|servers| servers.len() >= 3);
     let goes_on_without = architecture.is_ordered() && are_enough && has_fixed_servers;
     let is_out = |node: &NodeId| {
-        let is_only = Some(*node) == architecture.view_service().or(architecture.timestamp_server());
+        let is_only = matches!(architecture.role(*node), Role::ViewService | Role::TimestampServer);
         world.disk(*node).has_rotted() && (!goes_on_without || (is_only && !world.is_up(*node)))
     };
     architecture.server_ids().any(|node| is_out(&node))
@@ -347,7 +347,6 @@ impl Invariants {
             boxed(gossip::Watch::new(architecture)),
             boxed(sharding::Watch::new(architecture)),
             boxed(groups::Watch::new(architecture)),
-            boxed(primary_backup::Watch::new(architecture)),
             boxed(abd::Watch::new(architecture)),
             boxed(notices::Watch::new(architecture)),
             boxed(versioned::Watch::new(architecture)),
@@ -355,6 +354,7 @@ impl Invariants {
         ];
         let of_groups = architecture.groups().flat_map(|servers| {
             let of_group = [
+                boxed(primary_backup::Watch::new(architecture, &servers)),
                 boxed(raft::Watch::new(architecture, &servers)),
                 boxed(rabia::Watch::new(architecture, &servers)),
                 boxed(vr::Watch::new(architecture, &servers)),

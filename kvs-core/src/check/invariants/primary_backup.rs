@@ -2,10 +2,11 @@
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
+use core::ops::Range;
 
 use super::{Change, Facts, Found, FoundAt, Invariant, Past, check};
 use crate::consensus::primary_backup::{Form, Member, PrimaryBackup, Reads, ViewService};
-use crate::op::{ClientId, RequestId};
+use crate::op::{ClientId, KVSOperation, RequestId};
 use crate::process::NodeId;
 use crate::request::{Request, Response};
 use crate::server::{Node, Server};
@@ -41,6 +42,9 @@ impl ServerState {
 
 #[derive(Clone, Default)]
 pub(super) struct Watch {
+    /// The nodes of the group, and whether there are other groups.
+    servers: Range<u32>,
+    is_shard: bool,
     past: Past<ServerState>,
     /// Whether servers remember requests.
     dedupe: bool,
@@ -66,7 +70,9 @@ pub(super) struct Watch {
 impl Invariant for Watch {
     /// Checks that all answers to one request are equal (A5). Skips reads that a server may answer without asking the others.
     fn answered(&mut self, server: NodeId, request: &Request, response: &Arc<Response>) -> Found {
-        if !request.op.is_write() && self.reads_alone {
+        // A shard executes these requests anew each time.
+        let is_repeatable = request.op.is_asked_in_parts() || matches!(request.op, KVSOperation::Transaction(_));
+        if (!request.op.is_write() && self.reads_alone) || (self.is_shard && is_repeatable) {
             return Ok(());
         }
         self.new.push((server, response.clone()));
@@ -89,7 +95,7 @@ impl Invariant for Watch {
         if now.is_in_place && !in_this_view.is_some_and(|was| was.is_in_place) {
             self.in_place.insert(part.view().number);
             self.check_new_primary(server, part)?;
-            check_members(part, change.world)?;
+            check_members(part, change.world, &self.servers)?;
         }
         if now.completes && in_this_view.is_some_and(|was| was.completes && part.last_op() > was.applied.1) {
             self.check_completed(change.node, part, change.world)?;
@@ -105,13 +111,15 @@ impl Invariant for Watch {
     }
 
     fn when_quiet(&self, world: &World<Node>, _facts: &Facts) -> FoundAt {
-        Self::check_backups(world)
+        self.check_backups(world)
     }
 }
 
 impl Watch {
-    pub(super) fn new(architecture: &Architecture) -> Option<Self> {
+    pub(super) fn new(architecture: &Architecture, servers: &Range<u32>) -> Option<Self> {
         architecture.primary_backup().map(|options| Self {
+            servers: servers.clone(),
+            is_shard: architecture.has_groups(),
             dedupe: architecture.server.dedupe,
             is_chain: options.form == Form::Chain,
             reads_alone: options.reads == Reads::Lease
@@ -119,7 +127,7 @@ impl Watch {
             trusts_clocks: options.reads == Reads::Lease,
             // The first view has no earlier state to take over.
             in_place: [FIRST_VIEW].into(),
-            service: architecture.view_service(),
+            service: architecture.view_service(NodeId(servers.start)),
             ..Self::default()
         })
     }
@@ -131,7 +139,9 @@ impl Watch {
         for (node, response) in core::mem::take(&mut self.new) {
             let last = self.complete.entry(response.id.client).or_insert(0);
             *last = response.id.sequence.max(*last);
-            let Some((newest, server, part)) = newest_primary(world).filter(|_| self.dedupe) else { continue };
+            let Some((newest, server, part)) = newest_primary(world, &self.servers).filter(|_| self.dedupe) else {
+                continue;
+            };
             let view = part.view().number;
             let is_unknown = server.last_served(response.id.client) < response.id.sequence;
             if newest != node && is_unknown && view >= completed_in(world, node, response.id) {
@@ -145,12 +155,11 @@ impl Watch {
     /// In a chain: checks that the tail has every operation that a server before it no longer waits for (A9).
     fn check_tail(&self, world: &World<Node>) -> FoundAt {
         // A server that has restarted may have the state of the view on its disk, but is not a member any more.
-        let is_member = |part: &PrimaryBackup| part.leads() || part.follows();
-        let is_complete = |part: &PrimaryBackup| is_member(part) && part.complete_in() == part.view().number;
-        for (node, _, part) in parts(world).filter(|(_, _, part)| self.is_chain && is_complete(part)) {
+        let is_complete = |part: &PrimaryBackup| part.is_member() && part.complete_in() == part.view().number;
+        for (node, _, part) in parts(world, &self.servers).filter(|(_, _, part)| self.is_chain && is_complete(part)) {
             let last = part.view().members().last();
-            let tail =
-                parts(world).find(|(other, ..)| last.is_some_and(|last| last.node == *other && last.node != node));
+            let tail = parts(world, &self.servers)
+                .find(|(other, ..)| last.is_some_and(|last| last.node == *other && last.node != node));
             let Some((tail, _, has)) = tail.filter(|(.., tail)| is_complete(tail) && tail.view() == part.view()) else {
                 continue;
             };
@@ -218,7 +227,9 @@ impl Watch {
         let newest = self.in_place.last().copied().unwrap_or(FIRST_VIEW);
         let service =
             self.service.filter(|node| world.is_up(*node)).and_then(|node| world.node(node).as_view_service());
-        for (node, _, part) in parts(world).filter(|(node, _, part)| part.has_lease(world.stopwatch(*node))) {
+        for (node, _, part) in
+            parts(world, &self.servers).filter(|(node, _, part)| part.has_lease(world.stopwatch(*node)))
+        {
             let view = part.view().number;
             if view < newest {
                 return Err(("A7", node, format!("it has a lease in view {view}, but view {newest} is active")));
@@ -238,7 +249,7 @@ impl Watch {
         let view = part.view().number;
         let primary = *self.primaries.entry(view).or_insert(node);
         check(primary == node, "A1", || format!("it completes operations in view {view}, and so did {primary}"))?;
-        for (other, _, backup) in parts(world).filter(|(_, _, part)| part.leads() || part.follows()) {
+        for (other, _, backup) in parts(world, &self.servers).filter(|(_, _, part)| part.is_member()) {
             let is_of_view = backup.view().number == view && backup.complete_in() == view;
             if is_of_view && backup.last_op() < part.last_op() {
                 let opn = part.last_op();
@@ -249,9 +260,9 @@ impl Watch {
     }
 
     /// Checks that all backups have the same operations as their primary (A2).
-    fn check_backups(world: &World<Node>) -> FoundAt {
-        let Some((primary, _, leads)) = newest_primary(world) else { return Ok(()) };
-        for (node, _, part) in parts(world).filter(|(_, _, part)| part.follows()) {
+    fn check_backups(&self, world: &World<Node>) -> FoundAt {
+        let Some((primary, _, leads)) = newest_primary(world, &self.servers) else { return Ok(()) };
+        for (node, _, part) in parts(world, &self.servers).filter(|(_, _, part)| part.follows()) {
             if part.view().number == leads.view().number && part.last_op() != leads.last_op() {
                 let (has, all) = (part.last_op(), leads.last_op());
                 return Err((
@@ -280,18 +291,21 @@ fn check_order((complete_in, last_op): (u32, u64), now: &PrimaryBackup) -> Found
 }
 
 /// Checks that the members of a view that becomes active have the state with which it starts (A10).
-fn check_members(primary: &PrimaryBackup, world: &World<Node>) -> Found {
+fn check_members(primary: &PrimaryBackup, world: &World<Node>, servers: &Range<u32>) -> Found {
     let view = primary.view();
     let lacks_state = |part: &PrimaryBackup| part.follows() && part.view() == view && part.complete_in() < view.number;
-    match parts(world).find(|(_, _, part)| lacks_state(part)) {
+    match parts(world, servers).find(|(_, _, part)| lacks_state(part)) {
         None => Ok(()),
         Some((node, ..)) => Err(("A10", format!("it leads view {}, whose state {node} lacks", view.number))),
     }
 }
 
-/// Returns the servers that are up.
-fn parts(world: &World<Node>) -> impl Iterator<Item = (NodeId, &Server, &PrimaryBackup)> {
-    let up = world.node_ids().filter(|node| world.is_up(*node));
+/// Returns those of the servers that are up.
+fn parts<'a>(
+    world: &'a World<Node>,
+    servers: &Range<u32>,
+) -> impl Iterator<Item = (NodeId, &'a Server, &'a PrimaryBackup)> + use<'a> {
+    let up = servers.clone().map(NodeId).filter(|node| world.is_up(*node));
     up.filter_map(|node| {
         let server = world.node(node).as_server()?;
         Some((node, server, server.primary_backup()?))
@@ -308,20 +322,22 @@ fn completed_in(world: &World<Node>, node: NodeId, id: RequestId) -> u32 {
 }
 
 /// Returns the active primary with the newest view.
-fn newest_primary(world: &World<Node>) -> Option<(NodeId, &Server, &PrimaryBackup)> {
-    parts(world).filter(|(_, _, part)| part.is_in_place()).max_by_key(|(_, _, part)| part.view().number)
+fn newest_primary<'a>(world: &'a World<Node>, servers: &Range<u32>) -> Option<(NodeId, &'a Server, &'a PrimaryBackup)> {
+    parts(world, servers).filter(|(_, _, part)| part.is_in_place()).max_by_key(|(_, _, part)| part.view().number)
 }
 
-/// Whether a store has stopped by design, because crashes have erased the state on all servers that may lead.
+/// Whether a group of servers has stopped by design, because crashes have erased the state on all servers that may lead.
 ///
 /// This doesn't rely on what the view service or the servers claim: it looks for the state in the servers themselves. Only a server that has
 /// crashed may lack it. A member that has been up since it was named must have it.
-pub(super) fn is_stuck(architecture: &Architecture, world: &World<Node>) -> bool {
+pub(super) fn is_stuck(architecture: &Architecture, world: &World<Node>, servers: &Range<u32>) -> bool {
     if architecture.primary_backup().is_none() {
         return false;
     }
-    let part = |node: NodeId| parts(world).find(|(other, ..)| *other == node).map(|(.., part)| part);
-    if let Some(service) = architecture.view_service().and_then(|node| world.node(node).as_view_service()) {
+    let part = |node: NodeId| parts(world, servers).find(|(other, ..)| *other == node).map(|(.., part)| part);
+    if let Some(service) =
+        architecture.view_service(NodeId(servers.start)).and_then(|node| world.node(node).as_view_service())
+    {
         let view = service.view();
         let (needed, candidates) = if service.acked() { (view.number, usize::MAX) } else { (view.from, 1) };
         // With a journal, a later incarnation may also have the state.
@@ -331,9 +347,9 @@ pub(super) fn is_stuck(architecture: &Architecture, world: &World<Node>) -> bool
         });
     }
     // If views are set from outside, servers go through them one by one. Here they are stuck at a view whose primary has crashed since.
-    let newest = parts(world).map(|(_, _, part)| part.view().number).max().unwrap_or(0);
-    let complete_in = parts(world).map(|(_, _, part)| part.has_all_until()).max().unwrap_or(0);
-    let next = parts(world).find_map(|(_, _, part)| part.known(complete_in + 1).cloned());
+    let newest = parts(world, servers).map(|(_, _, part)| part.view().number).max().unwrap_or(0);
+    let complete_in = parts(world, servers).map(|(_, _, part)| part.has_all_until()).max().unwrap_or(0);
+    let next = parts(world, servers).find_map(|(_, _, part)| part.known(complete_in + 1).cloned());
     complete_in < newest
         && next.and_then(|view| view.primary).is_none_or(|primary| {
             let was_there = part(primary.node).is_some_and(|part| part.was_there_before(complete_in + 1));

@@ -25,6 +25,7 @@
 use alloc::sync::Arc;
 
 use super::{Cx, Message, PrimaryBackup, REPEATED};
+use crate::op::KVSOperation;
 use crate::process::{Mark, NodeId};
 use crate::request::Request;
 use crate::storage::{Known, MachineSnapshot};
@@ -75,8 +76,10 @@ impl PrimaryBackup {
         if self.pending.values().any(|sent| sent.id == request.id) {
             return;
         }
+        // Keys that have arrived from another shard are not safe before the tail has them, and neither are the responses that came with them.
+        let is_moving = || self.pending.values().any(|sent| matches!(sent.op, KVSOperation::Move(_)));
         match cx.machine.known(request) {
-            Known::Repeated(response) if self.is_in_place => {
+            Known::Repeated(response) if self.is_in_place && !is_moving() => {
                 cx.mark(REPEATED, u64::from(request.id.sequence));
                 cx.answer(response);
             }

@@ -55,7 +55,7 @@ impl PrimaryBackup {
                 }
                 has_lease
             }
-            Reads::Anywhere => self.complete_in > 0 && (self.leads() || self.follows()),
+            Reads::Anywhere => self.complete_in > 0 && self.is_member(),
         }
     }
 }

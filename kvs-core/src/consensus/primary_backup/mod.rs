@@ -321,6 +321,11 @@ impl PrimaryBackup {
         self.view.backups.iter().any(|backup| self.is_me(*backup))
     }
 
+    /// Whether this incarnation of the server is in its view. Otherwise it is idle, and its state may be old.
+    pub fn is_member(&self) -> bool {
+        self.leads() || self.follows()
+    }
+
     /// Whether the server is primary and all its backups have the state, so that it replies to clients.
     pub fn is_in_place(&self) -> bool {
         self.leads() && self.is_in_place

@@ -1,6 +1,6 @@
 //! Options of primary-backup and chain replication.
 
-use crate::options::{CLUSTER, LIMITS, Limits, SAFETY, choices, options};
+use crate::options::{CLUSTER, LIMITS, Limits, Needs, SAFETY, choices, options};
 use crate::time::Span;
 
 options! {
@@ -10,7 +10,7 @@ options! {
         #[option(CLUSTER.named("form", "Replication path"))]
         pub form: Form = Form::PrimaryBackup,
         /// A view service that receives pings and names the primary, or you.
-        #[option(CLUSTER.named("views", "Views announced by"))]
+        #[option(CLUSTER.named("views", "Views announced by").needs(Needs::NoGroups))]
         pub views: Views = Views::Service,
         /// How many backups the view service assigns to a primary, if there are enough servers.
         #[option(CLUSTER.named("backups", "Backups").between(0, 4))]

@@ -78,8 +78,7 @@ impl PrimaryBackup {
     fn enter(&mut self, view: Arc<View>, cx: &mut Cx<'_>) {
         cx.mark(ENTERED, u64::from(view.number));
         let has_led = self.leads();
-        let is_member = has_led || self.follows();
-        if self.options.views == Views::External && is_member && self.has_all_until() + 1 == self.view.number {
+        if self.options.views == Views::External && self.is_member() && self.has_all_until() + 1 == self.view.number {
             self.idle_until = self.view.number;
         }
         self.view = view;

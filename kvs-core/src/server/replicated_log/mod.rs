@@ -94,6 +94,19 @@ impl Agreement {
         }
     }
 
+    /// Whether the server hands keys over to other groups. Its machine has executed only what is decided: in a chain, it is the tail.
+    fn hands_over(&self) -> bool {
+        match self {
+            Self::PrimaryBackup(server) => server.completes(),
+            _ => self.orders_requests(),
+        }
+    }
+
+    /// Whether the server is neither primary nor backup, so that its machine executes nothing.
+    pub fn is_idle(&self) -> bool {
+        matches!(self, Self::PrimaryBackup(server) if !server.is_member())
+    }
+
     /// Returns how many slots the machine has executed, which is also the number of the first slot not yet executed if
     /// slots count from 0. None with primary-backup, where a backup executes requests before they are decided.
     pub fn applied(&self) -> Option<u64> {

@@ -1,12 +1,13 @@
 //! The servers' part in moving keys between groups: they submit the [steps](crate::storage::Group), and repeat them until they are done.
 //!
-//! In each group, the server that orders requests does this. It hands keys over as if it were a client of the other group.
+//! In each group, the server that orders requests does this. It hands keys over as if it were a client of the other group. In a
+//! chain, the tail hands them over, because the head executes requests that a crash can still undo.
 
 use alloc::sync::Arc;
 
 use serde::Serialize;
 
-use super::ReplicatedLog;
+use super::{Agreement, ReplicatedLog};
 use crate::op::{ClientId, KVSOperation, KVSResponse, RequestId};
 use crate::process::{Context, NodeId};
 use crate::request::{Request, Response, Seen};
@@ -53,12 +54,16 @@ impl ReplicatedLog {
     /// Whether keys are moving between groups, or will move because the server knows a later shard map.
     pub fn is_moving_keys(&self) -> bool {
         let is_behind = |group: &Group| self.mover.views.last().is_some_and(|newest| newest.epoch > group.epoch());
-        self.machine.group().is_some_and(|group| !group.is_settled() || is_behind(group))
+        !self.agreement.is_idle() && self.machine.group().is_some_and(|group| !group.is_settled() || is_behind(group))
     }
 
     /// Takes the next steps, unless the server has taken them already. `is_late`: repeats them.
     pub(super) fn move_keys(&mut self, is_late: bool, cx: &mut Context<'_, Node>) {
         let Some(group) = self.machine.group() else { return };
+        if self.agreement.is_idle() {
+            self.mover.tried = None;
+            return;
+        }
         let (epoch, is_settled, leaving) = (group.epoch(), group.is_settled(), group.leaving().len());
         match self.mover.seen.replace((epoch, leaving)) {
             Some((before, _)) if before < epoch => cx.mark(sharding::INSTALLED, u64::from(epoch)),
@@ -72,13 +77,13 @@ impl ReplicatedLog {
         }
         self.mover.tried = now;
         cx.set_timer(sharding::Timer::Handoff, sharding::RESEND);
-        let (group, orders_requests) = (group.clone(), self.agreement.orders_requests());
+        let group = group.clone();
         if is_late {
             self.mover.repeated += 1;
             self.spread_views(&group, cx);
         }
         let Some(next) = next else {
-            for receiver in group.leaving().iter().filter(|_| orders_requests) {
+            for receiver in group.leaving() {
                 let contact = self.mover.contact(&group, receiver);
                 contact.into_iter().for_each(|contact| self.hand_over(receiver, contact, cx));
             }
@@ -87,7 +92,7 @@ impl ReplicatedLog {
         let step = self.request(Machine::step_to_enter(&next), 0, cx);
         if !group.rules().map_in_log {
             self.machine.execute(&step);
-        } else if orders_requests {
+        } else if self.agreement.orders_requests() {
             self.submit(&step, cx);
         }
     }
@@ -105,7 +110,9 @@ impl ReplicatedLog {
 
     /// Asks another group to store the keys that it owns now.
     fn hand_over(&self, receiver: &ShardName, to: NodeId, cx: &mut Context<'_, Node>) {
-        if let Some(step) = self.machine.step_to_install(receiver) {
+        if self.agreement.hands_over()
+            && let Some(step) = self.machine.step_to_install(receiver)
+        {
             let request = self.request(step, 1, cx);
             // Wait for the disk: a crash must not undo what the other group learns.
             cx.durably().send(to, Message::Request(request));
@@ -125,7 +132,16 @@ impl ReplicatedLog {
         {
             let sequence = u32::try_from(index).unwrap_or(u32::MAX).saturating_add(2);
             let step = self.request(step, sequence, cx);
-            self.submit(&step, cx);
+            match &self.agreement {
+                // The tail of a chain can't order the step itself.
+                Agreement::PrimaryBackup(server)
+                    if let Some(head) = server.view().primary
+                        && !server.leads() =>
+                {
+                    cx.send(head.node, Message::Request(step));
+                }
+                _ => self.submit(&step, cx),
+            }
         }
     }
 

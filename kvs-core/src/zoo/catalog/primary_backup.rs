@@ -1,7 +1,7 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use crate::consensus::primary_backup::{Options, PrimaryBackup, Reads, ViewService};
+use crate::consensus::primary_backup::{Options, PrimaryBackup, Reads, ViewService, Views};
 use crate::process::NodeId;
 use crate::routing::RoutingOptions;
 use crate::server::{Agreement, Node};
@@ -34,7 +34,7 @@ fn architecture() -> Architecture {
     }
 }
 
-fn claims(store: &Architecture) -> Vec<Claim> {
+pub(super) fn claims(store: &Architecture) -> Vec<Claim> {
     let options = store.primary_backup();
     // When all servers with the current state have lost it, the store stops answering: writes are lost, but no reply is wrong.
     let has_journal = options.is_some_and(|options| options.journal);
@@ -46,8 +46,8 @@ fn claims(store: &Architecture) -> Vec<Claim> {
 
 impl StoreProtocol for Options {
     fn build(&self, store: &Architecture, nodes: &Arc<[NodeId]>) -> Vec<Node> {
-        let (options, service) = (Arc::new(self.clone()), store.view_service());
-        let servers: Arc<[NodeId]> = store.asked_ids().collect();
+        let (options, service) = (Arc::new(self.clone()), nodes.first().and_then(|node| store.view_service(*node)));
+        let servers: Arc<[NodeId]> = nodes.iter().copied().filter(|node| Some(*node) != service).collect();
         let node = |me: &NodeId| match service {
             Some(service) if service == *me => Node::ViewService(ViewService::new(options.clone(), servers.clone())),
             _ => {
@@ -58,21 +58,22 @@ impl StoreProtocol for Options {
         nodes.iter().map(node).collect()
     }
 
+    fn nodes_without_copies(&self) -> u32 {
+        u32::from(self.views == Views::Service)
+    }
+
     fn reacts_within(&self) -> Option<Span> {
         Some(self.patience())
     }
 
     fn validate(&self, store: &Architecture) -> Result<(), OptionError> {
-        check(store.sharding.is_none(), || {
-            "a primary and its backups need all keys on every server: they execute requests before they are decided, and keys may move only after that".into()
-        })?;
-        let has_service = store.view_service().is_some();
+        let has_service = store.has_view_service();
         check(self.reads != Reads::Lease || has_service, || {
             "primary-reads=lease needs views=service: only the view service grants leases".into()
         })?;
-        let servers = store.servers - u32::from(has_service);
+        let servers = store.group_size() - self.nodes_without_copies();
         check((2..=5).contains(&servers), || {
-            format!("a primary-backup store needs 2 to 5 servers besides the view service, not {servers}")
+            format!("a primary-backup store needs 2 to 5 replicas besides the view service, not {servers}")
         })
     }
 }

@@ -29,6 +29,10 @@ fn architecture() -> Architecture {
     }
 }
 
-fn claims(store: &Architecture) -> Vec<Claim> {
-    if store.vr().is_some() { super::vr::claims(store) } else { super::raft::claims(store) }
+pub(super) fn claims(store: &Architecture) -> Vec<Claim> {
+    match (store.vr(), store.primary_backup()) {
+        (Some(_), _) => super::vr::claims(store),
+        (_, Some(_)) => super::primary_backup::claims(store),
+        _ => super::raft::claims(store),
+    }
 }

@@ -1,9 +1,8 @@
 use alloc::vec::Vec;
 
-use crate::consensus::ReadMode;
 use crate::storage::transactions::{Isolation, TransactionOptions};
 use crate::zoo::catalog::Exhibit;
-use crate::zoo::{Architecture, Claim, Fault, Guarantee, Shards, StorageOptions, StoreKind};
+use crate::zoo::{Architecture, Claim, Guarantee, Shards, StorageOptions, StoreKind};
 
 pub(super) const EXHIBIT: Exhibit = Exhibit {
     kind: StoreKind::Transactions,
@@ -36,10 +35,8 @@ fn claims(store: &Architecture) -> Vec<Claim> {
         Some(Isolation::Serializable) => Guarantee::StrictSerializability,
         _ => Guarantee::SnapshotIsolation,
     };
-    match store.reads() {
-        // A local read may miss a lock.
-        Some(ReadMode::Local) => Vec::new(),
-        Some(ReadMode::Lease) => vec![Claim::new(guarantee, &[Fault::Wipe, Fault::Drift])],
-        _ => vec![Claim::new(guarantee, &[Fault::Wipe])],
-    }
+    // Transactions are isolated as long as the shards are linearizable. A stale read may miss a lock.
+    let of_shards = super::sharded_raft::claims(store).into_iter();
+    let linearizable = of_shards.filter(|claim| claim.guarantee == Guarantee::Linearizability);
+    linearizable.map(|claim| Claim { guarantee, ..claim }).collect()
 }

@@ -12,7 +12,7 @@ use crate::routing::view::ShardName;
 use crate::server::{Node, ReplicatedLog};
 use crate::sim::Operation;
 use crate::sorted::{SortedMap, SortedSet};
-use crate::storage::Storage;
+use crate::storage::{Group, Storage};
 use crate::world::World;
 
 impl Runner<'_> {
@@ -123,30 +123,28 @@ pub(super) fn is_idle(world: &World<Node>) -> bool {
 pub(super) fn agrees(world: &World<Node>) -> bool {
     let up = world.node_ids().filter(|node| world.is_up(*node));
     let servers = up.filter_map(|node| Some((node, world.node(node).as_server()?)));
-    let mut first_of: SortedMap<Option<ShardName>, Storage<'_>> = SortedMap::new();
-    let mut epochs = SortedSet::new();
-    for (node, server) in servers {
+    let mut first_of: SortedMap<Option<&ShardName>, Storage<'_>> = SortedMap::new();
+    let (mut epochs, mut view_numbers) = (SortedSet::new(), SortedMap::new());
+    for (node, server) in servers.filter(|(_, server)| !server.is_idle()) {
         let view = server.shard_map().map(|map| map.view());
         let is_moving = server.as_replicated_log().is_some_and(ReplicatedLog::is_moving_keys);
         if is_moving || server.sharding().is_some_and(|sharding| !sharding.is_settled()) {
             return false;
         }
         epochs.extend(view.map(|view| view.epoch));
-        let shard = view.and_then(|view| view.shard_of(node));
+        // The shard map may name only the proxies of a group.
+        let shard = server.group().map(Group::name).or_else(|| Some(&view?.shard_of(node)?.name));
         if view.is_some() && shard.is_none() {
             continue;
         }
         if let Some(part) = server.primary_backup() {
-            // A server outside the view keeps its old data, so it is skipped. In a new view, the state transfer may still be in progress.
-            if !part.leads() && !part.follows() {
-                continue;
-            }
-            if part.leads() && !part.is_in_place() {
+            // In a new view, the state transfer may still be in progress.
+            let number = part.view().number;
+            if (part.leads() && !part.is_in_place()) || *view_numbers.entry(shard).or_insert(number) != number {
                 return false;
             }
-            epochs.insert(part.view().number);
         }
-        let first = first_of.entry(shard.map(|shard| shard.name.clone())).or_insert(server.storage());
+        let first = first_of.entry(shard).or_insert(server.storage());
         let is_same = match (*first, server.storage()) {
             (Storage::Core(first), Storage::Core(store)) => first == store,
             (Storage::Lattice(first), Storage::Lattice(store)) => first.iter().eq(store.iter()),
