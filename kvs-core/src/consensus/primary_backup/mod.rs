@@ -45,9 +45,10 @@ use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
+use crate::command::KVStoreError;
 use crate::consensus::{ProtocolStatus, ReplicaContext, Slot, SlotState};
 use crate::process::{Event, Mark, NodeId, Protocol};
-use crate::request::Request;
+use crate::request::{Request, Response};
 use crate::sorted::SortedMap;
 use crate::storage::MachineSnapshot;
 use crate::storage::journal::Journal;
@@ -273,7 +274,7 @@ impl PrimaryBackup {
     fn apply(&mut self, opn: u64, request: &Arc<Request>, cx: &mut Cx<'_>) {
         self.last_op = opn;
         if let Some(response) = cx.machine.execute(request)
-            && self.answers()
+            && self.answers(&response)
         {
             cx.answer(response);
         }
@@ -343,9 +344,11 @@ impl PrimaryBackup {
         (from..upto).map(move |index| view.backups[index].node)
     }
 
-    /// Whether the server replies to the requests that it applies.
-    fn answers(&self) -> bool {
+    /// Whether the server sends the response to a request that it applies.
+    fn answers(&self, response: &Response) -> bool {
         match (self.options.form, self.options.answered_by) {
+            // A client goes to another shard only if the server that it has asked says so.
+            _ if response.result.refusal() == Some(KVStoreError::WrongShard) => self.leads(),
             (Form::PrimaryBackup, _) | (Form::Chain, AnsweredBy::Head) => self.leads(),
             (Form::Chain, AnsweredBy::Tail) => self.is_tail(),
         }
