@@ -62,7 +62,7 @@ fn sources_below(folder: &str) -> Vec<(PathBuf, String)> {
             }
         }
     }
-    assert!(files.len() > 40, "the sources are found");
+    assert!(files.len() > 10, "the sources are found");
     files
 }
 
@@ -138,8 +138,8 @@ type ModulePath = Vec<String>;
 struct Uses(BTreeMap<ModulePath, Vec<ModulePath>>);
 
 impl Uses {
-    fn of_all_files() -> Self {
-        let uses = sources().into_iter().map(|(path, text)| {
+    fn below(folder: &str) -> Self {
+        let uses = sources_below(folder).into_iter().map(|(path, text)| {
             let parts = path.with_extension("");
             let parts = parts.iter().map(|part| part.to_string_lossy().into_owned());
             let mut paths = Vec::new();
@@ -167,7 +167,7 @@ impl Uses {
                     let inner: ModulePath = file.iter().chain([first]).cloned().collect();
                     if !self.0.contains_key(&inner) {
                         let exports =
-                            self.0[&file].iter().filter(|export| export.len() > 1 && export.last() == Some(first));
+                            self.0.get(&file)?.iter().filter(|export| export.len() > 1 && export.last() == Some(first));
                         let mut origins = exports.filter_map(|export| self.file_of(&file, export));
                         let is_local = file != module || path.len() == 1;
                         return origins.next().or_else(|| is_local.then_some(file.clone()));
@@ -208,21 +208,25 @@ fn expand(prefix: &[String], tree: &str, paths: &mut Vec<ModulePath>) {
 /// A `mod.rs` may import from the files of its folder, and these from it: it introduces them. All other files are in order.
 #[test]
 fn no_files_import_each_other_in_a_cycle() {
-    /// An architecture contains the options of its protocol, which build its servers. So the files of this module know each other.
-    const EXCEPTION: &str = "zoo";
-    let uses = Uses::of_all_files();
+    for folder in ["src", "../kvs-web/src", "../kvs-node/src"] {
+        let cycles = cycles(imports_between_files(folder));
+        assert!(cycles.is_empty(), "import cycles in {folder}: {cycles:#?}");
+    }
+}
+
+fn imports_between_files(folder: &str) -> BTreeSet<(String, String)> {
+    let uses = Uses::below(folder);
     let has_folder = |file: &ModulePath| uses.0.keys().any(|other| other.len() > file.len() && other.starts_with(file));
     let mut imports = BTreeSet::new();
     for (importer, paths) in uses.0.iter().filter(|(file, _)| !has_folder(file)) {
         for imported in paths.iter().filter_map(|path| uses.file_of(importer, path)) {
-            if imported != *importer && !has_folder(&imported) && importer[0] != EXCEPTION {
+            if imported != *importer && !has_folder(&imported) {
                 imports.insert((importer.join("/"), imported.join("/")));
             }
         }
     }
-    assert!(imports.len() > 300, "the imports are found");
-    let cycles = cycles(imports);
-    assert!(cycles.is_empty(), "import cycles: {cycles:#?}");
+    assert!(imports.len() > uses.0.len() / 2, "the imports are found");
+    imports
 }
 
 #[test]

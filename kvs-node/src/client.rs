@@ -12,10 +12,10 @@ use kvs_core::server::{Call, Message, Node};
 use kvs_core::time::Time;
 use kvs_core::zoo::Architecture;
 
-use crate::host::{Envelope, Host, Transport, random};
+use crate::host::{Envelope, Host, Transport};
 use crate::network::{self, Births, ClusterConfig, Inbox, Network};
 use crate::seal::{Secret, check_addresses};
-use crate::{Result, error};
+use crate::{Result, error, random};
 
 /// How long the servers that are named first may take to reply before another one is used.
 const HEAD_START: Duration = Duration::from_millis(500);

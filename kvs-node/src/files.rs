@@ -10,7 +10,7 @@ use kvs_core::disk::{Disk, Honesty, Write};
 use kvs_core::storage::engine::{Directory, Files, StorageFault};
 use kvs_core::zoo::{Architecture, catalog};
 
-use crate::host::random;
+use crate::random;
 
 /// The file that says which store wrote the others. Nodes don't see it.
 const STORE: &str = "written-by";

@@ -17,7 +17,7 @@ use kvs_core::zoo::Architecture;
 
 use crate::files;
 use crate::report::{self, Recorder};
-use crate::{log, print};
+use crate::{print, random};
 
 /// How many messages a node handles before it looks at its timers and syncs its disk. One sync serves all of them.
 const BATCH: usize = 256;
@@ -270,13 +270,4 @@ impl Host {
 
 fn span(duration: Duration) -> Span {
     Span::from_us(u64::try_from(duration.as_micros()).unwrap_or(u64::MAX))
-}
-
-/// Returns a random number from the operating system.
-pub(crate) fn random() -> u64 {
-    // Without it, nodes with equal delays could block each other, and clients could share request IDs.
-    getrandom::u64().unwrap_or_else(|why| {
-        log(format_args!("can't get random numbers from the operating system: {why}"));
-        std::process::exit(1);
-    })
 }

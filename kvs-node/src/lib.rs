@@ -75,3 +75,12 @@ pub fn end_on_panic() {
         std::process::exit(101);
     }));
 }
+
+/// Returns a random number from the operating system.
+fn random() -> u64 {
+    // Without it, nodes with equal delays could block each other, and clients could share request IDs.
+    getrandom::u64().unwrap_or_else(|why| {
+        log(format_args!("can't get random numbers from the operating system: {why}"));
+        std::process::exit(1);
+    })
+}

@@ -19,8 +19,7 @@ use kvs_core::world::{Observer, WorldEvent};
 use kvs_core::zoo::{Architecture, StoreKind, catalog};
 
 use crate::client::{Automatic, Client, Witness};
-use crate::host::random;
-use crate::{Result, error};
+use crate::{Result, error, random};
 
 /// How many keys are in use at a time. New ones replace them, so that a write whose outcome stays unknown concerns only a few other operations.
 const KEYS: u32 = 5;

@@ -1,31 +1,31 @@
-use alloc::string::String;
+//! What a store consists of. Each protocol between its servers has a line in [`OrderingOptions`] or [`ReplicationOptions`], and its options
+//! implement [`StoreProtocol`].
+
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
-use super::protocols::StoreProtocol;
-use super::{OrderingOptions, ReplicationOptions, StoreKind};
+use super::part::{Part, part};
+use super::{OptionError, Role, Shards, StoreKind};
 use crate::consensus::ReadMode;
+use crate::consensus::paxos::PaxosConfig;
 use crate::consensus::primary_backup::{self, Views};
-use crate::gossip::EpidemicGossip;
-use crate::options::{CLUSTER, Needs, SAFETY, options};
+use crate::consensus::rabia::RabiaOptions;
+use crate::consensus::raft::RaftOptions;
+use crate::consensus::vr::VrOptions;
+use crate::gossip::GossipConfig;
+use crate::options::{OptionSpec, Options};
 use crate::process::NodeId;
-use crate::routing::hash::HashOf;
-use crate::routing::map::{Placement, ShardMap};
-use crate::routing::view::{Shard, ShardName, View};
-use crate::routing::{Retries, Router, RoutingOptions};
-use crate::server::program::{Cluster, Service, Task, Workload};
-use crate::server::{
-    Agreement, Client, ClientOptions, Node, PacketLoss, Program, ProgramServer, ReplicatedLog, Server, ServerOptions,
-    Store, TimestampServer, VersionedServer,
-};
-use crate::sharding::{Sharding, ShardingOptions};
-use crate::storage::smr::{KVStoreConfig, KVStoreSMR};
-use crate::storage::transactions::{Records, TransactionOptions};
+use crate::routing::view::ShardName;
+use crate::routing::{Retries, RoutingOptions};
+use crate::server::program::{Service, Task, Workload};
+use crate::server::{ClientOptions, Node, PacketLoss, Program, ServerOptions, abd};
+use crate::storage::Values;
+use crate::storage::smr::KVStoreConfig;
+use crate::storage::transactions::TransactionOptions;
 use crate::storage::versioned::VersionedOptions;
-use crate::storage::{Entries, Group, KVSCore, LatticeKVSCore, Machine, MachineState, MoveRules, Values};
 use crate::time::Span;
 use crate::world::{DiskOptions, LinkOptions, LoadOptions};
 
@@ -66,66 +66,6 @@ pub struct Architecture {
     pub task: Task,
 }
 
-options! {
-    /// The initial division of keys among servers.
-    pub struct Shards {
-        /// Into how many groups the keys are divided.
-        #[option(CLUSTER.named("shards", "Shards").between(1, 12))]
-        pub shards: u32 = 3,
-        /// How many servers store a copy.
-        #[option(CLUSTER.named("replicas", "Replicas").between(1, 1_000).needs(Needs::SeveralCopies))]
-        pub replicas: u32 = 1,
-        /// How many extra servers there are. They can join later.
-        // They form shards of their own, which are not in the first view.
-        #[option(CLUSTER.named("spares", "Spares").between(0, 4))]
-        pub spares: u32 = 1,
-        /// With several regions, a key is assigned to a region first, and then to one of its shards.
-        #[option(CLUSTER.named("regions", "Regions").between(1, 3))]
-        pub regions: u32 = 1,
-        /// The bytes of a key, as servers do; or text with an end mark, as some libraries do. Then clients contact the wrong shard.
-        #[option(SAFETY.named("client-hash", "Clients hash"))]
-        pub hashed: HashOf = HashOf::Bytes,
-        /// The options of sharded servers.
-        pub options: ShardingOptions = ShardingOptions::default(),
-        /// The rules for moving keys, if the servers of each shard agree on an order.
-        pub moves: MoveRules = MoveRules::default(),
-    }
-}
-
-impl Shards {
-    const REGIONS: [&str; 3] = ["east", "west", "south"];
-
-    /// The number of replicas, including those of spare shards.
-    pub(super) fn servers(&self) -> u32 {
-        self.shards.saturating_add(self.spares).saturating_mul(self.replicas)
-    }
-
-    /// Returns the name of a shard, or the name that a spare shard gets when it joins.
-    pub(super) fn name(&self, shard: u32) -> String {
-        let name = if self.replicas == 1 { format!("S{}", shard + 1) } else { shard_letter(shard).into() };
-        match self.regions {
-            0 | 1 => name,
-            regions => {
-                let region = u64::from(shard) * u64::from(regions) / u64::from(self.shards.max(1));
-                let last = Self::REGIONS.len() - 1;
-                format!("{}/{name}", Self::REGIONS[usize::try_from(region).map_or(last, |region| region.min(last))])
-            }
-        }
-    }
-}
-
-/// Returns a map with a single shard that all these servers store.
-fn whole(servers: impl Iterator<Item = NodeId>) -> ShardMap {
-    let all = Shard { name: ShardName::whole(), nodes: servers.collect() };
-    ShardMap::new(Placement::Modulo, Arc::new(View { epoch: 1, shards: [all].into() }))
-}
-
-/// Returns the letter of a shard: `A`, `B`, `D`, … without `C`, because `C1` is a client.
-pub(super) fn shard_letter(shard: u32) -> char {
-    const LETTERS: &[u8] = b"ABDEFGHIJKLMNOPQRSTUVWXYZ";
-    LETTERS.get(shard as usize).copied().map_or('?', char::from)
-}
-
 /// The storage component.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum StorageOptions {
@@ -141,154 +81,175 @@ pub enum StorageOptions {
     Transactions(TransactionOptions),
 }
 
-/// The role of a node.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Role {
-    /// Serves client requests and stores values.
-    Server,
-    /// Forwards client requests.
-    Proxy,
-    /// Proposes the next commands.
-    Proposer,
-    /// Votes on proposals.
-    Acceptor,
-    /// Executes the decided commands.
-    Replica,
-    /// Decides which server is primary.
-    ViewService,
-    /// A store that users' programs use.
-    Service,
-    /// Gives out timestamps for transactions.
-    TimestampServer,
-    /// Sends requests.
-    Client,
+/// The options of a component, and their place in an architecture. None: the store does not have the component.
+pub(super) struct Component {
+    pub(super) options: &'static [OptionSpec],
+    pub(super) get: fn(&Architecture) -> Option<&dyn Options>,
+    pub(super) get_mut: fn(&mut Architecture) -> Option<&mut dyn Options>,
 }
 
-impl Role {
-    /// The title on the page.
-    pub fn title(self) -> &'static str {
-        match self {
-            Self::Server => "server",
-            Self::Proxy => "proxy",
-            Self::Proposer => "proposer",
-            Self::Acceptor => "acceptor",
-            Self::Replica => "replica",
-            Self::ViewService => "view service",
-            Self::Service => "service",
-            Self::TimestampServer => "timestamp server",
-            Self::Client => "client",
+/// Makes a [`Component`] from the type of its options, and from the field and the pattern that find them.
+macro_rules! component {
+    ($Options:ty, $field:ident: $pattern:pat => $found:expr) => {
+        Component {
+            options: <$Options>::OPTIONS,
+            get: |store| match &store.$field {
+                $pattern => Some($found),
+                _ => None,
+            },
+            get_mut: |store| match &mut store.$field {
+                $pattern => Some($found),
+                _ => None,
+            },
         }
+    };
+}
+
+pub(super) use component;
+
+/// What a store needs to know about its protocol. Implemented by the protocol's options, in the store's file in [`catalog`](super::catalog).
+pub(super) trait StoreProtocol {
+    /// Creates the nodes of the protocol: all servers or, if each shard has a group of replicas, one group.
+    fn build(&self, store: &Architecture, servers: &Arc<[NodeId]>) -> Vec<Node>;
+
+    /// Returns the role of a server. In a group, servers are numbered from 0.
+    fn role(&self, _server: NodeId) -> Role {
+        Role::Server
+    }
+
+    /// Returns how many nodes an instance of the protocol needs besides the replicas.
+    fn nodes_without_copies(&self) -> u32 {
+        0
+    }
+
+    /// Whether servers agree on an order of requests before they execute them.
+    fn is_ordered(&self) -> bool {
+        true
+    }
+
+    /// Whether the servers act as a single copy: only several of them together confirm a request.
+    fn is_one_copy(&self) -> bool {
+        true
+    }
+
+    /// Whether servers keep their values in a journal, unless the protocol has an option for that.
+    fn has_own_journal(&self) -> bool {
+        true
+    }
+
+    /// Returns the longest time until servers react to the failure of one of them. None if they don't have to.
+    fn reacts_within(&self) -> Option<Span>;
+
+    /// Returns the read mode, if the protocol has several.
+    fn reads(&self) -> Option<ReadMode> {
+        None
+    }
+
+    /// Returns where clients may retry a request.
+    fn retries(&self) -> Retries {
+        Retries::Anywhere
+    }
+
+    /// Checks that the options fit together.
+    fn validate(&self, _store: &Architecture) -> Result<(), OptionError> {
+        Ok(())
+    }
+}
+
+/// Declares a component of stores whose choices are protocols. Each protocol has its options, the method of [`Architecture`] that returns
+/// them, and its name and label on the page; `or` adds a choice that is an option of the same protocol.
+macro_rules! protocols {
+    (
+        $(#[$about:meta])*
+        pub enum $Choices:ident in $field:ident {
+            $(#[$of_none:meta])*
+            $None:ident = ($none:literal, $none_label:literal),
+            $(
+                $(#[$of_protocol:meta])*
+                $Protocol:ident($Options:ty) as $options:ident = ($name:literal, $label:literal)
+                    $(or ($other:literal, $other_label:literal))?,
+            )*
+        }
+    ) => {
+        $(#[$about])*
+        #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+        pub enum $Choices {
+            $(#[$of_none])*
+            $None,
+            $($(#[$of_protocol])* $Protocol($Options),)*
+        }
+
+        impl $Choices {
+            /// All choices, in the order of the page.
+            pub(super) const PARTS: &[Part] =
+                &[part($none, $none_label), $(part($name, $label), $(part($other, $other_label),)?)*];
+
+            /// The options of the protocols.
+            pub(super) const COMPONENTS: &[Component] =
+                &[$(component!($Options, $field: $Choices::$Protocol(it) => it)),*];
+
+            /// Returns the name of the choice.
+            pub(super) fn name(&self) -> &'static str {
+                match self {
+                    Self::$None => $none,
+                    $(Self::$Protocol(_) => $name,)*
+                }
+            }
+
+            /// Returns the protocol, if one was chosen.
+            pub(super) fn protocol(&self) -> Option<&dyn StoreProtocol> {
+                match self {
+                    Self::$None => None,
+                    $(Self::$Protocol(options) => Some(options),)*
+                }
+            }
+        }
+
+        impl Architecture {
+            $(
+                #[doc = concat!("The options of the protocol `", $name, "`, if the store uses it.")]
+                pub fn $options(&self) -> Option<&$Options> {
+                    match &self.$field {
+                        $Choices::$Protocol(options) => Some(options),
+                        _ => None,
+                    }
+                }
+            )*
+        }
+    };
+}
+
+protocols! {
+    /// The ordering component.
+    pub enum OrderingOptions in ordering {
+        /// Each server runs requests in the order of arrival.
+        Arrival = ("arrival", "Order of arrival"),
+        /// Replicas take turns as primary, one per view.
+        Vr(VrOptions) as vr = ("vr", "Viewstamped Replication"),
+        /// A leader replicates a log.
+        Raft(RaftOptions) as raft = ("raft", "Raft"),
+        /// Proposers and acceptors agree on one sequence for all replicas.
+        MultiPaxos(PaxosConfig) as paxos = ("multi-paxos", "Multi-Paxos"),
+        /// Replicas agree on an order without a leader.
+        Rabia(RabiaOptions) as rabia = ("rabia", "Rabia"),
+    }
+}
+
+protocols! {
+    /// The replication component.
+    pub enum ReplicationOptions in replication {
+        /// No separate replication: a single server, or an ordered store that replicates through its log.
+        NoReplication = ("none", "None"),
+        /// Replicas gossip.
+        EpidemicGossip(GossipConfig) as gossip = ("gossip", "Gossip"),
+        /// A primary replicates to backups.
+        PrimaryBackup(primary_backup::Options) as primary_backup = ("primary-backup", "Primary and backups") or ("chain", "Chain"),
+        /// A majority of the replicas keeps each value.
+        Abd(abd::Options) as abd = ("majorities", "Majorities"),
     }
 }
 
 impl Architecture {
-    /// Creates the nodes: servers first, then clients.
-    pub fn build(&self) -> Vec<Node> {
-        let mut nodes = match (self.protocol(), &self.storage) {
-            _ if self.program.is_some() => self.program_servers(),
-            (Some(protocol), _) => {
-                self.groups().flat_map(|group| protocol.build(self, &group.map(NodeId).collect())).collect()
-            }
-            (None, StorageOptions::Versioned(options)) => {
-                let server = |_| Node::Server(Server::Versioned(VersionedServer::new(*options)));
-                self.server_ids().map(server).collect()
-            }
-            (None, _) => self.stores(),
-        };
-        nodes.extend(self.transactions().map(|options| Node::Timestamps(TimestampServer::new(*options))));
-        let map = Arc::new(self.first_map());
-        nodes.extend((0..self.clients).map(|index| Node::Client(self.client(index, &map))));
-        nodes
-    }
-
-    /// Creates the servers that run a program from outside.
-    fn program_servers(&self) -> Vec<Node> {
-        let service_program = self.service().map(|_| Program::of_services());
-        let programs = self.servers - u32::from(service_program.is_some());
-        let Task { workload, service, .. } = self.task;
-        let cluster = Cluster { servers: programs, first: self.first_number(), workload, service };
-        let own = self.program.iter().flat_map(|program| (0..programs).map(move |_| program.clone()));
-        own.chain(service_program).map(|program| Node::Program(ProgramServer::new(program, cluster))).collect()
-    }
-
-    /// Returns the number of the first server in its name: 1, or what a user's program expects.
-    pub(super) fn first_number(&self) -> u32 {
-        let servers = self.servers - u32::from(self.service().is_some());
-        self.program.as_ref().map_or(1, |program| program.first_number(servers))
-    }
-
-    /// Creates one more client. Its first request goes to the server with index `index`, modulo the number of servers.
-    pub fn new_client(&self, index: u32) -> Client {
-        self.client(index, &Arc::new(self.first_map()))
-    }
-
-    fn client(&self, index: u32, map: &Arc<ShardMap>) -> Client {
-        let options = self.own_clients.get(index as usize).unwrap_or(&self.client);
-        let hashed = self.sharding.as_ref().map_or(HashOf::Bytes, |shards| shards.hashed);
-        // Clients of Raft know all servers: a spare may become a member later.
-        let known =
-            if self.raft().is_some() && !self.has_groups() { Arc::new(whole(self.asked_ids())) } else { map.clone() };
-        let retries = self.protocol().map_or(Retries::SameServer, StoreProtocol::retries);
-        let router = Router::new(self.routing, hashed, known, index, retries);
-        let is_passed_on = self.primary_backup().is_some_and(primary_backup::Options::passes_reads_on);
-        let router = if is_passed_on { router.answered_by_others() } else { router };
-        let client = Client::new(Arc::new(options.clone()), router).asking_for(self.workload());
-        match (self.transactions(), self.timestamp_server()) {
-            (Some(options), Some(server)) => client.with_transactions(*options, server),
-            _ => client,
-        }
-    }
-
-    /// Creates servers that execute requests as they arrive.
-    pub(super) fn stores(&self) -> Vec<Node> {
-        let map = Arc::new(self.first_map());
-        let entries = match self.storage {
-            StorageOptions::Lattice(values) => Entries::Lattice(LatticeKVSCore::new(values, self.server.timestamps)),
-            _ => Entries::Core(KVSCore::default()),
-        };
-        let (servers, options): (Arc<[NodeId]>, _) = (self.server_ids().collect(), Arc::new(self.server.clone()));
-        let gossip = self.gossip().map(|config| Arc::new(config.clone()));
-        let sharding = self.sharding.as_ref().map(|shards| Arc::new(shards.options.clone()));
-        let server = |me: NodeId| {
-            let gossip = gossip.as_ref().map(|config| EpidemicGossip::new(config.clone(), servers.clone(), me));
-            let sharding =
-                sharding.as_ref().map(|options| Sharding::new(options.clone(), map.clone(), me, entries.clone()));
-            Node::Server(Server::Store(Store::new(options.clone(), entries.clone(), gossip, sharding)))
-        };
-        self.server_ids().map(server).collect()
-    }
-
-    /// Creates a server that executes requests in the order on which a protocol agrees.
-    pub(super) fn replicated_log(&self, me: NodeId, agreement: Agreement) -> Node {
-        let state = match self.storage {
-            StorageOptions::Smr(config) => MachineState::Smr(Arc::new(KVStoreSMR::new(Arc::new(config)))),
-            StorageOptions::Transactions(options) => MachineState::Transactions(Records::default(), options),
-            _ => MachineState::Core(KVSCore::default()),
-        };
-        let machine = Machine::new(state, self.server.dedupe, self.first_group(me));
-        Node::Server(Server::ReplicatedLog(ReplicatedLog::new(machine, agreement)))
-    }
-
-    /// Returns the keys that a server's group owns at the start. None if all servers store all keys.
-    pub fn first_group(&self, server: NodeId) -> Option<Group> {
-        let shards = self.sharding.as_ref().filter(|_| self.is_ordered())?;
-        let servers = self.servers - u32::from(self.timestamp_server().is_some());
-        Some(Group::new(shards.moves.clone(), servers, self.home(server)?, Arc::new(self.first_map())))
-    }
-
-    /// Returns the first shard map. Without shards, all servers but the spares form a single shard.
-    pub fn first_map(&self) -> ShardMap {
-        let Some(shards) = &self.sharding else {
-            let others = self.raft().map_or(0, |options| options.spares) + u32::from(self.timestamp_server().is_some());
-            let members = self.servers.saturating_sub(others);
-            return whole(self.asked_ids().filter(|server| server.0 < members));
-        };
-        let nodes = |index: u32| self.asked_ids().filter(|node| self.shard_index(*node) == Some(index)).collect();
-        let shard = |index: u32| Some(Shard { name: ShardName::new(&shards.name(index))?, nodes: nodes(index) });
-        let view = View { epoch: 1, shards: (0..shards.shards).filter_map(shard).collect() };
-        ShardMap::new(shards.options.placement, Arc::new(view))
-    }
-
     /// Returns how many nodes each shard has, if the keys are divided into shards.
     pub fn shard_size(&self) -> Option<u32> {
         Some(self.sharding.as_ref()?.replicas + self.nodes_without_copies())

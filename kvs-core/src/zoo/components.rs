@@ -7,6 +7,7 @@ use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
 use super::catalog::{self, EXHIBITS};
+use super::part::{Part, part};
 use super::{Architecture, OptionValue, OrderingOptions, ReplicationOptions, StorageOptions};
 use crate::routing::map::Placement;
 
@@ -25,21 +26,6 @@ pub enum StoreComponent {
     Engine,
     /// The way in which writes reach other servers.
     Replication,
-}
-
-/// A choice for a component.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Part {
-    /// The name in links, tests and scripts.
-    pub name: &'static str,
-    /// The label on the page.
-    pub label: &'static str,
-    /// A sentence about a limit that the label doesn't suggest; otherwise empty.
-    pub limit: &'static str,
-}
-
-pub(super) const fn part(name: &'static str, label: &'static str) -> Part {
-    Part { name, label, limit: "" }
 }
 
 const KEYS: &[Part] = &[

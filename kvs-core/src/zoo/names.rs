@@ -1,7 +1,7 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use super::architecture::shard_letter;
+use super::shards::shard_letter;
 use super::{Architecture, Role, catalog};
 use crate::process::NodeId;
 use crate::sorted::SortedMap;

@@ -5,8 +5,8 @@
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
-use super::protocols::StoreProtocol;
-use super::{Architecture, OrderingOptions, ReplicationOptions, Shards, StorageOptions, catalog};
+use super::architecture::{Component, StoreProtocol, component};
+use super::{Architecture, OptionError, OrderingOptions, ReplicationOptions, Shards, StorageOptions, catalog};
 use crate::consensus::paxos::{self, PaxosConfig};
 use crate::consensus::primary_backup::{self, Form};
 use crate::consensus::rabia::RabiaOptions;
@@ -27,32 +27,6 @@ use crate::storage::transactions::TransactionOptions;
 use crate::storage::versioned::VersionedOptions;
 use crate::storage::{MoveRules, Values};
 use crate::world::{DiskOptions, LinkOptions, LoadOptions};
-
-/// The options of a component, and their place in an architecture. None: the store does not have the component.
-pub(super) struct Component {
-    pub(super) options: &'static [OptionSpec],
-    pub(super) get: fn(&Architecture) -> Option<&dyn Options>,
-    pub(super) get_mut: fn(&mut Architecture) -> Option<&mut dyn Options>,
-}
-
-/// Makes a [`Component`] from the type of its options, and from the field and the pattern that find them.
-macro_rules! component {
-    ($Options:ty, $field:ident: $pattern:pat => $found:expr) => {
-        Component {
-            options: <$Options>::OPTIONS,
-            get: |store| match &store.$field {
-                $pattern => Some($found),
-                _ => None,
-            },
-            get_mut: |store| match &mut store.$field {
-                $pattern => Some($found),
-                _ => None,
-            },
-        }
-    };
-}
-
-pub(super) use component;
 
 /// All components, in the order of the form.
 const COMPONENTS: [&[Component]; 4] = [CLUSTERS, ReplicationOptions::COMPONENTS, OrderingOptions::COMPONENTS, OTHERS];
@@ -369,45 +343,6 @@ impl Preset {
             ..config.clone()
         }
     }
-}
-
-/// Why an option was refused.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum OptionError {
-    /// There is no option with this name.
-    #[error("there is no option `{0}`")]
-    Unknown(String),
-    /// The option exists, but not for this store.
-    #[error("the option `{name}` does not apply to the {store} store")]
-    DoesNotApply {
-        /// The option.
-        name: &'static str,
-        /// The store.
-        store: &'static str,
-    },
-    /// The value has the wrong type or is out of range.
-    #[error("`{name}` must be {expected}, not `{got}`")]
-    BadValue {
-        /// The option.
-        name: &'static str,
-        /// The type and range of valid values.
-        expected: String,
-        /// The given value.
-        got: String,
-    },
-    /// The option is given twice.
-    #[error("`{name}` is given twice, as {first} and as {second}: leave one out")]
-    Twice {
-        /// The option.
-        name: String,
-        /// The first value.
-        first: String,
-        /// The second value.
-        second: String,
-    },
-    /// Two options contradict each other.
-    #[error("{0}")]
-    Contradiction(String),
 }
 
 /// Names with their values, as parsed from a text. Each name may occur only once.

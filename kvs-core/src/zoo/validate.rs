@@ -1,5 +1,4 @@
-use alloc::string::String;
-
+use super::error::check;
 use super::{Architecture, OptionError, StorageOptions};
 use crate::consensus::ReadMode;
 use crate::routing::RoutingOptions;
@@ -7,11 +6,6 @@ use crate::server::ReadContext;
 use crate::storage::Values;
 use crate::storage::smr::{Eviction, Expiry, Touch};
 use crate::time::Span;
-
-/// Returns an error with this sentence unless the condition holds.
-pub(super) fn check(holds: bool, otherwise: impl FnOnce() -> String) -> Result<(), OptionError> {
-    if holds { Ok(()) } else { Err(OptionError::Contradiction(otherwise())) }
-}
 
 impl Architecture {
     /// Checks that the options fit together.

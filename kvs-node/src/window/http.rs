@@ -12,8 +12,7 @@ use std::time::Duration;
 use tiny_http::{Header, Method, Request, Response, Server};
 
 use super::{Window, lock};
-use crate::host::random;
-use crate::{Result, error};
+use crate::{Result, error, random};
 
 /// How long a browser waits for news.
 const POLL: Duration = Duration::from_millis(60);

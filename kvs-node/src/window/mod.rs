@@ -27,10 +27,10 @@ use kvs_core::zoo::{Architecture, Names, catalog};
 
 pub use self::http::serve;
 use crate::cluster::{self, Cluster};
-use crate::host::{Envelope, random};
+use crate::host::Envelope;
 use crate::network::{self, Network};
 use crate::report::{Event, Recorder, Report};
-use crate::{Result, error, log, parse_store};
+use crate::{Result, error, log, parse_store, random};
 
 /// How long reports may take. The recording is behind by this time.
 const DELAY: Span = Span::from_ms(25);

@@ -1,25 +1,10 @@
 //! Mounts the playground in a book's chapter: the same app as on its own page, in a narrow frame.
 
 use web_sys::Element;
-use yew::{AppHandle, AttrValue, Callback, Renderer};
+use yew::{AppHandle, Renderer};
 
-use crate::model::player::Changes;
-use crate::ui::app::{App, AppProps, Place};
+use crate::ui::app::{App, AppProps, Embedded, Place};
 use crate::ui::focus::FocusKeeper;
-use crate::ui::store::Store;
-
-/// The properties of an embedded playground.
-#[derive(Clone, PartialEq)]
-pub struct Embedded {
-    /// The player, shared with the script that created it.
-    pub store: Store,
-    /// The address of the playground's own page.
-    pub page: AttrValue,
-    /// The element that contains the app. Key events are handled there only.
-    pub root: Element,
-    /// Called after every change.
-    pub on_change: Callback<Changes>,
-}
 
 /// A rendered app.
 pub struct Mounted {

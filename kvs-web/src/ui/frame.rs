@@ -4,6 +4,14 @@ use gloo_render::{AnimationFrame, request_animation_frame};
 use wasm_bindgen::JsCast;
 use yew::Callback;
 
+pub(crate) fn reduced_motion_query() -> Option<web_sys::MediaQueryList> {
+    web_sys::window().and_then(|window| window.match_media("(prefers-reduced-motion: reduce)").ok().flatten())
+}
+
+pub(crate) fn prefers_reduced_motion() -> bool {
+    reduced_motion_query().is_some_and(|query| query.matches())
+}
+
 /// Milliseconds since this page or worker started. Unlike the date, this clock is monotonic.
 pub fn elapsed_ms() -> f64 {
     let performance = js_sys::Reflect::get(&js_sys::global(), &"performance".into()).ok();

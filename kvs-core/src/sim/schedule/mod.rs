@@ -16,6 +16,7 @@
 #![doc = include_str!("language.md")]
 
 mod captions;
+mod error;
 mod from_recording;
 mod front;
 mod parse;
@@ -39,8 +40,8 @@ use crate::version::{Version, Versioned};
 use crate::world::Moment;
 use crate::zoo::{Architecture, Guarantee, Names};
 
+pub use error::{ParseError, ParseProblem};
 pub use front::{Answer, Front, Level};
-pub use parse::{ParseError, ParseProblem};
 pub use run::{ExpectedVerdict, Failure, Limits, Outcome, Problem, Runner, Shown, Words};
 
 /// A parsed schedule: a store, and what happens in its simulation.

@@ -4,7 +4,7 @@ use alloc::borrow::{Cow, ToOwned};
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use super::parse::{ParseError, ParseProblem};
+use super::{ParseError, ParseProblem};
 use crate::quotes::{SIGNS, in_quotes, word_length};
 use crate::sim::Fate;
 

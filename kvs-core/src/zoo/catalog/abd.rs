@@ -6,9 +6,9 @@ use crate::routing::Retries;
 use crate::server::abd::{Abd, Options};
 use crate::server::{ClientOptions, Node, Server};
 use crate::time::Span;
+use crate::zoo::architecture::StoreProtocol;
 use crate::zoo::catalog::Exhibit;
-use crate::zoo::protocols::StoreProtocol;
-use crate::zoo::validate::check;
+use crate::zoo::error::check;
 use crate::zoo::{Architecture, Claim, Fault, Guarantee, OptionError, ReplicationOptions, Role, StoreKind};
 
 pub(super) const EXHIBIT: Exhibit = Exhibit {

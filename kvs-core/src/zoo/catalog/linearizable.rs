@@ -6,9 +6,9 @@ use crate::consensus::paxos::{Acceptor, Cluster, Part, PaxosConfig, Proposer, Pr
 use crate::process::NodeId;
 use crate::server::{Agreement, ClientOptions, Node};
 use crate::time::Span;
+use crate::zoo::architecture::StoreProtocol;
 use crate::zoo::catalog::Exhibit;
-use crate::zoo::protocols::StoreProtocol;
-use crate::zoo::validate::check;
+use crate::zoo::error::check;
 use crate::zoo::{Architecture, Claim, Fault, Guarantee, OptionError, OrderingOptions, Role, StoreKind};
 
 pub(super) const EXHIBIT: Exhibit = Exhibit {

@@ -7,9 +7,9 @@ use crate::process::NodeId;
 use crate::routing::RoutingOptions;
 use crate::server::{Agreement, Node};
 use crate::time::Span;
+use crate::zoo::architecture::StoreProtocol;
 use crate::zoo::catalog::Exhibit;
-use crate::zoo::protocols::StoreProtocol;
-use crate::zoo::validate::check;
+use crate::zoo::error::check;
 use crate::zoo::{Architecture, Claim, Fault, Guarantee, OptionError, OrderingOptions, StoreKind};
 
 pub(super) const EXHIBIT: Exhibit = Exhibit {

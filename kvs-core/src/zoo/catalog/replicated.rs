@@ -7,9 +7,9 @@ use crate::routing::{Retries, RoutingOptions};
 use crate::server::{Node, ReadContext};
 use crate::storage::Values;
 use crate::time::Span;
+use crate::zoo::architecture::StoreProtocol;
 use crate::zoo::catalog::Exhibit;
-use crate::zoo::protocols::StoreProtocol;
-use crate::zoo::validate::check;
+use crate::zoo::error::check;
 use crate::zoo::{
     Architecture, Claim, Fault, Guarantee, Names, OptionError, ReplicationOptions, Role, StorageOptions, StoreKind,
 };

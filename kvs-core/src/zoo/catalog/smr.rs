@@ -7,9 +7,9 @@ use crate::process::NodeId;
 use crate::server::{Agreement, Node};
 use crate::storage::smr::{Eviction, KVStoreConfig};
 use crate::time::Span;
+use crate::zoo::architecture::StoreProtocol;
 use crate::zoo::catalog::Exhibit;
-use crate::zoo::protocols::StoreProtocol;
-use crate::zoo::validate::check;
+use crate::zoo::error::check;
 use crate::zoo::{
     Architecture, Claim, Fault, Guarantee, OptionError, OrderingOptions, Role, StorageOptions, StoreKind,
 };

@@ -4,13 +4,13 @@ use kvs_core::time::Time;
 use kvs_core::zoo::catalog;
 use yew::prelude::*;
 
+use super::Embedded;
 use super::turns::Group;
 use super::{App, Msg};
 use crate::model::Selection;
 use crate::model::command::Command;
 use crate::model::player::Player;
 use crate::model::share;
-use crate::ui::element::Embedded;
 use crate::ui::panels::more::More;
 use crate::ui::panels::strip;
 use crate::ui::panels::{disk, guarantees, notice, operations, program, transport};

@@ -5,14 +5,13 @@ use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement};
 use yew::prelude::*;
 
-use super::picture::{Touched, touched};
-use super::{App, Msg, Open};
+use super::{App, Open};
 use crate::model::Selection;
 use crate::model::command::Command;
 use crate::model::guide::Step;
 use crate::model::keymap::{self, KeyAction};
 use crate::model::open_lesson;
-use crate::ui::focus::{By, focus_on};
+use crate::ui::focus::focus_on;
 use crate::ui::panels::popover;
 
 impl App {
@@ -99,27 +98,4 @@ pub(super) fn is_free(event: &KeyboardEvent) -> bool {
         key.len() == 1 && key.starts_with(char::is_alphabetic) && keymap::lookup(&key) != Some(KeyAction::WatchAgain);
     let is_mistake = changes_run && is_in("a, button, summary");
     key == "Escape" || !(wants_text || wants_press || is_mistake)
-}
-
-/// Handles a key in the picture: Enter and Space activate the focused element, Up and Down move the focus among its siblings.
-pub(super) fn key_in_picture(event: &KeyboardEvent) -> Option<Msg> {
-    let msg = match event.key().as_str() {
-        "Enter" | " " => match touched(event)? {
-            Touched::Ground => return None,
-            touched => Some(Msg::Touched(touched, By::Key)),
-        },
-        key @ ("ArrowDown" | "ArrowUp") => {
-            let target = event.target()?.dyn_into::<Element>().ok()?.closest("[role=button]").ok()??;
-            let siblings = target.parent_element()?.children();
-            let next =
-                if key == "ArrowDown" { target.next_element_sibling() } else { target.previous_element_sibling() };
-            let around = if key == "ArrowDown" { siblings.item(0) } else { siblings.item(siblings.length() - 1) };
-            focus_on(&next.or(around)?);
-            None
-        }
-        _ => return None,
-    };
-    event.prevent_default();
-    event.stop_propagation();
-    msg
 }

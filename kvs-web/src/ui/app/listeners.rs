@@ -7,6 +7,7 @@ use yew::Context;
 
 use super::keys::is_free;
 use super::{App, Msg, Place};
+use crate::ui::frame::reduced_motion_query;
 
 pub(super) fn listeners(ctx: &Context<App>) -> Vec<EventListener> {
     let Some(window) = web_sys::window() else { return Vec::new() };
@@ -43,12 +44,4 @@ pub(super) fn listeners(ctx: &Context<App>) -> Vec<EventListener> {
 
 fn document() -> Option<web_sys::Document> {
     web_sys::window().and_then(|window| window.document())
-}
-
-fn reduced_motion_query() -> Option<web_sys::MediaQueryList> {
-    web_sys::window().and_then(|window| window.match_media("(prefers-reduced-motion: reduce)").ok().flatten())
-}
-
-pub(crate) fn prefers_reduced_motion() -> bool {
-    reduced_motion_query().is_some_and(|query| query.matches())
 }

@@ -1,9 +1,10 @@
 //! Messages to [`App`](super::App).
 
+use kvs_core::process::NodeId;
+use kvs_core::world::Sequence;
 use web_sys::KeyboardEvent;
 use yew::AttrValue;
 
-use super::picture::Touched;
 use crate::model::Selection;
 use crate::model::command::Command;
 use crate::model::guide::Step;
@@ -65,4 +66,17 @@ pub enum Open {
     History,
     /// The help.
     Help,
+}
+
+/// A part of the picture.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Touched {
+    /// A node.
+    Node(NodeId),
+    /// A link.
+    Link(NodeId, NodeId),
+    /// A message.
+    Message(Sequence),
+    /// The background.
+    Ground,
 }

@@ -29,18 +29,16 @@ use yew::prelude::*;
 
 pub use address::Arrival;
 pub(crate) use address::name_page;
-pub(crate) use listeners::prefers_reduced_motion;
-pub use message::{Msg, Open};
-pub use picture::Touched;
+pub use message::{Msg, Open, Touched};
 
 use crate::model::Selection;
 use crate::model::command::Command;
-use crate::model::guide::{Guide, GuidedPlayer};
+use crate::model::compare::{AlternateFate, ChangedMessage};
+use crate::model::guide::{Guide, GuidedPlayer, Step};
 use crate::model::player::{Changes, CommandError, Player};
 use crate::model::sentence;
-use crate::ui::element::Embedded;
 use crate::ui::focus::{self, By};
-use crate::ui::frame::{self, FrameLoop};
+use crate::ui::frame::{self, FrameLoop, prefers_reduced_motion};
 use crate::ui::panels::anomaly::recall_stops;
 use crate::ui::real;
 use crate::ui::store::Store;
@@ -69,6 +67,19 @@ pub enum Place {
     Chapter(Box<Embedded>),
     /// On the front page, as the dare.
     Front,
+}
+
+/// The properties of an embedded playground.
+#[derive(Clone, PartialEq)]
+pub struct Embedded {
+    /// The player, shared with the script that created it.
+    pub store: Store,
+    /// The address of the playground's own page.
+    pub page: AttrValue,
+    /// The element that contains the app. Key events are handled there only.
+    pub root: Element,
+    /// Called after every change.
+    pub on_change: Callback<Changes>,
 }
 
 /// Properties of [`App`].
@@ -210,7 +221,17 @@ impl Component for App {
     }
 }
 
+/// Returns the callback that asks what would happen if a message had another fate.
+fn what_if(ctx: &Context<App>) -> Callback<(ChangedMessage, AlternateFate)> {
+    ctx.link().callback(|(changed, fate)| Msg::Step(Step::WhatIf(changed, fate)))
+}
+
 impl App {
+    /// Whether the user follows a lesson. The page then shows only the picture and the lesson's text.
+    fn is_reading(&self) -> bool {
+        self.store.guided(|run| run.guide.is_reading())
+    }
+
     /// Handles a message. Returns whether the page must render again.
     fn receive(&mut self, ctx: &Context<Self>, msg: Msg) -> bool {
         match msg {

@@ -6,13 +6,13 @@ use web_sys::{Element, EventTarget, HtmlElement};
 use yew::prelude::*;
 
 use super::turns::Group;
-use super::{App, Msg, Open};
+use super::{App, Msg, Open, what_if};
 use crate::model::Selection;
-use crate::model::compare::{AlternateFate, ChangedMessage, ComparisonLink};
+use crate::model::compare::ComparisonLink;
 use crate::model::guide::{Guide, Step};
 use crate::model::player::Player;
 use crate::ui::compare::what_if_dialog::WhatIfDialog;
-use crate::ui::panels::anomaly::{self, AnomalyCard};
+use crate::ui::panels::anomaly;
 use crate::ui::panels::caption::Caption;
 use crate::ui::panels::dare::DareTask;
 use crate::ui::panels::{
@@ -134,11 +134,6 @@ impl App {
         }
     }
 
-    /// Whether the user follows a lesson. The page then shows only the picture and the lesson's text.
-    pub(super) fn is_reading(&self) -> bool {
-        self.store.guided(|run| run.guide.is_reading())
-    }
-
     /// Returns the lesson's text.
     pub(super) fn words(&self, ctx: &Context<Self>) -> Html {
         let (lesson, is_playing) = self.store.guided(|run| (run.guide.lesson().cloned(), run.player.is_playing()));
@@ -148,12 +143,6 @@ impl App {
             <Caption {lesson} {is_playing} {on_step} />
             if self.is_reading() { { self.anomaly_card(ctx) } }
         </> }
-    }
-
-    /// Returns the explanation of a broken guarantee.
-    pub(super) fn anomaly_card(&self, ctx: &Context<Self>) -> Html {
-        let (send, on_step) = (ctx.link().callback(Msg::Command), ctx.link().callback(Msg::Step));
-        html! { <AnomalyCard store={self.store.clone()} {send} {on_step} is_embedded={ctx.props().embedded().is_some()} /> }
     }
 
     /// Returns the switch "Stop when a guarantee breaks" for the panel of guarantees. Empty while the explanation is shown, which has the same one.
@@ -196,11 +185,6 @@ impl App {
             }) }</select>
         }
     }
-}
-
-/// Returns the callback that asks what would happen if a message had another fate.
-pub(super) fn what_if(ctx: &Context<App>) -> Callback<(ChangedMessage, AlternateFate)> {
-    ctx.link().callback(|(changed, fate)| Msg::Step(Step::WhatIf(changed, fate)))
 }
 
 /// Closes a menu when the focus leaves it.

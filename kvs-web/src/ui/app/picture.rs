@@ -10,10 +10,8 @@ use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{Element, Event, HtmlElement};
 use yew::prelude::*;
 
-use super::keys::key_in_picture;
-use super::page::what_if;
 use super::turns::Group;
-use super::{App, Msg, Place};
+use super::{App, Msg, Place, Touched, what_if};
 use crate::model::Selection;
 use crate::model::command::Command;
 use crate::model::guide::GuidedPlayer;
@@ -21,24 +19,12 @@ use crate::model::picture::layout::Layout;
 use crate::model::picture::scene::{View, message_place, messages_max, scene};
 use crate::model::player::Player;
 use crate::model::player::script::Lit;
-use crate::ui::focus::By;
+use crate::ui::focus::{By, focus_on};
 use crate::ui::painter::Painter;
+use crate::ui::panels::anomaly::AnomalyCard;
 use crate::ui::panels::popover;
 use crate::ui::panels::strip::Strip;
 use crate::ui::panels::transport::clock;
-
-/// A part of the picture.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Touched {
-    /// A node.
-    Node(NodeId),
-    /// A link.
-    Link(NodeId, NodeId),
-    /// A message.
-    Message(Sequence),
-    /// The background.
-    Ground,
-}
 
 /// The picture's element, how it is drawn, and where the keyboard is in it.
 pub(super) struct Picture {
@@ -164,6 +150,12 @@ impl App {
         }
     }
 
+    /// Returns the explanation of a broken guarantee.
+    pub(super) fn anomaly_card(&self, ctx: &Context<Self>) -> Html {
+        let (send, on_step) = (ctx.link().callback(Msg::Command), ctx.link().callback(Msg::Step));
+        html! { <AnomalyCard store={self.store.clone()} {send} {on_step} is_embedded={ctx.props().embedded().is_some()} /> }
+    }
+
     /// Suggests what to do in a new run, where later the messages in flight are listed.
     fn first_steps(&self, ctx: &Context<Self>) -> Html {
         let step = |(number, (words, control)): (u32, Step)| {
@@ -212,7 +204,7 @@ fn first_steps(player: &Player) -> Vec<Step> {
 }
 
 /// Returns the part of the picture that an event belongs to.
-pub(super) fn touched(event: &Event) -> Option<Touched> {
+fn touched(event: &Event) -> Option<Touched> {
     let target = event.target()?.dyn_into::<Element>().ok()?;
     let found = target.closest("[data-message], [data-node], [data-link]").ok().flatten();
     let Some(found) = found else { return Some(Touched::Ground) };
@@ -224,4 +216,27 @@ pub(super) fn touched(event: &Event) -> Option<Touched> {
         return Some(Touched::Node(node));
     }
     Some(Touched::Link(number("data-a")?, number("data-b")?))
+}
+
+/// Handles a key in the picture: Enter and Space activate the focused element, Up and Down move the focus among its siblings.
+fn key_in_picture(event: &KeyboardEvent) -> Option<Msg> {
+    let msg = match event.key().as_str() {
+        "Enter" | " " => match touched(event)? {
+            Touched::Ground => return None,
+            touched => Some(Msg::Touched(touched, By::Key)),
+        },
+        key @ ("ArrowDown" | "ArrowUp") => {
+            let target = event.target()?.dyn_into::<Element>().ok()?.closest("[role=button]").ok()??;
+            let siblings = target.parent_element()?.children();
+            let next =
+                if key == "ArrowDown" { target.next_element_sibling() } else { target.previous_element_sibling() };
+            let around = if key == "ArrowDown" { siblings.item(0) } else { siblings.item(siblings.length() - 1) };
+            focus_on(&next.or(around)?);
+            None
+        }
+        _ => return None,
+    };
+    event.prevent_default();
+    event.stop_propagation();
+    msg
 }

@@ -17,8 +17,8 @@ use crate::model::command::Speed;
 use crate::model::compare::Comparison;
 use crate::model::keymap::{self, KeyAction};
 use crate::model::share;
-use crate::ui::app::prefers_reduced_motion;
 use crate::ui::frame::FrameLoop;
+use crate::ui::frame::prefers_reduced_motion;
 use crate::ui::panels::transport::{STEP, STEP_BACK, clock, slider_key};
 use crate::ui::panels::value_of;
 

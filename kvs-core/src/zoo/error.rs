@@ -1,0 +1,45 @@
+use alloc::string::String;
+
+/// Why an option was refused.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum OptionError {
+    /// There is no option with this name.
+    #[error("there is no option `{0}`")]
+    Unknown(String),
+    /// The option exists, but not for this store.
+    #[error("the option `{name}` does not apply to the {store} store")]
+    DoesNotApply {
+        /// The option.
+        name: &'static str,
+        /// The store.
+        store: &'static str,
+    },
+    /// The value has the wrong type or is out of range.
+    #[error("`{name}` must be {expected}, not `{got}`")]
+    BadValue {
+        /// The option.
+        name: &'static str,
+        /// The type and range of valid values.
+        expected: String,
+        /// The given value.
+        got: String,
+    },
+    /// The option is given twice.
+    #[error("`{name}` is given twice, as {first} and as {second}: leave one out")]
+    Twice {
+        /// The option.
+        name: String,
+        /// The first value.
+        first: String,
+        /// The second value.
+        second: String,
+    },
+    /// Two options contradict each other.
+    #[error("{0}")]
+    Contradiction(String),
+}
+
+/// Returns an error with this sentence unless the condition holds.
+pub(super) fn check(holds: bool, otherwise: impl FnOnce() -> String) -> Result<(), OptionError> {
+    if holds { Ok(()) } else { Err(OptionError::Contradiction(otherwise())) }
+}

@@ -1,0 +1,14 @@
+/// A choice for a component.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Part {
+    /// The name in links, tests and scripts.
+    pub name: &'static str,
+    /// The label on the page.
+    pub label: &'static str,
+    /// A sentence about a limit that the label doesn't suggest; otherwise empty.
+    pub limit: &'static str,
+}
+
+pub(super) const fn part(name: &'static str, label: &'static str) -> Part {
+    Part { name, label, limit: "" }
+}
