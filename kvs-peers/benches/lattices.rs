@@ -8,7 +8,7 @@
 use crdts::{CmRDT, CvRDT};
 use criterion::{BatchSize, BenchmarkId, Criterion, Throughput, criterion_group, criterion_main};
 use kvs_core::gossip::GossipConfig;
-use kvs_core::lattice::{MapUnion, Max, Merge, ObservedRemoveSet, ReplicaId, SetUnion, VectorClock};
+use kvs_core::lattice::{MapUnion, Max, Merge, ReplicaId, SetUnion, VectorClock};
 use kvs_core::op::{KVSOperation, Key, Value};
 use kvs_core::process::NodeId;
 use kvs_core::server::Call;
@@ -88,30 +88,6 @@ fn merges(c: &mut Criterion) {
             );
         });
 
-        let [a, b] = halves(size).map(|range| {
-            let mut set = ObservedRemoveSet::default();
-            // Each replica adds one element.
-            range.for_each(|node| set.insert(replica(node), node));
-            set
-        });
-        group.bench_function(of("observed-remove set, ours"), |bencher| {
-            bencher.iter_batched_ref(|| a.clone(), |set| set.merge(&b), BatchSize::SmallInput);
-        });
-        let [a, b] = halves(size).map(|range| {
-            let mut set = crdts::Orswot::new();
-            range.for_each(|node| {
-                let add = set.add(node, set.read_ctx().derive_add_ctx(node));
-                set.apply(add);
-            });
-            set
-        });
-        group.bench_function(of("observed-remove set, crdts"), |bencher| {
-            bencher.iter_batched(
-                || (a.clone(), b.clone()),
-                |(mut set, other)| (CvRDT::merge(&mut set, other), set),
-                BatchSize::SmallInput,
-            );
-        });
         group.finish();
     }
 }

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
 
 use kvs_core::lattice::{
-    DomPair, GrowOnlyCounter, MapUnion, MapUnionWithTombstones, Max, Merge, Min, ObservedRemoveSet, Pair, ReplicaId,
-    SetUnion, UpDownCounter, VectorClock, check_laws,
+    DomPair, GrowOnlyCounter, MapUnion, MapUnionWithTombstones, Max, Merge, Min, Pair, ReplicaId, SetUnion,
+    UpDownCounter, VectorClock, check_laws,
 };
 use kvs_core::process::NodeId;
 use lattices::Merge as _;
@@ -110,18 +110,6 @@ proptest! {
         all.merge(&second);
         all.merge(&third);
         prop_assert_eq!(all.sum(), expected);
-    }
-
-    #[test]
-    fn observed_remove_sets(steps in steps((0..3_u8, any::<bool>()))) {
-        let states = reached(&steps, |set: &mut ObservedRemoveSet<u8>, me, (element, removes)| {
-            if *removes {
-                let _was_there = set.remove(element);
-            } else {
-                set.insert(me, *element);
-            }
-        });
-        prop_assert_eq!(check_laws(&states), Ok(()));
     }
 
     #[test]
