@@ -138,7 +138,7 @@ fn print_report(engine: &str, report: &Report) -> bool {
     for (key, kept) in &report.kept {
         println!("{key} = {}", kept.as_ref().map_or_else(|| "no reply".into(), ToString::to_string));
     }
-    match &report.linearizable.verdict {
+    match &report.linearizable {
         Verdict::Holds => {
             println!("linearizable: one order of all operations explains every reply\n");
             true

@@ -2,12 +2,12 @@
 
 use kvs_core::check::{Budget, Judge, Run, Verdict};
 use kvs_core::explore::exhaustive::{Bounds, Limits, Space, State, Step, explore, search, standing_still};
-use kvs_core::explore::{Faults, Finding, Hunt, RunCheck, first_breach, shrink};
+use kvs_core::explore::{Faults, Finding, Hunt, first_breach, shrink};
 use kvs_core::op::{KVSOperation, Key, Value};
 use kvs_core::process::NodeId;
 use kvs_core::server::Call;
 use kvs_core::sim::schedule::Schedule;
-use kvs_core::sim::{Recording, Replay};
+use kvs_core::sim::{Recording, Runner};
 use kvs_core::zoo::{Architecture, catalog};
 
 fn architecture(name: &str, options: &[(&str, &str)]) -> Architecture {
@@ -88,25 +88,21 @@ fn incremental_and_final_verdicts_agree() {
             let mut observer = ();
             let mut life = kvs_core::explore::Life::new(&hunt, seed, &mut observer);
             let _breach = life.faults();
-            let recording = life.recording().clone();
-            let until = life.replay().moment().time;
+            let recording = life.runner().recording().clone();
+            let until = life.runner().now();
 
-            let mut watch = RunCheck::new(&architecture, false);
-            let mut replay = Replay::new(&recording, &mut watch);
+            let mut runner = Runner::new(recording, &mut ());
             let mut follows = Judge::new(&architecture);
             let mut seen = 0;
-            while replay.next_moment(&recording).is_some_and(|next| next.time <= until) {
-                replay.step(&recording, &mut watch);
-                let events = watch.history().events().len();
+            while runner.has_step_by(until) {
+                runner.step(&mut ());
+                let events = runner.history().events().len();
                 if events > seen {
                     seen = events;
-                    let inputs = &recording.inputs()[..replay.inputs_done()];
-                    let run = Run::new(&architecture, replay.sim().world(), watch.history(), events, inputs);
-                    let _so_far = follows.judge(&run, Budget::LIVE);
+                    let _so_far = follows.judge(&Run::so_far(&runner), Budget::LIVE);
                 }
             }
-            let inputs = &recording.inputs()[..replay.inputs_done()];
-            let run = Run::new(&architecture, replay.sim().world(), watch.history(), seen, inputs);
+            let run = Run::so_far(&runner);
             let late = Judge::new(&architecture).judge(&run, Budget::PATIENT);
             for (followed, late) in follows.judge(&run, Budget::LIVE).into_iter().zip(late) {
                 assert_eq!(followed.guarantee, late.guarantee);
@@ -137,7 +133,7 @@ fn an_unknown_outcome_is_not_a_failure() {
         let mut observer = ();
         let mut life = kvs_core::explore::Life::new(&hunt, seed, &mut observer);
         assert_eq!(life.faults().map_err(|breach| breach.to_string()), Ok(()), "seed {seed}");
-        let history = life.watch().history();
+        let history = life.runner().history();
         let mut mistaken = Linearizability::new(Store { has_one_key: true });
         let mut numbers = vec![None; history.operations().len()];
         let name = |text: &str| text.bytes().fold(7, |sum: u32, byte| sum.wrapping_mul(31) + u32::from(byte));

@@ -9,7 +9,7 @@ use kvs_core::check::{Attempt, Budget, Judge, Run, Standing, play};
 use kvs_core::explore::{Breach, Faults, Hunt, Workload, shrink};
 use kvs_core::process::NodeId;
 use kvs_core::sim::schedule::{Level, Outcome, Schedule};
-use kvs_core::sim::{FaultKind, History, Input, Links, Recording, Replay};
+use kvs_core::sim::{FaultKind, Input, Links, Recording, Runner};
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::Architecture;
 
@@ -52,10 +52,8 @@ fn most_stores_have_levels() {
 
 /// Judges a recording up to an instant.
 fn judged(level: &Level, recording: &Recording, until: Time) -> Attempt {
-    let mut history = History::default();
-    let mut replay = Replay::new(recording, &mut history);
-    replay.advance_to(until, recording, &mut history);
-    let run = Run::so_far(recording, &replay, &history);
+    let runner = Runner::until(recording.clone(), until);
+    let run = Run::so_far(&runner);
     Attempt::new(level, &mut Judge::new(&recording.architecture), &run, Budget::PATIENT)
 }
 

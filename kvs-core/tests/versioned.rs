@@ -113,7 +113,7 @@ fn stress_runs_are_linearizable_and_reproducible_on_every_engine() {
     for engine in ["memory", "flat-file", "embedded"] {
         let run = || ServerRunner::new(&config, engine, 7).expect("an engine").run(|_| {});
         let report = run();
-        assert_eq!(report.linearizable.verdict, Verdict::Holds, "{engine}");
+        assert_eq!(report.linearizable, Verdict::Holds, "{engine}");
         assert!(report.kept.iter().all(|(_, kept)| kept.is_some()));
         for client in &report.clients {
             assert!(client.reads > 20 && client.puts > 20 && client.refused > 0, "{engine}: {client:?}");

@@ -8,7 +8,7 @@ use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 
 use super::{Budget, Judge, Run, Verdict, isolation, replicas};
-use crate::sim::{History, HistoryEvent, Recording, Replay};
+use crate::sim::{History, HistoryEvent, Recording, Replay, Runner};
 use crate::storage::smr::Eviction;
 use crate::time::Time;
 use crate::zoo::{Guarantee, Names};
@@ -42,28 +42,27 @@ pub enum AnomalyKind {
 impl Anomaly {
     /// Finds the first anomaly of a recording up to an instant. Misses anomalies that the budget doesn't suffice for.
     pub fn first(recording: &Recording, until: Time, budget: Budget) -> Option<Self> {
-        let mut history = History::default();
-        let mut replay = Replay::new(recording, &mut history);
+        let mut runner = Runner::new(recording.clone(), &mut ());
         let mut judge = Judge::new(&recording.architecture);
         let settling = replicas::settling_time(&recording.architecture);
         // The state at the last check, and whether that check came after a quiet time.
-        let (mut judged, mut events, mut was_quiet) = (replay.clone(), history.events().len(), false);
+        let (mut judged, mut events, mut was_quiet) = (runner.replay().clone(), runner.history().events().len(), false);
         loop {
-            let is_over = replay.next_moment(recording).is_none_or(|next| next.time > until);
+            let is_over = !runner.has_step_by(until);
             if is_over {
-                replay.advance_to(until, recording, &mut history);
+                runner.advance_to(until, &mut ());
             } else {
-                replay.step(recording, &mut history);
+                runner.step(&mut ());
             }
-            let is_disturbed = history.events().len() > events || replay.inputs_done() > judged.inputs_done();
-            let is_quiet = !was_quiet && replay.moment().time.since(judged.moment().time) >= settling;
+            let is_disturbed = runner.history().events().len() > events || runner.inputs().len() > judged.inputs_done();
+            let is_quiet = !was_quiet && runner.now().since(judged.moment().time) >= settling;
             if !(is_disturbed || is_quiet || is_over) {
                 continue;
             }
-            if let Some(found) = judge.anomaly(&run(recording, &replay, &history, history.events().len()), budget) {
+            if let Some(found) = judge.anomaly(&Run::so_far(&runner), budget) {
                 let at = match found.kind {
                     AnomalyKind::LostWrite => {
-                        when_lost(recording, judged, &history, events, found.at).unwrap_or(found.at)
+                        when_lost(recording, judged, runner.history(), events, found.at).unwrap_or(found.at)
                     }
                     AnomalyKind::WrongAnswer | AnomalyKind::Divergence => found.at,
                 };
@@ -72,20 +71,16 @@ impl Anomaly {
             if is_over {
                 return None;
             }
-            (judged, events, was_quiet) = (replay.clone(), history.events().len(), !is_disturbed);
+            (judged, events, was_quiet) = (runner.replay().clone(), runner.history().events().len(), !is_disturbed);
         }
     }
-}
-
-fn run<'a>(recording: &'a Recording, replay: &'a Replay, history: &'a History, events: usize) -> Run<'a> {
-    let inputs = &recording.inputs()[..replay.inputs_done()];
-    Run::new(&recording.architecture, replay.sim().world(), history, events, inputs)
 }
 
 /// Continues from a point before the loss to the step in which a write is lost. No client calls or returns in between.
 fn when_lost(recording: &Recording, mut replay: Replay, history: &History, events: usize, until: Time) -> Option<Time> {
     while replay.step(recording, &mut ()) && replay.moment().time <= until {
-        if lost_write(&run(recording, &replay, history, events)).is_some() {
+        let inputs = &recording.inputs()[..replay.inputs_done()];
+        if lost_write(&Run::new(&recording.architecture, replay.sim().world(), history, events, inputs)).is_some() {
             return Some(replay.moment().time);
         }
     }

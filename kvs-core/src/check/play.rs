@@ -4,7 +4,7 @@ use alloc::string::{String, ToString};
 
 use super::{Budget, Judge, Run, Verdict};
 use crate::server::Node;
-use crate::sim::schedule::{ExpectedVerdict, Failure, Limits, Outcome, Problem, Runner, Schedule};
+use crate::sim::schedule::{ExpectedVerdict, Failure, Interpreter, Limits, Outcome, Problem, Schedule};
 use crate::world::Observer;
 
 /// Runs a schedule to its end, and judges the run at each line that expects a verdict. The first line whose verdict is wrong becomes the
@@ -15,17 +15,17 @@ pub fn play(schedule: &Schedule, observer: &mut dyn Observer<Node>) -> Outcome {
 
 /// Runs and judges a schedule within these limits.
 pub fn play_within(limits: Limits, schedule: &Schedule, observer: &mut dyn Observer<Node>) -> Outcome {
-    let mut runner = Runner::new(schedule, observer).within(limits);
+    let mut interpreter = Interpreter::new(schedule, observer).within(limits);
     let mut judge = Judge::new(&schedule.architecture);
     let (mut judged, mut wrong) = (0, None);
-    while runner.next_line(observer) {
+    while interpreter.next_line(observer) {
         // A wrong verdict doesn't end the run, so that readers can see all of it.
-        if let Some(expected) = runner.verdicts().get(judged) {
+        if let Some(expected) = interpreter.verdicts().get(judged) {
             judged += 1;
-            wrong = wrong.or_else(|| failure(expected, &mut judge, &runner));
+            wrong = wrong.or_else(|| failure(expected, &mut judge, &interpreter));
         }
     }
-    let mut outcome = runner.finish();
+    let mut outcome = interpreter.finish();
     let is_complete = !outcome.failure.as_ref().is_some_and(|failure| failure.problem.is_limit());
     if is_complete && wrong.is_some() {
         // It comes before the line at which the run has failed.
@@ -35,10 +35,8 @@ pub fn play_within(limits: Limits, schedule: &Schedule, observer: &mut dyn Obser
 }
 
 /// Judges the run so far. Returns None if the verdict is the expected one.
-fn failure(expected: &ExpectedVerdict, judge: &mut Judge, runner: &Runner<'_>) -> Option<Failure> {
-    let (recording, replay, history) = runner.so_far();
-    let mut judgements = judge.judge(&Run::so_far(recording, replay, history), Budget::PATIENT).into_iter();
-    let judgement = judgements.find(|judgement| judgement.guarantee == expected.guarantee);
+fn failure(expected: &ExpectedVerdict, judge: &mut Judge, interpreter: &Interpreter<'_>) -> Option<Failure> {
+    let judgement = judge.judge_only(expected.guarantee, &Run::so_far(interpreter.runner()), Budget::PATIENT);
     let found = actual_verdict(expected, judgement.map(|judgement| judgement.verdict))?;
     let word = if expected.holds { "holds" } else { "broken" };
     let expected_words = format!("{} {word}", expected.guarantee.name());

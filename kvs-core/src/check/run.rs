@@ -7,7 +7,7 @@ use crate::op::Key;
 use crate::process::NodeId;
 use crate::routing::map::ShardMap;
 use crate::server::Node;
-use crate::sim::{Ended, History, HistoryEvent, Input, Operation, Recording, Replay};
+use crate::sim::{Ended, History, HistoryEvent, Input, Operation, Runner};
 use crate::sorted::{SortedMap, SortedSet};
 use crate::time::{Time, go_alike};
 use crate::world::{Moment, World};
@@ -52,10 +52,10 @@ impl<'a> Run<'a> {
         Self { architecture, world, history, events, inputs, quiet_since }
     }
 
-    /// Creates a run whose present is that of its replay, even if nothing has happened for a long time. `history` has observed all of it.
-    pub fn so_far(recording: &'a Recording, replay: &'a Replay, history: &'a History) -> Self {
-        let inputs = &recording.inputs()[..replay.inputs_done()];
-        Self::new(&recording.architecture, replay.sim().world(), history, history.events().len(), inputs)
+    /// Creates a run whose present is that of its runner, even if nothing has happened for a long time.
+    pub fn so_far(runner: &'a Runner) -> Self {
+        let history = runner.history();
+        Self::new(runner.architecture(), runner.world(), history, history.events().len(), runner.inputs())
     }
 
     /// Returns the calls and returns that have happened.

@@ -10,8 +10,8 @@ use core::fmt;
 use crate::check::{settling_time, states};
 use crate::op::{KVSOperation, KVSResponse, Key, Outcome, Value};
 use crate::process::NodeId;
-use crate::server::{Call, Node};
-use crate::sim::{Fate, History, Input, Recording, Replay};
+use crate::server::Node;
+use crate::sim::{Fate, Input, Recording, Runner};
 use crate::time::{Span, Time};
 use crate::world::{MessageStatus, Observer, Sequence, WorldEvent};
 use crate::zoo::{Architecture, Role};
@@ -78,29 +78,26 @@ impl AfterOk {
     }
 }
 
-/// Records the history, and which server has sent the last response.
+/// Records which server has sent the last response.
 #[derive(Clone, Default)]
 struct LastResponse {
-    history: History,
     responder: Option<NodeId>,
 }
 
 impl Observer<Node> for LastResponse {
-    fn saw(&mut self, now: Time, event: WorldEvent<'_, Node>) {
+    fn saw(&mut self, _now: Time, event: WorldEvent<'_, Node>) {
         if let WorldEvent::Delivered { from, message, .. } = event
             && message.as_response().is_some()
         {
             self.responder = Some(from);
         }
-        self.history.saw(now, event);
     }
 }
 
 /// A run at the moment at which a client learns that its write is done.
 #[derive(Clone)]
 struct Acknowledged {
-    recording: Recording,
-    replay: Replay,
+    runner: Runner,
     watch: LastResponse,
     key: Key,
     value: Value,
@@ -112,8 +109,8 @@ impl Acknowledged {
         let (key, value) = (Key::new("x").ok()?, Value::new("1").ok()?);
         let recording = Recording::new(architecture.clone(), seed);
         let mut watch = LastResponse::default();
-        let replay = Replay::new(&recording, &mut watch);
-        let mut run = Self { recording, replay, watch, key, value, by: NodeId(0) };
+        let runner = Runner::new(recording, &mut watch);
+        let mut run = Self { runner, watch, key, value, by: NodeId(0) };
         run.run_until(REQUESTED);
         let write = KVSOperation::Put(run.key.clone(), run.value.clone());
         let response = run.request(architecture.client_ids().next()?, write)?;
@@ -122,35 +119,28 @@ impl Acknowledged {
     }
 
     fn now(&self) -> Time {
-        self.replay.moment().time
+        self.runner.now()
     }
 
     fn run_until(&mut self, until: Time) {
-        self.replay.advance_to(until, &self.recording, &mut self.watch);
+        self.runner.advance_to(until, &mut self.watch);
     }
 
     fn act(&mut self, input: Input) {
         // A server that crashes is up, one that restarts is down, and the messages exist.
-        let _never_refused = self.replay.act(&mut self.recording, input, &mut self.watch);
+        let _never_refused = self.runner.act(input, &mut self.watch);
     }
 
     /// Sends a request, and runs until it has ended. Returns the response; None if there is none.
     fn request(&mut self, client: NodeId, op: KVSOperation) -> Option<KVSResponse> {
-        let (index, until) = (self.watch.history.operations().len(), self.now() + PATIENCE);
-        self.act(Input::Call { client, call: Call { op, to: None }.into() });
-        loop {
-            let ended = self.watch.history.operations().get(index).and_then(|operation| operation.ended.as_ref());
-            if let Some(ended) = ended {
-                return if let Outcome::Ok(response) = &ended.outcome { Some(response.clone()) } else { None };
-            }
-            if self.now() > until || !self.replay.step(&self.recording, &mut self.watch) {
-                return None;
-            }
+        match self.runner.call(client, op, PATIENCE, &mut self.watch)? {
+            Outcome::Ok(response) => Some(response),
+            _ => None,
         }
     }
 
     fn measure(&self) -> Option<AfterOk> {
-        let architecture = &self.recording.architecture;
+        let architecture = self.runner.architecture();
         // The server that sent the acknowledgment comes first: if no crash loses the write, its run is shown.
         let others = architecture.server_ids().filter(|server| *server != self.by);
         let others = others.filter(|server| architecture.role(*server) != Role::ViewService);
@@ -177,13 +167,13 @@ impl Acknowledged {
 
     /// Returns the time until a server other than this one has the value. None if none gets it.
     fn until_copied(mut self, server: NodeId) -> Option<Span> {
-        let (acknowledged, limit) = (self.now(), settling_time(&self.recording.architecture));
-        let others: Vec<NodeId> = self.recording.architecture.server_ids().filter(|other| *other != server).collect();
+        let (acknowledged, limit) = (self.now(), settling_time(self.runner.architecture()));
+        let others: Vec<NodeId> = self.runner.architecture().server_ids().filter(|other| *other != server).collect();
         let mut after = Span::ZERO;
         while after <= limit {
             after = after + LOOK_EVERY;
             self.run_until(acknowledged + after);
-            let world = self.replay.sim().world();
+            let world = self.runner.world();
             let has_it = |other: &NodeId| {
                 world.node(*other).as_server().is_some_and(|server| self.is_in(&server.read(&self.key)))
             };
@@ -206,16 +196,16 @@ impl Acknowledged {
         self.run_until(self.now() + DOWN);
         self.act(Input::Restart(server));
         self.settle();
-        let reader = self.recording.architecture.client_ids().last()?;
+        let reader = self.runner.architecture().client_ids().last()?;
         let response = self.request(reader, KVSOperation::Get(self.key.clone()))?;
         let keeps = self.is_in(&response);
-        Some((keeps, CrashRun { recording: self.recording, at: REQUESTED }))
+        Some((keeps, CrashRun { recording: self.runner.recording().clone(), at: REQUESTED }))
     }
 
     /// Returns the messages from a server to others that are on their way.
     fn sent_by(&self, server: NodeId) -> Vec<Sequence> {
-        let envelopes = self.replay.sim().world().in_flight();
-        let is_lost = |from: NodeId, to: NodeId| from == server && self.recording.architecture.is_server(to);
+        let envelopes = self.runner.world().in_flight();
+        let is_lost = |from: NodeId, to: NodeId| from == server && self.runner.architecture().is_server(to);
         let lost = envelopes.iter().filter(|(_, status, envelope)| {
             // A crash drops those that still wait for its disk.
             *status != MessageStatus::Parked && is_lost(envelope.from, envelope.to)
@@ -229,11 +219,11 @@ impl Acknowledged {
 
     /// Runs until all servers have had the same data for a second, or for as long as they may take.
     fn settle(&mut self) {
-        let until = self.now() + settling_time(&self.recording.architecture).max(Span::from_secs(1));
+        let until = self.now() + settling_time(self.runner.architecture()).max(Span::from_secs(1));
         let mut equal_since = None;
         while self.now() < until {
             self.run_until(self.now() + LOOK_EVERY);
-            let are_equal = states(self.replay.sim().world()) <= 1;
+            let are_equal = states(self.runner.world()) <= 1;
             equal_since = are_equal.then(|| equal_since.unwrap_or(self.now()));
             if equal_since.is_some_and(|since| self.now().since(since) >= Span::from_secs(1)) {
                 return;

@@ -8,7 +8,7 @@ use crate::check::{Budget, Judge, Judgement, Run, states};
 use crate::op::{KVSOperation, Key, Outcome, Value};
 use crate::process::NodeId;
 use crate::server::Node;
-use crate::sim::{Ended, History, Input, Operation, Recording, Replay};
+use crate::sim::{Ended, History, Input, Operation, Recording, Runner};
 use crate::sorted::SortedMap;
 use crate::time::{Span, Time};
 use crate::world::{Observer, WorldEvent};
@@ -93,21 +93,24 @@ pub struct Point {
 impl Figures {
     /// Replays a run up to an instant and measures it, with one point of each series per interval `every`.
     pub fn of(recording: &Recording, until: Time, every: Span) -> Self {
+        let (figures, _) = Self::with_runner(recording.clone(), until, every);
+        figures
+    }
+
+    /// Like [`Self::of`], and returns the run, which can go on.
+    pub(super) fn with_runner(recording: Recording, until: Time, every: Span) -> (Self, Runner) {
         let every = every.max(Span::from_ms(1));
         let mut watch = MessageCounter::default();
-        let mut replay = Replay::new(recording, &mut watch);
+        let mut runner = Runner::new(recording, &mut watch);
         let mut convergence = Vec::new();
         let mut at = Time::ZERO;
         while at < until {
             at = (at + every).min(until);
-            replay.advance_to(at, recording, &mut watch);
-            convergence.push(Some(Point { value: states(replay.sim().world()) as u64, at }));
+            runner.advance_to(at, &mut watch);
+            convergence.push(Some(Point { value: states(runner.world()) as u64, at }));
         }
-        let MessageCounter { history, messages } = watch;
-        let inputs = &recording.inputs()[..replay.inputs_done()];
-        let run = Run::so_far(recording, &replay, &history);
-        let judgements = Judge::new(&recording.architecture).judge(&run, Budget::LIVE);
-        let (asked, reads) = (asked(inputs, &history), reads(&history));
+        let judgements = Judge::new(runner.architecture()).judge(&Run::so_far(&runner), Budget::LIVE);
+        let (asked, reads) = (asked(runner.inputs(), runner.history()), reads(runner.history()));
         let mut series = Measure::ALL.map(|_| vec![None; convergence.len()]);
         series[Measure::Availability as usize] = availability(&asked, every, until, convergence.len());
         for ask in &asked {
@@ -123,9 +126,9 @@ impl Figures {
         series[Measure::Convergence as usize] = convergence;
         let count =
             |what: fn(&Outcome) -> bool| asked.iter().filter(|ask| ask.outcome().is_some_and(what)).count() as u64;
-        Self {
+        let figures = Self {
             judgements,
-            served: served(recording, &history, until),
+            served: served(runner.recording(), runner.history(), until),
             asked: asked.len() as u64,
             answered: count(Outcome::is_success),
             failed: count(|outcome| !outcome.is_success() && !is_unknown(outcome)),
@@ -134,10 +137,11 @@ impl Figures {
             reads: reads.len() as u64,
             stale: reads.iter().filter(|read| read.age > Span::ZERO).count() as u64,
             staleness: reads.iter().map(|read| read.age).max().unwrap_or(Span::ZERO),
-            messages,
+            messages: watch.messages,
             every,
             series,
-        }
+        };
+        (figures, runner)
     }
 
     /// Returns a measure over time: one point per interval [`every`](Self::every), from the beginning; None where there was nothing to
@@ -157,17 +161,15 @@ impl Figures {
     }
 }
 
-/// Records the history and counts messages.
+/// Counts messages.
 #[derive(Default)]
 struct MessageCounter {
-    history: History,
     messages: u64,
 }
 
 impl Observer<Node> for MessageCounter {
-    fn saw(&mut self, now: Time, event: WorldEvent<'_, Node>) {
+    fn saw(&mut self, _now: Time, event: WorldEvent<'_, Node>) {
         self.messages += u64::from(matches!(event, WorldEvent::Sent { .. }));
-        self.history.saw(now, event);
     }
 }
 

@@ -8,7 +8,7 @@ use alloc::vec::Vec;
 use super::figures::Percentiles;
 use crate::process::NodeId;
 use crate::server::{ClientOptions, OpenTraffic};
-use crate::sim::schedule::{Line, Runner, Schedule, Statement};
+use crate::sim::schedule::{Interpreter, Line, Schedule, Statement};
 use crate::sim::{History, Input, Operation, Recording};
 use crate::time::{Span, Time};
 use crate::world::LoadOptions;
@@ -87,18 +87,18 @@ pub fn schedule(store: &Architecture, rate: u32) -> Schedule {
 /// Runs a store at one rate and measures it.
 pub fn measure(store: &Architecture, rate: u32) -> LoadPoint {
     let schedule = schedule(store, rate);
-    let mut runner = Runner::new(&schedule, &mut ());
-    let mut efforts = efforts(store, &runner);
-    while runner.next_line(&mut ()) {
+    let mut interpreter = Interpreter::new(&schedule, &mut ());
+    let mut efforts = efforts(store, &interpreter);
+    while interpreter.next_line(&mut ()) {
         // The last line is the measurement.
-        if runner.line().is_some() {
-            efforts = self::efforts(store, &runner);
+        if interpreter.line().is_some() {
+            efforts = self::efforts(store, &interpreter);
         }
     }
-    for (before, after) in efforts.iter_mut().zip(self::efforts(store, &runner)) {
+    for (before, after) in efforts.iter_mut().zip(self::efforts(store, &interpreter)) {
         *before = Effort { worked: after.worked - before.worked, ..after };
     }
-    let outcome = runner.finish();
+    let outcome = interpreter.finish();
     let from = Time::ZERO + BEGINS + GROWS;
     let latencies = latencies(&outcome.history, from);
     let operations = outcome.history.operations();
@@ -128,8 +128,8 @@ fn a_second(count: u64) -> u32 {
 }
 
 /// Returns how long each server has worked so far.
-fn efforts(store: &Architecture, runner: &Runner<'_>) -> Vec<Effort> {
-    let world = runner.sim().world();
+fn efforts(store: &Architecture, interpreter: &Interpreter<'_>) -> Vec<Effort> {
+    let world = interpreter.runner().world();
     let effort = |server| Effort {
         server,
         worked: world.time_worked(server),

@@ -36,7 +36,7 @@ use crate::check::{Anomaly, AnomalyKind, Budget, Judge, Proof, Run, Verdict, hav
 use crate::process::NodeId;
 use crate::server::{Message, Node, ProgramMessage};
 use crate::sim::schedule::{Line, Schedule, Statement};
-use crate::sim::{History, HistoryEvent, Recording, Replay};
+use crate::sim::{HistoryEvent, Recording, Runner};
 use crate::time::Time;
 use crate::world::{Observer, WorldEvent};
 use crate::zoo::{Architecture, Guarantee, Names};
@@ -85,6 +85,11 @@ pub struct Finding {
 }
 
 impl Finding {
+    /// Creates the finding of a run in which the violation has just been detected.
+    pub fn new(breach: Breach, runner: &Runner) -> Self {
+        Self { breach, recording: runner.recording().clone(), at: runner.now() }
+    }
+
     /// Returns the run as a schedule that ends when the guarantee breaks, and that expects this.
     pub fn schedule(&self) -> Schedule {
         let mut schedule = Schedule::from_recording(&self.recording);
@@ -104,9 +109,8 @@ impl Finding {
             Guarantee::Convergence => AnomalyKind::Divergence,
             _ => AnomalyKind::WrongAnswer,
         };
-        let mut history = History::default();
-        Replay::new(&self.recording, &mut history).advance_to(self.at, &self.recording, &mut history);
-        let (_, subject) = last_answer(history.events(), &proof.operations)?;
+        let runner = Runner::until(self.recording.clone(), self.at);
+        let (_, subject) = last_answer(runner.history().events(), &proof.operations)?;
         Some(Anomaly { kind, operations: proof.operations.clone(), subject, guarantee: *guarantee, at: self.at })
     }
 
@@ -166,7 +170,6 @@ pub struct RunCheck {
     watches_inside: bool,
     /// The only guarantee to check. None if all that the store claims are checked.
     goal: Option<Guarantee>,
-    history: History,
     judge: Judge,
     judged: usize,
     /// The first failure of a program from outside.
@@ -185,7 +188,6 @@ impl RunCheck {
             invariants: Invariants::new(architecture),
             watches_inside,
             goal: None,
-            history: History::default(),
             judge: Judge::new(architecture),
             judged: 0,
             failed: None,
@@ -199,11 +201,6 @@ impl RunCheck {
         Self { goal: Some(goal), ..Self::new(architecture, false) }
     }
 
-    /// The calls and returns so far.
-    pub fn history(&self) -> &History {
-        &self.history
-    }
-
     /// The invariants.
     pub fn invariants(&self) -> &Invariants {
         &self.invariants
@@ -215,23 +212,23 @@ impl RunCheck {
     }
 
     /// Checks the invariants, and the guarantees if an operation has ended. Must be called after every event and input.
-    pub fn after_step(&mut self, recording: &Recording, replay: &Replay) -> Result<(), Breach> {
+    pub fn after_step(&mut self, runner: &Runner) -> Result<(), Breach> {
         if let Some(failed) = self.failed.take() {
             return Err(Breach::Invariant(failed));
         }
         if self.watches_inside {
-            self.invariants.after_step(replay.sim().world()).map_err(Breach::Invariant)?;
+            self.invariants.after_step(runner.world()).map_err(Breach::Invariant)?;
         }
-        let new = &self.history.events()[self.judged..];
+        let new = &runner.history().events()[self.judged..];
         let has_returned = new.iter().any(|event| matches!(event, HistoryEvent::Returned(_)));
-        self.judged = self.history.events().len();
-        if has_returned { self.judge(recording, replay) } else { Ok(()) }
+        self.judged = runner.history().events().len();
+        if has_returned { self.judge(runner) } else { Ok(()) }
     }
 
     /// Checks whether servers have sent more messages than the task of a user's program allows.
-    fn count_messages(&self, time: Time) -> Result<(), Breach> {
+    fn count_messages(&self, runner: &Runner) -> Result<(), Breach> {
         let allowed = self.architecture.task.messages;
-        let requests = u32::try_from(self.history.operations().len()).unwrap_or(u32::MAX);
+        let requests = u32::try_from(runner.history().operations().len()).unwrap_or(u32::MAX);
         if allowed == 0 || self.messages <= allowed.saturating_mul(requests) {
             return Ok(());
         }
@@ -239,18 +236,18 @@ impl RunCheck {
         let what = format!(
             "servers sent {messages} messages for {requests} requests; on average, {allowed} are allowed for each"
         );
-        Err(Breach::Invariant(Violation { id: TOO_MANY_MESSAGES, time, node: NodeId::OUTSIDE, what }))
+        Err(Breach::Invariant(Violation { id: TOO_MANY_MESSAGES, time: runner.now(), node: NodeId::OUTSIDE, what }))
     }
 
     /// Whether all servers have equal data, which includes every acknowledged write, and agree on who belongs to the cluster.
-    pub fn have_caught_up(&self, recording: &Recording, replay: &Replay) -> bool {
-        let run = Run::so_far(recording, replay, &self.history);
+    pub fn have_caught_up(&self, runner: &Runner) -> bool {
+        let run = Run::so_far(runner);
         have_caught_up(&run) && (!self.watches_inside || self.invariants.are_quiet(run.world))
     }
 
     /// Checks the guarantees on the history so far.
-    pub fn judge(&mut self, recording: &Recording, replay: &Replay) -> Result<(), Breach> {
-        let run = Run::so_far(recording, replay, &self.history);
+    pub fn judge(&mut self, runner: &Runner) -> Result<(), Breach> {
+        let run = Run::so_far(runner);
         if let Some(goal) = self.goal {
             let judgement = self.judge.judge_only(goal, &run, Budget::LIVE);
             return match judgement.map(|judgement| judgement.verdict) {
@@ -270,7 +267,6 @@ impl Observer<Node> for RunCheck {
         if self.watches_inside {
             self.invariants.saw(now, event);
         }
-        self.history.saw(now, event);
         if let WorldEvent::Sent { from, to, .. } = event
             && self.architecture.is_server(from)
             && self.architecture.is_server(to)
@@ -302,25 +298,18 @@ pub fn first_breach_of(goal: Guarantee, recording: &Recording, until: Time) -> O
 
 fn first_found(mut watch: RunCheck, recording: &Recording, until: Time) -> Option<Finding> {
     const STEPS_MAX: u32 = 1_000_000;
-    let mut replay = Replay::new(recording, &mut watch);
-    let found = |breach, replay: &Replay| {
-        let at = replay.moment().time;
-        Some(Finding { breach, recording: recording.clone(), at })
-    };
+    let mut runner = Runner::new(recording.clone(), &mut watch);
     for _ in 0..STEPS_MAX {
-        if let Err(breach) = watch.after_step(recording, &replay) {
-            return found(breach, &replay);
+        if let Err(breach) = watch.after_step(&runner) {
+            return Some(Finding::new(breach, &runner));
         }
-        if replay.next_moment(recording).is_none_or(|next| next.time > until) {
+        if !runner.has_step_by(until) {
             break;
         }
-        replay.step(recording, &mut watch);
+        runner.step(&mut watch);
     }
-    replay.advance_to(until, recording, &mut watch);
-    match watch.judge(recording, &replay) {
-        Err(breach) => found(breach, &replay),
-        Ok(()) => None,
-    }
+    runner.advance_to(until, &mut watch);
+    Some(Finding::new(watch.judge(&runner).err()?, &runner))
 }
 
 /// The progress of a search.

@@ -10,7 +10,7 @@ pub use super::{FaultScenario, Share};
 use super::{Figures, ScenarioRun};
 use crate::check::{Budget, Judge, Judgement, Run, Verdict, settling_time};
 use crate::server::Traffic;
-use crate::sim::{History, Input, Recording, Replay};
+use crate::sim::{Input, Recording};
 use crate::time::{Span, Time};
 use crate::zoo::{Architecture, Guarantee};
 
@@ -160,15 +160,12 @@ pub fn worst(
 /// Runs a store under a fault scenario and judges it.
 pub fn trial(architecture: &Architecture, scenario: FaultScenario, seed: u64) -> Trial {
     let recording = ScenarioRun::new(scenario, seed).recording_with(architecture, traffic());
-    let Figures { served, messages, answered, latency, .. } =
-        Figures::of(&recording, ScenarioRun::FAULTS_UNTIL, ScenarioRun::LENGTH);
-    let mut history = History::default();
-    let mut replay = Replay::new(&recording, &mut history);
+    let (Figures { served, messages, answered, latency, .. }, mut runner) =
+        Figures::with_runner(recording.clone(), ScenarioRun::FAULTS_UNTIL, ScenarioRun::LENGTH);
     // Open requests are answered or time out; then replicas get time to settle.
-    let end = READ_UNTIL + Span::from_secs(20) + settling_time(architecture);
-    replay.advance_to(end, &recording, &mut history);
-    let run = Run::so_far(&recording, &replay, &history);
-    let judgements = Judge::new(&recording.architecture).judge(&run, Budget { steps: 2_000_000, ..Budget::LIVE });
+    runner.advance_to(READ_UNTIL + Span::from_secs(20) + settling_time(architecture), &mut ());
+    let budget = Budget { steps: 2_000_000, ..Budget::LIVE };
+    let judgements = Judge::new(runner.architecture()).judge(&Run::so_far(&runner), budget);
     let (level, is_sure) = level(&judgements);
     let durable = judgements.iter().find(|judgement| judgement.guarantee == Guarantee::Durability);
     let durable = durable.and_then(|judgement| match judgement.verdict {

@@ -1,8 +1,8 @@
 //! Simulation runs: user inputs, client histories, traces, recordings and schedules.
 //!
 //! A [`Sim`] is a world of server and client nodes, together with the user's rules for messages. A [`Recording`] has all that is needed to
-//! repeat a run: the architecture, the seed, and the inputs with their moments. A [`Replay`] follows a recording. [`History`] and [`Trace`]
-//! observe a run. [`first_difference`] compares two traces.
+//! repeat a run: the architecture, the seed, and the inputs with their moments. A [`Replay`] follows a recording, and a [`Runner`] also keeps its
+//! [`History`]. A [`Trace`] has all events. [`first_difference`] compares two traces.
 
 mod difference;
 pub mod export;
@@ -10,6 +10,7 @@ mod faults;
 mod history;
 mod input;
 mod recording;
+mod runner;
 pub mod schedule;
 mod trace;
 
@@ -31,6 +32,7 @@ pub use faults::FaultKind;
 pub use history::{Ended, History, HistoryEvent, Operation, RecentHistory};
 pub use input::{Fate, Input, Links, Pattern, Real, Refusal, SLOWEST, SPEEDS};
 pub use recording::{Recording, Replay};
+pub use runner::Runner;
 pub use trace::{Entry, Trace, TraceHash, What, describe, summarize};
 
 /// A rule for messages that are sent from now on: hold every matching message, or drop the next one.

@@ -138,7 +138,7 @@ impl Replay {
 
     /// Executes all inputs and events up to and including `until`.
     pub fn advance_to(&mut self, until: Time, recording: &Recording, observer: &mut dyn Observer<Node>) {
-        self.advance_to_moment(Moment { time: until, events: u32::MAX }, recording, observer);
+        self.advance_to_moment(until.into(), recording, observer);
     }
 
     /// Returns the later inputs. Up to and including `until`, random traffic is replaced by the requests that it makes, so that a run with a
@@ -160,7 +160,7 @@ impl Replay {
             inputs.extend(calls.map(|call| (Moment { time, events: events.saturating_sub(1) }, call)));
         }
         if let Some(traffic) = self.traffic(recording) {
-            inputs.push((Moment { time: until, events: u32::MAX }, Input::Traffic(Some(traffic))));
+            inputs.push((until.into(), Input::Traffic(Some(traffic))));
         }
         inputs.extend_from_slice(rest);
         inputs

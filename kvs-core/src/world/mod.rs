@@ -43,6 +43,13 @@ pub struct Moment {
     pub events: u32,
 }
 
+impl From<Time> for Moment {
+    /// Returns the end of an instant, after all its events.
+    fn from(time: Time) -> Self {
+        Self { time, events: u32::MAX }
+    }
+}
+
 impl Moment {
     /// Returns the moment after one more event, which is due at `at`.
     fn after_event(self, at: Time) -> Self {

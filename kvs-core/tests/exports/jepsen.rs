@@ -401,8 +401,8 @@ fn exported_random_runs_get_the_same_verdict() {
             let mut nobody = ();
             let mut life = Life::new(&hunt, seed, &mut nobody);
             let _breach = life.faults();
-            let (world, recording) = (life.replay().sim().world(), life.recording());
-            let [own, back] = verdicts(&recording.architecture, world, life.watch().history(), recording.inputs());
+            let (world, recording) = (life.runner().world(), life.runner().recording());
+            let [own, back] = verdicts(&recording.architecture, world, life.runner().history(), recording.inputs());
             assert_eq!(own, back, "{name} {options:?} {seed}");
             if own == "broken" {
                 broken.insert(name);

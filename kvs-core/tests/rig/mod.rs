@@ -309,10 +309,7 @@ pub(crate) fn simulate_hunt(hunt: &Hunt, seed: u64, mix: Mix, sights: &mut Sight
     if hunt.judges_liveness {
         outcome = outcome.and_then(|()| check_after_recovery(&life));
     }
-    let result = outcome.map_err(|breach| {
-        let at = life.replay().moment().time;
-        Box::new(Finding { breach, recording: life.recording().clone(), at })
-    });
+    let result = outcome.map_err(|breach| Box::new(Finding::new(breach, life.runner())));
     let is_undecided = !life.watch().out_of_budget().is_empty();
     sights.undecided.extend(is_undecided.then_some(seed));
     *sights.worlds.entry(mix).or_default() += 1;
@@ -322,17 +319,17 @@ pub(crate) fn simulate_hunt(hunt: &Hunt, seed: u64, mix: Mix, sights: &mut Sight
 /// Checks what must hold after the phase without faults.
 fn check_after_recovery(life: &Life<'_>) -> Result<(), Breach> {
     let broken = |id, what: String| {
-        let time = life.replay().moment().time;
+        let time = life.runner().now();
         Err(Breach::Invariant(Violation { id, time, node: NodeId(0), what }))
     };
-    let recording = life.recording();
-    if is_stuck(&recording.architecture, life.replay().sim().world()) {
+    let recording = life.runner().recording();
+    if is_stuck(&recording.architecture, life.runner().world()) {
         return Ok(());
     }
-    if let Some(open) = life.watch().history().operations().iter().find(|operation| operation.ended.is_none()) {
+    if let Some(open) = life.runner().history().operations().iter().find(|operation| operation.ended.is_none()) {
         return broken("liveness", format!("{} got no reply", open.op()));
     }
-    life.watch().invariants().when_quiet(life.replay().sim().world()).map_err(Breach::Invariant)
+    life.watch().invariants().when_quiet(life.runner().world()).map_err(Breach::Invariant)
 }
 
 /// Formats a violation with the schedule that reproduces it.

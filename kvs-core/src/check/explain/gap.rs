@@ -141,7 +141,7 @@ impl Gap {
         had.sort_unstable();
         had.dedup();
         if had.is_empty() {
-            return trail.receivers().is_empty().then(|| Self::Unsent { holders: had, node, why: Unsent::NotYet });
+            return trail.receivers().is_empty().then_some(Self::Unsent { holders: had, node, why: Unsent::NotYet });
         }
         let (mut linked, mut cut, mut crashed) = (Vec::new(), Vec::new(), Vec::new());
         for holder in had {

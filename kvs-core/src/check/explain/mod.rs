@@ -91,15 +91,16 @@ impl Explanation {
     pub fn within(recording: &Recording, anomaly: &Anomaly, events: u64) -> Option<Self> {
         let architecture = &recording.architecture;
         let Original { steps, run, mut answers } = Original::new(recording, anomaly);
-        let last_moment = run.replay.moment();
-        let operations = run.history.operations().to_vec();
+        let last_moment = run.world().moment();
+        let operations = run.runner.history().operations().to_vec();
         let asked = operations.get(anomaly.subject)?;
         let (anomaly, claim) = judge(&run, anomaly);
         let names = Names::new(architecture);
         // The client can have called its next operation in the same step.
-        let last = run.history.events().iter().position(|event| *event == HistoryEvent::Returned(anomaly.subject));
+        let last =
+            run.runner.history().events().iter().position(|event| *event == HistoryEvent::Returned(anomaly.subject));
         let told = last.map_or(usize::MAX, |last| last + 1);
-        let isolation = architecture.transactions().and_then(|_| isolation::broken(&run.history, told, &names));
+        let isolation = architecture.transactions().and_then(|_| isolation::broken(run.runner.history(), told, &names));
         let contradiction = match isolation {
             Some((_, found)) => {
                 Contradiction::NotIsolated { what: found.proof.what, kind: found.kind, missed: found.missed }
@@ -200,7 +201,7 @@ fn lost(recording: &Recording, operations: &[Operation], (read, write): (usize, 
 /// Judges the whole run up to the anomaly, because the check that found the anomaly may have looked at one key only. Also returns the faults
 /// that end the store's claim about the guarantee, if there is such a claim.
 fn judge(run: &Rerun, anomaly: &Anomaly) -> (Anomaly, Option<SortedSet<zoo::Fault>>) {
-    let (run, mut judge) = (run.run(), Judge::new(&run.recording.architecture));
+    let (run, mut judge) = (run.run(), Judge::new(run.runner.architecture()));
     let same = judge.anomaly(&run, Budget::LIVE);
     let same = same.filter(|found| (found.subject, found.kind) == (anomaly.subject, anomaly.kind));
     let anomaly = Anomaly { at: anomaly.at, ..same.unwrap_or_else(|| anomaly.clone()) };

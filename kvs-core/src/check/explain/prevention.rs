@@ -181,7 +181,7 @@ impl<'a> Case<'a> {
         match self.anomaly.kind {
             AnomalyKind::LostWrite => run.has_lost(asked.subject),
             AnomalyKind::WrongAnswer | AnomalyKind::Divergence => {
-                let (mut judge, run) = (Judge::new(&run.recording.architecture), run.run());
+                let (mut judge, run) = (Judge::new(run.runner.architecture()), run.run());
                 judge.follow(&run);
                 judge.verdict(self.anomaly.guarantee, &run, Budget::LIVE).is_broken()
             }
@@ -204,7 +204,7 @@ impl<'a> Case<'a> {
 
     /// Whether the store of a run guarantees what the anomaly breaks, under the faults of the run, and has broken none of its guarantees.
     fn is_kept(&self, run: &Rerun, asked: Asked) -> bool {
-        let (judge, run_now) = (&mut Judge::new(&run.recording.architecture), run.run());
+        let (judge, run_now) = (&mut Judge::new(run.runner.architecture()), run.run());
         let claim = judge.claim(&run_now, self.anomaly.guarantee);
         let holds = match self.anomaly.kind {
             AnomalyKind::LostWrite => survives(run, asked.subject),
@@ -225,7 +225,7 @@ impl Prevention {
             write: run.outcome(asked.write).cloned(),
             known: asked.known.and_then(|known| run.outcome(known).cloned()),
             answer: run.outcome(asked.subject).cloned(),
-            recording: run.recording,
+            recording: run.runner.finish().0,
         }
     }
 }
@@ -239,7 +239,7 @@ fn survives(run: &Rerun, write: OperationRef) -> bool {
     let restarts = run.world().node_ids().map(Input::Restart);
     for input in [Input::Traffic(None), Input::HealAll].into_iter().chain(restarts) {
         // A server that is up can't restart.
-        let _refused = later.replay.act(&mut later.recording, input, &mut later.history);
+        let _refused = later.runner.act(input, &mut ());
     }
     let until = run.world().now() + PATIENCE;
     while later.step(until) {}

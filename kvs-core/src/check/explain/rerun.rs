@@ -11,7 +11,7 @@ use crate::op::Outcome;
 use crate::process::NodeId;
 use crate::routing::view::View;
 use crate::server::Node;
-use crate::sim::{History, HistoryEvent, Input, Operation, Pattern, Recording, Replay};
+use crate::sim::{HistoryEvent, Input, Operation, Pattern, Recording, Runner};
 use crate::time::{Span, Time};
 use crate::world::{MessageStatus, Moment, Sequence, World};
 use crate::zoo::Architecture;
@@ -50,9 +50,7 @@ pub(super) type About = Option<(Pattern, usize)>;
 /// A replay in progress.
 #[derive(Clone)]
 pub(super) struct Rerun {
-    pub(super) recording: Recording,
-    pub(super) replay: Replay,
-    pub(super) history: History,
+    pub(super) runner: Runner,
     /// How much later inputs come than in the original run.
     pub(super) delay: Span,
     /// The number of events after which the replay stops.
@@ -61,10 +59,7 @@ pub(super) struct Rerun {
 
 impl Rerun {
     pub(super) fn new(architecture: Architecture, seed: u64, events_max: u64) -> Self {
-        let recording = Recording::new(architecture, seed);
-        let mut history = History::default();
-        let replay = Replay::new(&recording, &mut history);
-        Self { recording, replay, history, delay: Span::ZERO, events_max }
+        Self { runner: Runner::new(Recording::new(architecture, seed), &mut ()), delay: Span::ZERO, events_max }
     }
 
     /// Continues to the moment of an input and repeats it. Leaves out inputs that are impossible in this run.
@@ -77,20 +72,20 @@ impl Rerun {
             }
             // It follows the newest view, even if this run is without an earlier one.
             (Input::View { view, to }, _) => {
-                let epoch = self.replay.sim().newest_view().map_or(view.epoch, |newest| newest.epoch + 1);
+                let epoch = self.runner.sim().newest_view().map_or(view.epoch, |newest| newest.epoch + 1);
                 Input::View { view: View { epoch, ..view.clone() }, to: to.clone() }
             }
             (input, _) => input.clone(),
         };
-        let _refused = self.replay.act(&mut self.recording, input, &mut self.history);
+        let _refused = self.runner.act(input, &mut ());
     }
 
     /// Continues to the moment of an input, and waits for the answers that came before it.
     fn advance_before(&mut self, step: &Step) {
         let due = Moment { time: step.at.time + self.delay, ..step.at };
-        while self.replay.next_moment(&self.recording).is_some_and(|next| next <= due) && self.step(due.time) {}
+        while self.runner.has_step_by(due) && self.step(due.time) {}
         if !self.is_cut_short() {
-            self.replay.advance_to_moment(due, &self.recording, &mut self.history);
+            self.runner.advance_to(due, &mut ());
         }
         for operation in &step.after {
             while self.outcome(*operation).is_none() && self.step(due.time + PATIENCE) {}
@@ -100,8 +95,8 @@ impl Rerun {
 
     /// Executes the next event, if it is due by this instant.
     pub(super) fn step(&mut self, until: Time) -> bool {
-        let is_due = self.replay.next_moment(&self.recording).is_some_and(|next| next.time <= until);
-        is_due && !self.is_cut_short() && self.replay.step(&self.recording, &mut self.history)
+        let is_due = self.runner.has_step_by(until);
+        is_due && !self.is_cut_short() && self.runner.step(&mut ())
     }
 
     /// Whether the replay has stopped because it took too many events.
@@ -110,17 +105,17 @@ impl Rerun {
     }
 
     pub(super) fn world(&self) -> &World<Node> {
-        self.replay.sim().world()
+        self.runner.world()
     }
 
     /// Returns the run up to now, for the judge.
     pub(super) fn run(&self) -> Run<'_> {
-        Run::so_far(&self.recording, &self.replay, &self.history)
+        Run::so_far(&self.runner)
     }
 
     /// Returns an operation of this run, with its index in the history.
     fn operation(&self, wanted: OperationRef) -> Option<(usize, &Operation)> {
-        let operations = self.history.operations().iter().enumerate();
+        let operations = self.runner.history().operations().iter().enumerate();
         operations.filter(|(_, operation)| operation.client() == wanted.client).nth(wanted.nth)
     }
 
@@ -149,36 +144,36 @@ pub(super) struct Original {
 impl Original {
     /// Replays a recording up to an anomaly.
     pub(super) fn new(recording: &Recording, anomaly: &Anomaly) -> Self {
-        let mut run = Rerun::new(recording.architecture.clone(), recording.seed, u64::MAX);
-        run.recording = recording.clone();
+        let runner = Runner::new(recording.clone(), &mut ());
+        let mut run = Rerun { runner, delay: Span::ZERO, events_max: u64::MAX };
         let mut answers = Answers::new(recording.architecture.servers);
         let (mut steps, mut ended, mut events) = (Vec::new(), Vec::new(), 0);
         // Later events and inputs of the same instant don't count.
-        while !shows(&run, anomaly) && run.replay.next_moment(recording).is_some_and(|next| next.time <= anomaly.at) {
-            if let Some((at, input)) = run.replay.next_input(recording).filter(|(_, input)| !input.makes_requests()) {
+        while !shows(&run, anomaly) && run.runner.has_step_by(anomaly.at) {
+            if let Some((at, input)) = &run.runner.next_input().filter(|(_, input)| !input.makes_requests()) {
                 let about = match input {
                     Input::Message { id, .. } => describe(run.world(), *id),
                     _ => None,
                 };
                 steps.push(Step { at: *at, input: input.clone(), after: core::mem::take(&mut ended), about });
             }
-            answers.now = run.replay.next_moment(recording).unwrap_or_default();
-            run.replay.step(recording, &mut (&mut run.history, &mut answers));
-            let operations = run.history.operations();
-            for event in &run.history.events()[events..] {
+            answers.now = run.runner.next_moment().unwrap_or_default();
+            run.runner.step(&mut answers);
+            let operations = run.runner.history().operations();
+            for event in &run.runner.history().events()[events..] {
                 match event {
                     HistoryEvent::Returned(index) => ended.push(OperationRef::of(operations, *index)),
                     HistoryEvent::Called(index) => {
-                        let Some(input) = run.replay.sim().call_of(&operations[*index].request) else { continue };
-                        let (at, after) = (run.replay.moment(), core::mem::take(&mut ended));
+                        let Some(input) = run.runner.sim().call_of(&operations[*index].request) else { continue };
+                        let (at, after) = (run.runner.world().moment(), core::mem::take(&mut ended));
                         steps.push(Step { at, input, after, about: None });
                     }
                 }
             }
-            events = run.history.events().len();
+            events = run.runner.history().events().len();
         }
         if !shows(&run, anomaly) {
-            run.replay.advance_to(anomaly.at, recording, &mut (&mut run.history, &mut answers));
+            run.runner.advance_to(anomaly.at, &mut answers);
         }
         Self { steps, run, answers }
     }
@@ -189,7 +184,7 @@ fn shows(run: &Rerun, anomaly: &Anomaly) -> bool {
     if run.world().now() < anomaly.at {
         return false;
     }
-    let Some(subject) = run.history.operations().get(anomaly.subject) else { return false };
+    let Some(subject) = run.runner.history().operations().get(anomaly.subject) else { return false };
     match anomaly.kind {
         AnomalyKind::WrongAnswer => subject.ended.is_some(),
         AnomalyKind::LostWrite => replicas::has_lost(&run.run(), anomaly.subject),

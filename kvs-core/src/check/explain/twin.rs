@@ -37,7 +37,7 @@ impl<'a> Translation<'a> {
             let after = step.after.iter().map(|operation| self.operation(*operation)).collect();
             let mut after = Some(after);
             for (input, about) in self.translate(step)? {
-                if matches!(input, Input::Call { .. }) && run.replay.sim().check(&input).is_err() {
+                if matches!(input, Input::Call { .. }) && run.runner.sim().check(&input).is_err() {
                     return None;
                 }
                 run.repeat(&Step { at: step.at, input, after: after.take().unwrap_or_default(), about });

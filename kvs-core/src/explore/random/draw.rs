@@ -171,7 +171,7 @@ impl Life<'_> {
             return self.draw_partition();
         }
         // One bit a run: if two flip in the last record and in its seal, the record looks torn, and no rule can tell.
-        let has_flipped = || self.recording.inputs().iter().any(|(_, input)| matches!(input, Input::FlipBit { .. }));
+        let has_flipped = || self.runner.inputs().iter().any(|(_, input)| matches!(input, Input::FlipBit { .. }));
         if has.flips && self.random.one_in(12) && !has_flipped() {
             return Some(Input::FlipBit { node: self.damaged, byte: self.random.below(1 << 20) });
         }
@@ -179,7 +179,7 @@ impl Life<'_> {
             return Some(self.draw_load(server));
         }
         if has.timeouts && self.random.one_in(8) {
-            let timers = self.replay.sim().world().timers(server);
+            let timers = self.runner.world().timers(server);
             let count = u32::try_from(timers.len()).unwrap_or(u32::MAX);
             let (timer, _) = *timers.get(self.random.below(count) as usize)?;
             return Some(Input::Fire { node: server, timer });
@@ -194,7 +194,7 @@ impl Life<'_> {
                 Some(Input::Call { client, call: Call { op, to }.into() })
             }
             // See `is_stuck`: a user's program must survive only one crash.
-            6 if self.hunt.architecture.program.is_some() && self.replay.sim().world().crashes() > 0 => None,
+            6 if self.hunt.architecture.program.is_some() && self.runner.world().crashes() > 0 => None,
             6 if has.crashes => Some(Input::Crash(server)),
             7 | 8 if has.crashes => Some(Input::Restart(server)),
             9 if has.wipes => Some(Input::Wipe(server)),
@@ -246,7 +246,7 @@ impl Life<'_> {
 
     /// Draws the announcement of a view that a server joins or leaves.
     fn draw_view(&mut self, server: NodeId, joins: bool) -> Option<Input> {
-        let Ok(Input::View { view, .. }) = self.replay.sim().change_of_members(&[server], joins) else { return None };
+        let Ok(Input::View { view, .. }) = self.runner.sim().change_of_members(&[server], joins) else { return None };
         let mut to = Vec::new();
         if self.has.partial_views && self.random.one_in(2) {
             let first = self.random.pick(&self.servers, server);
@@ -259,7 +259,7 @@ impl Life<'_> {
 
     /// Draws a partition of the servers, or heals all links. Clients can still reach both sides.
     fn draw_partition(&mut self) -> Option<Input> {
-        if self.replay.sim().world().cuts().next().is_some() && self.random.one_in(2) {
+        if self.runner.world().cuts().next().is_some() && self.random.one_in(2) {
             return Some(Input::HealAll);
         }
         let servers = self.servers.clone();
@@ -288,13 +288,13 @@ impl Life<'_> {
     /// Returns the messages in flight that can meet faults, with their senders, receivers and kinds.
     fn in_flight(&self) -> Vec<(Sequence, NodeId, NodeId, &'static str)> {
         let service = self.hunt.architecture.service();
-        let messages = self.replay.sim().world().in_flight().into_iter();
+        let messages = self.runner.world().in_flight().into_iter();
         let messages = messages.map(|(id, _, envelope)| (id, envelope.from, envelope.to, envelope.message.kind()));
         messages.filter(|(_, from, to, _)| service.is_none_or(|service| ![*from, *to].contains(&service))).collect()
     }
 
     /// Returns the number of operations that a client has queued.
     fn queued(&self, client: NodeId) -> usize {
-        self.replay.sim().world().node(client).as_client().map_or(0, Client::waiting)
+        self.runner.world().node(client).as_client().map_or(0, Client::waiting)
     }
 }

@@ -12,7 +12,7 @@ use super::{Breach, Finding, NO_REPLY, RunCheck};
 use crate::process::NodeId;
 use crate::server::program::{ProgramServer, Trouble};
 use crate::server::{Node, Traffic};
-use crate::sim::{Input, Links, Pattern, Recording, Replay};
+use crate::sim::{Input, Links, Pattern, Recording, Runner};
 use crate::time::{Span, Time};
 use crate::world::{LinkOptions, Observer};
 use crate::zoo::{Architecture, Claim, Guarantee};
@@ -184,7 +184,7 @@ impl Hunt {
     pub fn world_seen_by(&self, seed: u64, observer: &mut dyn Observer<Node>) -> Option<Finding> {
         let mut life = Life::new(self, seed, observer);
         let result = life.faults().and_then(|()| life.peace());
-        let finding = life.into_finding(result)?;
+        let finding = Finding::new(result.err()?, &life.runner);
         if finding.breach.name() == NO_REPLY {
             return Some(self.single_request(seed, &finding).unwrap_or(finding));
         }
@@ -199,8 +199,8 @@ impl Hunt {
         let call = calls.find(|input| matches!(input, Input::Call { .. }))?;
         let mut observer = ();
         let mut life = Life::new(self, seed, &mut observer);
-        let result = life.ask_once(call.clone());
-        life.into_finding(result).filter(|single| single.breach.name() == NO_REPLY)
+        let breach = life.ask_once(call.clone()).err()?;
+        (breach.name() == NO_REPLY).then(|| Finding::new(breach, &life.runner))
     }
 }
 
@@ -210,8 +210,7 @@ pub struct Life<'a> {
     random: Random,
     /// The kinds of fault in this run.
     has: Faults,
-    recording: Recording,
-    replay: Replay,
+    runner: Runner,
     watch: RunCheck,
     observer: &'a mut dyn Observer<Node>,
     servers: Vec<NodeId>,
@@ -253,7 +252,7 @@ impl<'a> Life<'a> {
             Some(goal) => RunCheck::for_goal(&hunt.architecture, goal),
             None => RunCheck::new(&hunt.architecture, hunt.watches_inside),
         };
-        let replay = Replay::new(&recording, &mut (&mut watch, &mut *observer));
+        let runner = Runner::new(recording, &mut (&mut watch, &mut *observer));
         let service = hunt.architecture.service();
         let servers: Vec<_> = hunt.architecture.server_ids().filter(|server| Some(*server) != service).collect();
         let damaged = Random::new(!seed).pick(&servers, NodeId(0));
@@ -263,8 +262,7 @@ impl<'a> Life<'a> {
             hunt,
             random,
             has,
-            recording,
-            replay,
+            runner,
             watch,
             observer,
             servers,
@@ -276,41 +274,31 @@ impl<'a> Life<'a> {
         }
     }
 
-    /// All inputs so far.
-    pub fn recording(&self) -> &Recording {
-        &self.recording
+    /// The run so far.
+    pub fn runner(&self) -> &Runner {
+        &self.runner
     }
 
-    /// The simulated cluster.
-    pub fn replay(&self) -> &Replay {
-        &self.replay
-    }
-
-    /// The checks and their history.
+    /// The checks.
     pub fn watch(&self) -> &RunCheck {
         &self.watch
     }
 
-    fn into_finding(self, result: Result<(), Breach>) -> Option<Finding> {
-        let at = self.now();
-        result.err().map(|breach| Finding { breach, recording: self.recording, at })
-    }
-
     fn now(&self) -> Time {
-        self.replay.moment().time
+        self.runner.now()
     }
 
     fn step(&mut self) -> Result<bool, Breach> {
-        let stepped = self.replay.step(&self.recording, &mut (&mut self.watch, &mut *self.observer));
-        self.watch.after_step(&self.recording, &self.replay)?;
+        let stepped = self.runner.step(&mut (&mut self.watch, &mut *self.observer));
+        self.watch.after_step(&self.runner)?;
         Ok(stepped)
     }
 
     fn act(&mut self, input: Input) -> Result<(), Breach> {
         let mut observers = (&mut self.watch, &mut *self.observer);
         // An input that does not apply now, such as a crash of a server that is down, is refused.
-        let _refused = self.replay.act(&mut self.recording, input, &mut observers);
-        self.watch.after_step(&self.recording, &self.replay)
+        let _refused = self.runner.act(input, &mut observers);
+        self.watch.after_step(&self.runner)
     }
 
     /// Changes all links, except for those to the services of users' programs.
@@ -336,7 +324,7 @@ impl<'a> Life<'a> {
         const LONGEST: Span = Span::from_secs(2);
         let (until, servers) = (self.now() + LONGEST, self.servers.clone());
         let is_ready = |life: &Self, server: NodeId| {
-            life.replay.sim().world().node(server).as_program().is_none_or(ProgramServer::is_ready)
+            life.runner.world().node(server).as_program().is_none_or(ProgramServer::is_ready)
         };
         while self.now() < until && !servers.iter().all(|server| is_ready(self, *server)) && self.step()? {}
         Ok(())

@@ -36,7 +36,7 @@ impl Life<'_> {
     /// guarantees.
     pub fn peace(&mut self) -> Result<(), Breach> {
         if !self.hunt.judges_liveness {
-            return self.watch.judge(&self.recording, &self.replay);
+            return self.watch.judge(&self.runner);
         }
         self.act(Input::Traffic(None))?;
         if self.has.overload {
@@ -47,7 +47,7 @@ impl Life<'_> {
         }
         self.act(Input::HealAll)?;
         for server in self.servers.clone() {
-            let world = self.replay.sim().world();
+            let world = self.runner.world();
             let (is_up, is_paused) = (world.is_up(server), world.is_paused(server));
             let (is_off, has_speed) = (world.clock_offset_us(server) != 0, world.clock_speed(server) != 100);
             let is_slow = world.delay(server) > Span::ZERO;
@@ -73,7 +73,7 @@ impl Life<'_> {
         if let Some(usual) = self.hunt.architecture.packet_loss().filter(|_| self.has.links) {
             self.act(Input::PacketLoss(usual))?;
         }
-        let envelopes = self.replay.sim().world().in_flight();
+        let envelopes = self.runner.world().in_flight();
         let held: Vec<_> = envelopes
             .iter()
             .filter(|(_, status, _)| *status == crate::world::MessageStatus::Held)
@@ -83,13 +83,13 @@ impl Life<'_> {
             self.act(Input::Message { id, fate: Fate::Release })?;
         }
         if self.is_partly_announced
-            && let Ok(view) = self.replay.sim().change_of_members(&[], true)
+            && let Ok(view) = self.runner.sim().change_of_members(&[], true)
         {
             // A server that no other one contacts would never learn of the last view.
             self.act(view)?;
         }
-        if is_stuck(&self.hunt.architecture, self.replay.sim().world()) {
-            return self.watch.judge(&self.recording, &self.replay);
+        if is_stuck(&self.hunt.architecture, self.runner.world()) {
+            return self.watch.judge(&self.runner);
         }
         // Wait for all operations, including queued ones. Then let replicas catch up.
         let deadline = self.now() + Span::from_secs(600);
@@ -106,8 +106,8 @@ impl Life<'_> {
         if self.hunt.architecture.workload().spreads() {
             self.read_everywhere()?;
         }
-        self.watch.judge(&self.recording, &self.replay)?;
-        self.watch.count_messages(self.now())
+        self.watch.judge(&self.runner)?;
+        self.watch.count_messages(&self.runner)
     }
 
     /// Waits until all servers have the same data, up to the time that they may take.
@@ -123,7 +123,7 @@ impl Life<'_> {
                     return Ok(());
                 }
             }
-            let are_equal = self.watch.have_caught_up(&self.recording, &self.replay);
+            let are_equal = self.watch.have_caught_up(&self.runner);
             if are_equal && were_equal {
                 return Ok(());
             }
@@ -135,10 +135,10 @@ impl Life<'_> {
     /// Reads at each server, after the time that writes may take to arrive there.
     fn read_everywhere(&mut self) -> Result<(), Breach> {
         let until = self.now() + SPREADING;
-        while self.replay.next_moment(&self.recording).is_some_and(|next| next.time <= until) {
+        while self.runner.has_step_by(until) {
             self.step()?;
         }
-        self.replay.advance_to(until, &self.recording, &mut (&mut self.watch, &mut *self.observer));
+        self.runner.advance_to(until, &mut (&mut self.watch, &mut *self.observer));
         let Some(client) = self.clients.first().copied() else { return Ok(()) };
         for server in self.servers.clone() {
             let Some(op) = self.request(true) else { continue };
@@ -156,7 +156,7 @@ impl Life<'_> {
         if !architecture.has_views() || (has_members && self.random.one_in(2)) {
             return Ok(());
         }
-        match self.replay.sim().change_of_members(servers, true) {
+        match self.runner.sim().change_of_members(servers, true) {
             Ok(view) => self.act(view),
             Err(_) => Ok(()),
         }
@@ -172,7 +172,7 @@ impl Life<'_> {
         let mut open: Vec<(NodeId, bool)> =
             self.clients.iter().map(|client| (*client, self.random.one_in(2))).collect();
         loop {
-            let before = self.watch.history().operations().len();
+            let before = self.runner.history().operations().len();
             for (client, writes) in &open {
                 self.send_request(*client, *writes)?;
             }
@@ -182,7 +182,7 @@ impl Life<'_> {
             match unanswered.next_back() {
                 None => return Ok(()),
                 Some(_) if self.now() < deadline && self.clients_are_idle() => {}
-                Some(_) if is_stuck(&self.hunt.architecture, self.replay.sim().world()) => return Ok(()),
+                Some(_) if is_stuck(&self.hunt.architecture, self.runner.world()) => return Ok(()),
                 Some(last) => return Err(self.no_reply(last, NO_FAULT)),
             }
         }
@@ -196,7 +196,7 @@ impl Life<'_> {
             Outcome::Ok(response) => !has_program || response.refusal().is_none(),
             _ => false,
         };
-        let asked = self.watch.history().operations()[first..].iter();
+        let asked = self.runner.history().operations()[first..].iter();
         asked.filter(move |operation| !operation.ended.as_ref().is_some_and(|ended| is_served(&ended.outcome)))
     }
 
@@ -226,7 +226,7 @@ impl Life<'_> {
     pub(super) fn ask_once(&mut self, call: Input) -> Result<(), Breach> {
         self.speed_up_services()?;
         let until = self.now() + settling_time(&self.hunt.architecture);
-        self.replay.advance_to(until, &self.recording, &mut (&mut self.watch, &mut *self.observer));
+        self.runner.advance_to(until, &mut (&mut self.watch, &mut *self.observer));
         self.act(call)?;
         while !self.clients_are_idle() && self.step()? {}
         self.unanswered(0).next().map_or(Ok(()), |operation| Err(self.no_reply(operation, NO_FAULT)))
@@ -247,7 +247,7 @@ impl Life<'_> {
     }
 
     pub(super) fn clients_are_idle(&self) -> bool {
-        let world = self.replay.sim().world();
+        let world = self.runner.world();
         let mut clients = self.clients.iter().filter_map(|node| world.node(*node).as_client());
         clients.all(crate::server::Client::is_idle)
     }

@@ -9,13 +9,12 @@ use alloc::vec::Vec;
 pub use config::{Mistake, StressClient, StressConfig};
 
 use super::{Finding, first_breach_of};
-use crate::check::{Budget, Judge, Judgement, Run};
+use crate::check::{Budget, Judge, Proof, Run, Undecided, Verdict};
 use crate::choice::{Choose, Purpose, Stream};
 use crate::op::{KVSOperation, KVSResponse, Key, Outcome, Value};
 use crate::process::NodeId;
 use crate::server::{Call, ClerkOptions, ClientOptions};
-use crate::sim::{History, HistoryEvent, Input, Operation, Recording, Replay};
-use crate::sorted::SortedSet;
+use crate::sim::{HistoryEvent, Input, Operation, Recording, Runner};
 use crate::storage::versioned::VersionedOptions;
 use crate::time::{Span, Time};
 use crate::world::LinkOptions;
@@ -74,7 +73,7 @@ pub struct Report {
     /// The results of each client.
     pub clients: Vec<ClientReport>,
     /// Whether the history, including the final reads, is linearizable.
-    pub linearizable: Judgement,
+    pub linearizable: Verdict<Proof>,
     /// The final value of each key, as read by a client; None if no read was answered.
     pub kept: Vec<(Key, Option<KVSResponse>)>,
     /// The run, for replay.
@@ -86,7 +85,7 @@ pub struct Report {
 impl Report {
     /// Returns the run up to the first reply that contradicts the others. None if the history is linearizable.
     pub fn finding(&self) -> Option<Finding> {
-        if !self.linearizable.verdict.is_broken() {
+        if !self.linearizable.is_broken() {
             return None;
         }
         first_breach_of(Guarantee::Linearizability, &self.recording, self.end)
@@ -97,9 +96,7 @@ impl Report {
 pub struct ServerRunner<'a> {
     config: &'a StressConfig,
     random: Stream,
-    recording: Recording,
-    replay: Replay,
-    history: History,
+    runner: Runner,
     /// The number of history events that have been counted.
     counted: usize,
     clients: Vec<Worker>,
@@ -121,10 +118,8 @@ impl<'a> ServerRunner<'a> {
     }
 
     fn of(config: &'a StressConfig, architecture: Architecture, seed: u64) -> Self {
-        let recording = Recording::new(architecture, seed);
-        let mut history = History::default();
-        let replay = Replay::new(&recording, &mut history);
-        let nodes = recording.architecture.client_ids();
+        let nodes = architecture.client_ids();
+        let runner = Runner::new(Recording::new(architecture, seed), &mut ());
         let worker = |(node, client): (NodeId, &StressClient)| Worker {
             node,
             next: Some(Time::ZERO),
@@ -133,12 +128,12 @@ impl<'a> ServerRunner<'a> {
         };
         let clients = nodes.zip(&config.clients).map(worker).collect();
         let random = Stream::new(seed, Purpose::Workload);
-        Self { config, random, recording, replay, history, counted: 0, clients }
+        Self { config, random, runner, counted: 0, clients }
     }
 
     /// Returns a fresh runner with one more option of the store set.
     pub fn with(self, name: &str, value: &str) -> Result<Self, OptionError> {
-        let mut architecture = self.recording.architecture;
+        let mut architecture = self.runner.architecture().clone();
         architecture.set(name, value)?;
         // Each client has its own options, which need the new value, too.
         if let Some(clerk) = &architecture.client.clerk {
@@ -147,7 +142,7 @@ impl<'a> ServerRunner<'a> {
                 own.clerk = Some(ClerkOptions { request_loss, ..clerk.clone() });
             }
         }
-        Ok(Self::of(self.config, architecture, self.recording.seed))
+        Ok(Self::of(self.config, architecture, self.runner.recording().seed))
     }
 
     /// Lets clients work for the configured duration, reads every key, and checks the history. Calls `progress` with the simulated time
@@ -166,18 +161,20 @@ impl<'a> ServerRunner<'a> {
         progress(self.config.duration);
         self.finish_operations();
         let kept = self.read_all();
-        let linearizable = self.judge();
+        let run = Run::so_far(&self.runner);
+        let judgement = Judge::new(run.architecture).judge_only(Guarantee::Linearizability, &run, Budget::PATIENT);
+        let linearizable = judgement.map_or(Verdict::Undecided(Undecided::Unknown), |judgement| judgement.verdict);
         Report {
             clients: self.clients.into_iter().map(|client| client.report).collect(),
             linearizable,
             kept,
-            end: self.replay.moment().time,
-            recording: self.recording,
+            end: self.runner.now(),
+            recording: self.runner.recording().clone(),
         }
     }
 
     fn now(&self) -> Time {
-        self.replay.moment().time
+        self.runner.now()
     }
 
     /// Starts the next operation of each client whose pause is over.
@@ -208,26 +205,25 @@ impl<'a> ServerRunner<'a> {
     fn call(&mut self, client: NodeId, op: KVSOperation) {
         let input = Input::Call { client, call: Call { op, to: None }.into() };
         // Puts and gets of existing clients are never refused.
-        let _never_refused = self.replay.act(&mut self.recording, input, &mut self.history);
+        let _never_refused = self.runner.act(input, &mut ());
     }
 
     /// Runs the next event, or advances time to when the next client starts an operation.
     fn step(&mut self, end: Time) {
         let wake = self.clients.iter().filter_map(|client| client.next).min().unwrap_or(end).min(end);
-        match self.replay.next_moment(&self.recording) {
-            Some(next) if next.time <= wake => {
-                self.replay.step(&self.recording, &mut self.history);
-            }
-            _ => self.replay.advance_to(wake, &self.recording, &mut self.history),
+        if self.runner.has_step_by(wake) {
+            self.runner.step(&mut ());
+        } else {
+            self.runner.advance_to(wake, &mut ());
         }
         self.count();
     }
 
     /// Counts the operations that have ended, and starts the pause of each client.
     fn count(&mut self) {
-        for event in self.history.events().get(self.counted..).unwrap_or_default() {
+        for event in self.runner.history().events().get(self.counted..).unwrap_or_default() {
             let HistoryEvent::Returned(index) = *event else { continue };
-            let operation = &self.history.operations()[index];
+            let operation = &self.runner.history().operations()[index];
             let Some(at) = self.clients.iter().position(|client| client.node == operation.client()) else { continue };
             let (worker, config) = (&mut self.clients[at], &self.config.clients[at]);
             let (ended, failed) = match &operation.ended {
@@ -237,14 +233,14 @@ impl<'a> ServerRunner<'a> {
             worker.report.count(operation);
             worker.next = Some(ended + if failed { config.error_sleep } else { config.success_sleep });
         }
-        self.counted = self.history.events().len();
+        self.counted = self.runner.history().events().len();
     }
 
     /// Waits for the open operations to end.
     fn finish_operations(&mut self) {
         let until = self.now() + FINISH_TIMEOUT;
         while self.clients.iter().any(|client| client.next.is_none()) && self.now() < until {
-            if !self.replay.step(&self.recording, &mut self.history) {
+            if !self.runner.step(&mut ()) {
                 break;
             }
             self.count();
@@ -258,35 +254,12 @@ impl<'a> ServerRunner<'a> {
         keys.sort_unstable();
         keys.dedup();
         let Some(reader) = self.clients.first().map(|client| client.node) else { return Vec::new() };
-        let mut read = |key: Key| {
-            for _ in 0..TRIES {
-                let events = self.history.events().len();
-                self.call(reader, KVSOperation::Get(key.clone()));
-                let is_over = |history: &History| {
-                    history.events().iter().skip(events).any(|event| matches!(event, HistoryEvent::Returned(_)))
-                };
-                while !is_over(&self.history) && self.replay.step(&self.recording, &mut self.history) {}
-                let ended = self.history.last_of(reader).and_then(|last| last.ended.as_ref());
-                if let Some(Outcome::Ok(response)) = ended.map(|ended| &ended.outcome) {
-                    return (key, Some(response.clone()));
-                }
-            }
-            (key, None)
-        };
-        keys.into_iter().map(&mut read).collect()
-    }
-
-    fn judge(&self) -> Judgement {
-        let run = Run::so_far(&self.recording, &self.replay, &self.history);
-        let judgements = Judge::new(&self.recording.architecture).judge(&run, Budget::PATIENT);
-        let found = judgements.into_iter().find(|judgement| judgement.guarantee == Guarantee::Linearizability);
-        // This guarantee applies to every store, so there is always a verdict.
-        found.unwrap_or_else(|| Judgement {
-            guarantee: Guarantee::Linearizability,
-            claim: None,
-            ended_by: SortedSet::new(),
-            verdict: crate::check::Verdict::Undecided(crate::check::Undecided::Unknown),
-        })
+        let mut read =
+            |key: &Key| match self.runner.call(reader, KVSOperation::Get(key.clone()), FINISH_TIMEOUT, &mut ())? {
+                Outcome::Ok(response) => Some(response),
+                _ => None,
+            };
+        keys.iter().map(|key| (key.clone(), (0..TRIES).find_map(|_| read(key)))).collect()
     }
 }
 

@@ -42,7 +42,7 @@ use crate::zoo::{Architecture, Guarantee, Names};
 
 pub use error::{ParseError, ParseProblem};
 pub use front::{Answer, Front, Level};
-pub use run::{ExpectedVerdict, Failure, Limits, Outcome, Problem, Runner, Shown, Words};
+pub use run::{ExpectedVerdict, Failure, Interpreter, Limits, Outcome, Problem, Shown, Words};
 
 /// A parsed schedule: a store, and what happens in its simulation.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -168,9 +168,9 @@ impl Schedule {
         limits: Limits,
         observer: &mut dyn crate::world::Observer<crate::server::Node>,
     ) -> Outcome {
-        let mut runner = Runner::new(self, observer).within(limits);
-        while runner.next_line(observer) {}
-        runner.finish()
+        let mut interpreter = Interpreter::new(self, observer).within(limits);
+        while interpreter.next_line(observer) {}
+        interpreter.finish()
     }
 
     /// Converts a recording to a schedule that repeats it exactly.

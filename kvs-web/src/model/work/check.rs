@@ -1,7 +1,7 @@
 //! Judges the guarantees of a run repeatedly while the user plays it.
 
 use kvs_core::check::{self, Budget, Judge, Run, Undecided, Verdict};
-use kvs_core::sim::{History, Recording, Replay};
+use kvs_core::sim::{History, Recording, Runner};
 use kvs_core::sorted::SortedSet;
 use kvs_core::time::Time;
 use kvs_core::world::Moment;
@@ -157,9 +157,7 @@ impl Judgement {
 
 /// Judges a growing run. Keeps the replay and the judge, so that a later check processes only new events.
 pub struct Checker {
-    recording: Recording,
-    replay: Replay,
-    history: History,
+    runner: Runner,
     judge: Judge,
     /// The final result, once the run has reached [`OPERATIONS_MAX`].
     last: Option<Checked>,
@@ -167,9 +165,7 @@ pub struct Checker {
 
 impl Checker {
     fn new(recording: Recording) -> Self {
-        let mut history = History::default();
-        let replay = Replay::new(&recording, &mut history);
-        Self { judge: Judge::new(&recording.architecture), recording, replay, history, last: None }
+        Self { judge: Judge::new(&recording.architecture), runner: Runner::new(recording, &mut ()), last: None }
     }
 
     /// Executes a job. `last` is the checker of the previous job; it is reused if the run continues.
@@ -183,43 +179,32 @@ impl Checker {
     fn checked(last: &mut Option<Self>, order: &Check) -> Result<Checked, ShareError> {
         let (recording, time) = share::decode(&order.run)?;
         let until = Moment { time, events: order.events };
-        let mut checker = match last.take() {
-            Some(checker) if checker.can_continue_to(&recording, until) => Self { recording, ..checker },
-            _ => Self::new(recording),
-        };
+        let goes_on =
+            |checker: &mut Self| checker.runner.world().moment() <= until && checker.runner.follow(&recording);
+        let mut checker = last.take_if(goes_on).unwrap_or_else(|| Self::new(recording));
         let checked = checker.continue_to(until, order.looks);
         *last = Some(checker);
         Ok(checked)
     }
 
-    /// Whether this checker can continue to a moment of `recording`: same store, seed and past, and the moment is not earlier.
-    fn can_continue_to(&self, recording: &Recording, until: Moment) -> bool {
-        let done = self.replay.inputs_done();
-        let (mine, others) = (&self.recording, recording);
-        (&mine.architecture, mine.seed) == (&others.architecture, others.seed)
-            && self.replay.moment() <= until
-            && others.inputs().get(..done) == mine.inputs().get(..done)
-            && others.inputs().get(done).is_none_or(|(at, _)| *at >= self.replay.moment())
-    }
-
     fn continue_to(&mut self, until: Moment, looks: u32) -> Checked {
-        let Self { recording, replay, history, judge, last } = self;
+        let Self { runner, judge, last } = self;
         if let Some(last) = last {
             return last.clone();
         }
         let is_full = |history: &History| history.operations().len() >= OPERATIONS_MAX;
-        while !is_full(history) && replay.next_moment(recording).is_some_and(|next| next <= until) {
-            replay.step(recording, history);
+        while !is_full(runner.history()) && runner.has_step_by(until) {
+            runner.step(&mut ());
         }
         let number = |count: u64| u32::try_from(count).unwrap_or(u32::MAX);
-        let only = is_full(history).then(|| Beginning {
-            operations: number(history.operations().len() as u64),
-            seconds: number(replay.moment().time.as_us() / 1_000_000),
+        let only = is_full(runner.history()).then(|| Beginning {
+            operations: number(runner.history().operations().len() as u64),
+            seconds: number(runner.now().as_us() / 1_000_000),
         });
         if only.is_none() {
-            replay.advance_to_moment(until, recording, history);
+            runner.advance_to(until, &mut ());
         }
-        let run = Run::so_far(recording, replay, history);
+        let run = Run::so_far(runner);
         let budget = Budget { steps: Budget::LIVE.steps << looks.min(8), ..Budget::LIVE };
         let checked = Checked::new(judge.judge(&run, budget), only);
         *last = only.is_some().then(|| checked.clone());

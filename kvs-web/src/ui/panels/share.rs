@@ -1,6 +1,6 @@
 use std::borrow::Cow;
 
-use kvs_core::sim::{History, Replay, Trace, export};
+use kvs_core::sim::{History, Runner, Trace, export};
 use yew::prelude::*;
 
 use super::clipboard::{download, use_copied};
@@ -155,9 +155,7 @@ fn history(player: &Player) -> Cow<'_, History> {
     if let Some(history) = player.history().whole() {
         return Cow::Borrowed(history);
     }
-    let mut history = History::default();
-    let mut replay = Replay::new(player.recording(), &mut history);
-    replay.advance_to(player.now(), player.recording(), &mut history);
+    let (_, history) = Runner::until(player.recording().clone(), player.now()).finish();
     Cow::Owned(history)
 }
 

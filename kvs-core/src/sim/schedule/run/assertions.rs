@@ -4,7 +4,7 @@ use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
 use super::super::Expected;
-use super::{Problem, Runner};
+use super::{Interpreter, Problem};
 use crate::command::{KVData, KVResult, KVStoreError};
 use crate::op::{KVOperation, KVSOperation, KVSResponse, Key, Outcome, ShownValues, Value};
 use crate::process::NodeId;
@@ -15,7 +15,7 @@ use crate::sorted::{SortedMap, SortedSet};
 use crate::storage::{Group, Storage};
 use crate::world::World;
 
-impl Runner<'_> {
+impl Interpreter<'_> {
     pub(super) fn expect_held(&self, node: NodeId, key: &Key, values: &[Value]) -> Result<(), Problem> {
         let found = match self
             .world()

@@ -12,7 +12,7 @@ use super::{Expected, Line, Schedule, Statement};
 use crate::process::{Mark, NodeId};
 use crate::routing::view::View;
 use crate::server::{Message, Node, PacketLoss};
-use crate::sim::{Fate, History, Input, Links, Operation, Pattern, Recording, Refusal, Replay, Sim};
+use crate::sim::{Fate, Input, Links, Pattern, Recording, Refusal, Runner};
 use crate::sorted::{SortedMap, SortedSet};
 use crate::time::{Span, Time};
 use crate::world::{LinkOptions, MessageStatus, Moment, Observer, Sequence, World, WorldEvent};
@@ -46,23 +46,13 @@ impl Limits {
 /// The observed events that expectations refer to.
 #[derive(Default)]
 struct Story {
-    history: History,
     marks: SortedSet<(NodeId, Mark)>,
     /// The notifications that each client has received.
     notices: SortedMap<NodeId, Vec<String>>,
-    /// The index in the history of each client's last operation.
-    last: SortedMap<NodeId, usize>,
-}
-
-impl Story {
-    fn last_of(&self, client: NodeId) -> Option<&Operation> {
-        self.history.operations().get(*self.last.get(&client)?)
-    }
 }
 
 impl Observer<Node> for Story {
-    fn saw(&mut self, now: Time, event: WorldEvent<'_, Node>) {
-        self.history.saw(now, event);
+    fn saw(&mut self, _now: Time, event: WorldEvent<'_, Node>) {
         match event {
             WorldEvent::Marked { node, mark, .. } => {
                 self.marks.insert((node, mark));
@@ -70,20 +60,16 @@ impl Observer<Node> for Story {
             WorldEvent::Told { node, message: Message::Noticed(noticed) } => {
                 self.notices.entry(node).or_default().push(format!("{:#}", noticed.notice));
             }
-            WorldEvent::Told { node, message: Message::Called(_) } => {
-                self.last.insert(node, self.history.operations().len().saturating_sub(1));
-            }
             _ => {}
         }
     }
 }
 
-/// A running schedule.
-pub struct Runner<'a> {
+/// Turns the lines of a schedule into inputs, and checks their expectations.
+pub struct Interpreter<'a> {
     schedule: &'a Schedule,
     names: Names,
-    recording: Recording,
-    replay: Replay,
+    runner: Runner,
     story: Story,
     next: usize,
     /// The store's architecture. Its `links` are the options that were last set for all links.
@@ -96,17 +82,16 @@ pub struct Runner<'a> {
     limits: Limits,
 }
 
-impl<'a> Runner<'a> {
+impl<'a> Interpreter<'a> {
     /// Prepares a run of a schedule. Boots the nodes, but executes no line.
     pub fn new(schedule: &'a Schedule, observer: &mut dyn Observer<Node>) -> Self {
         let recording = Recording::new(schedule.architecture.clone(), schedule.seed);
         let mut story = Story::default();
-        let replay = Replay::new(&recording, &mut (&mut *observer, &mut story));
+        let runner = Runner::new(recording, &mut (&mut *observer, &mut story));
         Self {
             schedule,
             names: schedule.names(),
-            recording,
-            replay,
+            runner,
             story,
             next: 0,
             links_everywhere: schedule.architecture.clone(),
@@ -129,14 +114,9 @@ impl<'a> Runner<'a> {
         self.schedule.lines.get(self.next).filter(|_| self.failure.is_none())
     }
 
-    /// Returns the simulation at the current moment.
-    pub fn sim(&self) -> &Sim {
-        self.replay.sim()
-    }
-
-    /// Returns the run so far: its inputs, its state at the current moment, and what clients have asked and been told.
-    pub fn so_far(&self) -> (&Recording, &Replay, &History) {
-        (&self.recording, &self.replay, &self.story.history)
+    /// Returns the run so far.
+    pub fn runner(&self) -> &Runner {
+        &self.runner
     }
 
     /// Executes the next line. Returns false if there is none or if one has failed.
@@ -161,7 +141,7 @@ impl<'a> Runner<'a> {
             && let Some((index, _)) = self.open.take()
             && let Some((_, Words::Question { shown, .. })) = self.words.get_mut(index)
         {
-            let at = self.replay.moment().time;
+            let at = self.runner.now();
             *shown = Some(Shown { at, line: print::line(statement, &self.names) });
         }
     }
@@ -180,18 +160,13 @@ impl<'a> Runner<'a> {
     /// Ends the run and returns its outcome.
     pub fn finish(mut self) -> Outcome {
         self.close_question();
-        Outcome {
-            end: self.replay.moment().time,
-            recording: self.recording,
-            history: self.story.history,
-            verdicts: self.verdicts,
-            words: self.words,
-            failure: self.failure,
-        }
+        let end = self.runner.now();
+        let (recording, history) = self.runner.finish();
+        Outcome { end, recording, history, verdicts: self.verdicts, words: self.words, failure: self.failure }
     }
 
     fn world(&self) -> &World<Node> {
-        self.replay.sim().world()
+        self.runner.world()
     }
 
     /// Lets a moment pass after an answer, so that its picture doesn't show what comes next.
@@ -207,7 +182,7 @@ impl<'a> Runner<'a> {
 
     fn act(&mut self, input: Input, observer: &mut dyn Observer<Node>) -> Result<(), Problem> {
         self.leave_answer(observer)?;
-        self.replay.act(&mut self.recording, input, &mut (observer, &mut self.story))?;
+        self.runner.act(input, &mut (observer, &mut self.story))?;
         Ok(())
     }
 
@@ -215,7 +190,7 @@ impl<'a> Runner<'a> {
         if self.world().events() >= self.limits.events {
             return Err(Problem::TooManyEvents { by: self.world().now(), most: self.limits.events });
         }
-        let has_happened = self.replay.step(&self.recording, &mut (observer, &mut self.story));
+        let has_happened = self.runner.step(&mut (observer, &mut self.story));
         if has_happened { Ok(()) } else { Err(Problem::NothingToCome) }
     }
 
@@ -248,19 +223,19 @@ impl<'a> Runner<'a> {
                 return self.call_and_wait(client, Input::Call { client, call }, &expected, observer);
             }
             Statement::View { epoch, shards, to } => {
-                let newest = self.sim().view_to_follow()?;
+                let newest = self.runner.sim().view_to_follow()?;
                 let epoch = epoch.unwrap_or(newest.epoch + 1);
                 Input::View { view: View { epoch, shards: shards.into() }, to }
             }
-            Statement::Join(nodes) => self.sim().change_of_members(&nodes, true)?,
-            Statement::Leave(nodes) => self.sim().change_of_members(&nodes, false)?,
+            Statement::Join(nodes) => self.runner.sim().change_of_members(&nodes, true)?,
+            Statement::Leave(nodes) => self.runner.sim().change_of_members(&nodes, false)?,
             Statement::Links { links: None, changes } => {
                 set_link_options(&mut self.links_everywhere, &changes)?;
                 Input::LinksEverywhere(self.links_everywhere.links)
             }
             Statement::Links { links: Some(links), changes } => return self.change_links(links, &changes, observer),
             Statement::PacketLoss { requests, replies } => {
-                let now = self.sim().packet_loss().ok_or(Refusal::NoPacketLoss)?;
+                let now = self.runner.sim().packet_loss().ok_or(Refusal::NoPacketLoss)?;
                 let (requests, replies) = (requests.unwrap_or(now.requests), replies.unwrap_or(now.replies));
                 Input::PacketLoss(PacketLoss { requests, replies })
             }
@@ -294,9 +269,9 @@ impl<'a> Runner<'a> {
                 return expect(self.world().is_up(node) == up, || (words(up), words(!up)));
             }
             Statement::ExpectLast { client, expected } => {
-                let found = self.story.last_of(client).map(ended);
+                let found = self.runner.history().last_of(client).map(ended);
                 let found = found.map_or_else(|| "no operation".into(), |found| outcome(&found));
-                let is_met = self.story.last_of(client).is_some_and(|last| expected.is_met_by(&ended(last)));
+                let is_met = self.runner.history().last_of(client).is_some_and(|last| expected.is_met_by(&ended(last)));
                 return expect(is_met, || (outcome(&expected), found));
             }
             Statement::ExpectMark { mark, node } => return self.expect_mark(&mark, node),
@@ -312,16 +287,16 @@ impl<'a> Runner<'a> {
 
     fn pass(&mut self, time: Time, events: Option<u32>, observer: &mut dyn Observer<Node>) -> Result<(), Problem> {
         let until = Moment { time, events: events.unwrap_or(u32::MAX) };
-        if until < self.replay.moment() {
+        if until < self.runner.world().moment() {
             return Err(Problem::Past(self.world().now()));
         }
         if time > self.limits.time {
             return Err(Problem::TooLong { until: time, most: self.limits.time });
         }
-        while self.replay.next_moment(&self.recording).is_some_and(|next| next <= until) {
+        while self.runner.has_step_by(until) {
             self.step(observer)?;
         }
-        self.replay.advance_to_moment(until, &self.recording, &mut (observer, &mut self.story));
+        self.runner.advance_to(until, &mut (observer, &mut self.story));
         Ok(())
     }
 
@@ -359,7 +334,7 @@ impl<'a> Runner<'a> {
     ) -> Result<(), Problem> {
         // The client first completes the operations that are already waiting. The new one comes after them.
         let waiting = self.world().node(client).as_client().map_or(0, crate::server::Client::waiting);
-        let before = self.story.history.operations().len();
+        let before = self.runner.history().operations().len();
         self.act(input, observer)?;
         if *expected == Expected::Pending {
             return Ok(());
@@ -367,8 +342,8 @@ impl<'a> Runner<'a> {
         let options = &self.schedule.architecture.client;
         let patience =
             options.retry_after.saturating_mul(u64::from(options.retries) + 1).saturating_mul(waiting as u64 + 2);
-        let found = self.step_until(self.world().now() + patience, observer, |runner| {
-            let new = runner.story.history.operations().iter().skip(before);
+        let found = self.step_until(self.world().now() + patience, observer, |interpreter| {
+            let new = interpreter.runner.history().operations().iter().skip(before);
             let found = new.filter(|operation| operation.client() == client).nth(waiting).map(ended);
             found.filter(|found| *found != Expected::Pending)
         })?;
@@ -411,8 +386,8 @@ impl<'a> Runner<'a> {
     }
 
     fn settle(&mut self, observer: &mut dyn Observer<Node>) -> Result<(), Problem> {
-        let settled = self.step_until(self.world().now() + SETTLE_MAX, observer, |runner| {
-            (is_idle(runner.world()) && agrees(runner.world())).then_some(())
+        let settled = self.step_until(self.world().now() + SETTLE_MAX, observer, |interpreter| {
+            (is_idle(interpreter.world()) && agrees(interpreter.world())).then_some(())
         })?;
         settled.ok_or_else(|| match agrees(self.world()) {
             true => Problem::NeverIdle(SETTLE_MAX),
