@@ -11,7 +11,7 @@ use kvs_core::world::LinkOptions;
 use kvs_core::zoo::{Architecture, ReplicationOptions, StoreKind, catalog};
 use kvs_web::model::command::{Command, Speed};
 use kvs_web::model::picture::layout::Layout;
-use kvs_web::model::picture::scene::{View, scene};
+use kvs_web::model::picture::scene::{SceneState, scene};
 use kvs_web::model::player::Player;
 use kvs_web::ui::painter::Painter;
 use wasm_bindgen::JsCast as _;
@@ -57,7 +57,7 @@ async fn report(replicas: u32, messages: usize) {
         let began = now_ms();
         let _moved = player.advance(FRAME_MS);
         let advanced = now_ms();
-        let picture = scene(&player, &layout, View::default());
+        let picture = scene(&player, &layout, SceneState::default());
         let drawn = now_ms();
         painter.paint(picture).expect("it is painted");
         let painted = now_ms();

@@ -3,7 +3,7 @@
 #![allow(clippy::panic, reason = "a panic is how a finding is reported")]
 
 use kvs_core::check::Budget;
-use kvs_core::check::foreign::{Options, Reader};
+use kvs_core::check::foreign::{CheckOptions, Reader};
 use kvs_core::sim::schedule::{Line, Schedule, Statement};
 use kvs_core::sim::{Input, Sim};
 use kvs_core::time::{Span, Time};
@@ -67,7 +67,7 @@ pub fn foreign(data: &[u8]) {
         (Ok(whole), Ok(pieces)) => {
             assert_eq!(whole.operations(), pieces.operations());
             let budget = Budget { steps: 20_000, configurations: 20_000 };
-            let _verdict = whole.judge(&Options::default(), budget);
+            let _verdict = whole.judge(&CheckOptions::default(), budget);
         }
         (Err(whole), Err(pieces)) => assert_eq!(whole, pieces),
         (whole, pieces) => panic!("in one piece: {:?}, in many: {:?}", whole.err(), pieces.err()),

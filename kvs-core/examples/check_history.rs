@@ -15,7 +15,7 @@ use std::io::{Read, Write, stdin, stdout};
 use std::process::ExitCode;
 
 use command_line::CommandLine;
-use kvs_core::check::foreign::{History, Keys, ModelName, Options, Reader};
+use kvs_core::check::foreign::{CheckOptions, ForeignHistory, KeySource, ModelName, Reader};
 use kvs_core::check::linearizable::NotLinearizable;
 use kvs_core::check::{Budget, Verdict};
 
@@ -41,17 +41,17 @@ fn main() -> ExitCode {
     }
 }
 
-fn parse() -> Result<(Options, Budget, Vec<String>), Box<dyn Error>> {
+fn parse() -> Result<(CheckOptions, Budget, Vec<String>), Box<dyn Error>> {
     use lexopt::prelude::{Long, Short, Value, ValueExt};
-    let mut options = Options::default();
+    let mut options = CheckOptions::default();
     let mut budget = Budget::PATIENT;
     let mut files = Vec::new();
     let mut words = CommandLine::new();
     while let Some(word) = words.next()? {
         match word {
             Long("model") => options.model = Some(words.parse(str::parse::<ModelName>)?),
-            Long("keys") => options.keys = Some(words.parse(str::parse::<Keys>)?),
-            Long("initial") => options.initial = Some(words.parse(Options::parse_initial)?),
+            Long("keys") => options.keys = Some(words.parse(str::parse::<KeySource>)?),
+            Long("initial") => options.initial = Some(words.parse(CheckOptions::parse_initial)?),
             Long("budget") => budget.steps = words.number()?,
             Long("help") | Short('h') => {
                 print!("{HELP}");
@@ -67,7 +67,7 @@ fn parse() -> Result<(Options, Budget, Vec<String>), Box<dyn Error>> {
     Ok((options, budget, files))
 }
 
-fn judge_all(options: &Options, budget: Budget, files: &[String]) -> std::io::Result<u8> {
+fn judge_all(options: &CheckOptions, budget: Budget, files: &[String]) -> std::io::Result<u8> {
     let mut worst = 0;
     for file in files {
         let mut out = stdout().lock();
@@ -84,7 +84,7 @@ fn judge_all(options: &Options, budget: Budget, files: &[String]) -> std::io::Re
     Ok(worst)
 }
 
-fn read(file: &str) -> Result<History, Box<dyn Error>> {
+fn read(file: &str) -> Result<ForeignHistory, Box<dyn Error>> {
     let mut source: Box<dyn Read> = if file == "-" { Box::new(stdin()) } else { Box::new(File::open(file)?) };
     let mut reader = Reader::default();
     let mut piece = vec![0; 1 << 16];
@@ -99,8 +99,8 @@ fn read(file: &str) -> Result<History, Box<dyn Error>> {
 fn judge(
     out: &mut impl Write,
     file: &str,
-    history: &History,
-    options: &Options,
+    history: &ForeignHistory,
+    options: &CheckOptions,
     budget: Budget,
 ) -> Result<u8, Box<dyn Error>> {
     let model = history.model(options);
@@ -128,7 +128,7 @@ fn judge(
 fn judge_transactions(
     out: &mut impl Write,
     file: &str,
-    history: &History,
+    history: &ForeignHistory,
     model: ModelName,
     budget: Budget,
 ) -> Result<u8, Box<dyn Error>> {
@@ -157,7 +157,7 @@ fn judge_transactions(
 
 fn print_proof(
     out: &mut impl Write,
-    history: &History,
+    history: &ForeignHistory,
     model: ModelName,
     proof: &NotLinearizable,
 ) -> std::io::Result<()> {

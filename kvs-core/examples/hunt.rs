@@ -18,7 +18,7 @@ use std::time::Duration;
 use command_line::CommandLine;
 use indicatif::{ProgressBar, ProgressStyle};
 use kvs_core::explore::exhaustive::{Bounds, explore};
-use kvs_core::explore::{Faults, Finding, Hunt, Workload, shrink};
+use kvs_core::explore::{Faults, Finding, Hunt, RequestMix, shrink};
 use kvs_core::process::NodeId;
 use kvs_core::server::Call;
 use kvs_core::sim::schedule::{Line, Schedule, Statement};
@@ -106,7 +106,7 @@ fn main() -> ExitCode {
 
 fn parse() -> Result<Arguments, Box<dyn Error>> {
     use lexopt::prelude::{Long, Short, Value, ValueExt};
-    let (mut faults, mut workload, mut watches_inside) = (None, Workload::default(), true);
+    let (mut faults, mut workload, mut watches_inside) = (None, RequestMix::default(), true);
     let (mut judges_liveness, mut goal) = (true, None);
     let (mut simulations, mut first_seed, mut skips_shrinking, mut is_exhaustive) = (10_000, 1_u64, false, false);
     let mut threads = thread::available_parallelism().map_or(1, usize::from);

@@ -16,8 +16,8 @@ use std::process::ExitCode;
 use command_line::CommandLine;
 use kvs_core::check::play;
 use kvs_core::explore::first_breach;
-use kvs_core::sim::schedule::{Outcome, Schedule, Words};
-use kvs_core::sim::{Entry, Trace, What, describe, export};
+use kvs_core::sim::schedule::{Schedule, ScheduleOutcome, Words};
+use kvs_core::sim::{Trace, TraceEntry, What, describe, export};
 use kvs_core::time::Time;
 use kvs_core::zoo::Names;
 
@@ -33,7 +33,7 @@ const HELP: &str = "run_schedule [OPTION…] FILE…   (- for standard input; ex
 const DIAGRAM_ENTRIES_MAX: usize = 400;
 
 /// Writes a run in the format of another tool.
-type Export = fn(&mut String, &Outcome) -> std::fmt::Result;
+type Export = fn(&mut String, &ScheduleOutcome) -> std::fmt::Result;
 
 #[derive(Default)]
 struct Options {
@@ -116,21 +116,21 @@ fn export(file: &str, write: Export) -> u8 {
     }
 }
 
-fn json_lines(text: &mut String, outcome: &Outcome) -> std::fmt::Result {
+fn json_lines(text: &mut String, outcome: &ScheduleOutcome) -> std::fmt::Result {
     export::json_lines(text, &outcome.recording, &export::trace_of(&outcome.recording, outcome.end))
 }
 
-fn shiviz(text: &mut String, outcome: &Outcome) -> std::fmt::Result {
+fn shiviz(text: &mut String, outcome: &ScheduleOutcome) -> std::fmt::Result {
     let names = Names::new(&outcome.recording.architecture);
     export::shiviz(text, &names, &export::trace_of(&outcome.recording, outcome.end))
 }
 
-fn mermaid(text: &mut String, outcome: &Outcome) -> std::fmt::Result {
+fn mermaid(text: &mut String, outcome: &ScheduleOutcome) -> std::fmt::Result {
     let trace = export::trace_of(&outcome.recording, outcome.end);
     export::mermaid(text, &outcome.recording.architecture, &trace, DIAGRAM_ENTRIES_MAX)
 }
 
-fn jepsen(text: &mut String, outcome: &Outcome) -> std::fmt::Result {
+fn jepsen(text: &mut String, outcome: &ScheduleOutcome) -> std::fmt::Result {
     export::jepsen(text, &outcome.recording.architecture, &outcome.history)
 }
 
@@ -177,12 +177,12 @@ fn read(file: &str) -> std::io::Result<String> {
 }
 
 /// Whether an entry is a key event: an action of a client or the user, a fault, or a mark. Single messages and timers are not.
-fn is_key_event(entry: &Entry) -> bool {
+fn is_key_event(entry: &TraceEntry) -> bool {
     !matches!(entry.what, What::Sent { .. } | What::Delivered { .. } | What::Fired { .. })
 }
 
 /// Runs a schedule and prints the selected entries.
-fn print_run(schedule: &Schedule, is_selected: impl Fn(&Entry) -> bool) -> Outcome {
+fn print_run(schedule: &Schedule, is_selected: impl Fn(&TraceEntry) -> bool) -> ScheduleOutcome {
     let mut trace = Trace::default();
     let outcome = play(schedule, &mut trace);
     let names = schedule.names();

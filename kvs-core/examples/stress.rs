@@ -14,7 +14,7 @@ use command_line::CommandLine;
 use indicatif::{ProgressBar, ProgressStyle};
 use kvs_core::check::Verdict;
 use kvs_core::explore::shrink;
-use kvs_core::explore::stress::{Report, ServerRunner, StressConfig};
+use kvs_core::explore::stress::{ServerRunner, StressConfig, StressReport};
 use kvs_core::time::Span;
 use kvs_core::zoo::{Kind, options};
 use lexopt::prelude::*;
@@ -115,7 +115,7 @@ fn main() -> ExitCode {
 }
 
 /// Prints a report. Returns whether the history is linearizable.
-fn print_report(engine: &str, report: &Report) -> bool {
+fn print_report(engine: &str, report: &StressReport) -> bool {
     println!("engine {engine}");
     println!(
         "{:<16} {:>7} {:>7} {:>8} {:>8} {:>14} {:>11} {:>13}",

@@ -16,7 +16,7 @@ pub use crate::key::{ClientId, Key, RequestId, Sender, TooLong, Value};
 
 /// An operation on a store. `B` is the content of a batch.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Operation<B> {
+pub enum OperationOf<B> {
     /// Store a value.
     Put(Key, Value),
     /// Read a key.
@@ -136,10 +136,10 @@ impl fmt::Display for Keyless {
 }
 
 /// An operation that a client can request.
-pub type KVSOperation = Operation<Arc<[KVOperation]>>;
+pub type KVSOperation = OperationOf<Arc<[KVOperation]>>;
 
 /// A command of a batch. It can't be a batch itself, so that untrusted input can't be nested without limit.
-pub type KVOperation = Operation<NoBatch>;
+pub type KVOperation = OperationOf<NoBatch>;
 
 /// The content of a batch within a batch: there is none.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -171,7 +171,7 @@ impl KVSOperation {
     pub const BATCH_MAX: usize = 16;
 }
 
-impl<B: Commands> Operation<B> {
+impl<B: Commands> OperationOf<B> {
     /// Creates an operation that stores a value. With a `ttl`, the value expires after this time.
     pub fn put(key: Key, value: Value, ttl: Option<Span>) -> Self {
         match ttl {
@@ -285,7 +285,7 @@ impl<B: Commands> Operation<B> {
     }
 }
 
-impl<B: Commands> fmt::Display for Operation<B> {
+impl<B: Commands> fmt::Display for OperationOf<B> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Put(key, value) => write!(f, "put {key}={value}"),
@@ -328,7 +328,7 @@ pub struct Kept {
     /// The causal context, as in [`KVSResponse::GetResult`].
     pub context: VectorClock,
     /// The version, in stores that track dependencies.
-    pub version: Option<lattice::Version>,
+    pub version: Option<lattice::CausalVersion>,
 }
 
 /// A store's response to an operation.

@@ -201,7 +201,7 @@ impl Setting for u64 {
 }
 
 /// A component's options, by name.
-pub(crate) trait Options {
+pub(crate) trait NamedOptions {
     /// Returns the value of an option; None if there is no such option.
     fn get(&self, option: &str) -> Option<OptionValue>;
 
@@ -239,7 +239,7 @@ macro_rules! options {
                 $crate::options::options!(@table $([$($doc)*] $Type, $($option)?;)*);
         }
 
-        impl $crate::options::Options for $Name {
+        impl $crate::options::NamedOptions for $Name {
             fn get(&self, option: &str) -> Option<$crate::options::OptionValue> {
                 $($(if option == const { $option.name } {
                     return Some($crate::options::Setting::to_value(self.$field));

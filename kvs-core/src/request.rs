@@ -4,7 +4,7 @@ use alloc::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::lattice::{Dependencies, Timestamp, VectorClock};
+use crate::lattice::{Dependencies, HybridTimestamp, VectorClock};
 use crate::op::{KVSOperation, KVSResponse, Key, RequestId, Value};
 use crate::time::Time;
 
@@ -45,7 +45,7 @@ pub struct Seen {
     /// With tracked dependencies: the latest version seen of each key. Reads wait for these versions.
     pub versions: Option<Arc<Dependencies>>,
     /// With hybrid logical clocks: the latest timestamp seen. A write gets a later one.
-    pub time: Timestamp,
+    pub time: HybridTimestamp,
 }
 
 /// A put or a deletion of one key.

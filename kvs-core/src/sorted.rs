@@ -211,8 +211,8 @@ impl<K: Ord + Clone, V: Clone> SortedMap<K, V> {
     }
 
     /// Returns the entry of a key, which may be vacant.
-    pub fn entry(&mut self, key: K) -> Entry<'_, K, V> {
-        Entry { place: self.place(&key), key, map: self }
+    pub fn entry(&mut self, key: K) -> MapEntry<'_, K, V> {
+        MapEntry { place: self.place(&key), key, map: self }
     }
 
     /// Removes all entries from `key` on and returns them.
@@ -237,13 +237,13 @@ fn insert<K: Ord, V>(entries: &mut Vec<(K, V)>, key: K, value: V) -> Option<V> {
 }
 
 /// An entry of a [`SortedMap`], which may be vacant.
-pub struct Entry<'a, K, V> {
+pub struct MapEntry<'a, K, V> {
     map: &'a mut SortedMap<K, V>,
     key: K,
     place: Result<usize, usize>,
 }
 
-impl<'a, K: Clone, V: Clone> Entry<'a, K, V> {
+impl<'a, K: Clone, V: Clone> MapEntry<'a, K, V> {
     /// Returns the value. If there is none, inserts the result of `make`.
     pub fn or_insert_with(self, make: impl FnOnce() -> V) -> &'a mut V {
         let entries = self.map.0.to_mut();
@@ -350,9 +350,9 @@ impl<K: Serialize, V: Serialize> Serialize for SortedMap<K, V> {
 
 impl<'de, K: Deserialize<'de> + Ord, V: Deserialize<'de>> Deserialize<'de> for SortedMap<K, V> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        struct Entries<K, V>(Vec<(K, V)>);
+        struct MapIter<K, V>(Vec<(K, V)>);
 
-        impl<'de, K: Deserialize<'de> + Ord, V: Deserialize<'de>> Visitor<'de> for Entries<K, V> {
+        impl<'de, K: Deserialize<'de> + Ord, V: Deserialize<'de>> Visitor<'de> for MapIter<K, V> {
             type Value = SortedMap<K, V>;
 
             fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -367,7 +367,7 @@ impl<'de, K: Deserialize<'de> + Ord, V: Deserialize<'de>> Deserialize<'de> for S
             }
         }
 
-        deserializer.deserialize_map(Entries(Vec::new()))
+        deserializer.deserialize_map(MapIter(Vec::new()))
     }
 }
 

@@ -13,7 +13,7 @@ use crate::options::choices;
 choices! {
     /// Isolation levels, weakest first. The names are those of Maelstrom's consistency models.
     #[derive(PartialOrd, Ord)]
-    pub enum Level {
+    pub enum IsolationLevel {
         /// Transactions don't overwrite each other's changes in different orders.
         ReadUncommitted = ("read-uncommitted", "Read uncommitted"),
         /// In addition, transactions read only what was committed.
@@ -42,7 +42,7 @@ pub enum TransactionOp {
     /// Client to timestamp server: the next timestamp.
     Timestamp,
     /// Client to shard: a command about one key.
-    Command(Arc<Command>),
+    Command(Arc<ShardCommand>),
     /// User to client: a transaction that reads two balances and moves an amount, or what the first account has.
     Transfer {
         /// The amount.
@@ -54,7 +54,7 @@ pub enum TransactionOp {
 
 /// A command about one key of a shard. Repeating it is harmless.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Command {
+pub struct ShardCommand {
     /// The key.
     pub key: Key,
     /// The start timestamp of the transaction, or for a read the timestamp as of which to read.
@@ -63,7 +63,7 @@ pub struct Command {
     pub action: Action,
 }
 
-/// What a [`Command`] does.
+/// What a [`ShardCommand`] does.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Action {
     /// Read the newest committed value that is not newer than the timestamp.
@@ -73,7 +73,7 @@ pub enum Action {
         /// The key that decides whether the transaction is committed.
         primary: Key,
         /// The change.
-        change: Change,
+        change: Mutation,
     },
     /// Show the new value to readers, and unlock the key.
     Commit {
@@ -91,7 +91,7 @@ pub enum Action {
 
 /// What a transaction changes under a key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Change {
+pub enum Mutation {
     /// The key gets this value.
     Put(Value),
     /// The key loses its value.
@@ -167,16 +167,16 @@ impl fmt::Display for TransactionOp {
     }
 }
 
-impl fmt::Display for Command {
+impl fmt::Display for ShardCommand {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { key, start, action } = self;
         match action {
             Action::Read => write!(f, "read {key} as of {start}"),
-            Action::Prewrite { change: Change::Put(value), .. } => {
+            Action::Prewrite { change: Mutation::Put(value), .. } => {
                 write!(f, "lock {key} for {start}, new value {value}")
             }
-            Action::Prewrite { change: Change::Delete, .. } => write!(f, "lock {key} for {start}, to delete it"),
-            Action::Prewrite { change: Change::None, .. } => write!(f, "lock {key} for {start}, unchanged"),
+            Action::Prewrite { change: Mutation::Delete, .. } => write!(f, "lock {key} for {start}, to delete it"),
+            Action::Prewrite { change: Mutation::None, .. } => write!(f, "lock {key} for {start}, unchanged"),
             Action::Commit { at } => write!(f, "commit {key} of {start} at {at}"),
             Action::Decide { has_expired: false } => write!(f, "is {start} committed at {key}?"),
             Action::Decide { has_expired: true } => write!(f, "roll {start} back at {key} unless it is committed"),

@@ -1,7 +1,7 @@
 //! Checks the answers to "Is a write safe if the server crashes right after its OK?", also against schedules in which exactly that happens.
 
 use kvs_core::check::play;
-use kvs_core::explore::after_ok::{AfterOk, Safety};
+use kvs_core::explore::after_ok::{AfterOk, CrashSafety};
 use kvs_core::sim::What;
 use kvs_core::sim::export::trace_of;
 use kvs_core::sim::schedule::Schedule;
@@ -16,31 +16,31 @@ fn architecture(name: &str, options: &[(&str, &str)]) -> Architecture {
     architecture
 }
 
-fn safety(name: &str, options: &[(&str, &str)]) -> Safety {
+fn safety(name: &str, options: &[(&str, &str)]) -> CrashSafety {
     AfterOk::of(&architecture(name, options), 1..4).unwrap_or_else(|| panic!("{name} gives no reply")).safety
 }
 
 #[test]
 fn a_write_is_safe_if_a_majority_or_the_disk_has_it() {
     for name in ["primary-backup", "abd", "vr", "raft", "linearizable", "smr"] {
-        assert_eq!(safety(name, &[]), Safety::Safe, "{name}");
+        assert_eq!(safety(name, &[]), CrashSafety::Safe, "{name}");
     }
     for name in ["local", "sharded", "versioned"] {
-        assert_eq!(safety(name, &[]), Safety::Lost, "{name}");
+        assert_eq!(safety(name, &[]), CrashSafety::Lost, "{name}");
     }
-    assert_eq!(safety("local", &[("journal", "on")]), Safety::Safe);
-    assert_eq!(safety("versioned", &[("engine", "flat-file")]), Safety::Safe);
+    assert_eq!(safety("local", &[("journal", "on")]), CrashSafety::Safe);
+    assert_eq!(safety("versioned", &[("engine", "flat-file")]), CrashSafety::Safe);
 }
 
 #[test]
 fn a_write_is_safe_in_gossip_stores_once_another_replica_has_it() {
     for name in ["replicated", "sharded-replicated", "sharded-causal"] {
-        let Safety::OnceCopied(after) = safety(name, &[]) else { panic!("{name}: {}", safety(name, &[])) };
+        let CrashSafety::OnceCopied(after) = safety(name, &[]) else { panic!("{name}: {}", safety(name, &[])) };
         assert!(after >= Span::from_ms(10) && after < Span::from_secs(5), "{name}: {after}");
     }
     // Without gossip, no other replica ever gets it.
     let off = [("rumors", "off"), ("anti-entropy", "off")];
-    assert_eq!(safety("replicated", &off), Safety::Lost);
+    assert_eq!(safety("replicated", &off), CrashSafety::Lost);
 }
 
 /// Runs a schedule in which the server that has confirmed a write crashes so long after its OK. Returns what is wrong with the final read.
@@ -65,10 +65,10 @@ fn schedules_give_the_same_answers() {
         let (name, answer) = (exhibit.name, safety(exhibit.name, &[]));
         // This store sends the write to the other replicas before its OK. In a schedule, these messages arrive.
         if name != "sharded-causal" {
-            let expected = if answer == Safety::Safe { "1" } else { "none" };
+            let expected = if answer == CrashSafety::Safe { "1" } else { "none" };
             assert_eq!(failure(name, 1, Span::ZERO, expected), None);
         }
-        if let Safety::OnceCopied(after) = answer {
+        if let CrashSafety::OnceCopied(after) = answer {
             for seed in 1..4 {
                 assert_eq!(failure(name, seed, after, "1"), None);
             }

@@ -4,10 +4,10 @@ use std::fs;
 use std::path::PathBuf;
 
 use kvs_core::check::{Anomaly, AnomalyKind, Budget};
-use kvs_core::sim::schedule::{Outcome, Schedule};
+use kvs_core::sim::schedule::{Schedule, ScheduleOutcome};
 use kvs_core::zoo::Guarantee;
 
-fn lessons() -> Vec<(String, Outcome)> {
+fn lessons() -> Vec<(String, ScheduleOutcome)> {
     let lessons = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../lessons");
     let folders = [lessons.join("levels"), lessons];
     let files = folders.into_iter().flat_map(|folder| fs::read_dir(folder).expect("a folder"));

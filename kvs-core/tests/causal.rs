@@ -1,7 +1,7 @@
 //! Tests the checkers for causal consistency: their bad patterns against brute-force definitions, and session guarantees against histories
 //! that break exactly one.
 
-use kvs_core::check::causal::{BadPattern, CausalHistory, Did, Notion, Pattern, SessionGuarantee};
+use kvs_core::check::causal::{BadPattern, CausalHistory, Did, Notion, PatternKind, SessionGuarantee};
 use kvs_core::check::{Budget, Verdict};
 use proptest::collection::vec;
 use proptest::prelude::*;
@@ -43,7 +43,7 @@ fn history(sessions: &[Vec<(u32, Did)>]) -> Option<CausalHistory> {
     Some(history)
 }
 
-fn pattern(sessions: &[Vec<(u32, Did)>], notion: Notion) -> Option<Pattern> {
+fn pattern(sessions: &[Vec<(u32, Did)>], notion: Notion) -> Option<PatternKind> {
     match history(sessions).expect("no operation is its own cause").judge(notion, Budget::PATIENT) {
         Verdict::Holds => None,
         Verdict::Broken(BadPattern { pattern, .. }) => Some(pattern),
@@ -57,26 +57,26 @@ fn examples_separate_the_three_notions() {
     use Notion::{Consistency, Convergence, Memory};
     let a = [vec![w(X, 1), r(X, 2)], vec![w(X, 2), r(X, 1)]];
     assert_eq!(pattern(&a, Memory), None);
-    assert_eq!(pattern(&a, Convergence), Some(Pattern::CyclicCf));
+    assert_eq!(pattern(&a, Convergence), Some(PatternKind::CyclicCf));
     let b = [vec![w(Z, 1), w(X, 1), w(Y, 1)], vec![w(X, 2), r(Z, 0), r(Y, 1), r(X, 2)]];
     assert_eq!(pattern(&b, Convergence), None);
-    assert_eq!(pattern(&b, Memory), Some(Pattern::WriteHbInitRead));
+    assert_eq!(pattern(&b, Memory), Some(PatternKind::WriteHbInitRead));
     let c = [vec![w(X, 1), r(X, 2)], vec![w(X, 2), r(X, 1), r(X, 2)]];
     assert_eq!(pattern(&c, Consistency), None);
-    assert_eq!(pattern(&c, Convergence), Some(Pattern::CyclicCf));
-    assert_eq!(pattern(&c, Memory), Some(Pattern::CyclicHb));
+    assert_eq!(pattern(&c, Convergence), Some(PatternKind::CyclicCf));
+    assert_eq!(pattern(&c, Memory), Some(PatternKind::CyclicHb));
     let d = [vec![w(X, 1), r(Y, 0), w(Y, 1), r(X, 1)], vec![w(X, 2), r(Y, 0), w(Y, 2), r(X, 2)]];
     assert_eq!([Consistency, Convergence, Memory].map(|notion| pattern(&d, notion)), [None; 3]);
     let e = [vec![w(X, 1), w(Y, 1)], vec![r(Y, 1), w(X, 2)], vec![r(X, 2), r(X, 1)]];
-    assert_eq!([Consistency, Convergence, Memory].map(|n| pattern(&e, n)), [Some(Pattern::WriteCoRead); 3]);
+    assert_eq!([Consistency, Convergence, Memory].map(|n| pattern(&e, n)), [Some(PatternKind::WriteCoRead); 3]);
 }
 
 #[test]
 fn other_bad_patterns_are_identified() {
     let thin_air = [vec![r(X, 7)]];
-    assert_eq!(pattern(&thin_air, Notion::Consistency), Some(Pattern::ThinAirRead));
+    assert_eq!(pattern(&thin_air, Notion::Consistency), Some(PatternKind::ThinAirRead));
     let missing = [vec![w(X, 1), w(Y, 1)], vec![r(Y, 1), r(X, 0)]];
-    assert_eq!(pattern(&missing, Notion::Consistency), Some(Pattern::WriteCoInitRead));
+    assert_eq!(pattern(&missing, Notion::Consistency), Some(PatternKind::WriteCoInitRead));
 }
 
 #[test]
@@ -85,9 +85,9 @@ fn concurrent_delete_explains_a_missing_value() {
     let explained = [vec![delete()], vec![w(X, 1), w(Y, 1)], vec![r(Y, 1), r(X, 0)]];
     assert_eq!(pattern(&explained, Notion::Consistency), None);
     let too_early = [vec![delete(), w(X, 1), w(Y, 1)], vec![r(Y, 1), r(X, 0)]];
-    assert_eq!(pattern(&too_early, Notion::Consistency), Some(Pattern::WriteCoRead));
+    assert_eq!(pattern(&too_early, Notion::Consistency), Some(PatternKind::WriteCoRead));
     let undone = [vec![w(X, 1), delete(), w(Y, 1)], vec![r(Y, 1), r(X, 1)]];
-    assert_eq!(pattern(&undone, Notion::Consistency), Some(Pattern::WriteCoRead));
+    assert_eq!(pattern(&undone, Notion::Consistency), Some(PatternKind::WriteCoRead));
 }
 
 /// A read that misses a known value saw the only delete of the key, which orders the delete after the value.
@@ -106,11 +106,11 @@ fn a_read_of_nothing_orders_the_only_delete() {
         }
     };
     let clients_disagree = [(0, vec![]), (1, vec![1])];
-    assert_eq!(judged(&clients_disagree, Notion::Convergence), Some(Pattern::CyclicCf));
+    assert_eq!(judged(&clients_disagree, Notion::Convergence), Some(PatternKind::CyclicCf));
     assert_eq!(judged(&clients_disagree, Notion::Memory), None);
     let value_returns = [(0, vec![]), (0, vec![1])];
     assert_eq!(judged(&value_returns, Notion::Consistency), None);
-    assert_eq!(judged(&value_returns, Notion::Memory), Some(Pattern::CyclicHb));
+    assert_eq!(judged(&value_returns, Notion::Memory), Some(PatternKind::CyclicHb));
 }
 
 #[test]
@@ -119,9 +119,9 @@ fn values_of_one_read_must_be_concurrent() {
     let concurrent = [vec![w(X, 1)], vec![w(X, 2)], vec![r(X, 1), w(X, 3)], vec![r(X, 3), both(&[2, 3])]];
     assert_eq!(pattern(&concurrent, Notion::Consistency), None);
     let replaced = [vec![w(X, 1)], vec![w(X, 2)], vec![both(&[1, 2]), w(X, 3)], vec![r(X, 3), both(&[2, 3])]];
-    assert_eq!(pattern(&replaced, Notion::Consistency), Some(Pattern::WriteCoRead));
+    assert_eq!(pattern(&replaced, Notion::Consistency), Some(PatternKind::WriteCoRead));
     let stale = [vec![w(X, 1)], vec![w(X, 2)], vec![both(&[1, 2]), w(X, 3)], vec![r(X, 3), both(&[1, 2])]];
-    assert_eq!(pattern(&stale, Notion::Consistency), Some(Pattern::WriteCoRead));
+    assert_eq!(pattern(&stale, Notion::Consistency), Some(PatternKind::WriteCoRead));
 }
 
 /// A read can return a replaced value beside its replacement. Which guarantee that breaks depends on who knew the old value.
@@ -136,7 +136,7 @@ fn reading_a_replaced_value_breaks_session_guarantees() {
     // The writer of 2 knew value 1 only through Y, so 2 need not have replaced it.
     let by_another_key = [vec![w(X, 1), w(Y, 1)], vec![r(Y, 1), w(X, 2), both()]];
     assert_eq!(broken_guarantees(&by_another_key), []);
-    assert_eq!(pattern(&by_another_key, Notion::Consistency), Some(Pattern::WriteCoRead));
+    assert_eq!(pattern(&by_another_key, Notion::Consistency), Some(PatternKind::WriteCoRead));
 }
 
 /// A delete removes only the values that its session knew. Concurrent values stay, and known values must not reappear.

@@ -11,8 +11,8 @@ use kvs_core::choice::{Choose, Odometer};
 use kvs_core::disk::{CrashFate, Disk, Honesty};
 use kvs_core::op::{Key, Value};
 use kvs_core::storage::engine::{
-    Batch, Change, EmbeddedDbOptions, Engine, EngineOptions, Expected, Files, FlatFileMode, FlatFileOptions, KeyRange,
-    Life, LineFormat, Storage, StorageFault, Versioned,
+    Batch, Change, EmbeddedDbOptions, Engine, EngineOptions, ExpectedVersion, Files, FlatFileMode, FlatFileOptions,
+    KeyRange, Life, LineFormat, Storage, StorageFault, Versioned,
 };
 
 /// So small that the log becomes a table after a few changes, and tables are merged after a few more.
@@ -32,11 +32,11 @@ fn durable_engines() -> [EngineOptions; 3] {
 
 fn put(key: &str, value: &str) -> Change {
     let (key, value) = (Key::new(key).expect("short"), Value::new(value).expect("short"));
-    Change::Put { key, value, expected: Expected::Any }
+    Change::Put { key, value, expected: ExpectedVersion::Any }
 }
 
 fn delete(key: &str) -> Change {
-    Change::Delete { key: Key::new(key).expect("short"), expected: Expected::Any }
+    Change::Delete { key: Key::new(key).expect("short"), expected: ExpectedVersion::Any }
 }
 
 /// Puts, deletes and batches, on few keys.

@@ -8,8 +8,8 @@ use std::collections::BTreeMap;
 use kvs_core::disk::{Disk, Honesty};
 use kvs_core::op::{Key, Value};
 use kvs_core::storage::engine::{
-    Batch, Change, EmbeddedDbOptions, Engine, EngineOptions, Expected, FlatFileMode, FlatFileOptions, KeyRange, Life,
-    LineFormat, Storage, StorageError,
+    Batch, Change, EmbeddedDbOptions, Engine, EngineOptions, ExpectedVersion, FlatFileMode, FlatFileOptions, KeyRange,
+    Life, LineFormat, Storage, StorageError,
 };
 
 /// The expected entries of a store.
@@ -32,7 +32,7 @@ fn open(options: EngineOptions, disk: &mut Disk) -> Option<Engine> {
 
 /// Returns the change with this number: a put of one of six keys or, every fifth time, a delete.
 fn change(number: u32) -> Change {
-    let (key, expected) = (Key::new(&format!("k{}", number % 6)).expect("short"), Expected::Any);
+    let (key, expected) = (Key::new(&format!("k{}", number % 6)).expect("short"), ExpectedVersion::Any);
     if number % 5 == 4 {
         return Change::Delete { key, expected };
     }
@@ -131,7 +131,7 @@ fn a_torn_record_may_hold_a_copy_of_an_older_one() {
     let mut disk = Disk::new(Honesty::Honest);
     let (options, key) = (EngineOptions::Embedded(EmbeddedDbOptions::default()), Key::new("a").expect("short"));
     let mut engine = open(options, &mut disk).expect("the disk is empty");
-    engine.put(&mut disk, &key, &Value::new("1").expect("short"), Expected::Any).expect("the disk works");
+    engine.put(&mut disk, &key, &Value::new("1").expect("short"), ExpectedVersion::Any).expect("the disk works");
     let log = disk.files().last().expect("the log").to_owned();
     let record = disk.read(&log).expect("the log").to_vec();
     disk.append(&log, b"the beginning of a torn record");

@@ -78,7 +78,7 @@ fn late_input_changes_neither_the_past_nor_later_random_choices() {
     );
     recording.record(Moment { time: click, events: 0 }, Input::Crash(NodeId(0)));
     let after = trace(&recording);
-    let past = |entries: &[kvs_core::sim::Entry]| {
+    let past = |entries: &[kvs_core::sim::TraceEntry]| {
         entries.iter().filter(|entry| entry.time < click).cloned().collect::<Vec<_>>()
     };
     assert_eq!(past(&after), past(&before));

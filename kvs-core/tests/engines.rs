@@ -10,9 +10,9 @@ use kvs_core::choice::{Choose as _, Odometer};
 use kvs_core::disk::{Disk, Honesty};
 use kvs_core::op::{Key, Value};
 use kvs_core::storage::engine::{
-    Batch, Change, Database, Directory, EmbeddedDbOptions, EmbeddedDbStorage, Engine, EngineOptions, Expected, Files,
-    FlatFileMode, FlatFileOptions, Generation, InMemoryStorage, KeyRange, Life, LineFormat, Storage, StorageError,
-    StorageFault, Version, Versioned,
+    Batch, Change, Database, Directory, EmbeddedDbOptions, EmbeddedDbStorage, Engine, EngineOptions, ExpectedVersion,
+    Files, FlatFileMode, FlatFileOptions, Generation, InMemoryStorage, KeyRange, Life, LineFormat, Storage,
+    StorageError, StorageFault, Version, Versioned,
 };
 use proptest::prelude::*;
 
@@ -45,12 +45,12 @@ struct Model {
 }
 
 impl Model {
-    fn put(&mut self, key: &Key, value: &Value, expected: Expected) -> Result<Version, StorageError> {
+    fn put(&mut self, key: &Key, value: &Value, expected: ExpectedVersion) -> Result<Version, StorageError> {
         let old = self.kept.get(key).map(|kept| kept.version);
         let version = match (old, expected) {
-            (None, Expected::Version(Version { number: 1.., .. })) => return Err(StorageError::KeyNotFound),
+            (None, ExpectedVersion::Version(Version { number: 1.., .. })) => return Err(StorageError::KeyNotFound),
             (None, _) => Version { generation: self.generation, number: 1 },
-            (Some(old), Expected::Version(expected)) if expected != old => {
+            (Some(old), ExpectedVersion::Version(expected)) if expected != old => {
                 let mismatch = StorageError::VersionMismatch { expected, actual: old };
                 return Err(if expected.number == 0 { StorageError::KeyAlreadyExists } else { mismatch });
             }
@@ -60,10 +60,10 @@ impl Model {
         Ok(version)
     }
 
-    fn delete(&mut self, key: &Key, expected: Expected) -> Result<Version, StorageError> {
+    fn delete(&mut self, key: &Key, expected: ExpectedVersion) -> Result<Version, StorageError> {
         let old = self.kept.get(key).ok_or(StorageError::KeyNotFound)?.version;
         match expected {
-            Expected::Version(expected) if expected != old => {
+            ExpectedVersion::Version(expected) if expected != old => {
                 Err(StorageError::VersionMismatch { expected, actual: old })
             }
             _ => {
@@ -102,9 +102,9 @@ fn keys() -> impl Strategy<Value = Key> {
 
 fn changes() -> impl Strategy<Value = Change> {
     let expected = prop_oneof![
-        2 => Just(Expected::Any),
+        2 => Just(ExpectedVersion::Any),
         1 => (0..4_u64, 0..3_u32).prop_map(|(number, deletions)| {
-            Expected::Version(Version { number, generation: Generation { life: 0, deletions } })
+            ExpectedVersion::Version(Version { number, generation: Generation { life: 0, deletions } })
         }),
     ];
     let values = "[a-z,\n\"\u{0}🦓=]{0,12}".prop_map(|text| value(&text));
@@ -185,7 +185,7 @@ proptest! {
         let options = EngineOptions::FlatFile(FlatFileOptions::default());
         let mut engine = Engine::open(options, &mut disk, Life::counted(0)).expect("the disk is empty");
         for (name, text) in &texts {
-            engine.put(&mut disk, &key(name), &value(text), Expected::Any).expect("the put succeeds");
+            engine.put(&mut disk, &key(name), &value(text), ExpectedVersion::Any).expect("the put succeeds");
         }
         let again = Engine::open(options, &mut disk, Life::counted(0)).expect("it opens again");
         prop_assert_eq!(again.scan(&disk, &KeyRange::all()), engine.scan(&disk, &KeyRange::all()));
@@ -199,7 +199,7 @@ fn mutant_comma_format_loses_some_texts() {
     let options = EngineOptions::FlatFile(FlatFileOptions { format, ..FlatFileOptions::default() });
     let mut engine = Engine::open(options, &mut disk, Life::counted(0)).expect("the disk is empty");
     for text in ["plain", "a,b", "two\nlines"] {
-        engine.put(&mut disk, &key(text), &value(text), Expected::ABSENT).expect("the put succeeds");
+        engine.put(&mut disk, &key(text), &value(text), ExpectedVersion::ABSENT).expect("the put succeeds");
     }
     let again = Engine::open(options, &mut disk, Life::counted(0)).expect("it reports no error");
     assert_eq!(again.print_all(&disk).as_deref(), Ok("plain = plain @1\n"));
@@ -216,7 +216,7 @@ fn mutant_separate_check_and_put_succeeds_twice() {
             let mut disk = Disk::new(Honesty::Honest);
             let mut store = InMemoryStorage::new(Life::counted(0));
             let (k, seen) = (key("k"), Version::new(1));
-            store.put(&mut disk, &k, &value("0"), Expected::ABSENT).expect("it is new");
+            store.put(&mut disk, &k, &value("0"), ExpectedVersion::ABSENT).expect("it is new");
             let mut made = BTreeMap::<Version, u32>::new();
             let mut clients = [(0, false); 2];
             while clients.iter().any(|(step, _)| *step < 2) {
@@ -233,7 +233,9 @@ fn mutant_separate_check_and_put_succeeds_twice() {
                         said.iter().for_each(|_| *made.entry(seen.next()).or_default() += 1);
                     }
                     (_, false) if *may => {
-                        store.put(&mut disk, &k, &value("1"), Expected::Any).expect("an unconditional put succeeds");
+                        store
+                            .put(&mut disk, &k, &value("1"), ExpectedVersion::Any)
+                            .expect("an unconditional put succeeds");
                         *made.entry(seen.next()).or_default() += 1;
                     }
                     (_, false) => {}
@@ -258,9 +260,9 @@ fn space_of_old_values_is_reclaimed() {
             let name = key(&format!("key-{}", round * 7 % (2 * live)));
             // The first twenty keys stay and are replaced. The others are added and deleted.
             if round % 3 == 2 && round * 7 % (2 * live) >= live {
-                let _ = engine.delete(&mut disk, &name, Expected::Any);
+                let _ = engine.delete(&mut disk, &name, ExpectedVersion::Any);
             } else {
-                engine.put(&mut disk, &name, &value("0123456789"), Expected::Any).expect("the put succeeds");
+                engine.put(&mut disk, &name, &value("0123456789"), ExpectedVersion::Any).expect("the put succeeds");
             }
             disk.reach_medium(disk.last_write());
             let size: usize = disk.files().map(|file| disk.read(file).expect("it is there").len()).sum();
@@ -286,7 +288,7 @@ fn leftover_files_are_removed_after_a_crash() {
     ]) {
         let mut disk = Disk::new(Honesty::Honest);
         let mut engine = Engine::open(options, &mut disk, Life::counted(0)).expect("the disk is empty");
-        engine.put(&mut disk, &key("k"), &value("x"), Expected::ABSENT).expect("it is new");
+        engine.put(&mut disk, &key("k"), &value("x"), ExpectedVersion::ABSENT).expect("it is new");
         let files: Vec<String> = disk.files().map(str::to_owned).collect();
         leftovers.iter().for_each(|file| disk.append(file, b"half of something"));
         let engine = Engine::open(options, &mut disk, Life::counted(0)).expect("it opens again");
@@ -300,14 +302,14 @@ fn deleted_records_are_compacted_away() {
     let mut disk = Disk::new(Honesty::Honest);
     let mut store = EmbeddedDbStorage::open(SMALL, &mut disk, Life::counted(0)).expect("the disk is empty");
     for number in 0..60 {
-        store.put(&mut disk, &key(&format!("{number}")), &value("x"), Expected::ABSENT).expect("it is new");
+        store.put(&mut disk, &key(&format!("{number}")), &value("x"), ExpectedVersion::ABSENT).expect("it is new");
     }
     assert!(store.tables() > 0);
     for number in 0..60 {
-        store.delete(&mut disk, &key(&format!("{number}")), Expected::Any).expect("it is there");
+        store.delete(&mut disk, &key(&format!("{number}")), ExpectedVersion::Any).expect("it is there");
     }
     for _ in 0..60 {
-        store.put(&mut disk, &key("last"), &value("x"), Expected::Any).expect("the put succeeds");
+        store.put(&mut disk, &key("last"), &value("x"), ExpectedVersion::Any).expect("the put succeeds");
     }
     assert!(store.records() < 20, "{} records for one key", store.records());
 }
@@ -379,7 +381,7 @@ fn disk_failures_are_not_reported_as_missing_keys() {
             let mut kept = 0;
             let fault = loop {
                 let text = format!("{kept}");
-                match engine.put(&mut files, &key(&text), &value(&text), Expected::ABSENT) {
+                match engine.put(&mut files, &key(&text), &value(&text), ExpectedVersion::ABSENT) {
                     Ok(_) => kept += 1,
                     Err(fault) => break fault,
                 }
@@ -405,12 +407,12 @@ fn directory_is_locked_and_starts_a_new_generation_when_wiped() {
     let mut database = Database::open(place.path(), options).expect("it is not locked");
     let second = Database::open(place.path(), options).map(drop);
     assert!(matches!(second, Err(StorageFault::Io { .. })), "{second:?}");
-    let first = database.put(&key("k"), &value("x"), Expected::ABSENT).expect("it is new");
+    let first = database.put(&key("k"), &value("x"), ExpectedVersion::ABSENT).expect("it is new");
     drop(database);
     std::fs::remove_file(place.path().join("wal-0")).expect("it was there");
     let mut database = Database::open(place.path(), options).expect("it is unlocked again");
     assert_eq!(database.get(&key("k")), Ok(None));
-    let second = database.put(&key("k"), &value("y"), Expected::ABSENT).expect("it is new again");
+    let second = database.put(&key("k"), &value("y"), ExpectedVersion::ABSENT).expect("it is new again");
     assert!(second > first, "the new version {second} must be greater than {first}");
 }
 
@@ -426,7 +428,7 @@ fn child_process_that_gets_killed() {
     let mut out = std::io::stdout().lock();
     for number in 0_u64.. {
         let name = key(&format!("key-{}", number % 50));
-        database.put(&name, &value(&format!("{number}")), Expected::Any).expect("there is room");
+        database.put(&name, &value(&format!("{number}")), ExpectedVersion::Any).expect("there is room");
         writeln!(out, "kept {number}").and_then(|()| out.flush()).expect("the pipe is open");
     }
 }

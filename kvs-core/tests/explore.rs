@@ -1,7 +1,7 @@
 //! Tests the searches: a finding must replay, and a shrunk one must be minimal.
 
 use kvs_core::check::{Budget, Judge, Run, Verdict};
-use kvs_core::explore::exhaustive::{Bounds, Limits, Space, State, Step, explore, search, standing_still};
+use kvs_core::explore::exhaustive::{Bounds, SearchLimits, Space, State, Transition, explore, search, standing_still};
 use kvs_core::explore::{Faults, Finding, Hunt, first_breach, shrink};
 use kvs_core::op::{KVSOperation, Key, Value};
 use kvs_core::process::NodeId;
@@ -86,7 +86,7 @@ fn incremental_and_final_verdicts_agree() {
             // With hundreds of requests, judging after each return takes minutes.
             hunt.faults.overload = false;
             let mut observer = ();
-            let mut life = kvs_core::explore::Life::new(&hunt, seed, &mut observer);
+            let mut life = kvs_core::explore::RandomRun::new(&hunt, seed, &mut observer);
             let _breach = life.faults();
             let recording = life.runner().recording().clone();
             let until = life.runner().now();
@@ -121,7 +121,7 @@ fn incremental_and_final_verdicts_agree() {
 #[test]
 fn an_unknown_outcome_is_not_a_failure() {
     use kvs_core::check::linearizable::Linearizability;
-    use kvs_core::check::model::{Store, StoreOp};
+    use kvs_core::check::model::{StoreModel, StoreOp};
     use kvs_core::op::{KVSResponse, Outcome};
     use kvs_core::sim::HistoryEvent;
     let hunt = Hunt {
@@ -131,10 +131,10 @@ fn an_unknown_outcome_is_not_a_failure() {
     let mut accused = 0;
     for seed in 0..60 {
         let mut observer = ();
-        let mut life = kvs_core::explore::Life::new(&hunt, seed, &mut observer);
+        let mut life = kvs_core::explore::RandomRun::new(&hunt, seed, &mut observer);
         assert_eq!(life.faults().map_err(|breach| breach.to_string()), Ok(()), "seed {seed}");
         let history = life.runner().history();
-        let mut mistaken = Linearizability::new(Store { has_one_key: true });
+        let mut mistaken = Linearizability::new(StoreModel { has_one_key: true });
         let mut numbers = vec![None; history.operations().len()];
         let name = |text: &str| text.bytes().fold(7, |sum: u32, byte| sum.wrapping_mul(31) + u32::from(byte));
         for event in history.events() {
@@ -192,17 +192,17 @@ fn every_run_of_a_small_single_server_is_linearizable() {
 struct AllOrders(State);
 
 impl Space for AllOrders {
-    type Choice = Step;
+    type Choice = Transition;
 
     fn fingerprint(&self) -> u128 {
         self.0.fingerprint()
     }
 
-    fn add_choices(&self, choices: &mut Vec<Step>) {
+    fn add_choices(&self, choices: &mut Vec<Transition>) {
         self.0.add_choices(choices);
     }
 
-    fn after(self, step: &Step) -> Self {
+    fn after(self, step: &Transition) -> Self {
         Self(self.0.after(step))
     }
 }
@@ -219,7 +219,7 @@ fn leaving_out_redundant_orders_misses_no_state() {
     ] {
         let architecture = standing_still(&architecture(store, &options));
         let first = State::new(&architecture, &calls(architecture.servers), bounds);
-        let limits = Limits { states: 40_000, breadth: 1 << 10 };
+        let limits = SearchLimits { states: 40_000, breadth: 1 << 10 };
         let all = search(AllOrders(first.clone()), limits, |_| None::<()>, &mut |_| true);
         let fewer = search(first, limits, |_| None::<()>, &mut |_| true);
         println!("{store}: {} states, {} steps, {} of them needed", all.states, all.steps, fewer.steps);

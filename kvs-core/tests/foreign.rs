@@ -1,18 +1,18 @@
 //! Histories written by other tools: their verdicts, their errors, and robustness against damaged input.
 
 use crate::histories::HISTORIES;
-use kvs_core::check::foreign::{Error, History, Keys, ModelName, Options, Reader};
-use kvs_core::check::transactions::Anomaly;
+use kvs_core::check::foreign::{CheckOptions, Error, ForeignHistory, KeySource, ModelName, Reader};
+use kvs_core::check::transactions::IsolationAnomaly;
 use kvs_core::check::{Budget, Verdict};
 use proptest::prelude::*;
 
-fn read(text: &[u8]) -> Result<History, Error> {
+fn read(text: &[u8]) -> Result<ForeignHistory, Error> {
     let mut reader = Reader::default();
     reader.read(text)?;
     reader.finish()
 }
 
-fn verdict(text: &str, options: &Options) -> Result<&'static str, Error> {
+fn verdict(text: &str, options: &CheckOptions) -> Result<&'static str, Error> {
     Ok(match read(text.as_bytes())?.judge(options, Budget::PATIENT)?.1 {
         Verdict::Holds => "linearizable",
         Verdict::Broken(_) => "not linearizable",
@@ -21,11 +21,11 @@ fn verdict(text: &str, options: &Options) -> Result<&'static str, Error> {
 }
 
 fn judged(text: &str) -> &'static str {
-    verdict(text, &Options::default()).unwrap_or_else(|error| panic!("{error}\n{text}"))
+    verdict(text, &CheckOptions::default()).unwrap_or_else(|error| panic!("{error}\n{text}"))
 }
 
-fn from(initial: &str) -> Options {
-    Options { initial: Some(Options::parse_initial(initial).expect("a value")), ..Options::default() }
+fn from(initial: &str) -> CheckOptions {
+    CheckOptions { initial: Some(CheckOptions::parse_initial(initial).expect("a value")), ..CheckOptions::default() }
 }
 
 #[test]
@@ -44,9 +44,9 @@ fn isolation(transactions: &[&str]) -> (ModelName, Verdict<Vec<String>>) {
         if kind == "ok" { map("invoke") + &map("ok") } else { map(kind) }
     });
     let history = read(maps.collect::<String>().as_bytes()).expect("it is a history");
-    let model = history.model(&Options::default());
+    let model = history.model(&CheckOptions::default());
     let isolation = history.judge_transactions(model, Budget::PATIENT).expect("it is one of transactions");
-    let describe = |found: Vec<Anomaly>| {
+    let describe = |found: Vec<IsolationAnomaly>| {
         found
             .iter()
             .flat_map(|anomaly| [anomaly.kind.title().into()].into_iter().chain(isolation.sentences(anomaly)))
@@ -84,7 +84,7 @@ fn registers_can_have_an_initial_value() {
 
 #[test]
 fn errors_of_versioned_puts_are_checked() {
-    let versioned = Options { model: Some(ModelName::Versioned), ..Options::default() };
+    let versioned = CheckOptions { model: Some(ModelName::Versioned), ..CheckOptions::default() };
     let put = |kind: &str, version: u32, error: &str| {
         format!(
             "{{:process 0 :type :invoke :f :put :key 1 :value [:a {version}]}}
@@ -120,7 +120,7 @@ fn in_sequence(model: ModelName, operations: &[&str]) -> Result<&'static str, Er
         text += &format!("{{:process 0 :f :{f} :key {key} :type :invoke :value {argument}}}\n");
         text += &format!("{{:process 0 :f :{f} :key {key} {end}}}\n");
     }
-    verdict(&text, &Options { model: Some(model), ..Options::default() })
+    verdict(&text, &CheckOptions { model: Some(model), ..CheckOptions::default() })
 }
 
 #[test]
@@ -188,7 +188,7 @@ fn proof_is_minimal_and_names_its_lines() {
     }
     text += "{:process 1 :type :invoke :f :read}\n{:process 1 :type :ok :f :read :value 198}\n";
     let history = read(text.as_bytes()).expect("a history");
-    let (model, Verdict::Broken(proof)) = history.judge(&Options::default(), Budget::LIVE).expect("judged") else {
+    let (model, Verdict::Broken(proof)) = history.judge(&CheckOptions::default(), Budget::LIVE).expect("judged") else {
         panic!("it is stale");
     };
     assert_eq!(model, ModelName::CasRegister);
@@ -209,7 +209,7 @@ fn proof_includes_an_operation_that_failed_later() {
     let lines =
         ["0 :invoke :write 3", "1 :invoke :cas [3 1]", "2 :invoke :read nil", "2 :ok :read 1", "1 :fail :cas [3 1]"];
     let history = read_all(&lines.map(|line| format!("INFO jepsen.util - {line}\n")).concat());
-    let Ok((_, Verdict::Broken(proof))) = history.judge(&Options::default(), Budget::PATIENT) else {
+    let Ok((_, Verdict::Broken(proof))) = history.judge(&CheckOptions::default(), Budget::PATIENT) else {
         panic!("no operation wrote 1");
     };
     assert_eq!((proof.operations, proof.cannot_be_placed), (vec![1, 2], 1));
@@ -229,14 +229,14 @@ fn proof_is_minimal_despite_repeated_writes() {
         (write.repeat(30) + &other + write + &other + &read(4) + &read(3), 33),
     ] {
         let history = read_all(&text);
-        let Ok((_, Verdict::Broken(proof))) = history.judge(&Options::default(), Budget::PATIENT) else {
+        let Ok((_, Verdict::Broken(proof))) = history.judge(&CheckOptions::default(), Budget::PATIENT) else {
             panic!("{text}");
         };
         assert_eq!((proof.operations.len(), proof.is_minimal), (expected, true), "{text}");
     }
 }
 
-fn read_all(text: &str) -> History {
+fn read_all(text: &str) -> ForeignHistory {
     read(text.as_bytes()).unwrap_or_else(|error| panic!("{error}\n{text}"))
 }
 
@@ -311,7 +311,7 @@ fn errors_name_the_line_and_the_cause() {
         (format!("; kvs-zoo model: queue\n{open}"), 1, "unknown model `queue`"),
         ("{:process 0 :type :invoke :f :txn :value [[:append 1 2]]}".into(), 1, "a batch has no operation `append`"),
     ] {
-        let error = verdict(&text, &Options::default()).expect_err(&text);
+        let error = verdict(&text, &CheckOptions::default()).expect_err(&text);
         assert_eq!(error.line, line, "{error}\n{text}");
         assert!(error.cause.contains(cause), "{error}\n{text:?}");
     }
@@ -324,23 +324,23 @@ fn errors_name_the_line_and_the_cause() {
         panic!("this is too long");
     };
     assert!(error.cause.contains("longer than"), "{error}");
-    let wrong = Options { model: Some(ModelName::Kv), ..from("3") };
+    let wrong = CheckOptions { model: Some(ModelName::Kv), ..from("3") };
     assert!(verdict(open, &wrong).expect_err("texts begin empty").cause.contains("needs the model register"));
     // Deep nesting is refused without a stack overflow.
     for (open, close) in [("[", "]"), ("{1 ", "}"), ("#{", "}")] {
         for depth in [9, 10_000_usize] {
             let nested = format!("{}1{}", open.repeat(depth), close.repeat(depth));
             let operation = format!("{{:process 0 :type :invoke :f :write :value {nested}}}");
-            let error = verdict(&operation, &Options::default()).expect_err("too deep");
+            let error = verdict(&operation, &CheckOptions::default()).expect_err("too deep");
             assert!(error.cause.contains("nested deeper"), "{error}");
-            assert!(verdict(&nested, &Options::default()).is_err(), "{open}");
+            assert!(verdict(&nested, &CheckOptions::default()).is_err(), "{open}");
             let elsewhere =
                 format!("{{:process 0 :type :invoke :f :write :value {}1 :debug {nested}}}", "#a ".repeat(depth));
-            assert_eq!(verdict(&elsewhere, &Options::default()), Ok("linearizable"), "{depth}");
+            assert_eq!(verdict(&elsewhere, &CheckOptions::default()), Ok("linearizable"), "{depth}");
         }
     }
     let json = |depth| format!("{{\"process\":0,\"type\":\"invoke\",\"f\":\"write\",\"value\":{}1", "[".repeat(depth));
-    assert!(verdict(&json(10_000), &Options::default()).is_err());
+    assert!(verdict(&json(10_000), &CheckOptions::default()).is_err());
 }
 
 #[test]
@@ -349,9 +349,9 @@ fn ambiguous_keys_need_an_option() {
     let text = "{:process 0 :type :invoke :f :write :value [1 10]} {:process 0 :type :ok :f :write :value [1 10]}
                 {:process 0 :type :invoke :f :write :value [2 20]} {:process 0 :type :ok :f :write :value [2 20]}
                 {:process 0 :type :invoke :f :read :value [1 10]} {:process 0 :type :ok :f :read :value [1 10]}";
-    let with = |keys| verdict(text, &Options { keys: Some(keys), ..Options::default() });
-    assert!(verdict(text, &Options::default()).is_err());
-    assert_eq!((with(Keys::InValues), with(Keys::Apart)), (Ok("linearizable"), Ok("not linearizable")));
+    let with = |keys| verdict(text, &CheckOptions { keys: Some(keys), ..CheckOptions::default() });
+    assert!(verdict(text, &CheckOptions::default()).is_err());
+    assert_eq!((with(KeySource::InValues), with(KeySource::Apart)), (Ok("linearizable"), Ok("not linearizable")));
 }
 
 #[test]
@@ -366,11 +366,11 @@ fn a_million_operations_are_streamed() {
     }
     reader.read(b"{:process 0, :type :invoke, :f :read}\n{:process 0, :type :ok, :f :read, :value 5}\n").unwrap();
     let history = reader.finish().expect("a history");
-    let (_, verdict) = history.judge(&Options::default(), Budget::PATIENT).expect("judged");
+    let (_, verdict) = history.judge(&CheckOptions::default(), Budget::PATIENT).expect("judged");
     let Verdict::Broken(proof) = verdict else { panic!("the read is stale") };
     assert_eq!(proof.cannot_be_placed, 1_000_000);
     let few = Budget { steps: 1_000, ..Budget::PATIENT };
-    let (_, verdict) = history.judge(&Options::default(), few).expect("judged");
+    let (_, verdict) = history.judge(&CheckOptions::default(), few).expect("judged");
     assert!(matches!(verdict, Verdict::Undecided(_)), "{verdict:?}");
 }
 
@@ -409,7 +409,7 @@ proptest! {
         text.splice(at..end, instead.bytes());
         if let Ok(history) = read(&text) {
             for &model in ModelName::ALL {
-                let options = Options { model: Some(model), ..Options::default() };
+                let options = CheckOptions { model: Some(model), ..CheckOptions::default() };
                 let _refused = history.judge(&options, Budget::LIVE);
             }
         }

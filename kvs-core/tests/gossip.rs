@@ -2,11 +2,11 @@
 
 use kvs_core::check::{Budget, Judge, Run, Verdict, play};
 use kvs_core::sim::Replay;
-use kvs_core::sim::schedule::{Outcome, Schedule};
+use kvs_core::sim::schedule::{Schedule, ScheduleOutcome};
 use kvs_core::zoo::Guarantee;
 
 /// Runs a schedule and asserts that all its expectations hold.
-fn run(text: &str) -> Outcome {
+fn run(text: &str) -> ScheduleOutcome {
     let schedule = Schedule::parse(text).unwrap_or_else(|error| panic!("{text}\n{error}"));
     let outcome = play(&schedule, &mut ());
     assert!(outcome.failure.is_none(), "{text}\n{}", outcome.failure.unwrap());

@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use kvs_core::lattice::{DomPair, LwwWrapper, Merge, ReplicaId, SetUnion, VectorClock, Violation, check_laws};
+use kvs_core::lattice::{BrokenLaw, DomPair, LwwWrapper, Merge, ReplicaId, SetUnion, VectorClock, check_laws};
 use kvs_core::op::Key;
 use kvs_core::process::NodeId;
 use kvs_core::server::Traffic;
 use kvs_core::sim::{Input, Recording, Replay};
-use kvs_core::storage::{Storage, Stored};
+use kvs_core::storage::{StorageRef, Stored};
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::catalog;
 
@@ -28,7 +28,7 @@ fn reached(values: &str) -> Vec<Vec<Stored>> {
             let world = replay.sim().world();
             let servers = world.node_ids().filter_map(|node| world.node(node).as_server());
             for (key, stored) in servers.flat_map(|server| match server.storage() {
-                Storage::Lattice(store) => store.iter().collect::<Vec<_>>(),
+                StorageRef::Lattice(store) => store.iter().collect::<Vec<_>>(),
                 _ => Vec::new(),
             }) {
                 let key = Key::new(&format!("{key} {seed}")).expect("short");
@@ -63,14 +63,14 @@ fn lattices_satisfy_the_laws_on_reached_states() {
 #[test]
 fn broken_merges_violate_the_laws_on_reached_states() {
     let broken = |values: &str| reached(values).iter().filter_map(|states| check_laws(states).err()).next();
-    assert!(matches!(broken("lww-wrapper"), Some(Violation::Commutativity(..))));
-    assert!(matches!(broken("dom-pair"), Some(Violation::Associativity(..))));
+    assert!(matches!(broken("lww-wrapper"), Some(BrokenLaw::Commutativity(..))));
+    assert!(matches!(broken("dom-pair"), Some(BrokenLaw::Associativity(..))));
 }
 
 #[test]
 fn last_arrival_wins_is_not_commutative() {
     let states = [LwwWrapper(1), LwwWrapper(2)];
-    assert_eq!(check_laws(&states), Err(Violation::Commutativity(LwwWrapper(1), LwwWrapper(2))));
+    assert_eq!(check_laws(&states), Err(BrokenLaw::Commutativity(LwwWrapper(1), LwwWrapper(2))));
 }
 
 /// Three writes, each of which increments its own clock entry correctly: x at a; y at b, concurrent with x; z at a, which replaces x.
@@ -95,5 +95,5 @@ fn dom_pair_brings_back_a_replaced_value() {
     assert_eq!(one.clock, other.clock);
     assert_eq!(one.value.0, ['x', 'y', 'z'].into());
     assert_eq!(other.value.0, ['y', 'z'].into());
-    assert!(matches!(check_laws(&[x, y, z]), Err(Violation::Associativity(..))));
+    assert!(matches!(check_laws(&[x, y, z]), Err(BrokenLaw::Associativity(..))));
 }

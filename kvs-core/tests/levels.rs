@@ -6,9 +6,9 @@ use std::fs;
 use std::path::PathBuf;
 
 use kvs_core::check::{Attempt, Budget, Judge, Run, Standing, play};
-use kvs_core::explore::{Breach, Faults, Hunt, Workload, shrink};
+use kvs_core::explore::{Breach, Faults, Hunt, RequestMix, shrink};
 use kvs_core::process::NodeId;
-use kvs_core::sim::schedule::{Level, Outcome, Schedule};
+use kvs_core::sim::schedule::{ChallengeSpec, Schedule, ScheduleOutcome};
 use kvs_core::sim::{FaultKind, Input, Links, Recording, Runner};
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::Architecture;
@@ -16,8 +16,8 @@ use kvs_core::zoo::Architecture;
 /// A level, with the run in its file.
 struct Solved {
     name: String,
-    level: Level,
-    run: Outcome,
+    level: ChallengeSpec,
+    run: ScheduleOutcome,
 }
 
 fn levels() -> Vec<Solved> {
@@ -37,7 +37,7 @@ fn levels() -> Vec<Solved> {
     solved.collect()
 }
 
-fn with_rule(level: &Level, recording: &Recording) -> Recording {
+fn with_rule(level: &ChallengeSpec, recording: &Recording) -> Recording {
     let mut repaired = Recording::new(level.with_rule(&recording.architecture), recording.seed);
     repaired.swap_tail(0, recording.inputs().to_vec());
     repaired
@@ -51,7 +51,7 @@ fn most_stores_have_levels() {
 }
 
 /// Judges a recording up to an instant.
-fn judged(level: &Level, recording: &Recording, until: Time) -> Attempt {
+fn judged(level: &ChallengeSpec, recording: &Recording, until: Time) -> Attempt {
     let runner = Runner::until(recording.clone(), until);
     let run = Run::so_far(&runner);
     Attempt::new(level, &mut Judge::new(&recording.architecture), &run, Budget::PATIENT)
@@ -95,7 +95,7 @@ fn no_search_beats_par() {
     const SHRUNK: usize = 2;
     let mut compared = 0;
     for Solved { name, level, run } in levels() {
-        let workload = Workload { moves: 20, ..Workload::default() };
+        let workload = RequestMix { moves: 20, ..RequestMix::default() };
         let usual = Hunt::new(run.recording.architecture.clone());
         let without_faults = Hunt {
             faults: Faults { views: usual.faults.views, ..Faults::NONE },

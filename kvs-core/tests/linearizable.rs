@@ -2,7 +2,7 @@
 
 use kvs_core::check::linearizable::Linearizability;
 use kvs_core::check::model::{
-    Access, Change, Counter, CounterOp, Found, Model, Store, StoreOp, Text, TextOp, TextSeen, TextState,
+    Access, Counter, CounterOp, Model, Modification, Observed, StoreModel, StoreOp, Text, TextOp, TextSeen, TextState,
 };
 use kvs_core::check::{Budget, Verdict};
 use kvs_core::version::{Generation, Version};
@@ -159,27 +159,27 @@ fn version() -> impl Strategy<Value = Version> {
 fn access(keys: u64) -> impl Strategy<Value = StoreOp> {
     let value = || 0..3_u64;
     let found = prop_oneof![
-        4 => value().prop_map(Found::Value),
-        2 => Just(Found::Nothing),
-        2 => Just(Found::Anything),
-        1 => Just(Found::Something),
-        1 => value().prop_map(Found::NotValue),
-        1 => value().prop_map(Found::Expiring),
-        1 => (value(), version()).prop_map(|(value, version)| Found::ValueAt(value, version)),
-        1 => version().prop_map(Found::Version),
-        1 => version().prop_map(Found::NotVersion),
+        4 => value().prop_map(Observed::Value),
+        2 => Just(Observed::Nothing),
+        2 => Just(Observed::Anything),
+        1 => Just(Observed::Something),
+        1 => value().prop_map(Observed::NotValue),
+        1 => value().prop_map(Observed::Expiring),
+        1 => (value(), version()).prop_map(|(value, version)| Observed::ValueAt(value, version)),
+        1 => version().prop_map(Observed::Version),
+        1 => version().prop_map(Observed::NotVersion),
     ];
     let change = prop_oneof![
-        4 => value().prop_map(Change::Put),
-        2 => Just(Change::Delete),
-        1 => value().prop_map(Change::PutFor),
+        4 => value().prop_map(Modification::Put),
+        2 => Just(Modification::Delete),
+        1 => value().prop_map(Modification::PutFor),
         1 => (value(), prop_oneof![version(), Just(Version::ABSENT)])
-            .prop_map(|(value, version)| Change::PutAt(value, version)),
+            .prop_map(|(value, version)| Modification::PutAt(value, version)),
     ];
     let one = (0..keys, found, change, 0..4).prop_map(|(key, found, change, kind)| match kind {
         0 => Access { key, found, change },
-        1 => Access { key, found: Found::Anything, change },
-        _ => Access { key, found, change: Change::None },
+        1 => Access { key, found: Observed::Anything, change },
+        _ => Access { key, found, change: Modification::None },
     });
     one.prop_map(StoreOp::One)
 }
@@ -222,7 +222,7 @@ proptest! {
 
     #[test]
     fn single_keys(history in history(access(1))) {
-        compare(&Store { has_one_key: true }, &history);
+        compare(&StoreModel { has_one_key: true }, &history);
     }
 
     #[test]
@@ -237,13 +237,13 @@ proptest! {
 
     #[test]
     fn whole_stores(history in history(store_op())) {
-        compare(&Store::default(), &history);
+        compare(&StoreModel::default(), &history);
     }
 
     /// Interrupted by small budgets again and again, the search reaches the same verdict.
     #[test]
     fn interrupted_searches_reach_the_same_verdict(history in history(access(1))) {
-        let mut check = Linearizability::new(Store { has_one_key: true });
+        let mut check = Linearizability::new(StoreModel { has_one_key: true });
         let mut numbers = vec![0; history.len()];
         for (_, at, is_call) in events(&history) {
             let Interval { op, how, .. } = &history[at];
@@ -261,13 +261,13 @@ proptest! {
             prop_assert!(rounds < 10_000);
             verdict = check.judge(Budget { steps: 2, ..Budget::LIVE });
         }
-        prop_assert_eq!(verdict.is_broken(), !has_order(&Store::default(), &Store::default().initial(), &history));
+        prop_assert_eq!(verdict.is_broken(), !has_order(&StoreModel::default(), &StoreModel::default().initial(), &history));
     }
 }
 
 #[test]
 fn a_stale_read_is_proved_by_three_operations() {
-    let mut check = Linearizability::new(Store { has_one_key: true });
+    let mut check = Linearizability::new(StoreModel { has_one_key: true });
     let mut whole = |op: StoreOp| {
         let number = check.call(0, op.clone());
         check.returned(number, op);

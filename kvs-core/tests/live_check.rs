@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use kvs_core::check::linearizable::Linearizability;
-use kvs_core::check::model::{Access, Change, Found, Store, StoreOp};
+use kvs_core::check::model::{Access, Modification, Observed, StoreModel, StoreOp};
 use kvs_core::check::{AnomalyKind, Budget, LiveCheck};
 use kvs_core::explore::Hunt;
 use kvs_core::op::{KVSOperation, Key, Outcome, Value};
@@ -21,7 +21,7 @@ struct Both {
     live: LiveCheck,
     history: History,
     fed: usize,
-    whole: Linearizability<Store>,
+    whole: Linearizability<StoreModel>,
     keys: BTreeMap<Key, u32>,
     values: BTreeMap<Value, u64>,
     numbers: Vec<u32>,
@@ -35,7 +35,7 @@ impl Both {
             live: LiveCheck::new(architecture),
             history: History::default(),
             fed: 0,
-            whole: Linearizability::new(Store { has_one_key: true }),
+            whole: Linearizability::new(StoreModel { has_one_key: true }),
             keys: BTreeMap::new(),
             values: BTreeMap::new(),
             numbers: Vec::new(),
@@ -73,11 +73,11 @@ impl Both {
         let Some(Outcome::Ok(response)) = operation.ended.map(|ended| ended.outcome) else { return };
         let op = write.unwrap_or_else(|| {
             let found = match response.values() {
-                Some([]) => Found::Nothing,
-                Some([value]) => Found::Value(self.value(value)),
-                _ => Found::Impossible,
+                Some([]) => Observed::Nothing,
+                Some([value]) => Observed::Value(self.value(value)),
+                _ => Observed::Impossible,
             };
-            StoreOp::One(Access { key: 0, found, change: Change::None })
+            StoreOp::One(Access { key: 0, found, change: Modification::None })
         });
         self.whole.returned(self.numbers[place], op);
         if self.found_whole.is_none() && self.whole.judge(Budget::LIVE).is_broken() {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use kvs_core::check::play;
 use kvs_core::explore::{Finding, Hunt, first_breach, shrink};
 use kvs_core::server::Program;
-use kvs_core::server::program::{Step, set_engine};
+use kvs_core::server::program::{ProgramStep, set_engine};
 use kvs_core::sim::schedule::Schedule;
 use kvs_core::sim::{Recording, Replay, Trace, TraceHash, describe};
 use kvs_core::time::Time;
@@ -165,7 +165,7 @@ impl Server {
     }
 }
 
-fn engine(step: &Step<'_>) -> String {
+fn engine(step: &ProgramStep<'_>) -> String {
     if step.program == "storm" {
         // Has no state, so it needs no past.
         return ["n0", "n1", "n2"]

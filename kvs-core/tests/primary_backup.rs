@@ -3,13 +3,13 @@
 use kvs_core::check::{Budget, Judge, Judgement, Run, Verdict, is_stuck, play};
 use kvs_core::process::NodeId;
 use kvs_core::server::Node;
-use kvs_core::sim::schedule::{Outcome, Schedule};
+use kvs_core::sim::schedule::{Schedule, ScheduleOutcome};
 use kvs_core::sim::{Input, Replay};
 use kvs_core::world::World;
 use kvs_core::zoo::{Fault, Guarantee, catalog};
 
 /// Runs a schedule, in which all expectations must hold.
-fn run(text: &str) -> Outcome {
+fn run(text: &str) -> ScheduleOutcome {
     let schedule = Schedule::parse(text).unwrap_or_else(|error| panic!("{error}\n{text}"));
     let outcome = play(&schedule, &mut ());
     assert_eq!(outcome.failure, None, "{text}");
@@ -17,7 +17,7 @@ fn run(text: &str) -> Outcome {
 }
 
 /// Returns the state of the cluster at the end of a run.
-fn world_of(outcome: &Outcome) -> World<Node> {
+fn world_of(outcome: &ScheduleOutcome) -> World<Node> {
     let mut replay = Replay::new(&outcome.recording, &mut ());
     replay.advance_to(outcome.end, &outcome.recording, &mut ());
     replay.sim().world().clone()

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use kvs_core::choice::{Choose, Purpose, Stream};
-use kvs_core::consensus::rabia::agreement::{Agreement, Rules, Said, Turn};
+use kvs_core::consensus::rabia::agreement::{Parameters, Said, SlotAgreement, Turn};
 use kvs_core::consensus::rabia::{Message, Rabia, RabiaOptions, TOO_FAR, Timer};
-use kvs_core::consensus::{Command, ReplicaContext};
+use kvs_core::consensus::{LogCommand, ReplicaContext};
 use kvs_core::disk::{Disk, Honesty};
 use kvs_core::op::{ClientId, KVSOperation, Key, RequestId, Value};
 use kvs_core::process::{Clocks, Context, Effect, Event, NodeId};
@@ -18,17 +18,17 @@ use kvs_core::time::Time;
 use kvs_core::world::{Observer, WorldEvent};
 
 /// Returns a command that differs from others by its client.
-fn command(client: u32) -> Command {
+fn command(client: u32) -> LogCommand {
     let op = KVSOperation::Put(Key::new("k").expect("short"), Value::new("v").expect("short"));
     let id = RequestId { client: ClientId { node: NodeId(client), session: 0 }, sequence: 1 };
     let (called, context, seen) = Default::default();
-    Command::Op(Request { id, op, called, context, seen, epoch: 1 }.into())
+    LogCommand::Op(Request { id, op, called, context, seen, epoch: 1 }.into())
 }
 
 /// Runs the agreement on one slot with messages in random order. Messages from a replica to itself are delayed like all others. Returns the
 /// decision, and the last phase in which a replica decided by votes.
-fn agree(proposals: [&Command; 3], rules: Rules<'_>, luck: &mut Stream) -> (bool, u32) {
-    let mut replicas: Vec<Agreement> = vec![Agreement::default(); 3];
+fn agree(proposals: [&LogCommand; 3], rules: Parameters<'_>, luck: &mut Stream) -> (bool, u32) {
+    let mut replicas: Vec<SlotAgreement> = vec![SlotAgreement::default(); 3];
     let mut envelopes: Vec<(usize, usize, Said)> = Vec::new();
     let mut decided: Vec<(bool, u32)> = Vec::new();
     let say =
@@ -62,7 +62,7 @@ fn most_agreements_take_one_or_two_phases() {
     let mut luck = Stream::new(1, Purpose::Workload);
     let mut phases: BTreeMap<u32, u32> = BTreeMap::new();
     for slot in 0..20_000 {
-        let rules = Rules { options: &options, replicas: 3, slot };
+        let rules = Parameters { options: &options, replicas: 3, slot };
         let proposals = [(); 3].map(|()| if luck.choose(2) == 0 { &q } else { &r });
         let (_, phase) = agree(proposals, rules, &mut luck);
         *phases.entry(phase).or_default() += 1;
@@ -136,7 +136,7 @@ fn messages_too_far_ahead_are_ignored() {
     for message in [
         Message::State { slot: u64::MAX, phase: 1, value: true },
         Message::Vote { slot: 0, phase: u32::MAX, vote: None },
-        Message::Decision { slot: 1_000, command: Command::Noop },
+        Message::Decision { slot: 1_000, command: LogCommand::Noop },
     ] {
         let before = replica.0.clone();
         let effects = replica.hear(1, message, &mut disk);
@@ -146,7 +146,7 @@ fn messages_too_far_ahead_are_ignored() {
         );
         assert_eq!((before.applied(), before.agreement()), (replica.0.applied(), replica.0.agreement()));
     }
-    let stranger = replica.hear(9, Message::Decision { slot: 0, command: Command::Noop }, &mut disk);
+    let stranger = replica.hear(9, Message::Decision { slot: 0, command: LogCommand::Noop }, &mut disk);
     assert!(stranger.is_empty(), "{stranger:?}");
     assert_eq!(replica.0.applied(), 0);
 }

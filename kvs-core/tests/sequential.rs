@@ -1,6 +1,6 @@
 //! Tests the checker for sequential consistency against a brute-force search over all orders.
 
-use kvs_core::check::model::{Entries, Model, Store, StoreOp};
+use kvs_core::check::model::{Model, ModelState, StoreModel, StoreOp};
 use kvs_core::check::sequential::SequentialConsistency;
 use kvs_core::check::{Budget, Verdict, play};
 use kvs_core::sim::schedule::Schedule;
@@ -10,11 +10,11 @@ use proptest::prelude::*;
 /// One operation: process, key, and what it does.
 type Operation = (u32, u32, StoreOp);
 
-fn has_order(kept: &Entries, left: &[Operation], open: &[Operation]) -> bool {
+fn has_order(kept: &ModelState, left: &[Operation], open: &[Operation]) -> bool {
     if left.is_empty() {
         return true;
     }
-    let step = |at: usize, from: &[Operation]| Store::default().step(kept, &from[at].2);
+    let step = |at: usize, from: &[Operation]| StoreModel::default().step(kept, &from[at].2);
     let without = |at: usize, from: &[Operation]| [&from[..at], &from[at + 1..]].concat();
     (0..left.len()).any(|at| {
         let is_first = left[..at].iter().all(|(process, _, _)| *process != left[at].0);
@@ -43,9 +43,9 @@ proptest! {
         open in vec(operation(3), 0..2),
         is_asked_often in any::<bool>(),
     ) {
-        let mut check = SequentialConsistency::new(Store { has_one_key: true });
+        let mut check = SequentialConsistency::new(StoreModel { has_one_key: true });
         let mut last = Verdict::Holds;
-        let nothing = Store::default().initial();
+        let nothing = StoreModel::default().initial();
         for (fed, (process, key, op)) in (1..).zip(&operations) {
             let number = check.call(*process, *key, op.clone());
             check.returned(number, op.clone());
@@ -67,7 +67,7 @@ proptest! {
             let kept: Vec<_> = (0..operations.len()).filter(|at| proof.contains(&name(*at))).map(|at| operations[at].clone()).collect();
             let mut others: Vec<_> = Vec::new();
             for (at, (_, key, op)) in operations.iter().enumerate() {
-                if !proof.contains(&name(at)) && !Store::default().is_read(op) {
+                if !proof.contains(&name(at)) && !StoreModel::default().is_read(op) {
                     others.push((100 + name(at), *key, op.clone()));
                 }
             }
@@ -82,7 +82,7 @@ proptest! {
 
 #[test]
 fn sequential_consistency_is_not_composable() {
-    let mut check = SequentialConsistency::new(Store { has_one_key: true });
+    let mut check = SequentialConsistency::new(StoreModel { has_one_key: true });
     for (process, key) in [(0, 0), (1, 1)] {
         for (key, op) in [(key, StoreOp::write(key.into(), Some(1))), (1 - key, StoreOp::read((1 - key).into(), None))]
         {

@@ -9,7 +9,7 @@ use kvs_core::process::NodeId;
 use kvs_core::routing::map::{Placement, ShardMap, moved};
 use kvs_core::routing::ring::{PlacedBy, RingOptions};
 use kvs_core::routing::view::{Shard, ShardName, View};
-use kvs_core::sim::schedule::{Outcome, Schedule};
+use kvs_core::sim::schedule::{Schedule, ScheduleOutcome};
 use kvs_core::sim::{Input, Replay};
 use kvs_core::sorted::SortedSet;
 use proptest::prelude::*;
@@ -139,25 +139,25 @@ proptest! {
 
 // ---- simulated clusters
 
-fn run(text: &str) -> Outcome {
+fn run(text: &str) -> ScheduleOutcome {
     played(&Schedule::parse(text).unwrap_or_else(|error| panic!("{error}\n{text}")))
 }
 
-fn played(schedule: &Schedule) -> Outcome {
+fn played(schedule: &Schedule) -> ScheduleOutcome {
     let outcome = play(schedule, &mut ());
     assert_eq!(outcome.failure, None, "{schedule}");
     outcome
 }
 
 /// Runs a lesson. With a fix, it has two runs.
-fn lesson(name: &str) -> Vec<Outcome> {
+fn lesson(name: &str) -> Vec<ScheduleOutcome> {
     let file = format!("{}/../lessons/{name}.kvs", env!("CARGO_MANIFEST_DIR"));
     let text = std::fs::read_to_string(file).expect("a lesson");
     Schedule::parse(&text).expect("a valid schedule").halves().map(played).collect()
 }
 
 /// Returns the number of keys at the end of a run, and how many of them moved to each shard.
-fn moves(outcome: &Outcome) -> (usize, BTreeMap<String, u32>) {
+fn moves(outcome: &ScheduleOutcome) -> (usize, BTreeMap<String, u32>) {
     let recording = &outcome.recording;
     let first = recording.architecture.first_map();
     let view = recording.inputs().iter().find_map(|(_, input)| match input {
@@ -338,7 +338,7 @@ fn reused_judge_ignores_an_undone_view() {
     let puts: String = (1..=9).map(|key| format!("C1: put k{key}=1 expect ok\n")).collect();
     let leaves = run("zoo sharded\nleave S1\nsettle");
     let joins = run(&format!("zoo sharded\njoin S4\nsettle\n{puts}C1: getall -> S2\nsettle"));
-    let judgements = |judge: &mut Judge, outcome: &Outcome| {
+    let judgements = |judge: &mut Judge, outcome: &ScheduleOutcome| {
         let recording = &outcome.recording;
         let mut replay = Replay::new(recording, &mut ());
         replay.advance_to(outcome.end, recording, &mut ());

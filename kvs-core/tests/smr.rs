@@ -6,9 +6,9 @@ use std::sync::Arc;
 
 use kvs_core::op::{Key, Value};
 use kvs_core::storage::smr::{
-    Batches, Cause, ChangeNotification, Delivery, ENTRY_OVERHEAD, Envelope, Eviction, Expiry, KVData, KVOperation,
-    KVResult, KVStoreConfig, KVStoreError, KVStoreSMR, Position, SnapshotError, StateMachine, SubscriptionId, Touch,
-    room,
+    Batches, Cause, ChangeNotification, ChangePosition, ENTRY_OVERHEAD, Eviction, Expiry, KVData, KVOperation,
+    KVResult, KVStoreConfig, KVStoreError, KVStoreSMR, PublishedChange, Queued, SnapshotError, StateMachine,
+    SubscriptionId, Touch, room,
 };
 use kvs_core::time::{Span, Time};
 use proptest::prelude::*;
@@ -42,13 +42,13 @@ fn names(store: &KVStoreSMR) -> Vec<&str> {
 }
 
 /// Takes all pending notifications of a subscriber.
-fn taken(store: &mut KVStoreSMR, id: SubscriptionId) -> Vec<Delivery> {
+fn taken(store: &mut KVStoreSMR, id: SubscriptionId) -> Vec<Queued> {
     std::iter::from_fn(|| store.take_notification(id)).collect()
 }
 
-fn changes(deliveries: &[Delivery]) -> Vec<Envelope> {
-    let change = |delivery: &Delivery| match delivery {
-        Delivery::Change(envelope) => (**envelope).clone(),
+fn changes(deliveries: &[Queued]) -> Vec<PublishedChange> {
+    let change = |delivery: &Queued| match delivery {
+        Queued::Change(envelope) => (**envelope).clone(),
         other => panic!("{other:?} is no change"),
     };
     deliveries.iter().map(change).collect()
@@ -182,7 +182,7 @@ fn next_slot_removes_expired_entries_in_order() {
     let deliveries = taken(&mut store, all);
     let gone: Vec<(u64, u32, String)> = changes(&deliveries)
         .into_iter()
-        .map(|Envelope { position, cause, change }| {
+        .map(|PublishedChange { position, cause, change }| {
             assert_eq!(cause, Cause::Ttl);
             let ChangeNotification::KeyDeleted { key, .. } = change else { panic!("{change:?} is no deletion") };
             (position.slot, position.i, key.to_string())
@@ -279,8 +279,8 @@ fn notifications_contain_old_values_and_skip_no_ops() {
         ChangeNotification::StoreCleared { key_count: 1 },
     ];
     for (i, (envelope, expected)) in (0..).zip(changes(&deliveries).into_iter().zip(expected)) {
-        let position = Position { slot: 7, i };
-        assert_eq!(envelope, Envelope { position, cause: Cause::Client, change: expected });
+        let position = ChangePosition { slot: 7, i };
+        assert_eq!(envelope, PublishedChange { position, cause: Cause::Client, change: expected });
     }
     assert_eq!(changes(&taken(&mut store, some)).iter().map(|c| c.position.i).collect::<Vec<_>>(), [0, 1, 3, 4]);
     assert!(store.unsubscribe(all) && !store.unsubscribe(all));
@@ -297,7 +297,7 @@ fn slow_subscribers_learn_how_many_changes_they_missed() {
         store.apply_command(&set("k", "x"));
     }
     let deliveries = taken(&mut store, slow);
-    assert_eq!(deliveries[0], Delivery::Lagged { n: 5 });
+    assert_eq!(deliveries[0], Queued::Lagged { n: 5 });
     assert_eq!(changes(&deliveries[1..]).iter().map(|change| change.position.slot).collect::<Vec<_>>(), [6, 7, 8]);
     assert_eq!(store.metrics().lagged, 5);
 }
@@ -309,15 +309,15 @@ fn returning_subscribers_continue_or_resync() {
         store.begin_slot(slot, at(slot), Time::ZERO);
         store.apply_commands(&[set("k", "x")]);
     }
-    let slots = |deliveries: &[Delivery]| changes(deliveries).iter().map(|c| c.position.slot).collect::<Vec<_>>();
-    let known = store.subscribe_to_changes(Some(Position { slot: 3, i: 0 })).expect("there are notifications");
+    let slots = |deliveries: &[Queued]| changes(deliveries).iter().map(|c| c.position.slot).collect::<Vec<_>>();
+    let known = store.subscribe_to_changes(Some(ChangePosition { slot: 3, i: 0 })).expect("there are notifications");
     assert_eq!(slots(&taken(&mut store, known)), [4, 5]);
-    let gap = store.subscribe_to_changes(Some(Position { slot: 1, i: 0 })).expect("there are notifications");
+    let gap = store.subscribe_to_changes(Some(ChangePosition { slot: 1, i: 0 })).expect("there are notifications");
     let deliveries = taken(&mut store, gap);
-    assert_eq!(deliveries[0], Delivery::Resync { slot: 2 });
+    assert_eq!(deliveries[0], Queued::Resync { slot: 2 });
     assert_eq!(slots(&deliveries[1..]), [3, 4, 5]);
     // The subscriber last heard from a replica that was ahead. It must not get the same changes again.
-    let ahead = store.subscribe_to_changes(Some(Position { slot: 6, i: 0 })).expect("there are notifications");
+    let ahead = store.subscribe_to_changes(Some(ChangePosition { slot: 6, i: 0 })).expect("there are notifications");
     for slot in 6..=7 {
         store.begin_slot(slot, at(slot), Time::ZERO);
         store.apply_commands(&[set("k", "x")]);
@@ -340,7 +340,7 @@ fn snapshot_replaces_the_state_and_resyncs_subscribers() {
     other.deserialize_state(&one.serialize_state().expect("bytes")).expect("a snapshot");
     assert_eq!(other.get_state(), one.get_state());
     assert_eq!(other.room(), one.room());
-    assert_eq!(taken(&mut other, watcher), [Delivery::Resync { slot: 4 }]);
+    assert_eq!(taken(&mut other, watcher), [Queued::Resync { slot: 4 }]);
     for store in [&mut one, &mut other] {
         store.begin_slot(5, at(200), Time::ZERO);
     }
@@ -592,14 +592,14 @@ proptest! {
             let mut follow = |store: &mut KVStoreSMR| -> Result<(), TestCaseError> {
                 let mut lagged = false;
                 for delivery in taken(store, quick) {
-                    let Delivery::Change(envelope) = delivery else {
+                    let Queued::Change(envelope) = delivery else {
                         lagged = true;
                         continue;
                     };
                     let position = envelope.position;
                     prop_assert_eq!(position.slot, slot);
                     let next = match last {
-                        Some(Position { slot: before, i }) if before == slot => i + 1,
+                        Some(ChangePosition { slot: before, i }) if before == slot => i + 1,
                         _ => 0,
                     };
                     prop_assert!(lagged || position.i == next);
@@ -638,10 +638,10 @@ proptest! {
         }
         let deliveries = taken(&mut store, slow);
         let lagged = match deliveries.first() {
-            Some(Delivery::Lagged { n }) => *n,
+            Some(Queued::Lagged { n }) => *n,
             _ => 0,
         };
-        let rest = deliveries.iter().filter(|delivery| matches!(delivery, Delivery::Change(_))).count() as u64;
+        let rest = deliveries.iter().filter(|delivery| matches!(delivery, Queued::Change(_))).count() as u64;
         prop_assert_eq!(lagged + rest, all);
         prop_assert!(rest <= u64::from(config.notification_buffer_size));
     }

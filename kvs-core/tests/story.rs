@@ -5,7 +5,7 @@ use std::fs;
 use std::path::PathBuf;
 
 use kvs_core::check::play;
-use kvs_core::sim::schedule::{Answer, Schedule, Statement, Words};
+use kvs_core::sim::schedule::{QuizAnswer, Schedule, Statement, Words};
 use kvs_core::sim::{Recording, Replay, TraceHash};
 use kvs_core::time::Time;
 
@@ -123,7 +123,7 @@ fn texts(schedule: &Schedule) -> Vec<(&'static str, &str)> {
     let front = &schedule.front;
     let head = [("title", &front.title), ("about", &front.about), ("rule", &front.rule), ("try", &front.try_next)];
     let mut texts: Vec<_> = head.into_iter().filter_map(|(word, text)| Some((word, text.as_deref()?))).collect();
-    let mut answers: Vec<&Answer> = front.level.iter().flat_map(|level| &level.rules).collect();
+    let mut answers: Vec<&QuizAnswer> = front.level.iter().flat_map(|level| &level.rules).collect();
     for line in schedule.halves().flat_map(|half| &half.lines) {
         match &line.statement {
             Statement::Say(text) => texts.push(("say", text)),
@@ -171,7 +171,7 @@ fn right_answers_do_not_stand_out() {
         });
         for answers in asked.chain(schedule.front.level.as_ref().map(|level| &level.rules)) {
             assert_eq!(answers.len(), 3, "{name}: a question needs three answers");
-            let length = |answer: &Answer| answer.text.chars().count();
+            let length = |answer: &QuizAnswer| answer.text.chars().count();
             let right = answers.iter().position(|answer| answer.is_right).expect("one is right");
             let others = answers.iter().filter(|answer| !answer.is_right).map(length).max();
             longest += usize::from(Some(length(&answers[right])) > others);

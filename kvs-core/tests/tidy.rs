@@ -230,6 +230,72 @@ fn imports_between_files(folder: &str) -> BTreeSet<(String, String)> {
 }
 
 #[test]
+fn a_name_of_a_type_has_one_meaning() {
+    /// Each protocol, or each component of the page, has its own. They mean the same everywhere.
+    const PER_MODULE: [&str; 9] =
+        ["Message", "Timer", "Cx", "Options", "Rules", "Durable", "Checkpoint", "Record", "Msg"];
+    let mut files_by_name: BTreeMap<String, Vec<PathBuf>> = BTreeMap::new();
+    // The names in `js.rs` are those of the API for scripts.
+    let is_checked = |path: &Path| !path.to_string_lossy().contains("tests") && path != Path::new("js.rs");
+    for (path, text) in
+        sources().into_iter().chain(sources_below("../kvs-web/src")).filter(|(path, _)| is_checked(path))
+    {
+        for line in code(&text) {
+            let mut words = line.split_whitespace().skip_while(|word| word.starts_with("pub"));
+            let name = match (words.next(), words.next()) {
+                (Some("struct" | "enum" | "trait"), Some(name)) => name,
+                // Not the associated types of traits.
+                (Some("type"), Some(name)) if !line.starts_with(' ') => name,
+                _ => continue,
+            };
+            let name = name.chars().take_while(char::is_ascii_alphanumeric).collect();
+            files_by_name.entry(name).or_default().push(path.clone());
+        }
+    }
+    assert!(files_by_name.len() > 500, "the types are found");
+    files_by_name.retain(|name, files| files.len() > 1 && !name.is_empty() && !PER_MODULE.contains(&name.as_str()));
+    assert!(files_by_name.is_empty(), "say in each name what the type is: {files_by_name:#?}");
+}
+
+/// Returns the text of `ARCHITECTURE.md`.
+fn architecture() -> String {
+    fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("../ARCHITECTURE.md")).expect("text")
+}
+
+/// Returns the parts of a Markdown text that are formatted as code, without whole blocks.
+fn code_spans(text: &str) -> impl Iterator<Item = &str> {
+    text.split("```").step_by(2).flat_map(|prose| prose.split('`').skip(1).step_by(2))
+}
+
+#[test]
+fn architecture_names_only_files_and_types_that_exist() {
+    let folders = [".", "..", "src", "src/check", "src/storage/engine", "../kvs-web/src", "../kvs-web/src/model"];
+    let exists =
+        |path| folders.iter().any(|folder| Path::new(env!("CARGO_MANIFEST_DIR")).join(folder).join(path).exists());
+    let files = ["src", "tests", "../kvs-web/src"].into_iter().flat_map(sources_below);
+    let all_code: String = files.map(|(_, text)| code(&text).collect::<Vec<_>>().join("\n")).collect();
+    let is_separator = |character: char| !character.is_alphanumeric() && character != '_';
+    let words: BTreeSet<&str> = all_code.split(is_separator).collect();
+    let text = architecture();
+    for span in code_spans(&text).filter(|span| !span.contains(' ')) {
+        if span.contains('/') || span.ends_with(".rs") {
+            assert!(exists(span), "there is no file {span}");
+        } else if span.starts_with(char::is_uppercase) {
+            assert!(span.split(is_separator).all(|word| words.contains(word)), "the code has no {span}");
+        }
+    }
+}
+
+#[test]
+fn architecture_puts_modules_in_their_layers() {
+    let text = architecture();
+    for number in 0..=6 {
+        let row = text.lines().find(|line| line.starts_with(&format!("| {number} |"))).expect("a row for each layer");
+        code_spans(row).for_each(|module| assert_eq!(layer(module), Some(number), "{module}"));
+    }
+}
+
+#[test]
 fn the_model_of_the_page_imports_neither_the_user_interface_nor_web_apis() {
     const BANNED: [&str; 7] = ["crate::ui", "crate::js", "yew", "web_sys", "js_sys", "wasm_bindgen", "gloo"];
     for (path, text) in sources_below("../kvs-web/src/model") {

@@ -1,6 +1,6 @@
 //! Anomalies of transactions. Random histories are compared with a search for an order of execution, which knows nothing of dependencies.
 
-use kvs_core::check::transactions::{Data, Kind, Level, Outcome, Request, Transaction, anomalies};
+use kvs_core::check::transactions::{CommitStatus, Data, IsolationLevel, MicroOp, Phenomenon, Transaction, anomalies};
 use proptest::prelude::*;
 
 /// Parses transactions, one per line: `0-3 r x 1 2, w y 5`. The numbers are the times of begin and end. `!` marks one that was rolled back, `?` one
@@ -10,9 +10,9 @@ fn parse(text: &str) -> Vec<Transaction> {
         let (times, requests) = line.split_once(' ').expect("times and requests");
         let (began, ended) = times.split_once('-').expect("two times");
         let (outcome, ended) = match ended.strip_prefix('!') {
-            Some(ended) => (Outcome::Aborted, ended),
-            None if ended == "?" => (Outcome::Unknown, ended),
-            None => (Outcome::Committed, ended),
+            Some(ended) => (CommitStatus::Aborted, ended),
+            None if ended == "?" => (CommitStatus::Unknown, ended),
+            None => (CommitStatus::Committed, ended),
         };
         let request = |request: &str| {
             let mut words = request.split_whitespace();
@@ -20,8 +20,8 @@ fn parse(text: &str) -> Vec<Transaction> {
             let key = u32::from(words.next().expect("a key").as_bytes()[0] - b'x');
             let values: Vec<u32> = words.map(|word| word.parse().expect("a number")).collect();
             match kind {
-                "w" => Request::Write { key, value: values[0] },
-                _ => Request::Read { key, found: Some(values) },
+                "w" => MicroOp::Write { key, value: values[0] },
+                _ => MicroOp::Read { key, found: Some(values) },
             }
         };
         let requests = requests.split(',').map(request).collect();
@@ -30,7 +30,7 @@ fn parse(text: &str) -> Vec<Transaction> {
     text.lines().map(str::trim).filter(|line| !line.is_empty()).map(transaction).collect()
 }
 
-fn kinds(data: Data, text: &str) -> Vec<Kind> {
+fn kinds(data: Data, text: &str) -> Vec<Phenomenon> {
     anomalies(&parse(text), data).expect("all values differ").into_iter().map(|anomaly| anomaly.kind).collect()
 }
 
@@ -38,24 +38,24 @@ fn kinds(data: Data, text: &str) -> Vec<Kind> {
 fn known_anomalies_of_lists_are_named() {
     for (kind, text) in [
         // The examples of Adya, Liskov and O'Neil, and of Kingsbury and Alvaro, with keys and values of our own.
-        (Some(Kind::DirtyWrite), "0-9 w x 1, w y 1\n1-8 w x 2, w y 2\n10-11 r x 1 2, r y 2 1"),
-        (Some(Kind::AbortedRead), "0-!9 w x 1\n1-8 r x 1"),
-        (Some(Kind::IntermediateRead), "0-9 w x 1, w x 2\n1-8 r x 1\n10-11 r x 1 2"),
-        (Some(Kind::CircularFlow), "0-9 w x 1, r y 1\n1-8 w y 1, r x 1"),
-        (Some(Kind::LostUpdate), "0-9 r x, w x 1\n1-8 r x, w x 2\n10-11 r x 1 2"),
-        (Some(Kind::ReadSkew), "0-9 r x, r y 1\n1-8 w x 1, w y 1\n10-11 r x 1, r y 1"),
-        (Some(Kind::LongFork), "0-9 w x 1\n1-8 w y 1\n2-7 r x 1, r y\n3-6 r x, r y 1\n10-11 r x 1, r y 1"),
-        (Some(Kind::WriteSkew), "0-9 r x, w y 1\n1-8 r y, w x 1"),
-        (Some(Kind::StaleRead), "0-1 w x 1\n2-3 r x\n4-5 r x 1"),
-        (Some(Kind::Invented), "0-1 r x 7"),
-        (Some(Kind::OwnWriteMissed), "0-1 w x 1, r x"),
+        (Some(Phenomenon::DirtyWrite), "0-9 w x 1, w y 1\n1-8 w x 2, w y 2\n10-11 r x 1 2, r y 2 1"),
+        (Some(Phenomenon::AbortedRead), "0-!9 w x 1\n1-8 r x 1"),
+        (Some(Phenomenon::IntermediateRead), "0-9 w x 1, w x 2\n1-8 r x 1\n10-11 r x 1 2"),
+        (Some(Phenomenon::CircularFlow), "0-9 w x 1, r y 1\n1-8 w y 1, r x 1"),
+        (Some(Phenomenon::LostUpdate), "0-9 r x, w x 1\n1-8 r x, w x 2\n10-11 r x 1 2"),
+        (Some(Phenomenon::ReadSkew), "0-9 r x, r y 1\n1-8 w x 1, w y 1\n10-11 r x 1, r y 1"),
+        (Some(Phenomenon::LongFork), "0-9 w x 1\n1-8 w y 1\n2-7 r x 1, r y\n3-6 r x, r y 1\n10-11 r x 1, r y 1"),
+        (Some(Phenomenon::WriteSkew), "0-9 r x, w y 1\n1-8 r y, w x 1"),
+        (Some(Phenomenon::StaleRead), "0-1 w x 1\n2-3 r x\n4-5 r x 1"),
+        (Some(Phenomenon::Invented), "0-1 r x 7"),
+        (Some(Phenomenon::OwnWriteMissed), "0-1 w x 1, r x"),
         // It sees its own value, and one that another transaction appended after it.
-        (Some(Kind::CircularFlow), "0-9 w x 1, r x 1 2\n1-8 w x 2"),
-        (Some(Kind::Disordered), "0-1 w x 1, w x 2, r x 2 1"),
-        (Some(Kind::Disordered), "0-9 w x 1\n1-8 w x 2\n10-11 r x 1 2\n12-13 r x 2 1"),
+        (Some(Phenomenon::CircularFlow), "0-9 w x 1, r x 1 2\n1-8 w x 2"),
+        (Some(Phenomenon::Disordered), "0-1 w x 1, w x 2, r x 2 1"),
+        (Some(Phenomenon::Disordered), "0-9 w x 1\n1-8 w x 2\n10-11 r x 1 2\n12-13 r x 2 1"),
         (None, "0-9 w x 1, r x 1\n1-8 r x\n2-? w x 2\n10-11 r x 1 2"),
         // It was confirmed, and is missing for ever.
-        (Some(Kind::StaleRead), "0-1 w x 1\n2-3 r x\n4-5 r x"),
+        (Some(Phenomenon::StaleRead), "0-1 w x 1\n2-3 r x\n4-5 r x"),
     ] {
         assert_eq!(kinds(Data::List, text).first().copied(), kind, "{text}");
     }
@@ -64,13 +64,13 @@ fn known_anomalies_of_lists_are_named() {
 #[test]
 fn known_anomalies_of_registers_are_named() {
     for (kind, text) in [
-        (Some(Kind::AbortedRead), "0-!9 w x 1\n1-8 r x 1"),
-        (Some(Kind::IntermediateRead), "0-9 w x 1, w x 2\n1-8 r x 1"),
-        (Some(Kind::CircularFlow), "0-9 w x 1, r y 1\n1-8 w y 1, r x 1"),
-        (Some(Kind::LostUpdate), "0-1 w x 5\n2-9 r x 5, w x 1\n3-8 r x 5, w x 2"),
-        (Some(Kind::WriteSkew), "0-9 r x, w y 1\n1-8 r y, w x 1"),
-        (Some(Kind::StaleRead), "0-1 w x 1\n2-3 r x"),
-        (Some(Kind::OwnWriteMissed), "0-1 w x 1, r x 2\n0-1 w x 2"),
+        (Some(Phenomenon::AbortedRead), "0-!9 w x 1\n1-8 r x 1"),
+        (Some(Phenomenon::IntermediateRead), "0-9 w x 1, w x 2\n1-8 r x 1"),
+        (Some(Phenomenon::CircularFlow), "0-9 w x 1, r y 1\n1-8 w y 1, r x 1"),
+        (Some(Phenomenon::LostUpdate), "0-1 w x 5\n2-9 r x 5, w x 1\n3-8 r x 5, w x 2"),
+        (Some(Phenomenon::WriteSkew), "0-9 r x, w y 1\n1-8 r y, w x 1"),
+        (Some(Phenomenon::StaleRead), "0-1 w x 1\n2-3 r x"),
+        (Some(Phenomenon::OwnWriteMissed), "0-1 w x 1, r x 2\n0-1 w x 2"),
         (None, "0-9 w x 1, r x 1\n1-8 r x\n10-11 r x 1, w x 2, r x 2"),
     ] {
         assert_eq!(kinds(Data::Register, text).first().copied(), kind, "{text}");
@@ -90,17 +90,17 @@ fn a_cycle_is_told_in_sentences() {
 fn a_long_history_takes_linear_time() {
     let transaction = |number: u32| {
         let requests = vec![
-            Request::Read { key: number % 2, found: Some(Vec::new()) },
-            Request::Write { key: 2 + number % 2, value: number },
+            MicroOp::Read { key: number % 2, found: Some(Vec::new()) },
+            MicroOp::Write { key: 2 + number % 2, value: number },
         ];
-        Transaction { began: 2 * number, ended: Some(2 * number + 1), outcome: Outcome::Committed, requests }
+        Transaction { began: 2 * number, ended: Some(2 * number + 1), outcome: CommitStatus::Committed, requests }
     };
     let mut all: Vec<Transaction> = (0..200_000).map(transaction).collect();
     assert_eq!(anomalies(&all, Data::List), Ok(Vec::new()));
     // The last one reads neither list of those that were written.
-    all.push(Transaction { requests: vec![Request::Read { key: 3, found: Some(Vec::new()) }], ..transaction(200_000) });
+    all.push(Transaction { requests: vec![MicroOp::Read { key: 3, found: Some(Vec::new()) }], ..transaction(200_000) });
     let found = anomalies(&all, Data::List).expect("all values differ");
-    assert_eq!((found[0].kind, found[0].steps.len()), (Kind::StaleRead, 2));
+    assert_eq!((found[0].kind, found[0].steps.len()), (Phenomenon::StaleRead, 2));
 }
 
 // ---- the search for an order
@@ -109,11 +109,11 @@ fn a_long_history_takes_linear_time() {
 fn runs(transactions: &[&Transaction]) -> bool {
     let mut lists = [const { Vec::new() }; 2];
     transactions.iter().flat_map(|transaction| &transaction.requests).all(|request| match request {
-        Request::Write { key, value } => {
+        MicroOp::Write { key, value } => {
             lists[*key as usize].push(*value);
             true
         }
-        Request::Read { key, found } => found.as_ref() == Some(&lists[*key as usize]),
+        MicroOp::Read { key, found } => found.as_ref() == Some(&lists[*key as usize]),
     })
 }
 
@@ -164,11 +164,11 @@ fn fits_snapshots(transactions: &[Transaction]) -> bool {
                     // Its replies depend only on this snapshot and its own writes.
                     let mut own = state.lists.clone();
                     let fits = transactions[number].requests.iter().all(|request| match request {
-                        Request::Write { key, value } => {
+                        MicroOp::Write { key, value } => {
                             own[*key as usize].push(*value);
                             true
                         }
-                        Request::Read { key, found } => found.as_ref() == Some(&own[*key as usize]),
+                        MicroOp::Read { key, found } => found.as_ref() == Some(&own[*key as usize]),
                     });
                     fits && go_on(transactions, &next)
                 }
@@ -176,7 +176,7 @@ fn fits_snapshots(transactions: &[Transaction]) -> bool {
                 Some(snapshot) if snapshot[0].first() == Some(&u32::MAX) => false,
                 Some(snapshot) => {
                     for request in &transactions[number].requests {
-                        if let Request::Write { key, value } = request {
+                        if let MicroOp::Write { key, value } = request {
                             let key = *key as usize;
                             let own = next.lists[key].len() > state.lists[key].len();
                             if !own && state.lists[key] != snapshot[key] {
@@ -217,19 +217,19 @@ fn history() -> impl Strategy<Value = Vec<Transaction>> {
                 let value = 10 * number + place;
                 if is_write {
                     own.push(value);
-                    return Request::Write { key, value };
+                    return MicroOp::Write { key, value };
                 }
                 let end = own.last().map_or(seen.min(list.len()), |last| {
                     list.iter().position(|value| value == last).expect("it is in the list") + 1
                 });
-                Request::Read { key, found: Some(list[..end].to_vec()) }
+                MicroOp::Read { key, found: Some(list[..end].to_vec()) }
             };
             let requests = (0..).zip(requests).map(request).collect();
             let [began, ended] = [began, began + length].map(|time| 10 * time + number);
-            all.push(Transaction { began, ended: Some(ended), outcome: Outcome::Committed, requests });
+            all.push(Transaction { began, ended: Some(ended), outcome: CommitStatus::Committed, requests });
         }
-        let requests = (0..).zip(lists).map(|(key, list)| Request::Read { key, found: Some(list) }).collect();
-        all.push(Transaction { began: 1_000, ended: Some(1_001), outcome: Outcome::Committed, requests });
+        let requests = (0..).zip(lists).map(|(key, list)| MicroOp::Read { key, found: Some(list) }).collect();
+        all.push(Transaction { began: 1_000, ended: Some(1_001), outcome: CommitStatus::Committed, requests });
         all
     })
 }
@@ -243,7 +243,7 @@ proptest! {
         let broken = found.iter().map(|anomaly| anomaly.kind.forbidden_by()).min();
         let (is_serializable, is_strict) = serial_orders(&transactions);
         prop_assert_eq!(broken.is_none(), is_strict, "{:?}", found);
-        prop_assert_eq!(broken.is_none_or(|level| level > Level::Serializable), is_serializable, "{:?}", found);
-        prop_assert_eq!(broken.is_none_or(|level| level > Level::Snapshot), fits_snapshots(&transactions), "{:?}", found);
+        prop_assert_eq!(broken.is_none_or(|level| level > IsolationLevel::Serializable), is_serializable, "{:?}", found);
+        prop_assert_eq!(broken.is_none_or(|level| level > IsolationLevel::Snapshot), fits_snapshots(&transactions), "{:?}", found);
     }
 }

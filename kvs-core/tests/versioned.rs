@@ -1,6 +1,6 @@
 //! Versioned values: equal behavior on all engines, and stress runs with their configuration.
 
-use kvs_core::check::foreign::{ModelName, Options, Reader};
+use kvs_core::check::foreign::{CheckOptions, ModelName, Reader};
 use kvs_core::check::{Budget, Verdict, play};
 use kvs_core::explore::shrink;
 use kvs_core::explore::stress::{ServerRunner, StressConfig};
@@ -128,7 +128,7 @@ fn stress_runs_are_linearizable_and_reproducible_on_every_engine() {
         let mut reader = Reader::default();
         reader.read(text.as_bytes()).expect("it is a history");
         let foreign = reader.finish().expect("a complete history");
-        let judged = foreign.judge(&Options::default(), Budget::PATIENT);
+        let judged = foreign.judge(&CheckOptions::default(), Budget::PATIENT);
         assert_eq!(judged, Ok((ModelName::Versioned, Verdict::Holds)), "{engine}");
     }
 }

@@ -11,7 +11,7 @@ use std::fmt::Write as _;
 use std::io::Write as _;
 use std::path::Path;
 
-use kvs_core::explore::{Faults, Hunt, Workload};
+use kvs_core::explore::{Faults, Hunt, RequestMix};
 use kvs_core::process::Mark;
 use kvs_core::sim::schedule::Schedule;
 use kvs_core::zoo::StoreKind;
@@ -25,7 +25,7 @@ struct Run {
     /// Options with fixed values instead of random ones. Runs use the listed values in turn.
     options: &'static [(&'static str, &'static [&'static str])],
     /// Changes the requests of the mix.
-    requests: fn(Workload) -> Workload,
+    requests: fn(RequestMix) -> RequestMix,
     worlds: u64,
 }
 
@@ -36,7 +36,7 @@ impl Run {
 
     /// A combination of options that the random ones rarely have, but that some rules need. All clients use one key.
     const fn rare(name: &'static str, kind: StoreKind) -> Self {
-        Self { requests: |usual| Workload { keys: 1, ..usual }, worlds: 1_000, ..Self::of(name, kind) }
+        Self { requests: |usual| RequestMix { keys: 1, ..usual }, worlds: 1_000, ..Self::of(name, kind) }
     }
 }
 
@@ -186,12 +186,12 @@ const RUNS: [Run; 46] = [
             ("latency-max", &["5ms"]),
             ("anti-entropy-interval", &["100ms"]),
         ],
-        requests: |usual| Workload { keys: 2, deletes_percent: 40, ..usual },
+        requests: |usual| RequestMix { keys: 2, deletes_percent: 40, ..usual },
         ..Run::rare("Gossip replication, short-lived tombstones", StoreKind::Replicated)
     },
     Run {
         options: &[("delivery", &["causal"]), ("replicas", &["3"]), ("clients", &["3"])],
-        requests: |usual| Workload { keys: 2, ..usual },
+        requests: |usual| RequestMix { keys: 2, ..usual },
         ..Run::rare("Gossip replication, causal delivery", StoreKind::Replicated)
     },
     Run {
@@ -208,7 +208,7 @@ const RUNS: [Run; 46] = [
     },
     Run {
         options: &[("reads", &["read-index"]), ("replicas", &["3"]), ("clients", &["5"]), ("pre-vote", &["off"])],
-        requests: |usual| Workload { keys: 1, reads_percent: 60, ..usual },
+        requests: |usual| RequestMix { keys: 1, reads_percent: 60, ..usual },
         ..Run::rare("Raft, reads from new leaders", StoreKind::Raft)
     },
     // A leader that was cut off returns with several entries of its own, and gets the new ones one by one.
@@ -237,7 +237,7 @@ const RUNS: [Run; 46] = [
     // With many keys, transactions often read a key that has no value yet.
     Run {
         options: &[("isolation", &["serializable"]), ("clients", &["5"]), ("replicas", &["1"])],
-        requests: |usual| Workload { keys: 12, ..usual },
+        requests: |usual| RequestMix { keys: 12, ..usual },
         ..Run::rare("Transactions, serializable", StoreKind::Transactions)
     },
     Run {
@@ -265,7 +265,7 @@ const RUNS: [Run; 46] = [
             ("journal", &["on", "off"]),
             ("clients", &["3"]),
         ],
-        requests: |usual| Workload { keys: 2, ..usual },
+        requests: |usual| RequestMix { keys: 2, ..usual },
         ..Run::rare("Sharded, forwarded requests", StoreKind::Sharded)
     },
     Run {
@@ -278,7 +278,7 @@ const RUNS: [Run; 46] = [
             ("certificate-age", &["1s"]),
             ("dormant-age", &["2s"]),
         ],
-        requests: |usual| Workload { keys: 2, deletes_percent: 40, ..usual },
+        requests: |usual| RequestMix { keys: 2, deletes_percent: 40, ..usual },
         ..Run::rare("Sharded + replicated, short-lived tombstones", StoreKind::ShardedReplicated)
     },
 ];

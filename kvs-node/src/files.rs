@@ -6,7 +6,7 @@
 use std::borrow::Cow;
 use std::path::Path;
 
-use kvs_core::disk::{Disk, Honesty, Write};
+use kvs_core::disk::{Disk, DiskWrite, Honesty};
 use kvs_core::storage::engine::{Directory, Files, StorageFault};
 use kvs_core::zoo::{Architecture, catalog};
 
@@ -93,22 +93,22 @@ pub fn write_out(disk: &mut Disk, directory: &mut Directory) -> Result<(), Stora
     let mut unsynced = Unsynced::default();
     for (write, is_synced) in disk.pending_with_syncs() {
         match write {
-            Write::Append { file, .. } | Write::Truncate { file } => {
+            DiskWrite::Append { file, .. } | DiskWrite::Truncate { file } => {
                 if unsynced.content != Some(file) {
                     unsynced.sync(directory)?;
                     unsynced = Unsynced { content: Some(file), names: directory.length(file)?.is_none() };
                 }
                 match write {
-                    Write::Append { bytes, .. } => directory.append(file, bytes)?,
+                    DiskWrite::Append { bytes, .. } => directory.append(file, bytes)?,
                     _ => directory.truncate(file)?,
                 }
             }
-            Write::Remove { file } => {
+            DiskWrite::Remove { file } => {
                 unsynced.sync(directory)?;
                 directory.remove(file)?;
                 unsynced = Unsynced { content: None, names: true };
             }
-            Write::Rename { from, to } => {
+            DiskWrite::Rename { from, to } => {
                 unsynced.sync(directory)?;
                 directory.rename(from, to)?;
                 unsynced = Unsynced { content: None, names: true };

@@ -8,7 +8,7 @@ use std::path::Path;
 use std::thread;
 use std::time::{Duration, Instant, SystemTime};
 
-use kvs_core::check::foreign::{Options, Reader};
+use kvs_core::check::foreign::{CheckOptions, Reader};
 use kvs_core::check::{Budget, Verdict};
 use kvs_core::choice::{Choose, Purpose, Stream};
 use kvs_core::op::{KVSOperation, Key};
@@ -185,7 +185,7 @@ fn inflict(cluster: &mut Cluster, probe: &Client, until: Instant, kills: u32) ->
 fn check(history: &str) -> Result<()> {
     let mut reader = Reader::default();
     reader.read(history.as_bytes())?;
-    match reader.finish()?.judge(&Options::default(), Budget::PATIENT)?.1 {
+    match reader.finish()?.judge(&CheckOptions::default(), Budget::PATIENT)?.1 {
         Verdict::Holds => Ok(()),
         Verdict::Broken(proof) => Err(format!("not linearizable: {proof:?}").into()),
         Verdict::Undecided(why) => Err(format!("undecided: {why}").into()),

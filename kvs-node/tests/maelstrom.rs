@@ -14,7 +14,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use kvs_core::check::foreign::{Keys, ModelName, Options, Reader};
+use kvs_core::check::foreign::{CheckOptions, KeySource, ModelName, Reader};
 use kvs_core::check::{Budget, Verdict};
 use kvs_core::choice::{Choose, Probability, Purpose, Stream};
 use serde_json::{Value, json};
@@ -211,7 +211,11 @@ fn lin_kv_is_linearizable_with_raft() -> Result<()> {
     }
     let mut reader = Reader::default();
     reader.read(history.text.as_bytes())?;
-    let options = Options { model: Some(ModelName::CasRegister), keys: Some(Keys::InValues), ..Options::default() };
+    let options = CheckOptions {
+        model: Some(ModelName::CasRegister),
+        keys: Some(KeySource::InValues),
+        ..CheckOptions::default()
+    };
     let (_, verdict) = reader.finish()?.judge(&options, Budget::PATIENT)?;
     assert!(matches!(verdict, Verdict::Holds), "{verdict:?}\n{}", history.text);
     Ok(())

@@ -15,7 +15,7 @@ use std::time::{Duration, Instant};
 
 use kvs_core::op::{Key, Value};
 use kvs_core::storage::engine::{
-    Batch, Change, Database, EmbeddedDbOptions, EngineOptions, Expected, FlatFileMode, FlatFileOptions, KeyRange,
+    Batch, Change, Database, EmbeddedDbOptions, EngineOptions, ExpectedVersion, FlatFileMode, FlatFileOptions, KeyRange,
 };
 use redb::ReadableDatabase as _;
 
@@ -43,7 +43,7 @@ impl Peer for Ours {
     fn batch(&mut self, entries: &[(String, String)]) {
         let put = |(name, text): &(String, String)| {
             let value = Value::new(text).expect("short");
-            Change::Put { key: key(name), value, expected: Expected::Any }
+            Change::Put { key: key(name), value, expected: ExpectedVersion::Any }
         };
         self.0.batch(&Batch { changes: entries.iter().map(put).collect() }).expect("there is room");
     }

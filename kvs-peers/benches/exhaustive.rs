@@ -5,7 +5,7 @@
 #![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "a failed benchmark panics")]
 
 use criterion::{Criterion, Throughput, criterion_group, criterion_main};
-use kvs_core::explore::exhaustive::{Bounds, Limits, Space, explore, fingerprint_of, search};
+use kvs_core::explore::exhaustive::{Bounds, SearchLimits, Space, explore, fingerprint_of, search};
 use kvs_core::op::{KVSOperation, Key, Value};
 use kvs_core::process::NodeId;
 use kvs_core::server::Call;
@@ -19,7 +19,7 @@ use stateright::{Checker, Model, Property};
 static ALLOCATOR: MiMalloc = MiMalloc;
 
 const MANAGERS: usize = 7;
-const ALL: Limits = Limits { states: u64::MAX, breadth: usize::MAX };
+const ALL: SearchLimits = SearchLimits { states: u64::MAX, breadth: usize::MAX };
 
 /// The state of a resource manager.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]

@@ -18,7 +18,7 @@ use kvs_web::model::{sentence, share, texts};
 use kvs_web::ui::app::Embedded;
 use kvs_web::ui::app::Msg;
 use kvs_web::ui::element::Mounted;
-use kvs_web::ui::store::Store;
+use kvs_web::ui::store::SharedPlayer;
 use kvs_web::ui::{fetch, program};
 use serde::Serialize;
 use wasm_bindgen::prelude::*;
@@ -40,7 +40,7 @@ pub struct Run {
 }
 
 struct Inner {
-    store: RefCell<Store>,
+    store: RefCell<SharedPlayer>,
     app: RefCell<Option<Mounted>>,
     listeners: RefCell<Vec<(u32, Function)>>,
     next_listener: Cell<u32>,
@@ -61,7 +61,10 @@ impl Run {
     ) -> Result<Self, JsError> {
         let start = parse(start.as_ref())?;
         let inner = Inner {
-            store: RefCell::new(Store::new(GuidedPlayer::new(Player::new(start.recording.clone()), Guide::None))),
+            store: RefCell::new(SharedPlayer::new(GuidedPlayer::new(
+                Player::new(start.recording.clone()),
+                Guide::None,
+            ))),
             app: RefCell::new(None),
             listeners: RefCell::default(),
             next_listener: Cell::new(1),

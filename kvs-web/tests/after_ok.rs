@@ -6,14 +6,14 @@ use kvs_core::time::{Span, Time};
 use kvs_core::zoo::catalog::EXHIBITS;
 use kvs_web::model::share;
 use kvs_web::model::work::after_ok::{all_known, survey};
-use kvs_web::model::work::{Answer, Report, Survey};
+use kvs_web::model::work::{CrashAnswer, Report, Survey};
 
 const KNOWN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/model/work/after_ok.txt");
 
 /// Compares new measurements with the stored ones. `KVS_BLESS=1 cargo test --test page after_ok` regenerates them.
 #[test]
 fn the_page_shows_what_is_measured() {
-    let mut measured: Vec<Answer> = Vec::new();
+    let mut measured: Vec<CrashAnswer> = Vec::new();
     survey(Survey { seed: 1 }, &mut |report| match report {
         Report::AfterOk(answer) => measured.extend(answer),
         other => panic!("{other:?}"),

@@ -1,7 +1,7 @@
 //! The arrows that explain an anomaly. Each one that isn't missing must be a message of the run.
 
 use kvs_core::server::Program;
-use kvs_core::server::program::{Step, set_engine};
+use kvs_core::server::program::{ProgramStep, set_engine};
 use kvs_core::sim::What;
 use kvs_core::sim::schedule::Schedule;
 use kvs_core::zoo::{Architecture, catalog};
@@ -10,7 +10,7 @@ use kvs_web::model::command::Command;
 use kvs_web::model::player::{Player, violations};
 
 /// Runs a server that confirms every write and forgets it.
-fn forget(step: &Step<'_>) -> String {
+fn forget(step: &ProgramStep<'_>) -> String {
     let field = |name: &str| {
         let (_, rest) = step.input.split_once(&format!("\"{name}\":")).unwrap_or_default();
         rest.split([',', '}']).next().unwrap_or_default().trim_matches('"').to_owned()

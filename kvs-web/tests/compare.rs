@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use kvs_core::explore::{FaultScenario, Figures, Measure, Point, survey};
+use kvs_core::explore::{FaultScenario, Figures, Measure, Sample, survey};
 use kvs_core::op::{KVSOperation, Key, Value};
 use kvs_core::process::NodeId;
 use kvs_core::server::{Call, Message, Program, Timer, Traffic};
@@ -160,7 +160,7 @@ fn charts_of_all_lanes_share_one_scale() {
     };
     assert_eq!(Some(scale(Measure::Latency, comparison.lanes())), greatest(0).max(greatest(1)));
     assert_eq!(scale(Measure::Availability, comparison.lanes()), 100);
-    let point = |value| Some(Point { value, at: Time::ZERO });
+    let point = |value| Some(Sample { value, at: Time::ZERO });
     assert_eq!(
         outline(Measure::Availability, &[point(100), None, point(50)], 100),
         "M0 100V4.0H1V100ZM2 100V52.0H3V100Z"

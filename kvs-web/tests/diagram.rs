@@ -3,7 +3,7 @@
 use kvs_core::sim::schedule::Schedule;
 use kvs_core::time::Time;
 use kvs_web::model::command::Command;
-use kvs_web::model::diagram::{ARROWS_MAX, BARS_MAX, Crowd, Diagram, Fate, Mode, Window};
+use kvs_web::model::diagram::{ARROWS_MAX, ArrowEnd, BARS_MAX, Crowd, Diagram, DiagramMode, Window};
 use kvs_web::model::player::Player;
 
 /// Runs a schedule, and returns a player at its end.
@@ -15,7 +15,7 @@ fn player(text: &str) -> Player {
     player
 }
 
-fn whole(player: &Player, mode: Mode) -> Diagram {
+fn whole(player: &Player, mode: DiagramMode) -> Diagram {
     Diagram::new(player, mode, Window::whole(player.horizon()), &[])
 }
 
@@ -33,7 +33,7 @@ fn calls_are_bars_from_call_to_return() {
          C1: get k
          run 1ms",
     );
-    let diagram = whole(&player, Mode::Calls);
+    let diagram = whole(&player, DiagramMode::Calls);
     let names: Vec<_> = diagram.rows.iter().map(|row| row.name.as_str()).collect();
     assert_eq!(names, ["C1", "C2"]);
     let bars: Vec<_> =
@@ -49,9 +49,9 @@ fn calls_are_bars_from_call_to_return() {
     assert!(diagram.arrows.is_empty());
 
     // Operations outside the window are left out.
-    let early = Diagram::new(&player, Mode::Calls, Window { from: 0, span: 10_000 }, &[]);
+    let early = Diagram::new(&player, DiagramMode::Calls, Window { from: 0, span: 10_000 }, &[]);
     assert_eq!(early.bars.len(), 1);
-    let late = Diagram::new(&player, Mode::Calls, Window { from: 30_000, span: 5_000 }, &[]);
+    let late = Diagram::new(&player, DiagramMode::Calls, Window { from: 30_000, span: 5_000 }, &[]);
     assert_eq!(late.bars.iter().map(|bar| bar.operation).collect::<Vec<_>>(), [1]);
 }
 
@@ -76,7 +76,7 @@ fn every_message_is_one_arrow_with_its_outcome() {
          C1: get k
          run 5ms",
     );
-    let diagram = whole(&player, Mode::Messages);
+    let diagram = whole(&player, DiagramMode::Messages);
     let arrows: Vec<_> = diagram
         .arrows
         .iter()
@@ -85,14 +85,14 @@ fn every_message_is_one_arrow_with_its_outcome() {
     assert_eq!(
         arrows,
         [
-            ("Request C1 → S1", ms(0), ms(10), Fate::Arrived),
-            ("Response S1 → C1", ms(10), ms(20), Fate::Arrived),
+            ("Request C1 → S1", ms(0), ms(10), ArrowEnd::Arrived),
+            ("Response S1 → C1", ms(10), ms(20), ArrowEnd::Arrived),
             // The message waits while the server is paused.
-            ("Request C2 → S1", ms(15), ms(35), Fate::Arrived),
-            ("Response S1 → C2", ms(35), ms(45), Fate::Arrived),
-            ("Request C3 → S1", ms(36), ms(46), Fate::Arrived),
-            ("Response S1 → C3", ms(46), ms(46), Fate::Lost),
-            ("Request C1 → S1", ms(56), ms(66), Fate::Travelling),
+            ("Request C2 → S1", ms(15), ms(35), ArrowEnd::Arrived),
+            ("Response S1 → C2", ms(35), ms(45), ArrowEnd::Arrived),
+            ("Request C3 → S1", ms(36), ms(46), ArrowEnd::Arrived),
+            ("Response S1 → C3", ms(46), ms(46), ArrowEnd::Lost),
+            ("Request C1 → S1", ms(56), ms(66), ArrowEnd::Travelling),
         ]
     );
     let idle: Vec<_> = diagram.idle.iter().map(|idle| (idle.row, idle.from, idle.to, idle.is_down)).collect();
@@ -112,15 +112,15 @@ fn messages_waiting_at_a_crashed_server_are_lost() {
          crash S1
          run 1ms",
     );
-    let diagram = whole(&player, Mode::Messages);
+    let diagram = whole(&player, DiagramMode::Messages);
     let fates: Vec<_> = diagram.arrows.iter().map(|arrow| (arrow.sent, arrow.end, arrow.fate)).collect();
-    assert_eq!(fates, [(ms(0), ms(20), Fate::Lost)]);
+    assert_eq!(fates, [(ms(0), ms(20), ArrowEnd::Lost)]);
 }
 
 #[test]
 fn a_link_that_was_cut_both_ways_is_one_cut() {
     let player = player("zoo replicated replicas=3\ncut R1 | R2\nrun 1s\nheal\nrun 1s");
-    let cuts = whole(&player, Mode::Messages).cuts;
+    let cuts = whole(&player, DiagramMode::Messages).cuts;
     assert_eq!(cuts.len(), 1);
     assert_eq!((cuts[0].from, cuts[0].to, cuts[0].is_one_way), (ms(0), ms(1_000), false));
 }
@@ -128,10 +128,10 @@ fn a_link_that_was_cut_both_ways_is_one_cut() {
 #[test]
 fn the_oldest_of_too_many_messages_are_omitted() {
     let player = player("zoo replicated replicas=5 anti-entropy-interval=100ms\nrun 60s");
-    let diagram = whole(&player, Mode::Messages);
+    let diagram = whole(&player, DiagramMode::Messages);
     assert_eq!(diagram.arrows.len(), ARROWS_MAX);
     assert!(diagram.left_out > 0);
-    let last = Diagram::new(&player, Mode::Messages, Window { from: 59_000_000, span: 1_000_000 }, &[]);
+    let last = Diagram::new(&player, DiagramMode::Messages, Window { from: 59_000_000, span: 1_000_000 }, &[]);
     assert_eq!(last.left_out, 0);
     assert!(!last.arrows.is_empty());
     assert!(last.arrows.iter().all(|arrow| arrow.end >= ms(59_000) && arrow.sent <= ms(60_000)));
@@ -143,7 +143,7 @@ fn too_many_calls_are_merged_except_for_highlighted_ones() {
         player("zoo local clients=2 latency-min=1ms latency-max=5ms\ntraffic every 100ms keys 2 reads 50%\nrun 60s");
     let operations = player.history().whole().expect("a short run").operations().len();
     let window = Window::whole(player.horizon());
-    let diagram = Diagram::new(&player, Mode::Calls, window, &[7]);
+    let diagram = Diagram::new(&player, DiagramMode::Calls, window, &[7]);
     let together: usize = diagram.crowds.iter().map(|crowd| crowd.count).sum();
     assert_eq!(diagram.bars.len() + together, operations);
     assert!(
@@ -155,7 +155,7 @@ fn too_many_calls_are_merged_except_for_highlighted_ones() {
     assert!(diagram.crowds.iter().all(is_in_order));
     assert!(diagram.crowds.iter().any(|crowd| crowd.row == 1 && crowd.class == "read"));
 
-    let near = Diagram::new(&player, Mode::Calls, Window { from: 0, span: 2_000_000 }, &[]);
+    let near = Diagram::new(&player, DiagramMode::Calls, Window { from: 0, span: 2_000_000 }, &[]);
     assert!(near.crowds.is_empty() && !near.bars.is_empty());
 }
 

@@ -10,7 +10,7 @@ use kvs_core::zoo::catalog;
 use kvs_web::model::clerk_thoughts::thoughts;
 use kvs_web::model::command::Command;
 use kvs_web::model::compare::ComparisonLink;
-use kvs_web::model::disk_view::{File, Part, Place, Platter, size, unsynced};
+use kvs_web::model::disk_view::{File, FilePart, Location, Platter, size, unsynced};
 use kvs_web::model::player::Player;
 use kvs_web::model::power_loss::{Aftermath, aftermath};
 
@@ -25,8 +25,8 @@ fn player(text: &str) -> Player {
 
 // ---- disk content
 
-fn places(file: &File) -> Vec<(Place, Vec<String>)> {
-    let lines = |part: &Part| part.rows.iter().flat_map(|row| row.lines.clone()).collect();
+fn places(file: &File) -> Vec<(Location, Vec<String>)> {
+    let lines = |part: &FilePart| part.rows.iter().flat_map(|row| row.lines.clone()).collect();
     file.parts.iter().map(|part| (part.place, lines(part))).collect()
 }
 
@@ -44,7 +44,7 @@ fn synced_and_unsynced_data_are_separate_parts() {
     let platter = Platter::of(&disk);
     assert_eq!(
         places(&platter.files[0]),
-        [(Place::Synced, vec!["one".into(), "two".into()]), (Place::Unsynced, vec!["three".into()])]
+        [(Location::Synced, vec!["one".into(), "two".into()]), (Location::Unsynced, vec!["three".into()])]
     );
     assert_eq!(platter.waiting, ["append 6 B to store"]);
     assert_eq!(unsynced(&disk), Some("6 B unsynced".into()));
@@ -60,10 +60,10 @@ fn a_replaced_file_shows_both_contents_until_the_rename_is_synced() {
     disk.rename("new", "store");
     let platter = Platter::of(&disk);
     let [store] = platter.files.as_slice() else { panic!("{platter:?}") };
-    assert_eq!(places(store), [(Place::Unsynced, vec!["newer".into()]), (Place::Old, vec!["old".into()])]);
+    assert_eq!(places(store), [(Location::Unsynced, vec!["newer".into()]), (Location::Old, vec!["old".into()])]);
     assert_eq!(platter.waiting, ["append 6 B to new", "rename new to store"]);
     synced(&mut disk);
-    assert_eq!(places(&Platter::of(&disk).files[0]), [(Place::Synced, vec!["newer".into()])]);
+    assert_eq!(places(&Platter::of(&disk).files[0]), [(Location::Synced, vec!["newer".into()])]);
 }
 
 #[test]
@@ -79,7 +79,7 @@ fn unsynced_creations_and_removals_of_files_are_marked() {
     let [fresh, gone] = platter.files.as_slice() else { panic!("{platter:?}") };
     assert_eq!(fresh.name_state, Some("the disk doesn't know this name yet"));
     assert_eq!(fresh.parts[0].rows[0].head, "empty");
-    assert_eq!((gone.parts[0].place, gone.bytes), (Place::Old, 0));
+    assert_eq!((gone.parts[0].place, gone.bytes), (Location::Old, 0));
     assert_eq!(platter.waiting, ["remove gone", "empty fresh"]);
 }
 

@@ -6,7 +6,7 @@ use kvs_core::op::{KVSOperation, Key, Value};
 use kvs_core::process::NodeId;
 use kvs_core::routing::map::moved;
 use kvs_core::server::{Call, Program, Traffic};
-use kvs_core::sim::{Entry, Fate, History, Input, Links, Recording, Replay, Trace, What};
+use kvs_core::sim::{Fate, History, Input, Links, Recording, Replay, Trace, TraceEntry, What};
 use kvs_core::time::{Span, Time};
 use kvs_core::world::Sequence;
 use kvs_core::zoo::catalog::{self, EXHIBITS};
@@ -30,7 +30,7 @@ fn apply(player: &mut Player, command: Command) {
 }
 
 /// The observable state of the present.
-fn look(player: &Player) -> (Time, String, Vec<Entry>) {
+fn look(player: &Player) -> (Time, String, Vec<TraceEntry>) {
     let world = player.world();
     let nodes: Vec<String> =
         world.node_ids().map(|node| format!("{:?} {}", world.node(node), world.is_up(node))).collect();

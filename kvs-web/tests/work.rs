@@ -13,7 +13,7 @@ use kvs_web::model::share;
 use kvs_web::model::work::search::search;
 use kvs_web::model::work::survey::{FIELDS, NoField, survey};
 use kvs_web::model::work::team::Merger;
-use kvs_web::model::work::{Found, Judge, Measured, Report, Search, Survey};
+use kvs_web::model::work::{FoundRun, HistoryJob, Measured, Report, Search, Survey};
 
 fn run(name: &str, options: &[(&str, &str)]) -> String {
     let mut architecture = catalog::exhibit(name).expect("it is in the catalogue").architecture();
@@ -67,7 +67,7 @@ fn workers_that_share_a_search_report_as_one() {
     assert_eq!(finds.chosen(), Some(2));
     assert_eq!(finds.merge(1, Report::Nothing(4)), None);
     let (run, name, title, what) = Default::default();
-    let found = Found { run, name, title, what, worlds: 2, inputs_before: 9, inputs: 3 };
+    let found = FoundRun { run, name, title, what, worlds: 2, inputs_before: 9, inputs: 3 };
     let Some(Report::Found(merged)) = finds.merge(2, Report::Found(found)) else { panic!("nothing was found") };
     assert_eq!(merged.worlds, 4 + 3 + 2);
 }
@@ -109,7 +109,7 @@ fn a_search_rejects_an_invalid_run() {
     assert!(matches!(&reports(&order)[..], [Report::Refused(why)] if why.contains("paxos")));
 }
 
-fn judge(text: &str, judge: &Judge) -> Result<kvs_web::model::work::Judged, String> {
+fn judge(text: &str, judge: &HistoryJob) -> Result<kvs_web::model::work::Judged, String> {
     let mut reader = Reader::default();
     reader.read(text.as_bytes()).expect("it is a history");
     judge.judge(&reader.finish().expect("it is a history"))
@@ -132,7 +132,7 @@ fn stale(operations: u32) -> String {
 
 #[test]
 fn a_history_that_is_not_linearizable_is_drawn_around_its_proof() {
-    let judged = judge(&stale(400), &Judge::default()).expect("it is judged");
+    let judged = judge(&stale(400), &HistoryJob::default()).expect("it is judged");
     assert_eq!(judged.holds, Some(false));
     assert!(judged.what.contains("marked operations contradict each other"), "{}", judged.what);
     let proof: Vec<_> = judged.bars.iter().filter(|bar| bar.proves).map(|bar| bar.label.as_str()).collect();
@@ -145,15 +145,18 @@ fn a_history_that_is_not_linearizable_is_drawn_around_its_proof() {
 #[test]
 fn a_linearizable_history_is_drawn_from_its_beginning() {
     let good = stale(3).lines().take(12).map(|line| format!("{line}\n")).collect::<String>();
-    let judged = judge(&good, &Judge { model: Some("register".into()), initial: Some(" ".into()), ..Judge::default() })
-        .expect("it is judged");
+    let judged = judge(
+        &good,
+        &HistoryJob { model: Some("register".into()), initial: Some(" ".into()), ..HistoryJob::default() },
+    )
+    .expect("it is judged");
     assert_eq!((judged.holds, judged.bars.len(), judged.left_out), (Some(true), 6, 0));
     assert!(judged.what.contains("all 6 operations"), "{}", judged.what);
 }
 
 #[test]
 fn an_unknown_model_is_rejected() {
-    let refused = judge(&stale(1), &Judge { model: Some("queue".into()), ..Judge::default() });
+    let refused = judge(&stale(1), &HistoryJob { model: Some("queue".into()), ..HistoryJob::default() });
     assert!(refused.is_err_and(|why| why.contains("queue")));
 }
 

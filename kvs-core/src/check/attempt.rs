@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 
 use super::{Budget, Judge, Run, Verdict};
 use crate::sim::FaultKind;
-use crate::sim::schedule::Level;
+use crate::sim::schedule::ChallengeSpec;
 use crate::sorted::SortedSet;
 use crate::zoo::Fault;
 
@@ -33,7 +33,7 @@ pub enum Standing {
 
 impl Attempt {
     /// Judges a run up to its present.
-    pub fn new(level: &Level, judge: &mut Judge, run: &Run<'_>, budget: Budget) -> Self {
+    pub fn new(level: &ChallengeSpec, judge: &mut Judge, run: &Run<'_>, budget: Budget) -> Self {
         let faults = run.inputs.iter().filter_map(|(_, input)| input.fault()).collect();
         let judgement = judge.judge(run, budget).into_iter().find(|judgement| judgement.guarantee == level.goal);
         let standing = match judgement {

@@ -4,25 +4,30 @@ use alloc::vec::Vec;
 
 use super::mistake::{Mistake, answered};
 use super::numbers::{Numbers, number};
-use super::transactions::{Data, Outcome as End, Request, Transaction, count, violation};
+use super::transactions::{CommitStatus, Data, MicroOp, Transaction, count, violation};
 use crate::op::{KVOperation, KVSOperation, Key, Keyless, Outcome, Value};
 use crate::server::program::Workload;
 use crate::sim::Operation;
 use crate::sorted::SortedSet;
 use crate::time::Time;
-use crate::transaction::Level;
+use crate::transaction::IsolationLevel;
 
 /// The check takes longer for longer histories, so it ends after some hundred transactions.
 const OPERATIONS_MAX: usize = 500;
 
 /// Checks the reply to the operation with this index, together with all earlier ones.
-pub(super) fn mistake(workload: Workload, level: Level, operations: &[Operation], index: usize) -> Option<Mistake> {
+pub(super) fn mistake(
+    workload: Workload,
+    level: IsolationLevel,
+    operations: &[Operation],
+    index: usize,
+) -> Option<Mistake> {
     let (now, _) = answered(&operations[index])?;
     let begun = &operations[..operations.partition_point(|operation| operation.called <= now)];
     if begun.len() > OPERATIONS_MAX {
         return None;
     }
-    if level == Level::StrictSerializable
+    if level == IsolationLevel::StrictSerializable
         && let Some(missed) = missed(begun, index)
     {
         return Some(missed);
@@ -37,11 +42,11 @@ pub(super) fn mistake(workload: Workload, level: Level, operations: &[Operation]
     let transactions = begun.iter().map(|operation| {
         let outcome = operation.ended.as_ref().filter(|ended| ended.at <= now).map(|ended| &ended.outcome);
         let outcome = match outcome {
-            None | Some(Outcome::Maybe | Outcome::MaybeClosed) => End::Unknown,
-            Some(outcome) if outcome.is_success() => End::Committed,
-            Some(_) => End::Aborted,
+            None | Some(Outcome::Maybe | Outcome::MaybeClosed) => CommitStatus::Unknown,
+            Some(outcome) if outcome.is_success() => CommitStatus::Committed,
+            Some(_) => CommitStatus::Aborted,
         };
-        let is_committed = outcome == End::Committed;
+        let is_committed = outcome == CommitStatus::Committed;
         Transaction {
             began: place(operation.called, false),
             ended: ended(operation).filter(|_| is_committed).map(|at| place(at, true)),
@@ -54,7 +59,7 @@ pub(super) fn mistake(workload: Workload, level: Level, operations: &[Operation]
     if data == Data::Register {
         drop_unwritten(&mut transactions);
     }
-    let anomaly = violation(&transactions, data, level, level == Level::StrictSerializable).ok()??;
+    let anomaly = violation(&transactions, data, level, level == IsolationLevel::StrictSerializable).ok()??;
     let mut by_number: Vec<(u32, &Key)> = keys.into_iter().map(|(key, number)| (number, key)).collect();
     by_number.sort_unstable();
     let keys = by_number.into_iter().map(|(_, key)| key.clone()).collect();
@@ -80,10 +85,10 @@ fn missed(begun: &[Operation], read: usize) -> Option<Mistake> {
 fn drop_unwritten(transactions: &mut [Transaction]) {
     let requests = transactions.iter().flat_map(|transaction| &transaction.requests);
     let written: SortedSet<(u32, u32)> = requests
-        .filter_map(|request| if let Request::Write { key, value } = *request { Some((key, value)) } else { None })
+        .filter_map(|request| if let MicroOp::Write { key, value } = *request { Some((key, value)) } else { None })
         .collect();
     for request in transactions.iter_mut().flat_map(|transaction| &mut transaction.requests) {
-        if let Request::Read { key, found: Some(found) } = request {
+        if let MicroOp::Read { key, found: Some(found) } = request {
             found.retain(|value| written.contains(&(*key, *value)));
         }
     }
@@ -95,17 +100,17 @@ fn requests<'a>(
     is_committed: bool,
     keys: &mut Numbers<&'a Key>,
     values: &mut Numbers<&'a Value>,
-) -> Vec<Request> {
+) -> Vec<MicroOp> {
     let KVSOperation::Batch(commands) = operation.op() else { return Vec::new() };
     let found = answered(operation).filter(|_| is_committed).map_or(&[][..], |(_, response)| response.items());
     let mut found = found.iter();
     let mut request = |command: &'a KVOperation| match command {
         KVOperation::Put(key, value) | KVOperation::Keyless(Keyless::Append(key, value)) => {
-            Some(Request::Write { key: number(keys, &key), value: number(values, &value) })
+            Some(MicroOp::Write { key: number(keys, &key), value: number(values, &value) })
         }
         KVOperation::Get(key) => {
             let found = found.next().map(|item| item.values.iter().map(|value| number(values, &value)).collect());
-            Some(Request::Read { key: number(keys, &key), found })
+            Some(MicroOp::Read { key: number(keys, &key), found })
         }
         _ => None,
     };

@@ -8,7 +8,7 @@ use alloc::vec::Vec;
 use core::ops::Range;
 
 use super::linearizable::{Linearizability, NotLinearizable};
-use super::model::{Access, Change, Found, Id, Store, StoreOp};
+use super::model::{Access, Id, Modification, Observed, StoreModel, StoreOp};
 use super::numbers::{Numbers, number};
 use super::run::Run;
 use super::translation::{answered, called};
@@ -35,7 +35,7 @@ pub(super) struct StoreHistory {
     together: Vec<u32>,
     /// Whether all keys are in one group.
     is_one: bool,
-    search: Linearizability<Store>,
+    search: Linearizability<StoreModel>,
     /// The operations of the search that each call became. Those between two ranges are the expiries of values that the first call wrote.
     calls: Vec<Range<u32>>,
     /// The number of operations and events of a run that [`follow`](Self::follow) has read.
@@ -50,7 +50,7 @@ impl StoreHistory {
             keys: Numbers::new(),
             together: Vec::new(),
             is_one: false,
-            search: Linearizability::new(Store { has_one_key: true }),
+            search: Linearizability::new(StoreModel { has_one_key: true }),
             calls: Vec::new(),
             grouped: 0,
             fed: 0,
@@ -111,7 +111,7 @@ impl StoreHistory {
             _ => (has_merged, self.is_one) = (true, true),
         }
         if has_merged {
-            self.search = Linearizability::new(Store { has_one_key: false });
+            self.search = Linearizability::new(StoreModel { has_one_key: false });
             self.calls.clear();
         }
         has_merged
@@ -143,9 +143,9 @@ impl StoreHistory {
         }
         self.calls.push(start..self.next());
         for write in if let StoreOp::Batch(ops) = &op { ops } else { core::slice::from_ref(&op) } {
-            if let StoreOp::One(Access { key, change: Change::PutFor(value), .. }) = *write {
+            if let StoreOp::One(Access { key, change: Modification::PutFor(value), .. }) = *write {
                 // The value may expire at any later time, or never.
-                let expiry = Access { key, found: Found::Expiring(value), change: Change::Delete };
+                let expiry = Access { key, found: Observed::Expiring(value), change: Modification::Delete };
                 self.search_for(Some(key), StoreOp::One(expiry));
             }
         }
@@ -184,11 +184,11 @@ impl StoreHistory {
     /// by one of its own writes.
     fn evictable(&self, op: StoreOp) -> StoreOp {
         let weaken = |op: StoreOp, has_written: bool| match op {
-            StoreOp::One(Access { key, found: Found::Nothing, change }) if has_written => {
-                StoreOp::One(Access { key, found: Found::Anything, change })
+            StoreOp::One(Access { key, found: Observed::Nothing, change }) if has_written => {
+                StoreOp::One(Access { key, found: Observed::Anything, change })
             }
-            StoreOp::One(Access { key, found, change: Change::Put(value) }) => {
-                StoreOp::One(Access { key, found, change: Change::PutFor(value) })
+            StoreOp::One(Access { key, found, change: Modification::Put(value) }) => {
+                StoreOp::One(Access { key, found, change: Modification::PutFor(value) })
             }
             StoreOp::Size(_) | StoreOp::List(_) if has_written => StoreOp::List(None),
             op => op,
@@ -199,7 +199,7 @@ impl StoreHistory {
                 let mut has_written = false;
                 let each = ops.iter().map(|op| {
                     let weak = weaken(op.clone(), has_written);
-                    has_written |= matches!(weak, StoreOp::One(Access { change: Change::PutFor(_), .. }));
+                    has_written |= matches!(weak, StoreOp::One(Access { change: Modification::PutFor(_), .. }));
                     weak
                 });
                 StoreOp::Batch(each.collect())

@@ -9,7 +9,8 @@ use alloc::vec::Vec;
 use super::numbers::{Numbers, number};
 use super::proof::Proof;
 use super::transactions::{
-    Anomaly, Data, Dependency, Kind, Level, Outcome as End, Request, Step, Transaction, violation,
+    CommitStatus, CycleStep, Data, Dependency, IsolationAnomaly, IsolationLevel, MicroOp, Phenomenon, Transaction,
+    violation,
 };
 use super::verdict::Verdict;
 use crate::op::{KVSOperation, KVSResponse, Key, Outcome, Value};
@@ -22,14 +23,14 @@ use crate::version::Version;
 use crate::zoo::{Architecture, Guarantee, Names};
 
 /// A transaction of a run, or an operation outside of one.
-struct Seen<'a> {
+struct ObservedTransaction<'a> {
     client: NodeId,
     began_at: Time,
     /// Its operations, as indices into the history.
     operations: Vec<usize>,
     began: u32,
     ended: Option<u32>,
-    end: End,
+    end: CommitStatus,
     /// The commit timestamp, if it is known.
     at: Option<Timestamp>,
     /// What it read from others. None: the key had no value.
@@ -40,24 +41,25 @@ struct Seen<'a> {
 
 /// Transactions that were not isolated from each other.
 pub(super) struct NotIsolated {
-    pub(super) kind: Kind,
+    pub(super) kind: Phenomenon,
     pub(super) proof: Proof,
     /// The reads that missed a change, each with the write: indices into the history.
     pub(super) missed: Vec<(usize, usize)>,
 }
 
 /// The isolation levels that stores with transactions can guarantee, weakest first.
-pub(super) const LEVELS: [(Guarantee, Level); 3] = [
-    (Guarantee::ReadCommitted, Level::ReadCommitted),
-    (Guarantee::SnapshotIsolation, Level::Snapshot),
-    (Guarantee::StrictSerializability, Level::StrictSerializable),
+pub(super) const LEVELS: [(Guarantee, IsolationLevel); 3] = [
+    (Guarantee::ReadCommitted, IsolationLevel::ReadCommitted),
+    (Guarantee::SnapshotIsolation, IsolationLevel::Snapshot),
+    (Guarantee::StrictSerializability, IsolationLevel::StrictSerializable),
 ];
 
 /// Judges the isolation that a store claims, on the whole history of a new cluster. It needs nothing else of the run, so it also judges real
 /// processes. None: the store claims no isolation.
 pub fn judge_isolation(store: &Architecture, history: &History) -> Option<Verdict<Proof>> {
     let claims = store.claims();
-    let is_claimed = |(guarantee, _): &&(Guarantee, Level)| claims.iter().any(|claim| claim.guarantee == *guarantee);
+    let is_claimed =
+        |(guarantee, _): &&(Guarantee, IsolationLevel)| claims.iter().any(|claim| claim.guarantee == *guarantee);
     let (_, level) = LEVELS.iter().rfind(is_claimed)?;
     Some(judge(history, history.events().len(), &Names::new(store), *level).map(|found| found.proof))
 }
@@ -65,7 +67,7 @@ pub fn judge_isolation(store: &Architecture, history: &History) -> Option<Verdic
 /// Returns the weakest level that is broken after the first `events` events of a history.
 pub(super) fn broken(history: &History, events: usize, names: &Names) -> Option<(Guarantee, NotIsolated)> {
     // Mostly, there is none, and the strongest level tells.
-    if !judge(history, events, names, Level::StrictSerializable).is_broken() {
+    if !judge(history, events, names, IsolationLevel::StrictSerializable).is_broken() {
         return None;
     }
     LEVELS.into_iter().find_map(|(guarantee, level)| match judge(history, events, names, level) {
@@ -75,12 +77,12 @@ pub(super) fn broken(history: &History, events: usize, names: &Names) -> Option<
 }
 
 /// Checks that there is no anomaly that the level forbids in the first `events` events of a history.
-pub(super) fn judge(history: &History, events: usize, names: &Names, level: Level) -> Verdict<NotIsolated> {
+pub(super) fn judge(history: &History, events: usize, names: &Names, level: IsolationLevel) -> Verdict<NotIsolated> {
     let mut seen = transactions(history, events);
     find_unknown_timestamps(&mut seen);
     let mut keys: Numbers<&Key> = Numbers::new();
     let translated: Vec<Transaction> = translate(&seen, &mut keys);
-    match violation(&translated, Data::Versions, level, level > Level::ReadCommitted) {
+    match violation(&translated, Data::Versions, level, level > IsolationLevel::ReadCommitted) {
         Ok(None) => Verdict::Holds,
         Ok(Some(anomaly)) => Verdict::Broken(NotIsolated {
             kind: anomaly.kind,
@@ -92,9 +94,9 @@ pub(super) fn judge(history: &History, events: usize, names: &Names, level: Leve
 }
 
 /// Groups the operations of clients into transactions.
-fn transactions(history: &History, events: usize) -> Vec<Seen<'_>> {
+fn transactions(history: &History, events: usize) -> Vec<ObservedTransaction<'_>> {
     let operations = history.operations();
-    let mut all: Vec<Seen<'_>> = Vec::new();
+    let mut all: Vec<ObservedTransaction<'_>> = Vec::new();
     // The transaction that each client has begun, and the one of each client's last operation.
     let (mut open, mut last) = (SortedMap::new(), SortedMap::new());
     for (moment, event) in (0..).zip(history.events()).take(events) {
@@ -105,13 +107,13 @@ fn transactions(history: &History, events: usize) -> Vec<Seen<'_>> {
             let is_begin = *op == KVSOperation::Transaction(TransactionOp::Begin);
             let current = open.get(&client).copied().filter(|_| !is_begin).unwrap_or(all.len());
             if current == all.len() {
-                all.push(Seen {
+                all.push(ObservedTransaction {
                     client,
                     began_at: operation.called,
                     operations: Vec::new(),
                     began: moment,
                     ended: None,
-                    end: End::Aborted,
+                    end: CommitStatus::Aborted,
                     at: None,
                     reads: Vec::new(),
                     writes: SortedMap::new(),
@@ -130,7 +132,7 @@ fn transactions(history: &History, events: usize) -> Vec<Seen<'_>> {
             };
             let commits = *op == KVSOperation::Transaction(TransactionOp::Commit);
             if commits || (op.is_write() && !open.contains_key(&client)) {
-                transaction.end = End::Unknown;
+                transaction.end = CommitStatus::Unknown;
             }
             continue;
         }
@@ -158,12 +160,12 @@ fn transactions(history: &History, events: usize) -> Vec<Seen<'_>> {
         }
         if is_last {
             transaction.end = match &ended.outcome {
-                _ if *op == KVSOperation::Transaction(TransactionOp::Abort) => End::Aborted,
-                Outcome::Ok(response) if response.refusal().is_none() => End::Committed,
-                Outcome::Maybe | Outcome::MaybeClosed => End::Unknown,
-                _ => End::Aborted,
+                _ if *op == KVSOperation::Transaction(TransactionOp::Abort) => CommitStatus::Aborted,
+                Outcome::Ok(response) if response.refusal().is_none() => CommitStatus::Committed,
+                Outcome::Maybe | Outcome::MaybeClosed => CommitStatus::Unknown,
+                _ => CommitStatus::Aborted,
             };
-            transaction.ended = (transaction.end == End::Committed).then_some(moment);
+            transaction.ended = (transaction.end == CommitStatus::Committed).then_some(moment);
         }
     }
     all
@@ -171,20 +173,21 @@ fn transactions(history: &History, events: usize) -> Vec<Seen<'_>> {
 
 /// Finds the commit timestamps of transactions without a reply: others have read what they wrote. If several may have written a version, it isn't
 /// clear what its readers depend on, so these reads are dropped.
-fn find_unknown_timestamps(all: &mut [Seen<'_>]) {
+fn find_unknown_timestamps(all: &mut [ObservedTransaction<'_>]) {
     let committed = all.iter().filter_map(|one| Some((one, one.at?)));
     let known: SortedSet<(&Key, Timestamp)> =
         committed.flat_map(|(one, at)| one.writes.keys().map(move |key| (*key, at))).collect();
     let reads = all.iter().flat_map(|one| &one.reads).filter_map(|(key, found)| Some((*key, (*found)?)));
     let unknown: SortedSet<_> = reads.filter(|(key, (at, _))| !known.contains(&(*key, *at))).collect();
     for (key, (at, value)) in unknown.iter().copied() {
-        let may_be =
-            |one: &Seen<'_>| one.at.is_none_or(|known| known == at) && one.writes.get(key) == Some(&Some(value));
-        let with = |end: End| {
+        let may_be = |one: &ObservedTransaction<'_>| {
+            one.at.is_none_or(|known| known == at) && one.writes.get(key) == Some(&Some(value))
+        };
+        let with = |end: CommitStatus| {
             all.iter().enumerate().filter(move |(_, one)| one.end == end && may_be(one)).map(|(index, _)| index)
         };
-        let open: Vec<usize> = with(End::Unknown).collect();
-        let aborted = with(End::Aborted).next();
+        let open: Vec<usize> = with(CommitStatus::Unknown).collect();
+        let aborted = with(CommitStatus::Aborted).next();
         match (&open[..], aborted) {
             ([writer], _) => all[*writer].at = Some(at),
             ([], Some(writer)) => all[writer].at = Some(at),
@@ -195,7 +198,7 @@ fn find_unknown_timestamps(all: &mut [Seen<'_>]) {
 }
 
 /// Numbers the keys, and the versions in the order of their timestamps.
-fn translate<'a>(all: &[Seen<'a>], keys: &mut Numbers<&'a Key>) -> Vec<Transaction> {
+fn translate<'a>(all: &[ObservedTransaction<'a>], keys: &mut Numbers<&'a Key>) -> Vec<Transaction> {
     let reads = all.iter().flat_map(|transaction| &transaction.reads);
     let timestamps: SortedSet<Timestamp> =
         reads.filter_map(|(_, found)| Some(found.as_ref()?.0)).chain(all.iter().filter_map(|one| one.at)).collect();
@@ -207,8 +210,8 @@ fn translate<'a>(all: &[Seen<'a>], keys: &mut Numbers<&'a Key>) -> Vec<Transacti
         .flat_map(|one| one.writes.iter().filter(|(_, value)| value.is_none()))
         .map(|(key, _)| *key)
         .collect();
-    let translate = |one: &Seen<'a>| {
-        let reads = one.reads.iter().map(|(key, found)| Request::Read {
+    let translate = |one: &ObservedTransaction<'a>| {
+        let reads = one.reads.iter().map(|(key, found)| MicroOp::Read {
             key: number(keys, key),
             found: match found {
                 Some((at, _)) => Some(vec![version(*at)]),
@@ -216,9 +219,9 @@ fn translate<'a>(all: &[Seen<'a>], keys: &mut Numbers<&'a Key>) -> Vec<Transacti
                 None => Some(Vec::new()),
             },
         });
-        let mut requests: Vec<Request> = reads.collect();
+        let mut requests: Vec<MicroOp> = reads.collect();
         if let Some(at) = one.at {
-            requests.extend(one.writes.keys().map(|key| Request::Write { key: number(keys, key), value: version(at) }));
+            requests.extend(one.writes.keys().map(|key| MicroOp::Write { key: number(keys, key), value: version(at) }));
         }
         Transaction { began: one.began, ended: one.ended, outcome: one.end, requests }
     };
@@ -226,12 +229,17 @@ fn translate<'a>(all: &[Seen<'a>], keys: &mut Numbers<&'a Key>) -> Vec<Transacti
 }
 
 /// Finds the reads that missed a change, and the writes.
-fn missed(anomaly: &Anomaly, all: &[Seen<'_>], keys: &Numbers<&Key>, history: &History) -> Vec<(usize, usize)> {
+fn missed(
+    anomaly: &IsolationAnomaly,
+    all: &[ObservedTransaction<'_>],
+    keys: &Numbers<&Key>,
+    history: &History,
+) -> Vec<(usize, usize)> {
     let steps = anomaly.steps.iter().filter_map(|step| match step.why {
         Dependency::Missed(key) => Some((step, *keys.iter().find(|(_, number)| **number == key)?.0)),
         _ => None,
     });
-    let pair = |(step, key): (&Step, &Key)| {
+    let pair = |(step, key): (&CycleStep, &Key)| {
         let op = |index: &&usize| history.operations()[**index].op();
         let (mut reads, mut writes) =
             (all[step.from as usize].operations.iter(), all[step.to as usize].operations.iter());
@@ -242,13 +250,13 @@ fn missed(anomaly: &Anomaly, all: &[Seen<'_>], keys: &Numbers<&Key>, history: &H
 }
 
 /// Says which clients, keys and values are in an anomaly.
-fn explain(names: &Names, anomaly: &Anomaly, all: &[Seen<'_>], keys: &Numbers<&Key>) -> Proof {
+fn explain(names: &Names, anomaly: &IsolationAnomaly, all: &[ObservedTransaction<'_>], keys: &Numbers<&Key>) -> Proof {
     let of = |number: u32| &all[number as usize];
     // The most frequent anomaly takes one sentence.
-    let is_stale = anomaly.kind == Kind::StaleRead && anomaly.steps.len() == 2;
+    let is_stale = anomaly.kind == Phenomenon::StaleRead && anomaly.steps.len() == 2;
     let involved = anomaly.transactions();
     let name = |number: u32| {
-        let Seen { client, began_at, .. } = of(number);
+        let ObservedTransaction { client, began_at, .. } = of(number);
         let is_only = involved.iter().filter(|other| of(**other).client == *client).count() == 1;
         let name = names.name(*client);
         if is_only || is_stale { String::from(name) } else { format!("{name} (begun at {began_at})") }
@@ -269,8 +277,8 @@ fn explain(names: &Names, anomaly: &Anomaly, all: &[Seen<'_>], keys: &Numbers<&K
             None => format!("that {key} has no value"),
         }
     };
-    let sentence = |step: &Step| {
-        let Step { from, to, why } = *step;
+    let sentence = |step: &CycleStep| {
+        let CycleStep { from, to, why } = *step;
         let (first, second) = (name(from), name(to));
         let key = match why {
             Dependency::Changed(key) | Dependency::Read(key) | Dependency::Missed(key) => {

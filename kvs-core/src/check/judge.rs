@@ -12,8 +12,8 @@ use super::proof::Proof;
 use super::replicas;
 use super::replies::was_undisturbed;
 use super::run::Run;
-use super::sessions::Sessions;
-use super::transactions::Level;
+use super::sessions::SessionChecks;
+use super::transactions::IsolationLevel;
 use super::verdict::{Budget, Undecided, Verdict};
 use crate::op::KVSOperation;
 use crate::routing::map::ShardMap;
@@ -57,7 +57,7 @@ pub struct Judge {
     /// All operations in real time, and the search for one order of them.
     history: StoreHistory,
     /// The sessions of clients, and the checks that ignore real time.
-    sessions: Sessions,
+    sessions: SessionChecks,
     /// The shard map at the start.
     first: Arc<ShardMap>,
     /// The requests that clients send to a user's program.
@@ -80,7 +80,7 @@ impl Judge {
             newest: None,
             is_atomic: smr.is_some(),
             history: StoreHistory::new(Semantics { is_atomic: smr.is_some(), evicts }),
-            sessions: Sessions::new(architecture, first.clone()),
+            sessions: SessionChecks::new(architecture, first.clone()),
             first,
             workload: architecture.workload(),
             mistake: None,
@@ -189,9 +189,9 @@ impl Judge {
             Guarantee::Replies => self.mistake.as_ref().map_or(Verdict::Holds, |mistake| {
                 Verdict::Broken(Proof { operations: mistake.operations(), what: mistake.what() })
             }),
-            Guarantee::StrictSerializability => isolation_of(run, Level::StrictSerializable),
-            Guarantee::SnapshotIsolation => isolation_of(run, Level::Snapshot),
-            Guarantee::ReadCommitted => isolation_of(run, Level::ReadCommitted),
+            Guarantee::StrictSerializability => isolation_of(run, IsolationLevel::StrictSerializable),
+            Guarantee::SnapshotIsolation => isolation_of(run, IsolationLevel::Snapshot),
+            Guarantee::ReadCommitted => isolation_of(run, IsolationLevel::ReadCommitted),
             Guarantee::Convergence => replicas::convergence(run, self.excused_until(run)).map(of_replicas),
             Guarantee::Durability => replicas::durability(run, self.excused_until(run)).map(of_replicas),
         }
@@ -267,7 +267,7 @@ impl Judge {
     }
 }
 
-fn isolation_of(run: &Run<'_>, level: Level) -> Verdict<Proof> {
+fn isolation_of(run: &Run<'_>, level: IsolationLevel) -> Verdict<Proof> {
     isolation::judge(run.history, run.events, &Names::new(run.architecture), level).map(|found| found.proof)
 }
 

@@ -8,7 +8,7 @@ use crate::sim::Operation;
 use crate::time::Time;
 
 /// What a reply says about a log.
-struct Seen<'a> {
+struct LogObservation<'a> {
     log: &'a Key,
     /// The messages with their offsets.
     messages: Vec<(u64, &'a Value)>,
@@ -17,7 +17,7 @@ struct Seen<'a> {
     at: Time,
 }
 
-impl<'a> Seen<'a> {
+impl<'a> LogObservation<'a> {
     /// None if the operation isn't a request for a message or an offset of one, or if it has no such reply yet.
     fn of(operation: &'a Operation) -> Option<Self> {
         let KVSOperation::Keyless(op) = operation.op() else { return None };
@@ -51,7 +51,7 @@ pub(super) fn mistake(operations: &[Operation], index: usize) -> Option<Mistake>
     if let KVSOperation::Keyless(Keyless::Committed(log)) = asked.op() {
         return wrong_commit(operations, index, log);
     }
-    let now = Seen::of(asked)?;
+    let now = LogObservation::of(asked)?;
     let offsets = now.from.into_iter().chain(now.messages.iter().map(|(offset, _)| *offset));
     let is_ordered = offsets
         .clone()
@@ -69,7 +69,7 @@ pub(super) fn mistake(operations: &[Operation], index: usize) -> Option<Mistake>
         return Some(Mistake::Invented { read: index, value: (*value).clone() });
     }
     let others = operations.iter().enumerate().filter(|(other, _)| *other != index);
-    let others = others.filter_map(|(other, operation)| Some((other, Seen::of(operation)?)));
+    let others = others.filter_map(|(other, operation)| Some((other, LogObservation::of(operation)?)));
     let mut late = None;
     for (other, then) in others.filter(|(_, then)| then.at <= now.at && then.log == now.log) {
         for (offset, message) in &then.messages {

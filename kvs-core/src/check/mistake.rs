@@ -3,7 +3,7 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use super::transactions::Anomaly;
+use super::transactions::IsolationAnomaly;
 use crate::op::{KVSResponse, Key, Outcome, Value};
 use crate::sim::Operation;
 use crate::time::{Span, Time};
@@ -87,7 +87,7 @@ pub enum Mistake {
         /// The transaction that was answered last.
         asked: usize,
         /// The dependencies between the transactions. It names each one by its operation's index.
-        anomaly: Anomaly,
+        anomaly: IsolationAnomaly,
         /// The keys, by their numbers in the anomaly.
         keys: Vec<Key>,
     },

@@ -4,17 +4,17 @@ use alloc::string::{String, ToString};
 
 use super::{Budget, Judge, Run, Verdict};
 use crate::server::Node;
-use crate::sim::schedule::{ExpectedVerdict, Failure, Interpreter, Limits, Outcome, Problem, Schedule};
+use crate::sim::schedule::{ExpectedVerdict, Failure, Interpreter, Problem, RunLimits, Schedule, ScheduleOutcome};
 use crate::world::Observer;
 
 /// Runs a schedule to its end, and judges the run at each line that expects a verdict. The first line whose verdict is wrong becomes the
 /// failure.
-pub fn play(schedule: &Schedule, observer: &mut dyn Observer<Node>) -> Outcome {
-    play_within(Limits::TOOL, schedule, observer)
+pub fn play(schedule: &Schedule, observer: &mut dyn Observer<Node>) -> ScheduleOutcome {
+    play_within(RunLimits::TOOL, schedule, observer)
 }
 
 /// Runs and judges a schedule within these limits.
-pub fn play_within(limits: Limits, schedule: &Schedule, observer: &mut dyn Observer<Node>) -> Outcome {
+pub fn play_within(limits: RunLimits, schedule: &Schedule, observer: &mut dyn Observer<Node>) -> ScheduleOutcome {
     let mut interpreter = Interpreter::new(schedule, observer).within(limits);
     let mut judge = Judge::new(&schedule.architecture);
     let (mut judged, mut wrong) = (0, None);

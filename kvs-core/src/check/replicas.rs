@@ -9,11 +9,11 @@ use crate::op::{KVSOperation, Key, Outcome, Value};
 use crate::process::NodeId;
 use crate::routing::view::Shard;
 use crate::server::{Message, Node, ReadContext, ReplicatedLog, Server};
-use crate::sharding::{self, Place, RESEND as HANDOFF_RESEND};
+use crate::sharding::{self, Ownership, RESEND as HANDOFF_RESEND};
 use crate::sim::{Ended, Input, Operation};
 use crate::sorted::SortedSet;
 use crate::storage::versioned::{KeyValueServer, VersionedOptions};
-use crate::storage::{LatticeKVSCore, Storage, Stored, Values};
+use crate::storage::{LatticeKVSCore, StorageRef, Stored, Values};
 use crate::time::{Span, Time};
 use crate::world::World;
 use crate::zoo::{Architecture, Names, StorageOptions};
@@ -147,8 +147,8 @@ fn server(world: &World<Node>, node: NodeId) -> Option<&Server> {
 
 fn lattice(world: &World<Node>, node: NodeId) -> Option<&LatticeKVSCore> {
     match server(world, node)?.storage() {
-        Storage::Lattice(store) => Some(store),
-        Storage::Core(_) | Storage::Smr(_) | Storage::Versioned(_) | Storage::Transactions(_) => None,
+        StorageRef::Lattice(store) => Some(store),
+        StorageRef::Core(_) | StorageRef::Smr(_) | StorageRef::Versioned(_) | StorageRef::Transactions(_) => None,
     }
 }
 
@@ -347,12 +347,13 @@ fn is_known_as_replaced(run: &Run<'_>, key: &Key, value: &Value) -> bool {
         Some(server) if world.is_up(node) => {
             let sharding = server.sharding();
             let is_dormant = server.gossip().is_some_and(|it| it.dormant().keys().any(|it| it == key));
-            let is_leaving = sharding
-                .is_some_and(|sharding| matches!(sharding.leaving(), Storage::Lattice(store) if is_replaced_in(store)));
+            let is_leaving = sharding.is_some_and(
+                |sharding| matches!(sharding.leaving(), StorageRef::Lattice(store) if is_replaced_in(store)),
+            );
             let is_replaced_here = match server.storage() {
-                Storage::Lattice(store) => is_replaced_in(store),
+                StorageRef::Lattice(store) => is_replaced_in(store),
                 one_copy => {
-                    let is_owner = sharding.is_none_or(|sharding| sharding.place(key) != Place::Elsewhere);
+                    let is_owner = sharding.is_none_or(|sharding| sharding.place(key) != Ownership::Elsewhere);
                     is_owner && !one_copy.kept(key).values.contains(value)
                 }
             };

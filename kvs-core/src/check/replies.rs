@@ -10,7 +10,7 @@ use crate::server::program::Workload;
 use crate::sim::{Input, Operation};
 use crate::sorted::SortedSet;
 use crate::time::Time;
-use crate::transaction::Level;
+use crate::transaction::IsolationLevel;
 use crate::world::{MessageStatus, Moment, World};
 
 /// An addition or another write, as far as a read can know of it.
@@ -25,7 +25,12 @@ impl Mistake {
     /// Checks the reply to the operation with this index. None if it is right, or if there is no reply yet.
     ///
     /// `isolation` is what transactions must have.
-    pub(super) fn of(workload: Workload, isolation: Level, operations: &[Operation], index: usize) -> Option<Self> {
+    pub(super) fn of(
+        workload: Workload,
+        isolation: IsolationLevel,
+        operations: &[Operation],
+        index: usize,
+    ) -> Option<Self> {
         if workload.has_transactions() {
             return batches::mistake(workload, isolation, operations, index);
         }

@@ -6,12 +6,10 @@
 
 use alloc::vec::Vec;
 
+use super::linearizable::OperationNumber;
 use super::linearizable::memo::{Memo, fingerprint};
 use super::model::Model;
 use super::{Budget, Undecided, Verdict};
-
-/// The number of an operation: its index in the order of calls.
-pub type OperationNumber = u32;
 
 /// The budget for one attempt to shrink a proof.
 const ATTEMPT: Budget = Budget { steps: 2_000, configurations: 2_000 };
@@ -19,7 +17,7 @@ const ATTEMPT: Budget = Budget { steps: 2_000, configurations: 2_000 };
 const PROOF_MAX: usize = 400;
 
 #[derive(Clone)]
-struct Slot<Op> {
+struct SessionOperation<Op> {
     number: OperationNumber,
     part: u32,
     op: Op,
@@ -27,7 +25,7 @@ struct Slot<Op> {
 }
 
 #[derive(Clone)]
-struct Step<State> {
+struct SequenceStep<State> {
     process: usize,
     /// The previous state of the operation's part.
     state: State,
@@ -39,12 +37,12 @@ struct Step<State> {
 #[derive(Clone)]
 pub struct SequentialConsistency<M: Model> {
     model: M,
-    processes: Vec<Vec<Slot<M::Op>>>,
+    processes: Vec<Vec<SessionOperation<M::Op>>>,
     /// The process of each operation.
     indices: Vec<u32>,
     done: Vec<usize>,
     states: Vec<M::State>,
-    path: Vec<Step<M::State>>,
+    path: Vec<SequenceStep<M::State>>,
     seen: Memo,
     /// The process to try next.
     next: usize,
@@ -81,7 +79,7 @@ impl<M: Model> SequentialConsistency<M> {
         while self.states.len() <= part as usize {
             self.states.push(self.model.initial());
         }
-        self.processes[process as usize].push(Slot { number, part, op, has_returned: false });
+        self.processes[process as usize].push(SessionOperation { number, part, op, has_returned: false });
         self.indices.push(process);
         self.grow();
         number
@@ -161,7 +159,7 @@ impl<M: Model> SequentialConsistency<M> {
             if slot.has_returned && self.model.is_read(&slot.op) && self.model.step(state, &slot.op).is_some() {
                 let state = state.clone();
                 self.done[process] += 1;
-                self.path.push(Step { process, state, instead: None });
+                self.path.push(SequenceStep { process, state, instead: None });
             } else {
                 process += 1;
             }
@@ -181,7 +179,7 @@ impl<M: Model> SequentialConsistency<M> {
             let before = core::mem::replace(&mut self.states[part], state);
             self.done[process] += 1;
             if self.seen.insert(fingerprint(&(&self.done, &self.states))) {
-                self.path.push(Step { process, state: before, instead: Some(self.next) });
+                self.path.push(SequenceStep { process, state: before, instead: Some(self.next) });
                 self.next = 0;
                 return true;
             }
@@ -193,7 +191,7 @@ impl<M: Model> SequentialConsistency<M> {
 
     /// Backtracks to the last step that has an alternative. Returns false if there is none.
     fn backtrack(&mut self) -> bool {
-        while let Some(Step { process, state, instead }) = self.path.pop() {
+        while let Some(SequenceStep { process, state, instead }) = self.path.pop() {
             self.done[process] -= 1;
             let part = self.processes[process][self.done[process]].part;
             self.states[part as usize] = state;

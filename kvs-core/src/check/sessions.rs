@@ -4,7 +4,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use super::causal::{CausalHistory, Notion, SessionGuarantee};
-use super::model::{Store, StoreOp};
+use super::model::{StoreModel, StoreOp};
 use super::numbers::{Numbers, number};
 use super::proof::Proof;
 use super::sequential::SequentialConsistency;
@@ -21,7 +21,7 @@ use crate::zoo::{Architecture, StorageOptions};
 
 /// The sessions of all clients, and the checks of what they saw.
 #[derive(Clone)]
-pub(super) struct Sessions {
+pub(super) struct SessionChecks {
     /// Whether these checks understand all operations so far: puts, gets and deletes of single keys, and reads of several that aren't atomic.
     pub(super) is_plain: bool,
     /// Whether all operations are atomic.
@@ -34,7 +34,7 @@ pub(super) struct Sessions {
     values: Numbers<Value>,
     sessions: Numbers<ClientId>,
     causal: CausalHistory,
-    sequential: SequentialConsistency<Store>,
+    sequential: SequentialConsistency<StoreModel>,
     /// The verdict of `sequential`, if nothing has happened since.
     sequential_verdict: Option<Verdict<Vec<u32>>>,
     /// Map operation numbers of `causal` and `sequential` to indices into the history.
@@ -44,7 +44,7 @@ pub(super) struct Sessions {
     maps: SortedMap<u32, Arc<ShardMap>>,
 }
 
-impl Sessions {
+impl SessionChecks {
     /// `first` is the shard map at the start.
     pub(super) fn new(architecture: &Architecture, first: Arc<ShardMap>) -> Self {
         let may_evict = architecture.smr().is_some_and(|config| config.eviction != Eviction::None);
@@ -57,7 +57,7 @@ impl Sessions {
             values: Numbers::new(),
             sessions: Numbers::new(),
             causal: CausalHistory::default(),
-            sequential: SequentialConsistency::new(Store { has_one_key: true }),
+            sequential: SequentialConsistency::new(StoreModel { has_one_key: true }),
             sequential_verdict: None,
             places: Vec::new(),
             ordered: Vec::new(),

@@ -4,9 +4,9 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use super::linearizable::memo::fingerprint;
-use super::model::{Access, Change, Found, Id, StoreOp};
+use super::model::{Access, Id, Modification, Observed, StoreOp};
 use crate::command::{KVData, KVResult, KVStoreError};
-use crate::op::{Commands, KVOperation, KVSResponse, Kept, Key, Operation, Value};
+use crate::op::{Commands, KVOperation, KVSResponse, Kept, Key, OperationOf, Value};
 use crate::version::Version;
 
 /// Returns the ID of a key or a value. It is a fingerprint: the probability that two different texts have the same one is about 2⁻⁶⁴.
@@ -16,57 +16,59 @@ pub(super) fn id(text: &str) -> Id {
 }
 
 /// Translates an operation without an answer: what it may do.
-pub(super) fn called<B: Commands>(op: &Operation<B>) -> StoreOp {
+pub(super) fn called<B: Commands>(op: &OperationOf<B>) -> StoreOp {
     let access = |key: &Key, found, change| StoreOp::One(Access { key: id(key.as_str()), found, change });
     let value = |value: &Value| id(value.as_str());
     match op {
-        Operation::Put(key, put) => access(key, Found::Anything, Change::Put(value(put))),
-        Operation::PutFor(key, put, _) => access(key, Found::Anything, Change::PutFor(value(put))),
-        Operation::PutIf(key, put, version) => StoreOp::put_at(id(key.as_str()), value(put), *version, None),
-        Operation::Cas(key, from, to) => access(key, Found::Value(value(from)), Change::Put(value(to))),
-        Operation::Delete(key) => access(key, Found::Anything, Change::Delete),
-        Operation::Get(key) | Operation::Exists(key) => access(key, Found::Anything, Change::None),
-        Operation::MGet(keys) => {
-            StoreOp::Batch(keys.iter().map(|key| access(key, Found::Anything, Change::None)).collect())
+        OperationOf::Put(key, put) => access(key, Observed::Anything, Modification::Put(value(put))),
+        OperationOf::PutFor(key, put, _) => access(key, Observed::Anything, Modification::PutFor(value(put))),
+        OperationOf::PutIf(key, put, version) => StoreOp::put_at(id(key.as_str()), value(put), *version, None),
+        OperationOf::Cas(key, from, to) => access(key, Observed::Value(value(from)), Modification::Put(value(to))),
+        OperationOf::Delete(key) => access(key, Observed::Anything, Modification::Delete),
+        OperationOf::Get(key) | OperationOf::Exists(key) => access(key, Observed::Anything, Modification::None),
+        OperationOf::MGet(keys) => {
+            StoreOp::Batch(keys.iter().map(|key| access(key, Observed::Anything, Modification::None)).collect())
         }
-        Operation::GetAll | Operation::ListKeys | Operation::Size => StoreOp::List(None),
-        Operation::Clear => StoreOp::Clear,
-        Operation::Batch(batch) => StoreOp::Batch(batch.commands().iter().map(called).collect()),
-        Operation::Tick | Operation::Keyless(_) | Operation::Move(_) | Operation::Transaction(_) => StoreOp::nothing(),
+        OperationOf::GetAll | OperationOf::ListKeys | OperationOf::Size => StoreOp::List(None),
+        OperationOf::Clear => StoreOp::Clear,
+        OperationOf::Batch(batch) => StoreOp::Batch(batch.commands().iter().map(called).collect()),
+        OperationOf::Tick | OperationOf::Keyless(_) | OperationOf::Move(_) | OperationOf::Transaction(_) => {
+            StoreOp::nothing()
+        }
     }
 }
 
 /// Translates an operation with its answer. A refused operation has no effect.
-pub(super) fn answered<B: Commands>(op: &Operation<B>, response: &KVSResponse) -> StoreOp {
+pub(super) fn answered<B: Commands>(op: &OperationOf<B>, response: &KVSResponse) -> StoreOp {
     match (op, response) {
-        (Operation::PutIf(key, _, version), KVSResponse::Refused(error)) => read(key, refused(*version, *error)),
+        (OperationOf::PutIf(key, _, version), KVSResponse::Refused(error)) => read(key, refused(*version, *error)),
         (_, response) if response.refusal().is_some() => StoreOp::nothing(),
-        (Operation::PutIf(key, value, version), KVSResponse::PutAt(made)) => {
+        (OperationOf::PutIf(key, value, version), KVSResponse::PutAt(made)) => {
             StoreOp::put_at(id(key.as_str()), id(value.as_str()), *version, Some(*made))
         }
         (op, response) if op.is_write() && response.is_confirmation() => called(op),
-        (Operation::Get(key), KVSResponse::GetAt(seen)) => {
-            read(key, Found::ValueAt(id(seen.value.as_str()), seen.version))
+        (OperationOf::Get(key), KVSResponse::GetAt(seen)) => {
+            read(key, Observed::ValueAt(id(seen.value.as_str()), seen.version))
         }
-        (Operation::Get(key), KVSResponse::GetResult { values, .. }) => read(key, found(values)),
-        (Operation::MGet(keys), KVSResponse::Items(items)) => {
+        (OperationOf::Get(key), KVSResponse::GetResult { values, .. }) => read(key, found(values)),
+        (OperationOf::MGet(keys), KVSResponse::Items(items)) => {
             let values = |key: &Key| items.iter().find(|item| item.key == *key).map_or(&[][..], |item| &item.values);
             StoreOp::Batch(keys.iter().map(|key| read(key, found(values(key)))).collect())
         }
-        (Operation::GetAll, KVSResponse::All { items, .. }) => {
+        (OperationOf::GetAll, KVSResponse::All { items, .. }) => {
             let reads = items.iter().map(|Kept { key, values, .. }| read(key, found(values)));
             StoreOp::Batch([list(items.iter().map(|item| &item.key))].into_iter().chain(reads).collect())
         }
-        (Operation::Exists(key), KVSResponse::Exists(is_there)) => {
-            read(key, if *is_there { Found::Something } else { Found::Nothing })
+        (OperationOf::Exists(key), KVSResponse::Exists(is_there)) => {
+            read(key, if *is_there { Observed::Something } else { Observed::Nothing })
         }
-        (Operation::ListKeys, KVSResponse::Keys(keys)) => list(keys.iter()),
-        (Operation::Size, KVSResponse::Size(size)) => StoreOp::Size(*size),
-        (Operation::Batch(batch), KVSResponse::Batch(results)) if batch.commands().len() == results.len() => {
+        (OperationOf::ListKeys, KVSResponse::Keys(keys)) => list(keys.iter()),
+        (OperationOf::Size, KVSResponse::Size(size)) => StoreOp::Size(*size),
+        (OperationOf::Batch(batch), KVSResponse::Batch(results)) if batch.commands().len() == results.len() => {
             let commands = batch.commands().iter().zip(results.iter());
             StoreOp::Batch(commands.map(|(command, result)| executed(command, result)).collect())
         }
-        _ => StoreOp::One(Access { key: 0, found: Found::Impossible, change: Change::None }),
+        _ => StoreOp::One(Access { key: 0, found: Observed::Impossible, change: Modification::None }),
     }
 }
 
@@ -75,12 +77,12 @@ fn executed(command: &KVOperation, result: &KVResult) -> StoreOp {
     let response = match (command, result) {
         // Unlike an operation of its own, a delete in a batch reports whether the key existed.
         (KVOperation::Delete(key), KVResult::Success(_) | KVResult::NotFound) => {
-            let found = if *result == KVResult::NotFound { Found::Nothing } else { Found::Something };
-            return StoreOp::One(Access { key: id(key.as_str()), found, change: Change::Delete });
+            let found = if *result == KVResult::NotFound { Observed::Nothing } else { Observed::Something };
+            return StoreOp::One(Access { key: id(key.as_str()), found, change: Modification::Delete });
         }
         (_, KVResult::Success(KVData::Done)) => return called(command),
         (_, KVResult::Success(KVData::Value(value))) => {
-            return command.key().map_or_else(StoreOp::nothing, |key| read(key, Found::Value(id(value.as_str()))));
+            return command.key().map_or_else(StoreOp::nothing, |key| read(key, Observed::Value(id(value.as_str()))));
         }
         (_, KVResult::Success(KVData::Answer(is_there))) => KVSResponse::Exists(*is_there),
         (_, KVResult::Success(KVData::Keys(keys))) => KVSResponse::Keys(keys.clone()),
@@ -91,16 +93,16 @@ fn executed(command: &KVOperation, result: &KVResult) -> StoreOp {
     answered(command, &response)
 }
 
-fn read(key: &Key, found: Found) -> StoreOp {
-    StoreOp::One(Access { key: id(key.as_str()), found, change: Change::None })
+fn read(key: &Key, found: Observed) -> StoreOp {
+    StoreOp::One(Access { key: id(key.as_str()), found, change: Modification::None })
 }
 
-fn found(values: &[Value]) -> Found {
+fn found(values: &[Value]) -> Observed {
     match values {
-        [] => Found::Nothing,
-        [value] => Found::Value(id(value.as_str())),
+        [] => Observed::Nothing,
+        [value] => Observed::Value(id(value.as_str())),
         // Conflicting versions: a single copy never has several values.
-        _ => Found::Impossible,
+        _ => Observed::Impossible,
     }
 }
 
@@ -111,14 +113,14 @@ fn list<'a>(keys: impl Iterator<Item = &'a Key>) -> StoreOp {
 }
 
 /// Returns what a refused put that expected a version has found.
-fn refused(expected: Version, error: KVStoreError) -> Found {
+fn refused(expected: Version, error: KVStoreError) -> Observed {
     match error {
-        KVStoreError::KeyNotFound if expected.number == 0 => Found::Impossible,
-        KVStoreError::KeyNotFound => Found::Nothing,
-        KVStoreError::KeyAlreadyExists => Found::Something,
-        KVStoreError::VersionMismatch { actual, .. } if actual == expected => Found::Impossible,
-        KVStoreError::VersionMismatch { actual, .. } => Found::Version(actual),
+        KVStoreError::KeyNotFound if expected.number == 0 => Observed::Impossible,
+        KVStoreError::KeyNotFound => Observed::Nothing,
+        KVStoreError::KeyAlreadyExists => Observed::Something,
+        KVStoreError::VersionMismatch { actual, .. } if actual == expected => Observed::Impossible,
+        KVStoreError::VersionMismatch { actual, .. } => Observed::Version(actual),
         // The store failed. That says nothing about the data.
-        _ => Found::Anything,
+        _ => Observed::Anything,
     }
 }

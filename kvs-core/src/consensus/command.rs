@@ -10,7 +10,7 @@ use crate::request::{Request, Response, Write};
 
 /// The content of one slot of the sequence.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Command {
+pub enum LogCommand {
     /// No operation. Fills a slot so that later ones can be executed.
     Noop,
     /// One client request.
@@ -21,7 +21,7 @@ pub enum Command {
     Members(Members),
 }
 
-impl Command {
+impl LogCommand {
     /// Returns the requests in the command, in order.
     pub fn requests(&self) -> &[Arc<Request>] {
         match self {
@@ -46,7 +46,7 @@ impl Command {
     }
 }
 
-impl fmt::Display for Command {
+impl fmt::Display for LogCommand {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if let Self::Members(members) = self {
             return members.fmt(f);

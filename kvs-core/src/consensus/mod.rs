@@ -1,6 +1,6 @@
 //! Agreement: protocols by which several servers execute the same requests in the same order.
 //!
-//! The servers agree on one sequence of [`Command`]s. Each server applies it, slot by slot, to its
+//! The servers agree on one sequence of [`LogCommand`]s. Each server applies it, slot by slot, to its
 //! [`Machine`](crate::storage::Machine) through its [`ReplicaContext`], which also collects the [`Reply`]s for clients. The server sends them.
 
 mod command;
@@ -16,7 +16,7 @@ mod replica_context;
 mod test_host;
 pub mod vr;
 
-pub use command::{Command, Reply};
+pub use command::{LogCommand, Reply};
 pub use members::Members;
 pub use protocol_status::{ProtocolStatus, Slot, SlotState};
 pub(crate) use reads::READS;

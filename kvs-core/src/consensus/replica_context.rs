@@ -2,7 +2,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::ops::{Deref, DerefMut};
 
-use super::{Command, Reply};
+use super::{LogCommand, Reply};
 use crate::op::RequestId;
 use crate::process::{Context, NodeId, Protocol};
 use crate::request::{Request, Response};
@@ -39,7 +39,7 @@ impl<'a, R: Protocol> ReplicaContext<'a, R> {
     }
 
     /// Executes the command of the next slot and replies to the clients.
-    pub fn execute(&mut self, command: &Command) {
+    pub fn execute(&mut self, command: &LogCommand) {
         for request in command.requests() {
             if let Some(response) = self.machine.execute(request) {
                 self.answer(response);

@@ -59,7 +59,7 @@ choices! {
 
 /// A change to one file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Write {
+pub enum DiskWrite {
     /// Appends bytes. Creates the file if necessary.
     Append {
         /// The file's name.
@@ -103,7 +103,7 @@ pub struct Disk {
     /// The files as they survive a crash.
     medium: SortedMap<String, Vec<u8>>,
     /// Writes that have not reached the medium, oldest first; the last one has number `last_write`.
-    pending: VecDeque<Write>,
+    pending: VecDeque<DiskWrite>,
     last_write: WriteNumber,
     /// Syncs with pending writes. Each has the number of the last write before it.
     syncs: VecDeque<(WriteNumber, Sync)>,
@@ -179,12 +179,12 @@ impl Disk {
     }
 
     /// Returns the writes that are not on the medium, oldest first.
-    pub fn pending(&self) -> impl DoubleEndedIterator<Item = &Write> + ExactSizeIterator {
+    pub fn pending(&self) -> impl DoubleEndedIterator<Item = &DiskWrite> + ExactSizeIterator {
         self.pending.iter()
     }
 
     /// Returns the writes that are not on the medium, oldest first, and whether a sync comes between each of them and the next.
-    pub fn pending_with_syncs(&self) -> impl Iterator<Item = (&Write, bool)> {
+    pub fn pending_with_syncs(&self) -> impl Iterator<Item = (&DiskWrite, bool)> {
         let mut syncs = self.syncs.iter().map(|(after, _)| *after).peekable();
         (self.durable().0 + 1..).zip(&self.pending).map(move |(number, write)| {
             let mut is_synced = false;
@@ -198,7 +198,7 @@ impl Disk {
     /// Returns the number of appended bytes that are not on the medium.
     pub fn pending_bytes(&self) -> usize {
         let bytes =
-            self.pending.iter().map(|write| if let Write::Append { bytes, .. } = write { bytes.len() } else { 0 });
+            self.pending.iter().map(|write| if let DiskWrite::Append { bytes, .. } = write { bytes.len() } else { 0 });
         bytes.sum()
     }
 
@@ -209,23 +209,23 @@ impl Disk {
 
     /// Appends bytes to a file. Creates the file if necessary.
     pub fn append(&mut self, file: &str, bytes: &[u8]) {
-        self.write(Write::Append { file: file.to_owned(), bytes: bytes.to_vec() });
+        self.write(DiskWrite::Append { file: file.to_owned(), bytes: bytes.to_vec() });
     }
 
     /// Removes a file.
     pub fn remove(&mut self, file: &str) {
-        self.write(Write::Remove { file: file.to_owned() });
+        self.write(DiskWrite::Remove { file: file.to_owned() });
     }
 
     /// Empties a file. Creates the file if necessary.
     pub fn truncate(&mut self, file: &str) {
-        self.write(Write::Truncate { file: file.to_owned() });
+        self.write(DiskWrite::Truncate { file: file.to_owned() });
     }
 
     /// Renames a file. Replaces any file that has the new name. Does nothing if there is no file `from`.
     pub fn rename(&mut self, from: &str, to: &str) {
         if self.page_cache.contains_key(from) {
-            self.write(Write::Rename { from: from.to_owned(), to: to.to_owned() });
+            self.write(DiskWrite::Rename { from: from.to_owned(), to: to.to_owned() });
         }
     }
 
@@ -255,13 +255,13 @@ impl Disk {
         let mut name = file;
         for (back, write) in self.pending.iter().rev().enumerate() {
             match write {
-                Write::Append { file, .. } | Write::Truncate { file } if file == name => {
+                DiskWrite::Append { file, .. } | DiskWrite::Truncate { file } if file == name => {
                     return WriteNumber(self.last_write.0 - back as u64);
                 }
-                Write::Rename { from, to } if to == name => name = from,
+                DiskWrite::Rename { from, to } if to == name => name = from,
                 // Earlier writes under this name went to another file.
-                Write::Rename { from, .. } if from == name => break,
-                Write::Remove { file } if file == name => break,
+                DiskWrite::Rename { from, .. } if from == name => break,
+                DiskWrite::Remove { file } if file == name => break,
                 _ => {}
             }
         }
@@ -274,9 +274,9 @@ impl Disk {
         let mut newest = WriteNumber::default();
         for (number, write) in (self.durable().0 + 1..).zip(&self.pending) {
             let has_changed = match write {
-                Write::Append { file, .. } | Write::Truncate { file } => names.insert(file),
-                Write::Remove { file } => names.remove(file.as_str()),
-                Write::Rename { from, to } => {
+                DiskWrite::Append { file, .. } | DiskWrite::Truncate { file } => names.insert(file),
+                DiskWrite::Remove { file } => names.remove(file.as_str()),
+                DiskWrite::Rename { from, to } => {
                     names.remove(from.as_str());
                     names.insert(to);
                     true
@@ -289,7 +289,7 @@ impl Disk {
         newest
     }
 
-    fn write(&mut self, write: Write) {
+    fn write(&mut self, write: DiskWrite) {
         apply(&mut self.page_cache, &write, usize::MAX);
         self.pending.push_back(write);
         self.last_write.0 += 1;
@@ -316,7 +316,7 @@ impl Disk {
                 let pending = u32::try_from(self.pending.len()).unwrap_or(u32::MAX);
                 let whole = choices.choose(pending.saturating_add(1));
                 self.reach_medium(WriteNumber(self.durable().0 + u64::from(whole)));
-                if let Some(torn @ Write::Append { bytes, .. }) = self.pending.front() {
+                if let Some(torn @ DiskWrite::Append { bytes, .. }) = self.pending.front() {
                     let length = u32::try_from(bytes.len()).unwrap_or(u32::MAX);
                     apply(&mut self.medium, torn, choices.choose(length) as usize);
                 }
@@ -367,9 +367,9 @@ impl Disk {
     }
 }
 
-fn apply(files: &mut SortedMap<String, Vec<u8>>, write: &Write, bytes_max: usize) {
+fn apply(files: &mut SortedMap<String, Vec<u8>>, write: &DiskWrite, bytes_max: usize) {
     match write {
-        Write::Append { file, bytes } => {
+        DiskWrite::Append { file, bytes } => {
             let kept = &bytes[..bytes.len().min(bytes_max)];
             match files.get_mut(file) {
                 Some(content) => content.extend_from_slice(kept),
@@ -378,13 +378,13 @@ fn apply(files: &mut SortedMap<String, Vec<u8>>, write: &Write, bytes_max: usize
                 }
             }
         }
-        Write::Remove { file } => {
+        DiskWrite::Remove { file } => {
             files.remove(file);
         }
-        Write::Truncate { file } => {
+        DiskWrite::Truncate { file } => {
             files.insert(file.clone(), Vec::new());
         }
-        Write::Rename { from, to } => {
+        DiskWrite::Rename { from, to } => {
             if let Some(content) = files.remove(from) {
                 files.insert(to.clone(), content);
             }

@@ -7,26 +7,26 @@ use alloc::borrow::ToOwned;
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use super::{Disk, Honesty, Sync, Write};
+use super::{Disk, DiskWrite, Honesty, Sync};
 use crate::choice::Choose;
 use crate::sorted::SortedMap;
 
 /// Identifies a file content, numbered in order of creation.
-type Content = usize;
+type ContentId = usize;
 
 /// A part of a write. Each part reaches the medium or is lost.
-enum Part<'a> {
+enum WritePart<'a> {
     /// Bytes are written at a position of a content.
-    Bytes { content: Content, position: usize, bytes: &'a [u8] },
+    Bytes { content: ContentId, position: usize, bytes: &'a [u8] },
     /// A content is truncated to zero bytes.
-    Truncated { content: Content },
+    Truncated { content: ContentId },
     /// A name is linked to a content. In a rename, the old name `before` is unlinked.
-    Linked { name: &'a str, content: Content, before: Option<&'a str> },
+    Linked { name: &'a str, content: ContentId, before: Option<&'a str> },
     /// A name is unlinked.
     Unlinked { name: &'a str },
 }
 
-impl Part<'_> {
+impl WritePart<'_> {
     fn is_covered_by(&self, sync: Synced) -> bool {
         match self {
             Self::Bytes { content, .. } | Self::Truncated { content } => sync == Synced::Content(*content),
@@ -38,13 +38,13 @@ impl Part<'_> {
 /// What a sync covers, with the content resolved.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Synced {
-    Content(Content),
+    Content(ContentId),
     Names,
 }
 
 /// The pending writes, split into parts, and the syncs among them.
 struct PendingParts<'a> {
-    parts: Vec<Part<'a>>,
+    parts: Vec<WritePart<'a>>,
     /// Each sync, with the number of parts before it.
     syncs: Vec<(usize, Synced)>,
 }
@@ -53,7 +53,7 @@ impl Disk {
     /// Returns the files after a crash that reorders writes.
     pub(super) fn reordered(&self, choices: &mut dyn Choose) -> SortedMap<String, Vec<u8>> {
         let mut contents: Vec<Vec<u8>> = self.medium.values().cloned().collect();
-        let mut names: SortedMap<&str, Content> =
+        let mut names: SortedMap<&str, ContentId> =
             self.medium.keys().enumerate().map(|(content, name)| (name.as_str(), content)).collect();
         let pending = self.pending_parts();
 
@@ -66,7 +66,7 @@ impl Disk {
         for (index, part) in pending.parts[..written].iter().enumerate() {
             let is_synced = syncs.iter().any(|(before, sync)| index < *before && part.is_covered_by(*sync));
             match part {
-                Part::Bytes { content, position, bytes } => {
+                WritePart::Bytes { content, position, bytes } => {
                     let kept = if is_synced { bytes.len() } else { survivor(bytes.len(), choices) };
                     if *content >= contents.len() {
                         contents.resize(content + 1, Vec::new());
@@ -75,23 +75,23 @@ impl Disk {
                 }
                 // The change of a name or length is lost.
                 _ if !is_synced && choices.choose(2) == 0 => {}
-                Part::Truncated { content } => {
+                WritePart::Truncated { content } => {
                     if let Some(content) = contents.get_mut(*content) {
                         content.clear();
                     }
                 }
-                Part::Linked { name, content, before } => {
+                WritePart::Linked { name, content, before } => {
                     if let Some(before) = before.filter(|before| names.get(before) == Some(content)) {
                         names.remove(before);
                     }
                     names.insert(name, *content);
                 }
-                Part::Unlinked { name } => {
+                WritePart::Unlinked { name } => {
                     names.remove(name);
                 }
             }
         }
-        let content = |content: Content| contents.get(content).cloned().unwrap_or_default();
+        let content = |content: ContentId| contents.get(content).cloned().unwrap_or_default();
         names.into_iter().map(|(name, number)| (name.to_owned(), content(number))).collect()
     }
 
@@ -106,35 +106,35 @@ impl Disk {
         }
         let mut syncs = self.syncs.iter().peekable();
         for (number, write) in (self.durable().0 + 1..).zip(&self.pending) {
-            if let Write::Append { file, .. } | Write::Truncate { file } = write
+            if let DiskWrite::Append { file, .. } | DiskWrite::Truncate { file } = write
                 && !names.contains_key(file.as_str())
             {
                 names.insert(file, lengths.len());
-                pending.parts.push(Part::Linked { name: file, content: lengths.len(), before: None });
+                pending.parts.push(WritePart::Linked { name: file, content: lengths.len(), before: None });
                 lengths.push(0);
             }
             match write {
-                Write::Append { file, bytes } => {
+                DiskWrite::Append { file, bytes } => {
                     if let Some(&content) = names.get(file.as_str()) {
-                        pending.parts.push(Part::Bytes { content, position: lengths[content], bytes });
+                        pending.parts.push(WritePart::Bytes { content, position: lengths[content], bytes });
                         lengths[content] += bytes.len();
                     }
                 }
-                Write::Truncate { file } => {
+                DiskWrite::Truncate { file } => {
                     if let Some(&content) = names.get(file.as_str()) {
-                        pending.parts.push(Part::Truncated { content });
+                        pending.parts.push(WritePart::Truncated { content });
                         lengths[content] = 0;
                     }
                 }
-                Write::Rename { from, to } => {
+                DiskWrite::Rename { from, to } => {
                     if let Some(content) = names.remove(from.as_str()) {
                         names.insert(to, content);
-                        pending.parts.push(Part::Linked { name: to, content, before: Some(from) });
+                        pending.parts.push(WritePart::Linked { name: to, content, before: Some(from) });
                     }
                 }
-                Write::Remove { file } => {
+                DiskWrite::Remove { file } => {
                     if names.remove(file.as_str()).is_some() {
-                        pending.parts.push(Part::Unlinked { name: file });
+                        pending.parts.push(WritePart::Unlinked { name: file });
                     }
                 }
             }

@@ -27,7 +27,7 @@ const PATIENCE: Span = Span::from_secs(60);
 
 /// Whether an acknowledged write survives the crash of a server. Worse answers compare as greater.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Safety {
+pub enum CrashSafety {
     /// It survives a crash right after the acknowledgment.
     Safe,
     /// It survives if another server has received it before the crash. That took this long after the acknowledgment.
@@ -36,7 +36,7 @@ pub enum Safety {
     Lost,
 }
 
-impl fmt::Display for Safety {
+impl fmt::Display for CrashSafety {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Safe => f.write_str("yes"),
@@ -59,10 +59,10 @@ pub struct CrashRun {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AfterOk {
     /// The answer.
-    pub safety: Safety,
+    pub safety: CrashSafety,
     /// A run in which the server crashes at the moment of the acknowledgment. If some run loses the write, then this one does.
     pub at_once: CrashRun,
-    /// With [`Safety::OnceCopied`], a run in which the server crashes when another one has the write.
+    /// With [`CrashSafety::OnceCopied`], a run in which the server crashes when another one has the write.
     pub later: Option<CrashRun>,
 }
 
@@ -71,7 +71,7 @@ impl AfterOk {
     pub fn of(architecture: &Architecture, seeds: impl IntoIterator<Item = u64>) -> Option<Self> {
         let mut worst: Option<Self> = None;
         for seed in seeds {
-            let next = Acknowledged::new(architecture, seed)?.measure()?;
+            let next = AcknowledgedWrite::new(architecture, seed)?.measure()?;
             worst = worst.filter(|known| known.safety >= next.safety).or(Some(next));
         }
         worst
@@ -96,7 +96,7 @@ impl Observer<Node> for LastResponse {
 
 /// A run at the moment at which a client learns that its write is done.
 #[derive(Clone)]
-struct Acknowledged {
+struct AcknowledgedWrite {
     runner: Runner,
     watch: LastResponse,
     key: Key,
@@ -104,7 +104,7 @@ struct Acknowledged {
     by: NodeId,
 }
 
-impl Acknowledged {
+impl AcknowledgedWrite {
     fn new(architecture: &Architecture, seed: u64) -> Option<Self> {
         let (key, value) = (Key::new("x").ok()?, Value::new("1").ok()?);
         let recording = Recording::new(architecture.clone(), seed);
@@ -152,16 +152,16 @@ impl Acknowledged {
             }
             first.get_or_insert(at_once);
         }
-        Some(AfterOk { safety: Safety::Safe, at_once: first?, later: None })
+        Some(AfterOk { safety: CrashSafety::Safe, at_once: first?, later: None })
     }
 
     /// Measures how long it takes until the write survives the crash of this server.
     fn measure_copies(&self, server: NodeId, at_once: CrashRun) -> Option<AfterOk> {
         let Some(after) = self.clone().until_copied(server) else {
-            return Some(AfterOk { safety: Safety::Lost, at_once, later: None });
+            return Some(AfterOk { safety: CrashSafety::Lost, at_once, later: None });
         };
         let (keeps, later) = self.clone().crash(server, after)?;
-        let safety = if keeps { Safety::OnceCopied(after) } else { Safety::Lost };
+        let safety = if keeps { CrashSafety::OnceCopied(after) } else { CrashSafety::Lost };
         Some(AfterOk { safety, at_once, later: keeps.then_some(later) })
     }
 

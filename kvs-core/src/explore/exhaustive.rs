@@ -66,13 +66,13 @@ pub struct Searched<Found> {
     pub is_complete: bool,
     /// The first match.
     pub found: Option<Found>,
-    /// Whether the match is one of the nearest to the first state. False if more states had to wait than [`Limits::breadth`].
+    /// Whether the match is one of the nearest to the first state. False if more states had to wait than [`SearchLimits::breadth`].
     pub is_nearest: bool,
 }
 
 /// How far a search goes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Limits {
+pub struct SearchLimits {
     /// The maximum number of states to see.
     pub states: u64,
     /// The number of states that may wait to be explored. Up to it, the search goes from the nearest states to the farthest, so a match is one of
@@ -81,14 +81,14 @@ pub struct Limits {
 }
 
 /// A state that was seen and not yet explored.
-struct Waiting<S: Space> {
+struct Unexplored<S: Space> {
     state: S,
     depth: u32,
     /// The choices in the state before it, and the place of the one that led here.
     before: Option<(Rc<[S::Choice]>, usize)>,
 }
 
-impl<S: Space> Waiting<S> {
+impl<S: Space> Unexplored<S> {
     /// Whether a choice leads to a state that is also reached in another order.
     fn is_redundant(&self, choice: &S::Choice) -> bool {
         let before = self.before.as_ref();
@@ -100,14 +100,14 @@ impl<S: Space> Waiting<S> {
 /// the number of states after every `1 << 10` of them; false stops the search.
 pub fn search<S: Space, B>(
     first: S,
-    limits: Limits,
+    limits: SearchLimits,
     looked_for: impl Fn(&S) -> Option<B>,
     may_go_on: &mut impl FnMut(u64) -> bool,
 ) -> Searched<(S, B)> {
     let mut seen = Memo::default();
     seen.insert(first.fingerprint());
     let mut searched = Searched { states: 1, steps: 0, deepest: 0, is_complete: false, found: None, is_nearest: true };
-    let mut waiting = VecDeque::from([Waiting { state: first, depth: 0, before: None }]);
+    let mut waiting = VecDeque::from([Unexplored { state: first, depth: 0, before: None }]);
     // These lists are reused, because this loop runs a million times a second.
     let (mut possible, mut tried) = (Vec::new(), Vec::new());
     loop {
@@ -130,7 +130,7 @@ pub fn search<S: Space, B>(
             if !seen.insert(state.fingerprint()) {
                 continue;
             }
-            waiting.push_back(Waiting { state, depth, before: Some((choices.clone(), place)) });
+            waiting.push_back(Unexplored { state, depth, before: Some((choices.clone(), place)) });
             searched.states += 1;
             searched.deepest = searched.deepest.max(depth);
             let is_report_due = searched.states.is_multiple_of(1 << 10);
@@ -176,21 +176,21 @@ pub struct State {
     /// A hash of the outcomes that clients got, and of their order.
     told: u128,
     /// The last input and those before it, which states share.
-    last: Option<Arc<Past>>,
+    last: Option<Arc<InputChain>>,
     /// The fingerprint of each node, with its timers and its disk.
     nodes: Vec<u128>,
     /// The fingerprint of each message on its way, oldest first.
     envelopes: Vec<(Sequence, u128)>,
 }
 
-struct Past {
+struct InputChain {
     input: (Moment, Input),
-    before: Option<Arc<Past>>,
+    before: Option<Arc<InputChain>>,
 }
 
 /// Something that can happen next.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Step {
+pub struct Transition {
     input: Input,
     /// Where it happens. Only this node changes.
     node: NodeId,
@@ -238,7 +238,7 @@ impl State {
         let _possible = self.sim.apply(&input, &mut observers);
         // Completes disk syncs, which take no time here.
         self.sim.advance_to(moment.time, &mut observers);
-        self.last = Some(Arc::new(Past { input: (moment, input), before: self.last.take() }));
+        self.last = Some(Arc::new(InputChain { input: (moment, input), before: self.last.take() }));
         if self.history.events().len() > events {
             self.told = fingerprint_of_history(&self.history);
         }
@@ -269,7 +269,7 @@ impl State {
 }
 
 impl Space for State {
-    type Choice = Step;
+    type Choice = Transition;
 
     /// Ignores the inputs that led to this state.
     fn fingerprint(&self) -> u128 {
@@ -279,10 +279,10 @@ impl Space for State {
         fingerprint(&(&self.nodes, envelopes, self.told, drops, duplicates, crashes, timers))
     }
 
-    fn add_choices(&self, choices: &mut Vec<Step>) {
+    fn add_choices(&self, choices: &mut Vec<Transition>) {
         let world = self.sim.world();
         let mut add = |node: NodeId, is_bounded: bool, input: Input| {
-            choices.push(Step { input, node, is_client: world.node(node).as_client().is_some(), is_bounded });
+            choices.push(Transition { input, node, is_client: world.node(node).as_client().is_some(), is_bounded });
         };
         let mut seen: Vec<u128> = Vec::new();
         for ((id, status, envelope), (_, fingerprint)) in world.in_flight().into_iter().zip(&self.envelopes) {
@@ -312,7 +312,7 @@ impl Space for State {
         }
     }
 
-    fn after(mut self, step: &Step) -> Self {
+    fn after(mut self, step: &Transition) -> Self {
         let left = match &step.input {
             Input::Message { fate: Fate::Drop, .. } => Some(&mut self.left.drops),
             Input::Message { fate: Fate::Duplicate, .. } => Some(&mut self.left.duplicates),
@@ -332,7 +332,7 @@ impl Space for State {
 
     /// Steps of different nodes don't disturb each other. But the order in which clients get answers matters, and one step may use up the bound
     /// of the other.
-    fn is_redundant(last: &Step, step: &Step) -> bool {
+    fn is_redundant(last: &Transition, step: &Transition) -> bool {
         step.node < last.node && !(step.is_client && last.is_client) && !(step.is_bounded && last.is_bounded)
     }
 }
@@ -399,7 +399,7 @@ pub fn explore(
 ) -> Searched<Finding> {
     let architecture = &standing_still(architecture);
     let first = State::new(architecture, calls, bounds);
-    let limits = Limits { states: bounds.states, breadth: BREADTH };
+    let limits = SearchLimits { states: bounds.states, breadth: BREADTH };
     let judged = RefCell::default();
     let searched = search(first, limits, |state| state.breach(architecture, bounds, &judged), may_go_on);
     let Searched { states, steps, deepest, is_complete, found, is_nearest } = searched;

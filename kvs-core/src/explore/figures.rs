@@ -40,7 +40,7 @@ pub struct Figures {
     pub messages: u64,
     /// The length of the interval that each point of a series covers.
     pub every: Span,
-    series: [Vec<Option<Point>>; Measure::ALL.len()],
+    series: [Vec<Option<Sample>>; Measure::ALL.len()],
 }
 
 /// The median, 95th and 99th percentile of a duration.
@@ -83,7 +83,7 @@ impl Measure {
 
 /// A point of a series.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Point {
+pub struct Sample {
     /// The measured value, in the unit of its [`Measure`].
     pub value: u64,
     /// When the request, the reply or the sample behind the value occurred.
@@ -107,7 +107,7 @@ impl Figures {
         while at < until {
             at = (at + every).min(until);
             runner.advance_to(at, &mut watch);
-            convergence.push(Some(Point { value: states(runner.world()) as u64, at }));
+            convergence.push(Some(Sample { value: states(runner.world()) as u64, at }));
         }
         let judgements = Judge::new(runner.architecture()).judge(&Run::so_far(&runner), Budget::LIVE);
         let (asked, reads) = (asked(runner.inputs(), runner.history()), reads(runner.history()));
@@ -133,7 +133,7 @@ impl Figures {
             answered: count(Outcome::is_success),
             failed: count(|outcome| !outcome.is_success() && !is_unknown(outcome)),
             unknown: count(is_unknown),
-            latency: Percentiles::of(asked.iter().filter_map(Ask::latency).collect()),
+            latency: Percentiles::of(asked.iter().filter_map(Requested::latency).collect()),
             reads: reads.len() as u64,
             stale: reads.iter().filter(|read| read.age > Span::ZERO).count() as u64,
             staleness: reads.iter().map(|read| read.age).max().unwrap_or(Span::ZERO),
@@ -146,7 +146,7 @@ impl Figures {
 
     /// Returns a measure over time: one point per interval [`every`](Self::every), from the beginning; None where there was nothing to
     /// measure.
-    pub fn series(&self, measure: Measure) -> &[Option<Point>] {
+    pub fn series(&self, measure: Measure) -> &[Option<Sample>] {
         &self.series[measure as usize]
     }
 
@@ -174,12 +174,12 @@ impl Observer<Node> for MessageCounter {
 }
 
 /// An operation, timed from when it was requested. Its client may have started it later, after another operation.
-struct Ask<'a> {
+struct Requested<'a> {
     at: Time,
     ended: Option<&'a Ended>,
 }
 
-impl Ask<'_> {
+impl Requested<'_> {
     fn outcome(&self) -> Option<&Outcome> {
         self.ended.map(|ended| &ended.outcome)
     }
@@ -195,7 +195,7 @@ fn is_unknown(outcome: &Outcome) -> bool {
 }
 
 /// Returns all requested operations. A recorded call may wait until its client is idle; random traffic starts at once.
-fn asked<'a>(inputs: &[(crate::world::Moment, Input)], history: &'a History) -> Vec<Ask<'a>> {
+fn asked<'a>(inputs: &[(crate::world::Moment, Input)], history: &'a History) -> Vec<Requested<'a>> {
     let mut calls: SortedMap<NodeId, VecDeque<(Time, &KVSOperation)>> = SortedMap::new();
     for (at, input) in inputs {
         if let Input::Call { client, call } = input {
@@ -211,15 +211,15 @@ fn asked<'a>(inputs: &[(crate::world::Moment, Input)], history: &'a History) -> 
         };
         let is_recorded = calls.front().is_some_and(|(at, op)| *at <= operation.called && is_same(op));
         let at = if is_recorded { calls.pop_front().map(|(at, _)| at) } else { None };
-        asked.push(Ask { at: at.unwrap_or(operation.called), ended: operation.ended.as_ref() });
+        asked.push(Requested { at: at.unwrap_or(operation.called), ended: operation.ended.as_ref() });
     }
-    let waiting = calls.into_values().flatten().map(|(at, _)| Ask { at, ended: None });
+    let waiting = calls.into_values().flatten().map(|(at, _)| Requested { at, ended: None });
     asked.extend(waiting);
     asked
 }
 
 /// Returns the percentage of operations in each interval that were answered in time. Leaves out open operations that may still make it.
-fn availability(asked: &[Ask<'_>], every: Span, until: Time, length: usize) -> Vec<Option<Point>> {
+fn availability(asked: &[Requested<'_>], every: Span, until: Time, length: usize) -> Vec<Option<Sample>> {
     #[derive(Clone, Default)]
     struct Tally {
         all: u64,
@@ -246,7 +246,7 @@ fn availability(asked: &[Ask<'_>], every: Span, until: Time, length: usize) -> V
     }
     let point = |tally: Tally| {
         let value = (tally.served * 100).checked_div(tally.all)?;
-        Some(Point { value, at: tally.missed.or(tally.first)? })
+        Some(Sample { value, at: tally.missed.or(tally.first)? })
     };
     tallies.into_iter().map(point).collect()
 }
@@ -257,14 +257,14 @@ fn interval_of(at: Time, every: Span, length: usize) -> Option<usize> {
     (index < length).then_some(index)
 }
 
-fn raise(point: &mut Option<Point>, value: u64, at: Time) {
+fn raise(point: &mut Option<Sample>, value: u64, at: Time) {
     if point.is_none_or(|point| point.value < value) {
-        *point = Some(Point { value, at });
+        *point = Some(Sample { value, at });
     }
 }
 
 /// An answered read.
-struct Read {
+struct AnsweredRead {
     called: Time,
     ended: Time,
     /// The staleness of the returned value when the read began.
@@ -273,7 +273,7 @@ struct Read {
 
 /// A write of one key.
 #[derive(Clone)]
-struct Write<'a> {
+struct TimedWrite<'a> {
     /// The new value; None for a delete.
     value: Option<&'a Value>,
     called: Time,
@@ -282,8 +282,8 @@ struct Write<'a> {
     is_acknowledged: bool,
 }
 
-fn reads(history: &History) -> Vec<Read> {
-    let mut writes: SortedMap<&Key, Vec<Write<'_>>> = SortedMap::new();
+fn reads(history: &History) -> Vec<AnsweredRead> {
+    let mut writes: SortedMap<&Key, Vec<TimedWrite<'_>>> = SortedMap::new();
     for operation in history.operations() {
         let (key, value) = match operation.op() {
             KVSOperation::Put(key, value)
@@ -295,7 +295,7 @@ fn reads(history: &History) -> Vec<Read> {
         let ended = operation.ended.as_ref();
         let is_acknowledged = ended.is_some_and(|ended| ended.outcome.is_success());
         let ended = ended.filter(|ended| ended.outcome != Outcome::Maybe).map(|ended| ended.at);
-        writes.entry(key).or_default().push(Write { value, called: operation.called, ended, is_acknowledged });
+        writes.entry(key).or_default().push(TimedWrite { value, called: operation.called, ended, is_acknowledged });
     }
     let read = |operation: &Operation| {
         let KVSOperation::Get(key) = operation.op() else { return None };
@@ -303,7 +303,11 @@ fn reads(history: &History) -> Vec<Read> {
         let Outcome::Ok(response) = &ended.outcome else { return None };
         let values = response.values()?;
         let writes = writes.get(key).map(Vec::as_slice).unwrap_or_default();
-        Some(Read { called: operation.called, ended: ended.at, age: staleness(values, writes, operation.called) })
+        Some(AnsweredRead {
+            called: operation.called,
+            ended: ended.at,
+            age: staleness(values, writes, operation.called),
+        })
     };
     history.operations().iter().filter_map(read).collect()
 }
@@ -311,13 +315,13 @@ fn reads(history: &History) -> Vec<Read> {
 /// Returns how long the returned value had been replaced when the read began; zero if it had not. A later write replaces a value if it began
 /// after the value's own write had ended and was acknowledged; the time counts from the first such acknowledgment. Of several values, or
 /// several writes of one value, the newest counts.
-fn staleness(values: &[Value], writes: &[Write<'_>], now: Time) -> Span {
+fn staleness(values: &[Value], writes: &[TimedWrite<'_>], now: Time) -> Span {
     let replaced_for = |over: Option<Time>| {
         let Some(over) = over else { return Span::ZERO };
         let later = writes.iter().filter(|write| write.is_acknowledged && write.called >= over);
         later.filter_map(|write| write.ended).min().map_or(Span::ZERO, |ended| now.since(ended))
     };
-    let wrote = |write: &&Write<'_>| match write.value {
+    let wrote = |write: &&TimedWrite<'_>| match write.value {
         Some(value) => values.contains(value),
         None => values.is_empty(),
     };

@@ -23,8 +23,8 @@ use alloc::string::{String, ToString};
 use alloc::sync::Arc;
 use core::fmt;
 
-pub use figures::{Figures, Measure, Percentiles, Point};
-pub use random::{Faults, Hunt, Life, Workload};
+pub use figures::{Figures, Measure, Percentiles, Sample};
+pub use random::{Faults, Hunt, RandomRun, RequestMix};
 pub use scenario::FaultScenario;
 pub use scenario_run::{FaultPeriod, PeriodFault, ScenarioRun};
 pub use served::{Share, served};

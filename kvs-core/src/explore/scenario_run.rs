@@ -19,7 +19,7 @@ use crate::zoo::{Architecture, Sites};
 
 /// A request of a client.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Ask {
+struct PlannedRequest {
     at: Time,
     /// The client's number, from 0.
     client: u32,
@@ -70,7 +70,7 @@ impl FaultPeriod {
 pub struct ScenarioRun {
     seed: u64,
     sites: usize,
-    asks: Vec<Ask>,
+    asks: Vec<PlannedRequest>,
     periods: Vec<FaultPeriod>,
 }
 
@@ -147,7 +147,7 @@ impl ScenarioRun {
 }
 
 /// Draws the requests: the same rate for each client, half puts and half gets, every value unique.
-fn draw_requests(random: &mut Stream) -> Vec<Ask> {
+fn draw_requests(random: &mut Stream) -> Vec<PlannedRequest> {
     let mut asks = Vec::new();
     let mut values = 0;
     for client in 0..ScenarioRun::CLIENTS {
@@ -158,7 +158,7 @@ fn draw_requests(random: &mut Stream) -> Vec<Ask> {
             // Both are shorter than the limits, so neither is refused.
             if let (Ok(key), Ok(value)) = (Key::new(&key), Value::new(&format!("v{values}"))) {
                 let op = if is_put { KVSOperation::Put(key, value) } else { KVSOperation::Get(key) };
-                asks.push(Ask { at, client, op });
+                asks.push(PlannedRequest { at, client, op });
             }
             at += Span::from_us(ScenarioRun::EVERY.as_us() / 2 + u64::from(random.choose(400_000)));
         }

@@ -34,12 +34,12 @@ pub struct Shrink {
     candidates: Vec<Candidate>,
     /// Whether an attempt of the current round succeeded.
     has_shrunk: bool,
-    phase: Phase,
+    phase: ShrinkPhase,
 }
 
 /// The phase of a round. `Smaller` moves inputs to earlier times and `Rounder` to later ones, so alternating between them would never end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Phase {
+enum ShrinkPhase {
     Smaller,
     Rounder,
     /// Removes inputs and nodes once more, with the rounder times.
@@ -71,7 +71,8 @@ impl Shrink {
     pub fn new(finding: Finding) -> Self {
         let mut best = finding;
         best.recording.truncate(Moment { time: best.at, events: u32::MAX });
-        let mut shrink = Self { best, tried: 0, candidates: Vec::new(), has_shrunk: false, phase: Phase::Smaller };
+        let mut shrink =
+            Self { best, tried: 0, candidates: Vec::new(), has_shrunk: false, phase: ShrinkPhase::Smaller };
         shrink.begin_round();
         shrink
     }
@@ -83,7 +84,7 @@ impl Shrink {
 
     /// Whether shrinking has finished.
     pub fn is_done(&self) -> bool {
-        self.phase == Phase::Done
+        self.phase == ShrinkPhase::Done
     }
 
     /// Returns the number of attempts and of remaining inputs.
@@ -97,11 +98,11 @@ impl Shrink {
         let inputs = self.best.recording.inputs().len();
         let architecture = &self.best.recording.architecture;
         let mut candidates = Vec::new();
-        if self.phase == Phase::Rounder {
+        if self.phase == ShrinkPhase::Rounder {
             let units = [100_000, 10_000, 1_000];
             candidates.extend((0..inputs).flat_map(|at| units.map(|unit| Candidate::Rounder(at, unit))).rev());
         } else {
-            if self.phase == Phase::Smaller {
+            if self.phase == ShrinkPhase::Smaller {
                 candidates.extend((1..inputs).map(Candidate::Earlier));
                 candidates.extend((0..inputs).map(Candidate::AnyServer));
                 candidates.push(Candidate::ReliableLinks);
@@ -128,11 +129,11 @@ impl Shrink {
     /// Tries one candidate.
     pub fn attempt(&mut self) {
         let Some(candidate) = self.candidates.pop() else {
-            if !self.has_shrunk || self.phase == Phase::Rounder {
+            if !self.has_shrunk || self.phase == ShrinkPhase::Rounder {
                 self.phase = match self.phase {
-                    Phase::Smaller => Phase::Rounder,
-                    Phase::Rounder => Phase::RemoveAgain,
-                    Phase::RemoveAgain | Phase::Done => Phase::Done,
+                    ShrinkPhase::Smaller => ShrinkPhase::Rounder,
+                    ShrinkPhase::Rounder => ShrinkPhase::RemoveAgain,
+                    ShrinkPhase::RemoveAgain | ShrinkPhase::Done => ShrinkPhase::Done,
                 };
             }
             self.begin_round();

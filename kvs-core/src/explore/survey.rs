@@ -49,7 +49,7 @@ pub fn meaning(scenario: FaultScenario) -> &'static str {
 
 /// The consistency level that clients observed. Stronger levels compare as greater.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Level {
+pub enum ConsistencyLevel {
     /// None of the other levels.
     Nothing,
     /// Eventual consistency: replicas became equal, and no acknowledged write was missing.
@@ -64,7 +64,7 @@ pub enum Level {
     Linearizable,
 }
 
-impl Level {
+impl ConsistencyLevel {
     /// All levels, the strongest first.
     pub const ALL: [Self; 6] =
         [Self::Linearizable, Self::Sequential, Self::Causal, Self::Sessions, Self::Eventual, Self::Nothing];
@@ -119,7 +119,7 @@ pub struct Trial {
     /// The instant to show first: one second after the faults begin.
     pub at: Time,
     /// The strongest level that held.
-    pub level: Level,
+    pub level: ConsistencyLevel,
     /// Whether no stronger level is undecided.
     pub is_sure: bool,
     /// The time in which clients were served: one entry for all clients; for a partition, first the minority side, then the rest.
@@ -193,11 +193,12 @@ fn traffic() -> impl Iterator<Item = (Time, Input)> {
 }
 
 /// Returns the strongest level that holds, and whether no stronger one is undecided.
-fn level(judgements: &[Judgement]) -> (Level, bool) {
+fn level(judgements: &[Judgement]) -> (ConsistencyLevel, bool) {
     let mut is_sure = true;
-    for level in Level::ALL {
+    for level in ConsistencyLevel::ALL {
         // Strictly serializable transactions behave like a single copy, too.
-        let is_strict = |guarantee| level == Level::Linearizable && guarantee == Guarantee::StrictSerializability;
+        let is_strict =
+            |guarantee| level == ConsistencyLevel::Linearizable && guarantee == Guarantee::StrictSerializability;
         let is_needed = |guarantee| level.needs().contains(&guarantee) || is_strict(guarantee);
         let of_level = || judgements.iter().filter(|judgement| is_needed(judgement.guarantee));
         // Guarantees that don't apply to a store are not judged, and the store doesn't reach a level that needs them.
@@ -209,5 +210,5 @@ fn level(judgements: &[Judgement]) -> (Level, bool) {
         }
         is_sure = false;
     }
-    (Level::Nothing, is_sure)
+    (ConsistencyLevel::Nothing, is_sure)
 }

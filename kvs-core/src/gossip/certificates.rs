@@ -18,7 +18,7 @@ use crate::op::Key;
 use crate::options::{GOSSIP, SAFETY, choices, options};
 use crate::process::{Context, Mark, NodeId, Protocol};
 use crate::sorted::SortedMap;
-use crate::storage::{Content, DeathCertificate, LatticeKVSCore, Stored};
+use crate::storage::{DeathCertificate, LatticeKVSCore, LwwContent, Stored};
 use crate::time::{Span, Time};
 
 options! {
@@ -27,7 +27,7 @@ options! {
         /// A tombstone marks a deleted key. Keep it forever, or drop it after a while. Dropping needs last-write-wins timestamps
         /// (values=lww).
         #[option(GOSSIP.named("certificates", "Tombstones"))]
-        pub kept: Kept = Kept::Forever,
+        pub kept: Retention = Retention::Forever,
         /// How long every replica keeps a tombstone.
         // τ1 of the paper.
         #[option(GOSSIP.named("certificate-age", "Tombstone lifetime").between(1, 3_600_000))]
@@ -44,7 +44,7 @@ options! {
 
 choices! {
     /// Whether death certificates expire.
-    pub enum Kept {
+    pub enum Retention {
         /// They never expire.
         Forever = ("kept", "Keep forever"),
         /// They expire in two steps.
@@ -55,7 +55,7 @@ choices! {
 impl Certificates {
     /// Whether certificates expire.
     pub fn is_limited(&self) -> bool {
-        self.kept == Kept::Limited
+        self.kept == Retention::Limited
     }
 
     /// Returns the interval between two checks for expired certificates: a quarter of `age`, but at least 1 ms.
@@ -78,7 +78,7 @@ pub const AWAKENED: Mark = Mark("dormant tombstone awakened");
 /// The dormant death certificates of a replica.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
-pub struct Dormant(SortedMap<Key, Lww<Content>>);
+pub struct Dormant(SortedMap<Key, Lww<LwwContent>>);
 
 impl Dormant {
     /// Returns the deleted keys.
@@ -89,8 +89,8 @@ impl Dormant {
     /// Returns the certificate of a key.
     pub fn get(&self, key: &Key) -> Option<&DeathCertificate> {
         match &self.0.get(key)?.value {
-            Content::Deleted(certificate) => Some(certificate),
-            Content::Value(_) => None,
+            LwwContent::Deleted(certificate) => Some(certificate),
+            LwwContent::Value(_) => None,
         }
     }
 }
@@ -127,7 +127,7 @@ impl EpidemicGossip {
             return true;
         }
         if let Some(mut certificate) = self.dormant.0.get(key).filter(|dormant| new.rank() < dormant.rank()).cloned() {
-            if let Content::Deleted(DeathCertificate { activated, .. }) = &mut certificate.value {
+            if let LwwContent::Deleted(DeathCertificate { activated, .. }) = &mut certificate.value {
                 *activated = cx.wall_clock();
             }
             self.dormant.0.remove(key);
@@ -155,7 +155,7 @@ impl EpidemicGossip {
     pub(crate) fn renewed<R: Protocol>(&self, stored: &Arc<Stored>, cx: &Context<'_, R>) -> Arc<Stored> {
         let mut stored = stored.clone();
         if stored.certificate().is_some_and(|certificate| certificate.retained_by.is_some())
-            && let Stored::Lww(Lww { value: Content::Deleted(certificate), .. }) = Arc::make_mut(&mut stored)
+            && let Stored::Lww(Lww { value: LwwContent::Deleted(certificate), .. }) = Arc::make_mut(&mut stored)
         {
             let mut sites: Vec<NodeId> = self.peers.iter().chain([cx.me()]).collect();
             sites.sort_unstable();
@@ -179,7 +179,7 @@ impl EpidemicGossip {
         for key in old {
             self.rumors.stop_rumor(&key);
             if let Some(Stored::Lww(lww)) = store.forget(&key).as_deref()
-                && let Content::Deleted(certificate) = &lww.value
+                && let LwwContent::Deleted(certificate) = &lww.value
             {
                 if certificate.retained_by.as_ref().is_some_and(|sites| sites.contains(&cx.me())) {
                     self.dormant.0.insert(key, lww.clone());
@@ -189,8 +189,8 @@ impl EpidemicGossip {
         }
         let life = self.config.certificates.life();
         self.dormant.0.retain(|_, lww| match &lww.value {
-            Content::Deleted(certificate) => now.since(certificate.activated) < life,
-            Content::Value(_) => false,
+            LwwContent::Deleted(certificate) => now.since(certificate.activated) < life,
+            LwwContent::Value(_) => false,
         });
     }
 }

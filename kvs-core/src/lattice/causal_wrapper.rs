@@ -10,25 +10,25 @@ use crate::sorted::SortedMap;
 /// The version of a write: a Lamport timestamp and the replica that wrote it. Versions are totally ordered, and a write
 /// has a greater version than everything its writer had seen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct Version {
+pub struct CausalVersion {
     /// One more than the greatest timestamp that the writer had seen. Lamport, *Time, Clocks, and the Ordering of Events*, CACM 1978.
     pub lamport: u64,
     /// The replica that wrote the value.
     pub replica: ReplicaId,
 }
 
-impl fmt::Display for Version {
+impl fmt::Display for CausalVersion {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "version {} of {}", self.lamport, self.replica)
     }
 }
 
 /// The dependencies of a value: for each key, the oldest version that a reader of the value may see.
-pub type Dependencies = MapUnion<Key, Max<Version>>;
+pub type Dependencies = MapUnion<Key, Max<CausalVersion>>;
 
 impl Dependencies {
     /// Creates a dependency on one version of one key.
-    pub fn on(key: &Key, version: Version) -> Self {
+    pub fn on(key: &Key, version: CausalVersion) -> Self {
         Self(SortedMap::from([(key.clone(), Max(version))]))
     }
 }
@@ -40,7 +40,7 @@ impl Dependencies {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CausalWrapper<T> {
     /// The version.
-    pub version: Version,
+    pub version: CausalVersion,
     /// The value.
     pub value: T,
     /// The versions that the writer had seen.

@@ -2,17 +2,17 @@ use core::cmp::Ordering;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Merge, ReplicaId, Timestamp};
+use super::{HybridTimestamp, Merge, ReplicaId};
 
 /// Last write wins (LWW): the value with the latest timestamp wins. If the timestamps are equal, the greater replica ID wins.
 ///
 /// If a replica uses a timestamp twice, the greater value wins, which may be the older one. With wall-clock
 /// timestamps, a replica whose clock is slow loses acknowledged writes: see Demers et al. 1987, section 1.2. With a
-/// hybrid logical clock, a write wins over everything that its writer had seen: see [`Timestamp`].
+/// hybrid logical clock, a write wins over everything that its writer had seen: see [`HybridTimestamp`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Lww<T> {
     /// The timestamp of the write.
-    pub time: Timestamp,
+    pub time: HybridTimestamp,
     /// The replica that wrote it.
     pub replica: ReplicaId,
     /// The value.
@@ -21,7 +21,7 @@ pub struct Lww<T> {
 
 impl<T> Lww<T> {
     /// Returns the timestamp and the replica, which decide which value wins.
-    pub fn rank(&self) -> (Timestamp, ReplicaId) {
+    pub fn rank(&self) -> (HybridTimestamp, ReplicaId) {
         (self.time, self.replica)
     }
 }

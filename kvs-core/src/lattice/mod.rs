@@ -15,7 +15,7 @@
 //! | [`JoinedClock`] | one of the values, with the join of both clocks | **no**: not associative |
 //!
 //! If `merge` is commutative, associative and idempotent, replicas that have received the same writes have the same
-//! value, regardless of the order and number of deliveries. [`Violation`] names the law that a type breaks.
+//! value, regardless of the order and number of deliveries. [`BrokenLaw`] names the law that a type breaks.
 
 mod causal_wrapper;
 mod counter;
@@ -32,7 +32,7 @@ mod vector_clock;
 
 use core::fmt;
 
-pub use causal_wrapper::{CausalWrapper, Dependencies, Version};
+pub use causal_wrapper::{CausalVersion, CausalWrapper, Dependencies};
 pub use counter::{GrowOnlyCounter, UpDownCounter};
 pub use dom_pair::DomPair;
 pub use joined_clock::JoinedClock;
@@ -42,7 +42,7 @@ pub use mv_register::MvRegister;
 pub use order::{Max, Min};
 pub use pair::Pair;
 pub use set_union::SetUnion;
-pub use timestamp::Timestamp;
+pub use timestamp::HybridTimestamp;
 pub use vector_clock::{Dot, ReplicaId, VectorClock};
 
 /// A value that can be merged with another one.
@@ -53,7 +53,7 @@ pub trait Merge {
 
 /// A lattice law that a type breaks, with the states that show it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Violation<T> {
+pub enum BrokenLaw<T> {
     /// `a ⊔ b ≠ b ⊔ a`
     Commutativity(T, T),
     /// `(a ⊔ b) ⊔ c ≠ a ⊔ (b ⊔ c)`
@@ -64,7 +64,7 @@ pub enum Violation<T> {
     Report(T, T),
 }
 
-impl<T: fmt::Debug> fmt::Display for Violation<T> {
+impl<T: fmt::Debug> fmt::Display for BrokenLaw<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Commutativity(a, b) => {
@@ -80,7 +80,7 @@ impl<T: fmt::Debug> fmt::Display for Violation<T> {
 }
 
 /// Checks the lattice laws on all pairs and triples of the given states.
-pub fn check_laws<T: Merge + Clone + PartialEq>(states: &[T]) -> Result<(), Violation<T>> {
+pub fn check_laws<T: Merge + Clone + PartialEq>(states: &[T]) -> Result<(), BrokenLaw<T>> {
     let join = |a: &T, b: &T| {
         let mut joined = a.clone();
         let changed = joined.merge(b);
@@ -88,19 +88,19 @@ pub fn check_laws<T: Merge + Clone + PartialEq>(states: &[T]) -> Result<(), Viol
     };
     for a in states {
         if join(a, a).0 != *a {
-            return Err(Violation::Idempotence(a.clone()));
+            return Err(BrokenLaw::Idempotence(a.clone()));
         }
         for b in states {
             let (ab, changed) = join(a, b);
             if changed != (ab != *a) {
-                return Err(Violation::Report(a.clone(), b.clone()));
+                return Err(BrokenLaw::Report(a.clone(), b.clone()));
             }
             if ab != join(b, a).0 {
-                return Err(Violation::Commutativity(a.clone(), b.clone()));
+                return Err(BrokenLaw::Commutativity(a.clone(), b.clone()));
             }
             for c in states {
                 if join(&ab, c).0 != join(a, &join(b, c).0).0 {
-                    return Err(Violation::Associativity(a.clone(), b.clone(), c.clone()));
+                    return Err(BrokenLaw::Associativity(a.clone(), b.clone(), c.clone()));
                 }
             }
         }

@@ -17,7 +17,7 @@ use crate::sorted::SortedMap;
 /// first one, which may be another client's. That is why the register also tracks request IDs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MvRegister<T> {
-    versions: SortedMap<Dot, Version<T>>,
+    versions: SortedMap<Dot, Sibling<T>>,
     context: VectorClock,
     /// For each sender, the first request whose write may still be valid. All its earlier writes have been replaced.
     standing: MapUnion<Sender, Max<RequestId>>,
@@ -25,7 +25,7 @@ pub struct MvRegister<T> {
 
 /// A value and, if known, the request that wrote it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct Version<T> {
+struct Sibling<T> {
     value: T,
     by: Option<RequestId>,
 }
@@ -47,7 +47,7 @@ impl<T: Clone> MvRegister<T> {
             return;
         }
         let count = self.context.bump(replica);
-        self.versions.insert(Dot { replica, count }, Version { value, by });
+        self.versions.insert(Dot { replica, count }, Sibling { value, by });
     }
 
     /// Removes the values that the writer had read and, if `by` is given, all earlier values of the same client.

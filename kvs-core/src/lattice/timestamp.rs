@@ -10,14 +10,14 @@ use crate::time::{Span, Time};
 /// had seen, even if the writer's clock is slow. The drift is bounded: `time` is always the reading of some node's
 /// clock, so timestamps are never ahead of the fastest clock. They could be if each write added a microsecond instead.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct Timestamp {
+pub struct HybridTimestamp {
     /// The clock reading: `l` in the paper.
     pub time: Time,
     /// The number of earlier writes with the same reading: `c` in the paper.
     pub count: u32,
 }
 
-impl Timestamp {
+impl HybridTimestamp {
     /// Returns the timestamp of a write that has seen this one, on a node whose clock shows `now`.
     #[must_use]
     pub fn next(self, now: Time) -> Self {
@@ -29,7 +29,7 @@ impl Timestamp {
     }
 }
 
-impl fmt::Display for Timestamp {
+impl fmt::Display for HybridTimestamp {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}", self.time)?;
         if self.count > 0 { write!(f, " (write {} of that time)", self.count + 1) } else { Ok(()) }
@@ -44,7 +44,7 @@ mod tests {
     #[test]
     fn timestamps_respect_causality_and_stay_close_to_the_clocks() {
         // Two replicas reply to each other 1,000 times in 1,000 µs. The clock of the second is 300 µs slow.
-        let mut last = Timestamp::default();
+        let mut last = HybridTimestamp::default();
         for now in 1_000..2_000 {
             let clock = if now % 2 == 0 { now } else { now - 300 };
             let next = last.next(Time::from_us(clock));
@@ -52,7 +52,7 @@ mod tests {
             last = next;
         }
         assert!(last.time >= Time::from_us(1_998), "it has kept up with the faster clock: {last}");
-        let full = Timestamp { time: Time::from_us(7), count: u32::MAX };
+        let full = HybridTimestamp { time: Time::from_us(7), count: u32::MAX };
         assert!(full.next(Time::ZERO) > full);
     }
 }

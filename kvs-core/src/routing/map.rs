@@ -25,11 +25,11 @@ choices! {
 
 /// A level of the routing tree. Shard names with `/`, such as `eu/1`, make several levels.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-enum Level {
+enum TreeLevel {
     /// A shard, by its index in the view.
     Shard(u32),
     /// Several children, and the router that picks one of them.
-    Split(Split, Vec<Level>),
+    Split(Split, Vec<TreeLevel>),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -45,7 +45,7 @@ pub struct ShardMap {
     #[serde(skip)]
     placement: Placement,
     #[serde(skip)]
-    top: Level,
+    top: TreeLevel,
 }
 
 impl ShardMap {
@@ -89,8 +89,8 @@ impl ShardMap {
         let mut level = &self.top;
         loop {
             match level {
-                Level::Shard(shard) => return *shard as usize,
-                Level::Split(split, children) => {
+                TreeLevel::Shard(shard) => return *shard as usize,
+                TreeLevel::Split(split, children) => {
                     let child = match split {
                         Split::Modulo => position % children.len() as u64,
                         Split::Ring(ring) => u64::from(ring.owner(position).unwrap_or(0)),
@@ -116,8 +116,8 @@ impl ShardMap {
     /// Returns the ring, if a single ring covers all shards.
     pub fn ring(&self) -> Option<&RingRouter> {
         match &self.top {
-            Level::Split(Split::Ring(ring), children) => {
-                children.iter().all(|child| matches!(child, Level::Shard(_))).then_some(ring)
+            TreeLevel::Split(Split::Ring(ring), children) => {
+                children.iter().all(|child| matches!(child, TreeLevel::Shard(_))).then_some(ring)
             }
             _ => None,
         }
@@ -153,11 +153,11 @@ impl ShardMap {
 }
 
 /// Builds the routing tree of these shards. Each is given as its index in the view and the part of its name below this level.
-fn level(placement: Placement, shards: &[(&str, u32)]) -> Level {
+fn level(placement: Placement, shards: &[(&str, u32)]) -> TreeLevel {
     if let [(name, shard)] = shards
         && !name.contains('/')
     {
-        return Level::Shard(*shard);
+        return TreeLevel::Shard(*shard);
     }
     let mut children: Vec<(&str, Vec<(&str, u32)>)> = Vec::new();
     for (name, shard) in shards {
@@ -172,7 +172,7 @@ fn level(placement: Placement, shards: &[(&str, u32)]) -> Level {
         Placement::Modulo => Split::Modulo,
         Placement::Ring(options) => Split::Ring(RingRouter::new(options, children.iter().map(|(name, _)| *name))),
     };
-    Level::Split(split, children.into_iter().map(|(_, members)| level(placement, &members)).collect())
+    TreeLevel::Split(split, children.into_iter().map(|(_, members)| level(placement, &members)).collect())
 }
 
 /// Counts the keys that move to another shard between two maps.

@@ -42,7 +42,7 @@ use crate::process::{Context, EventOf, Mark};
 pub use crate::request::{Request, Response, Seen};
 use crate::routing::map::ShardMap;
 use crate::sharding::Sharding;
-use crate::storage::{Group, Sessions, Storage};
+use crate::storage::{Group, Sessions, StorageRef};
 
 pub use client::{
     COPIES_POSSIBLE, Call, ClerkMessage, ClerkOptions, Client, ClientOptions, Create, FIRST_COPY, Fill, GAVE_UP,
@@ -74,7 +74,7 @@ trait ServerProgram {
     fn step(&mut self, event: EventOf<Node>, cx: &mut Context<'_, Node>);
 
     /// Returns the stored values.
-    fn storage(&self) -> Storage<'_>;
+    fn storage(&self) -> StorageRef<'_>;
 
     /// Returns the response to a read of this key on this server.
     fn read(&self, key: &Key) -> KVSResponse {
@@ -130,7 +130,7 @@ impl Server {
     }
 
     /// Returns the stored values.
-    pub fn storage(&self) -> Storage<'_> {
+    pub fn storage(&self) -> StorageRef<'_> {
         program!(self.storage())
     }
 

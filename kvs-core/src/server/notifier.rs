@@ -8,7 +8,7 @@ use super::Node;
 use super::subscriptions::{Message, Notice, NoticeNumber};
 use crate::op::Key;
 use crate::process::{Context, NodeId};
-use crate::storage::smr::{Delivery, KVStoreSMR, Position, SubscriptionId};
+use crate::storage::smr::{ChangePosition, KVStoreSMR, Queued, SubscriptionId};
 
 /// Notifies the subscribers of one replica.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -24,7 +24,7 @@ struct Subscriber {
     /// The subscription's ID in the store's notification bus.
     subscription: SubscriptionId,
     /// The last change that the client knew when it subscribed.
-    after: Option<Position>,
+    after: Option<ChangePosition>,
     /// The number of the last notice sent.
     number: NoticeNumber,
     /// The last notice sent, until the client acknowledges it.
@@ -69,7 +69,7 @@ impl Notifier {
                 let first = match (heard, after, store.state().slot) {
                     (NoticeNumber::NONE, _, _) => Some(Notice::Subscribed),
                     // The client had subscribed but received no change yet. It may have missed some, so it must read the keys again.
-                    (_, None, Some(slot)) => Some(Notice::Delivery(Delivery::Resync { slot })),
+                    (_, None, Some(slot)) => Some(Notice::Queued(Queued::Resync { slot })),
                     _ => None,
                 };
                 let number = heard.max(said);
@@ -94,7 +94,7 @@ impl Notifier {
     pub(super) fn notify(&mut self, store: &mut KVStoreSMR, cx: &mut Context<'_, Node>) {
         for one in self.0.iter_mut().filter(|one| one.unheard.is_none()) {
             if let Some(delivery) = store.take_notification(one.subscription) {
-                one.send(Notice::Delivery(delivery), cx);
+                one.send(Notice::Queued(delivery), cx);
             }
         }
     }

@@ -10,7 +10,7 @@ use super::subscriptions::{Message, Notice, NoticeNumber, Noticed, Watch};
 use super::{Client, Node, Timer};
 use crate::op::Key;
 use crate::process::{Context, NodeId};
-use crate::storage::smr::{Delivery, Position};
+use crate::storage::smr::{ChangePosition, Queued};
 
 /// A subscription of a client, and the notices received for it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -22,7 +22,7 @@ pub struct Subscription {
     /// The prefix of the watched keys; empty for all keys.
     pub prefix: Key,
     /// The position of the last change that the client knows.
-    pub after: Option<Position>,
+    pub after: Option<ChangePosition>,
     /// The number of the last notice received.
     heard: NoticeNumber,
     /// The latest notices, oldest first.
@@ -39,13 +39,13 @@ impl Subscription {
     /// Handles the next notice. Returns false for a change that the client already knows: a replica may send it again after a crash.
     fn learn(&mut self, notice: &Notice) -> bool {
         match notice {
-            Notice::Delivery(Delivery::Change(envelope)) if self.after >= Some(envelope.position) => return false,
-            Notice::Delivery(Delivery::Change(envelope)) => self.after = Some(envelope.position),
+            Notice::Queued(Queued::Change(envelope)) if self.after >= Some(envelope.position) => return false,
+            Notice::Queued(Queued::Change(envelope)) => self.after = Some(envelope.position),
             // After a resync the client reads the keys again, so it knows everything up to the start of that slot.
-            Notice::Delivery(Delivery::Resync { slot }) => {
-                self.after = self.after.max(Some(Position { slot: *slot, i: 0 }));
+            Notice::Queued(Queued::Resync { slot }) => {
+                self.after = self.after.max(Some(ChangePosition { slot: *slot, i: 0 }));
             }
-            Notice::Subscribed | Notice::Delivery(Delivery::Lagged { .. }) => {}
+            Notice::Subscribed | Notice::Queued(Queued::Lagged { .. }) => {}
         }
         self.latest.push_back(notice.clone());
         if self.latest.len() > Self::LATEST_MAX {

@@ -12,7 +12,7 @@ use strum::{IntoStaticStr, VariantNames};
 
 use crate::op::Key;
 use crate::process::NodeId;
-use crate::storage::smr::{Cause, ChangeNotification, Delivery, Position};
+use crate::storage::smr::{Cause, ChangeNotification, ChangePosition, Queued};
 
 /// A user's order to a client: subscribe to changes, or unsubscribe.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -35,7 +35,7 @@ pub enum Message {
         /// The prefix of the keys to watch.
         prefix: Key,
         /// The position of the last change that the client knows.
-        after: Option<Position>,
+        after: Option<ChangePosition>,
         /// The number of the last notice that the client has received.
         heard: NoticeNumber,
     },
@@ -76,7 +76,7 @@ pub enum Notice {
     /// The subscription has started: changes from now on will be reported.
     Subscribed,
     /// A change, or a report that the subscriber has missed changes.
-    Delivery(Delivery),
+    Queued(Queued),
 }
 
 /// A client's report to the user that a notice has arrived.
@@ -111,12 +111,12 @@ impl fmt::Display for Notice {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let envelope = match self {
             Self::Subscribed => return f.write_str("subscribed"),
-            Self::Delivery(Delivery::Lagged { n: 1 }) => return f.write_str("too slow: 1 change lost"),
-            Self::Delivery(Delivery::Lagged { n }) => return write!(f, "too slow: {n} changes lost"),
-            Self::Delivery(Delivery::Resync { slot }) => {
+            Self::Queued(Queued::Lagged { n: 1 }) => return f.write_str("too slow: 1 change lost"),
+            Self::Queued(Queued::Lagged { n }) => return write!(f, "too slow: {n} changes lost"),
+            Self::Queued(Queued::Resync { slot }) => {
                 return write!(f, "missed changes up to slot {slot}: read the keys again");
             }
-            Self::Delivery(Delivery::Change(envelope)) => envelope,
+            Self::Queued(Queued::Change(envelope)) => envelope,
         };
         match &envelope.change {
             ChangeNotification::KeySet { key, value, old_value } => {

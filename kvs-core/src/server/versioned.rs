@@ -12,7 +12,7 @@ use crate::op::{KVSOperation, KVSResponse};
 use crate::process::{Context, Event, EventOf, Mark, NodeId};
 use crate::request::{Request, Response, Seen};
 use crate::sorted::SortedMap;
-use crate::storage::Storage;
+use crate::storage::StorageRef;
 use crate::storage::versioned::{Insert, KeyValueServer, VersionedOptions};
 use crate::time::Span;
 
@@ -52,8 +52,8 @@ impl ServerProgram for VersionedServer {
         }
     }
 
-    fn storage(&self) -> Storage<'_> {
-        Storage::Versioned(&self.store)
+    fn storage(&self) -> StorageRef<'_> {
+        StorageRef::Versioned(&self.store)
     }
 }
 

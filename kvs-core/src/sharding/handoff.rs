@@ -4,8 +4,8 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use super::{
-    Cx, Forwarded, GAVE_AWAY, HANDED_OVER, HandoffEnds, HostState, INSTALLED, Message, Place, RESEND, STRAY, Sharding,
-    TRIES, Timer, digest,
+    Cx, Forwarded, GAVE_AWAY, HANDED_OVER, HandoffEnds, HostState, INSTALLED, Message, Ownership, RESEND, STRAY,
+    Sharding, TRIES, Timer, digest,
 };
 use crate::gossip;
 use crate::op::Key;
@@ -150,7 +150,7 @@ impl Sharding {
     fn take_over(&mut self, parcels: &[(Key, Parcel)], host: &mut HostState<'_>, cx: &mut Cx<'_>) {
         let mut has_strays = false;
         for (key, parcel) in parcels {
-            if self.place(key) == Place::Elsewhere {
+            if self.place(key) == Ownership::Elsewhere {
                 self.leaving.unpack(key, parcel);
                 self.mark_receivers(key);
                 has_strays = true;

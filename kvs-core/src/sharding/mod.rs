@@ -41,7 +41,7 @@ use crate::routing::map::{Placement, ShardMap};
 use crate::routing::ring::RingOptions;
 use crate::routing::view::{Shard, ShardName, View};
 use crate::sorted::{SortedMap, SortedSet};
-use crate::storage::{Entries, Parcel, Storage};
+use crate::storage::{Entries, Parcel, StorageRef};
 use crate::time::Span;
 
 pub use requests::Admission;
@@ -215,7 +215,7 @@ const TRIES: u32 = 3;
 
 /// Where a key belongs, from a server's point of view.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Place {
+pub enum Ownership {
     /// This server owns the key and has it.
     Here,
     /// This server owns the key but still waits for the handoff.
@@ -353,20 +353,20 @@ impl Sharding {
     }
 
     /// Returns the keys that this server keeps but does not own.
-    pub fn leaving(&self) -> Storage<'_> {
+    pub fn leaving(&self) -> StorageRef<'_> {
         self.leaving.as_storage()
     }
 
     /// Returns where a key belongs.
-    pub fn place(&self, key: &Key) -> Place {
+    pub fn place(&self, key: &Key) -> Ownership {
         if !self.map.owns(self.me, key) {
-            return Place::Elsewhere;
+            return Ownership::Elsewhere;
         }
         let is_coming = self.before().is_some_and(|before| {
             let giver = before.shard_of(key);
             !giver.nodes.contains(&self.me) && self.waiting_for.contains(&giver.name)
         });
-        if is_coming || self.is_gone(self.me) { Place::Coming } else { Place::Here }
+        if is_coming || self.is_gone(self.me) { Ownership::Coming } else { Ownership::Here }
     }
 
     /// Returns the servers of this server's shard; only this server if it has no shard.

@@ -2,7 +2,7 @@
 
 use alloc::sync::Arc;
 
-use super::{COMING, Cx, FORWARDED, Forwarded, HostState, Message, Misrouted, Place, Sharding, WRONG_SHARD};
+use super::{COMING, Cx, FORWARDED, Forwarded, HostState, Message, Misrouted, Ownership, Sharding, WRONG_SHARD};
 use crate::op::{KVSOperation, Key, RequestId};
 use crate::process::NodeId;
 use crate::request::Request;
@@ -33,19 +33,19 @@ impl Sharding {
         cx: &mut Cx<'_>,
     ) -> Admission {
         match self.place_of_request(request, is_proxied) {
-            Place::Here => Admission::Served,
-            Place::Coming => {
+            Ownership::Here => Admission::Served,
+            Ownership::Coming => {
                 cx.mark(COMING, u64::from(request.id.sequence));
                 Admission::Waits
             }
-            Place::Elsewhere if is_proxied || self.options.misrouted == Misrouted::Refused => {
+            Ownership::Elsewhere if is_proxied || self.options.misrouted == Misrouted::Refused => {
                 cx.mark(WRONG_SHARD, u64::from(request.id.sequence));
                 let (epoch, hint) = (self.refused_until(request), self.newest().view().clone());
                 // Wait for the disk: after a crash, this server must not be back in a view in which it would execute the request.
                 cx.durably().send(from, Message::WrongShard { id: request.id, epoch, hint });
                 Admission::Settled
             }
-            Place::Elsewhere => self.forward(from, request, has_journal && request.op.is_write(), cx),
+            Ownership::Elsewhere => self.forward(from, request, has_journal && request.op.is_write(), cx),
         }
     }
 
@@ -64,7 +64,7 @@ impl Sharding {
 
     /// Whether a request still waits for a handoff.
     pub fn is_coming(&self, request: &Request, is_proxied: bool) -> bool {
-        self.place_of_request(request, is_proxied) == Place::Coming
+        self.place_of_request(request, is_proxied) == Ownership::Coming
     }
 
     /// Handles a refusal from a server to which a request was forwarded. Returns the request if the refusal is final.
@@ -91,9 +91,9 @@ impl Sharding {
     }
 
     /// Returns where a request belongs.
-    fn place_of_request(&self, request: &Request, is_proxied: bool) -> Place {
+    fn place_of_request(&self, request: &Request, is_proxied: bool) -> Ownership {
         if !self.options.fencing {
-            return Place::Here;
+            return Ownership::Here;
         }
         let keys = request.op.keys();
         let passes_on = self.options.misrouted == Misrouted::Forwarded && !is_proxied;
@@ -105,16 +105,16 @@ impl Sharding {
         };
         let is_of_shard = self.map.view().shard_of(self.me).is_some();
         let places = || keys.iter().map(|key| self.place(key));
-        if !is_of_shard || !is_current || places().any(|index| index == Place::Elsewhere) {
-            return Place::Elsewhere;
+        if !is_of_shard || !is_current || places().any(|index| index == Ownership::Elsewhere) {
+            return Ownership::Elsewhere;
         }
         let waits = match request.op {
             KVSOperation::GetAll => !self.waiting_for.is_empty(),
             // Values that can be merged may be written before the handoff arrives. They are merged with it later.
             _ if self.merges && request.op.is_write() => false,
-            _ => places().any(|index| index == Place::Coming),
+            _ => places().any(|index| index == Ownership::Coming),
         };
-        if waits { Place::Coming } else { Place::Here }
+        if waits { Ownership::Coming } else { Ownership::Here }
     }
 
     /// Whether this server has owned a key without interruption since an epoch. If the key has moved away and back, older requests are refused.
@@ -126,7 +126,7 @@ impl Sharding {
     /// Returns the epoch for [`Message::WrongShard`]: this server will never execute a copy of the refused request that was sent in this epoch
     /// or before. If the server owns the keys, it refused the request only because its epoch is too old, and will execute a newer copy.
     fn refused_until(&self, request: &Request) -> u32 {
-        let are_mine = request.op.keys().iter().all(|key| self.place(key) != Place::Elsewhere);
+        let are_mine = request.op.keys().iter().all(|key| self.place(key) != Ownership::Elsewhere);
         let is_too_old = are_mine && self.map.view().shard_of(self.me).is_some();
         if is_too_old { request.epoch.min(self.epoch()) } else { self.epoch() }
     }

@@ -1,4 +1,4 @@
-use super::{Entry, What};
+use super::{TraceEntry, What};
 use crate::server::{Message, Timer};
 use crate::time::Time;
 
@@ -8,15 +8,15 @@ pub struct Difference<'a> {
     /// The time of the difference.
     pub time: Time,
     /// The entry of the first trace at that time; None if it has none.
-    pub one: Option<&'a Entry>,
+    pub one: Option<&'a TraceEntry>,
     /// The entry of the second trace at that time; None if it has none.
-    pub other: Option<&'a Entry>,
+    pub other: Option<&'a TraceEntry>,
 }
 
 /// Finds the first entry that is in one trace and not in the other. Ignores message IDs, because one additional message shifts all later
 /// ones. Also ignores when a message is due: a different delay shows when the message arrives. A request is the same whether the user or random
 /// traffic made it.
-pub fn first_difference<'a>(one: &'a [Entry], other: &'a [Entry]) -> Option<Difference<'a>> {
+pub fn first_difference<'a>(one: &'a [TraceEntry], other: &'a [TraceEntry]) -> Option<Difference<'a>> {
     let mut one = one.iter().filter(|entry| !orders_requests(&entry.what));
     let mut other = other.iter().filter(|entry| !orders_requests(&entry.what));
     let (mut one, mut other) = loop {
@@ -44,7 +44,7 @@ fn orders_requests(what: &What) -> bool {
     }
 }
 
-fn is_same_event(one: &Entry, other: &Entry) -> bool {
+fn is_same_event(one: &TraceEntry, other: &TraceEntry) -> bool {
     one.time == other.time
         && match (&one.what, &other.what) {
             (

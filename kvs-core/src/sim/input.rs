@@ -4,7 +4,7 @@ use core::ops::RangeInclusive;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Hit, Order, Sim};
+use super::{Hit, MessageRule, Sim};
 use crate::op::KVSOperation;
 use crate::process::NodeId;
 use crate::request::Request;
@@ -386,14 +386,14 @@ impl Sim {
     fn apply_checked(&mut self, input: &Input, observer: &mut dyn Observer<Node>) -> Result<(), Refusal> {
         match input {
             Input::Hold(pattern) => {
-                self.orders.push(Order { pattern: pattern.clone(), what: Hit::Hold });
+                self.orders.push(MessageRule { pattern: pattern.clone(), what: Hit::Hold });
                 for (id, _) in pattern.find(&self.world) {
                     self.world.hold_message(id);
                 }
                 Ok(())
             }
             Input::DropNext(pattern) => {
-                self.orders.push(Order { pattern: pattern.clone(), what: Hit::Drop });
+                self.orders.push(MessageRule { pattern: pattern.clone(), what: Hit::Drop });
                 Ok(())
             }
             Input::Release(pattern) => {

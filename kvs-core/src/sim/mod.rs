@@ -33,11 +33,11 @@ pub use history::{Ended, History, HistoryEvent, Operation, RecentHistory};
 pub use input::{Fate, Input, Links, Pattern, Real, Refusal, SLOWEST, SPEEDS};
 pub use recording::{Recording, Replay};
 pub use runner::Runner;
-pub use trace::{Entry, Trace, TraceHash, What, describe, summarize};
+pub use trace::{Trace, TraceEntry, TraceHash, What, describe, summarize};
 
 /// A rule for messages that are sent from now on: hold every matching message, or drop the next one.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Order {
+struct MessageRule {
     pattern: Pattern,
     what: Hit,
 }
@@ -74,7 +74,7 @@ pub struct Sim {
     /// The packet loss at clients and servers: from the options, if the store has it, and from the last [`Input::PacketLoss`].
     first_loss: Option<PacketLoss>,
     told_loss: Option<PacketLoss>,
-    orders: Vec<Order>,
+    orders: Vec<MessageRule>,
     /// The messages that declared shards lost, for servers that restart.
     lost: Vec<sharding::Message>,
     /// Whether servers run a user's program.
@@ -240,7 +240,7 @@ enum Hit {
 /// An observer that forwards all events and collects the messages that match a rule.
 struct RuleObserver<'a> {
     observer: &'a mut dyn Observer<Node>,
-    orders: &'a mut Vec<Order>,
+    orders: &'a mut Vec<MessageRule>,
     hits: Vec<(Sequence, Hit)>,
 }
 

@@ -16,7 +16,7 @@ use crate::zoo::{Names, OptionValue};
 
 /// An event with its time.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Entry {
+pub struct TraceEntry {
     /// The time.
     pub time: Time,
     /// The event.
@@ -78,18 +78,18 @@ impl From<WorldEvent<'_, Node>> for What {
 /// All events of a run, in order.
 #[derive(Clone, Debug, Default)]
 pub struct Trace {
-    entries: Vec<Entry>,
+    entries: Vec<TraceEntry>,
 }
 
 impl Trace {
     /// The entries.
-    pub fn entries(&self) -> &[Entry] {
+    pub fn entries(&self) -> &[TraceEntry] {
         &self.entries
     }
 
     /// Adds an input of the user.
     pub fn did(&mut self, time: Time, input: Input) {
-        self.entries.push(Entry { time, what: What::Did(input) });
+        self.entries.push(TraceEntry { time, what: What::Did(input) });
     }
 
     /// Keeps only the first `length` entries.
@@ -105,7 +105,7 @@ impl Trace {
 
 impl Observer<Node> for Trace {
     fn saw(&mut self, time: Time, event: WorldEvent<'_, Node>) {
-        self.entries.push(Entry { time, what: event.into() });
+        self.entries.push(TraceEntry { time, what: event.into() });
     }
 }
 
@@ -181,7 +181,7 @@ fn packet_loss_words(PacketLoss { requests, replies }: PacketLoss) -> String {
 }
 
 /// Describes an entry in a sentence. Returns None if other entries already say the same.
-pub fn describe(entry: &Entry, names: &Names) -> Option<String> {
+pub fn describe(entry: &TraceEntry, names: &Names) -> Option<String> {
     let name = |node: &NodeId| names.name(*node);
     Some(match &entry.what {
         What::Sent { from, to, message, .. } => {

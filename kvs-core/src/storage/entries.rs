@@ -3,7 +3,7 @@ use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
-use super::{KVSCore, LatticeKVSCore, Stamp, Storage, Stored};
+use super::{KVSCore, LatticeKVSCore, Stamp, StorageRef, Stored};
 use crate::command::KVStoreError;
 use crate::op::{KVSOperation, KVSResponse, Key, Keyless, Value};
 
@@ -37,10 +37,10 @@ impl Parcel {
 
 impl Entries {
     /// Returns the entries for reading.
-    pub fn as_storage(&self) -> Storage<'_> {
+    pub fn as_storage(&self) -> StorageRef<'_> {
         match self {
-            Self::Core(core) => Storage::Core(core),
-            Self::Lattice(store) => Storage::Lattice(store),
+            Self::Core(core) => StorageRef::Core(core),
+            Self::Lattice(store) => StorageRef::Lattice(store),
         }
     }
 

@@ -120,10 +120,10 @@ pub(super) fn sealed<const WORDS: usize>(
 }
 
 /// The readable part of a log.
-pub(super) struct Log<'a, const WORDS: usize> {
+pub(super) struct ReadableLog<'a, const WORDS: usize> {
     /// The bodies of the records before the first unreadable one.
     pub(super) records: Vec<&'a [u8]>,
-    pub(super) end: End<WORDS>,
+    pub(super) end: LogEnd<WORDS>,
 }
 
 /// Describes a damaged record.
@@ -131,7 +131,7 @@ pub(super) const UNREADABLE: &str = "this record was written completely, and can
 
 /// How the readable part of a log ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum End<const WORDS: usize> {
+pub(super) enum LogEnd<const WORDS: usize> {
     /// At the end of the file.
     Whole,
     /// At a write that a power failure cut short.
@@ -146,22 +146,22 @@ pub(super) enum End<const WORDS: usize> {
 }
 
 /// Reads a log.
-pub(super) fn read_log<const WORDS: usize>(file: &[u8]) -> Log<'_, WORDS> {
+pub(super) fn read_log<const WORDS: usize>(file: &[u8]) -> ReadableLog<'_, WORDS> {
     let (mut records, mut position) = (Vec::new(), 0);
     while position < file.len() {
         let mut rest = &file[position..];
         let Some(body) = take_body(&mut rest) else {
-            return Log { records, end: end_at(file, position) };
+            return ReadableLog { records, end: end_at(file, position) };
         };
         records.push(body);
         // The seal of a readable record is not needed.
         position += HEAD + body.len() + seal_length(WORDS);
     }
-    Log { records, end: if position == file.len() { End::Whole } else { End::Torn } }
+    ReadableLog { records, end: if position == file.len() { LogEnd::Whole } else { LogEnd::Torn } }
 }
 
 /// Decides whether an unreadable record is torn or damaged.
-fn end_at<const WORDS: usize>(file: &[u8], position: usize) -> End<WORDS> {
+fn end_at<const WORDS: usize>(file: &[u8], position: usize) -> LogEnd<WORDS> {
     let mut last = None;
     let mut is_damaged = false;
     for index in position..file.len() {
@@ -171,7 +171,7 @@ fn end_at<const WORDS: usize>(file: &[u8], position: usize) -> End<WORDS> {
         }
     }
     let promise = last.filter(|(index, _)| index + seal_length(WORDS) == file.len()).map(|(_, promise)| promise);
-    if is_damaged { End::Damaged { position, promise } } else { End::Torn }
+    if is_damaged { LogEnd::Damaged { position, promise } } else { LogEnd::Torn }
 }
 
 /// Whether a part of a file that was written in one piece lies in several sectors, and one of them has only zeros.

@@ -14,7 +14,7 @@ use core::marker::PhantomData;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::frame::{End, Log, UNREADABLE, read_log, sealed, skip_frame};
+use super::frame::{LogEnd, ReadableLog, UNREADABLE, read_log, sealed, skip_frame};
 use crate::disk::{Disk, StorageFault};
 
 /// A journal of states `S` changed by records `R`. It holds only its write position.
@@ -156,13 +156,13 @@ fn read<S: DeserializeOwned, R: DeserializeOwned, const WORDS: usize>(
     disk: &Disk,
 ) -> (Recovered<S, R>, Option<Damage<WORDS>>) {
     let file = file_name(generation);
-    let Log { records, end } = read_log::<WORDS>(disk.read(&file).unwrap_or_default());
+    let ReadableLog { records, end } = read_log::<WORDS>(disk.read(&file).unwrap_or_default());
     let mut records = records.into_iter();
     let snapshot = records.next().and_then(|snapshot| postcard::from_bytes(snapshot).ok());
     let found =
         snapshot.map(|snapshot| (snapshot, records.map_while(|record| postcard::from_bytes(record).ok()).collect()));
     let damage = match end {
-        End::Damaged { position, promise } if !disk.ignores_damage() => {
+        LogEnd::Damaged { position, promise } if !disk.ignores_damage() => {
             Some((StorageFault::Damaged { file, position: position as u64, what: UNREADABLE.into() }, promise))
         }
         _ => None,

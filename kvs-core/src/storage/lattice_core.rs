@@ -9,8 +9,8 @@ use xxhash_rust::xxh64::xxh64;
 
 use super::Values;
 use crate::lattice::{
-    CausalWrapper, DomPair, JoinedClock, Lww, LwwWrapper, Max, Merge, MvRegister, ReplicaId, SetUnion, Timestamp,
-    UpDownCounter, VectorClock, Version,
+    CausalVersion, CausalWrapper, DomPair, HybridTimestamp, JoinedClock, Lww, LwwWrapper, Max, Merge, MvRegister,
+    ReplicaId, SetUnion, UpDownCounter, VectorClock,
 };
 use crate::op::{Key, RequestId, Value};
 use crate::options::choices;
@@ -23,7 +23,7 @@ use crate::time::Time;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Stored {
     /// See [`Values::Lww`].
-    Lww(Lww<Content>),
+    Lww(Lww<LwwContent>),
     /// See [`Values::MvRegister`].
     MvRegister(MvRegister<Value>),
     /// See [`Values::LwwWrapper`].
@@ -64,7 +64,7 @@ choices! {
 
 /// The content of a timestamped entry: a value or a deletion.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum Content {
+pub enum LwwContent {
     /// A value was put.
     Value(Value),
     /// The key was deleted.
@@ -84,7 +84,7 @@ impl Stored {
     /// Returns the death certificate if the key was deleted and has one.
     pub fn certificate(&self) -> Option<&DeathCertificate> {
         match self {
-            Self::Lww(Lww { value: Content::Deleted(certificate), .. }) => Some(certificate),
+            Self::Lww(Lww { value: LwwContent::Deleted(certificate), .. }) => Some(certificate),
             _ => None,
         }
     }
@@ -92,7 +92,7 @@ impl Stored {
     /// Returns the values that a reader gets, in order.
     pub fn values(&self) -> Vec<Value> {
         match self {
-            Self::Lww(Lww { value: Content::Value(value), .. }) => Vec::from([value.clone()]),
+            Self::Lww(Lww { value: LwwContent::Value(value), .. }) => Vec::from([value.clone()]),
             Self::Lww(_) => Vec::new(),
             Self::LwwWrapper(LwwWrapper(value))
             | Self::CausalWrapper(CausalWrapper { value, .. })
@@ -121,7 +121,7 @@ impl Stored {
     }
 
     /// Returns the version, for [`Values::CausalWrapper`].
-    pub fn version(&self) -> Option<Version> {
+    pub fn version(&self) -> Option<CausalVersion> {
         self.causal().map(|wrapper| wrapper.version)
     }
 
@@ -178,14 +178,14 @@ pub struct Stamp<'a> {
 /// than a state changes; under load, states change more often.
 #[derive(Debug, Serialize)]
 #[serde(transparent)]
-struct Kept {
+struct Digested {
     stored: Arc<Stored>,
     /// 0 if it has not been needed.
     #[serde(skip)]
     digest: AtomicU64,
 }
 
-impl Kept {
+impl Digested {
     fn new(stored: Arc<Stored>) -> Self {
         Self { stored, digest: AtomicU64::new(0) }
     }
@@ -202,29 +202,29 @@ impl Kept {
     }
 }
 
-impl Clone for Kept {
+impl Clone for Digested {
     fn clone(&self) -> Self {
         Self { stored: self.stored.clone(), digest: AtomicU64::new(self.digest.load(Relaxed)) }
     }
 }
 
-impl PartialEq for Kept {
+impl PartialEq for Digested {
     fn eq(&self, other: &Self) -> bool {
         self.stored == other.stored
     }
 }
 
-impl Eq for Kept {}
+impl Eq for Digested {}
 
 /// A store for operations that arrive in any order: states are merged.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct LatticeKVSCore {
     values: Values,
-    entries: SortedMap<Key, Kept>,
+    entries: SortedMap<Key, Digested>,
     #[serde(skip)]
     timestamps: Timestamps,
     /// The latest timestamp assigned here or, with hybrid logical clocks, seen here.
-    latest: Timestamp,
+    latest: HybridTimestamp,
     /// The greatest Lamport time seen here.
     lamport: u64,
     /// Keys changed since the last [`take_changes`](Self::take_changes), for a journal. None if changes are not tracked.
@@ -235,7 +235,7 @@ pub struct LatticeKVSCore {
 impl LatticeKVSCore {
     /// An empty store.
     pub fn new(values: Values, timestamps: Timestamps) -> Self {
-        let latest = Timestamp::default();
+        let latest = HybridTimestamp::default();
         Self { values, entries: SortedMap::new(), timestamps, latest, lamport: 0, changed: None }
     }
 
@@ -264,7 +264,7 @@ impl LatticeKVSCore {
                 self.latest = self.latest.max(stamp.seen.time).next(stamp.now);
                 let deleted =
                     || DeathCertificate { activated: stamp.now, retained_by: stamp.retained_by.map(Into::into) };
-                let content = value.cloned().map_or_else(|| Content::Deleted(deleted()), Content::Value);
+                let content = value.cloned().map_or_else(|| LwwContent::Deleted(deleted()), LwwContent::Value);
                 Stored::Lww(Lww { time: self.latest, replica: stamp.replica, value: content })
             }
             (Values::LwwWrapper, _) => Stored::LwwWrapper(LwwWrapper(value.cloned())),
@@ -282,7 +282,7 @@ impl LatticeKVSCore {
                 let seen = dependencies.0.values().map(|Max(version)| version.lamport);
                 self.lamport = seen.fold(self.lamport, u64::max).saturating_add(1);
                 Stored::CausalWrapper(CausalWrapper {
-                    version: Version { lamport: self.lamport, replica: stamp.replica },
+                    version: CausalVersion { lamport: self.lamport, replica: stamp.replica },
                     value: value.cloned(),
                     dependencies,
                 })
@@ -350,20 +350,20 @@ impl LatticeKVSCore {
     }
 
     /// Returns the clock: the latest timestamp assigned or seen here.
-    pub(crate) fn clock(&self) -> Timestamp {
+    pub(crate) fn clock(&self) -> HybridTimestamp {
         self.latest
     }
 
     /// Advances the clock after a crash, so that new writes get later timestamps than those that replicas have forgotten since.
-    pub(crate) fn advance_clock(&mut self, to: Timestamp) {
+    pub(crate) fn advance_clock(&mut self, to: HybridTimestamp) {
         self.latest = self.latest.max(to);
     }
 
     /// Returns the timestamp that clients carry to the next replica. It is zero if timestamps come from wall clocks.
-    pub fn latest(&self) -> Timestamp {
+    pub fn latest(&self) -> HybridTimestamp {
         match self.timestamps {
             Timestamps::Hybrid => self.latest,
-            Timestamps::WallClock => Timestamp::default(),
+            Timestamps::WallClock => HybridTimestamp::default(),
         }
     }
 
@@ -376,7 +376,7 @@ impl LatticeKVSCore {
             self.observe(other);
         }
         let Some(mine) = self.get(key) else {
-            self.entries.insert(key.clone(), Kept::new(other.clone()));
+            self.entries.insert(key.clone(), Digested::new(other.clone()));
             self.note(key);
             return true;
         };
@@ -391,7 +391,7 @@ impl LatticeKVSCore {
         } else if !changed {
             return false;
         }
-        self.entries.insert(key.clone(), Kept::new(merged));
+        self.entries.insert(key.clone(), Digested::new(merged));
         if changed {
             self.note(key);
         }
@@ -418,7 +418,7 @@ impl LatticeKVSCore {
 
     /// Returns the digest of a key's state.
     pub fn digest(&self, key: &Key) -> Option<u64> {
-        self.entries.get(key).map(Kept::digest)
+        self.entries.get(key).map(Digested::digest)
     }
 
     /// Iterates over the digests of all entries in key order.

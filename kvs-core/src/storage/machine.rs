@@ -6,12 +6,12 @@ use serde::{Deserialize, Serialize};
 use super::group::{Group, GroupSnapshot};
 use super::smr::{self, KVStoreError, KVStoreSMR, Snapshot};
 use super::transactions::{Records, TransactionOptions};
-use super::{KVSCore, Storage};
+use super::{KVSCore, StorageRef};
 use crate::op::{ClientId, KVSOperation, KVSResponse, RequestId};
 use crate::request::{Request, Response, Seen, Write};
 use crate::sorted::SortedMap;
 use crate::time::Time;
-use crate::transaction::{Action, Command, TransactionOp};
+use crate::transaction::{Action, ShardCommand, TransactionOp};
 
 /// The client table: the last response to each client. It lets a retried request take effect only once.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -132,11 +132,11 @@ impl Machine {
     }
 
     /// Returns the values for reading.
-    pub fn storage(&self) -> Storage<'_> {
+    pub fn storage(&self) -> StorageRef<'_> {
         match &self.state {
-            MachineState::Core(core) => Storage::Core(core),
-            MachineState::Smr(store) => Storage::Smr(store),
-            MachineState::Transactions(records, _) => Storage::Transactions(records),
+            MachineState::Core(core) => StorageRef::Core(core),
+            MachineState::Smr(store) => StorageRef::Smr(store),
+            MachineState::Transactions(records, _) => StorageRef::Transactions(records),
         }
     }
 
@@ -241,7 +241,7 @@ impl Machine {
             MachineState::Transactions(records, options),
             KVSOperation::Transaction(TransactionOp::Command(command)),
         ) = (&self.state, &request.op)
-            && let Command { key, start, action: Action::Read } = &**command
+            && let ShardCommand { key, start, action: Action::Read } = &**command
         {
             return answer(request, records.read(key, *start, *options));
         }

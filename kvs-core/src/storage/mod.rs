@@ -24,12 +24,12 @@ use crate::options::choices;
 
 pub use self::core::KVSCore;
 use self::smr::KVStoreSMR;
-use self::transactions::{Record, Records};
+use self::transactions::{KeyRecord, Records};
 use self::versioned::KeyValueServer;
 pub use entries::{Entries, Parcel};
 pub use frame::{HEAD as RECORD_HEAD, records};
 pub use group::{Group, GroupSnapshot, MoveRules};
-pub use lattice_core::{Content, DeathCertificate, LatticeKVSCore, Stamp, Stored, Timestamps};
+pub use lattice_core::{DeathCertificate, LatticeKVSCore, LwwContent, Stamp, Stored, Timestamps};
 pub use machine::{Known, Machine, MachineSnapshot, MachineState, More, Sessions};
 
 choices! {
@@ -56,7 +56,7 @@ choices! {
 
 /// What a server stores, for reading.
 #[derive(Clone, Copy, Debug)]
-pub enum Storage<'a> {
+pub enum StorageRef<'a> {
     /// One value per key.
     Core(&'a KVSCore),
     /// Values that replicas merge.
@@ -69,7 +69,7 @@ pub enum Storage<'a> {
     Transactions(&'a Records),
 }
 
-impl Storage<'_> {
+impl StorageRef<'_> {
     /// Reads a key.
     pub fn read(self, key: &Key) -> KVSResponse {
         if let Self::Versioned(store) = self {
@@ -120,7 +120,7 @@ impl Storage<'_> {
             }
             Self::Versioned(store) => store.iter().map(|(key, versioned)| format!("{key} = {versioned}")).collect(),
             Self::Transactions(records) => {
-                let line = |(key, record): (&Key, &Record)| {
+                let line = |(key, record): (&Key, &KeyRecord)| {
                     let value = record.version(u64::MAX).map(|(at, value)| format!(" = {value} @{at}"));
                     let lock = record.lock.as_ref().map(|lock| format!(" 🔒{}", lock.start));
                     (value.is_some() || lock.is_some())

@@ -14,7 +14,7 @@ use alloc::sync::Arc;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::{KVSCore, Machine, MachineSnapshot, MachineState, More, Storage};
+use super::{KVSCore, Machine, MachineSnapshot, MachineState, More, StorageRef};
 use crate::op::{KVSOperation, KVSResponse, Key, KeyMove, MoveStep};
 use crate::routing::view::{ShardName, View};
 
@@ -39,11 +39,11 @@ impl Machine {
         let group = self.group.as_deref()?;
         let moves = |key: &Key| group.map().shard_of(key).name == *receiver;
         let (core, more) = match self.storage() {
-            Storage::Core(all) => {
+            StorageRef::Core(all) => {
                 let moved = all.iter().filter(|(key, _)| moves(key));
                 (moved.map(|(key, value)| (key.clone(), value.clone())).collect(), More::Nothing)
             }
-            Storage::Transactions(records) => {
+            StorageRef::Transactions(records) => {
                 let mut moved = records.clone();
                 moved.retain(moves);
                 (KVSCore::default(), More::Transactions(moved, None))

@@ -10,7 +10,7 @@ use crate::op::{KVSResponse, Key, Value};
 use crate::options::{CLIENTS, SAFETY, STORE, choices, options};
 use crate::sorted::{SortedMap, SortedSet};
 use crate::time::Span;
-use crate::transaction::{Action, Answer, Change, Command, Lock, Timestamp};
+use crate::transaction::{Action, Answer, Lock, Mutation, ShardCommand, Timestamp};
 use crate::version::{Version, Versioned};
 
 options! {
@@ -68,7 +68,7 @@ choices! {
 
 /// The versions of a key, and its lock.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Record {
+pub struct KeyRecord {
     /// The values by the start timestamps of their transactions. None is a deletion.
     pub values: SortedMap<Timestamp, Option<Value>>,
     /// The committed versions: the start timestamp of each commit timestamp.
@@ -82,16 +82,16 @@ pub struct Record {
 /// The keys of a shard.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
-pub struct Records(ChunkedMap<Key, Record>);
+pub struct Records(ChunkedMap<Key, KeyRecord>);
 
 impl Records {
     /// Iterates over all keys, in order.
-    pub fn iter(&self) -> impl Iterator<Item = (&Key, &Record)> {
+    pub fn iter(&self) -> impl Iterator<Item = (&Key, &KeyRecord)> {
         self.0.iter()
     }
 
     /// Returns the versions and the lock of a key.
-    pub fn get(&self, key: &Key) -> Option<&Record> {
+    pub fn get(&self, key: &Key) -> Option<&KeyRecord> {
         self.0.get(key)
     }
 
@@ -124,13 +124,13 @@ impl Records {
     }
 
     /// Executes a command.
-    pub fn execute(&mut self, command: &Command, options: TransactionOptions) -> KVSResponse {
-        let Command { key, start, action } = command;
+    pub fn execute(&mut self, command: &ShardCommand, options: TransactionOptions) -> KVSResponse {
+        let ShardCommand { key, start, action } = command;
         if *action == Action::Read {
             return self.read(key, *start, options);
         }
         if self.0.get(key).is_none() {
-            self.0.insert(key.clone(), Record::default());
+            self.0.insert(key.clone(), KeyRecord::default());
         }
         let Some(record) = self.0.get_mut(key) else { return KVSResponse::nothing() };
         KVSResponse::Transaction(match action {
@@ -142,7 +142,7 @@ impl Records {
     }
 }
 
-impl Record {
+impl KeyRecord {
     /// Returns the newest value that was committed at or before a timestamp, with its own timestamp. None also if that was a deletion.
     pub fn version(&self, at: Timestamp) -> Option<(Timestamp, &Value)> {
         let (committed, start) = self.writes.range(..=at).next_back()?;
@@ -168,7 +168,7 @@ impl Record {
         self.lock.as_ref().is_some_and(|lock| lock.start == start)
     }
 
-    fn prewrite(&mut self, start: Timestamp, primary: &Key, change: &Change, options: TransactionOptions) -> Answer {
+    fn prewrite(&mut self, start: Timestamp, primary: &Key, change: &Mutation, options: TransactionOptions) -> Answer {
         let checks = options.checks_conflicts && options.isolation != Isolation::ReadCommitted;
         let has_newer = checks && self.writes.range(start..).next().is_some();
         // A late copy of a command of a committed transaction must not lock the key again.
@@ -179,9 +179,9 @@ impl Record {
             return Answer::Locked(lock.clone());
         }
         let value = match change {
-            Change::Put(value) => Some(Some(value.clone())),
-            Change::Delete => Some(None),
-            Change::None => None,
+            Mutation::Put(value) => Some(Some(value.clone())),
+            Mutation::Delete => Some(None),
+            Mutation::None => None,
         };
         self.lock = Some(Lock { start, primary: primary.clone(), is_write: value.is_some() });
         self.values.extend(value.map(|value| (start, value)));

@@ -3,7 +3,7 @@
 use serde::Serialize;
 
 use super::engine::{
-    Engine, EngineOptions, Expected, Files, KeyRange, Life, Storage as _, StorageError, StorageFault, admit_put,
+    Engine, EngineOptions, ExpectedVersion, Files, KeyRange, Life, Storage as _, StorageError, StorageFault, admit_put,
 };
 use crate::choice::Probability;
 use crate::command::KVStoreError;
@@ -117,10 +117,10 @@ impl KeyValueServer {
 
     /// Stores a value without a version check.
     pub fn insert(&mut self, files: &mut dyn Files, key: &Key, value: &Value) -> KVSResponse {
-        self.write(files, key, value, Expected::Any)
+        self.write(files, key, value, ExpectedVersion::Any)
     }
 
-    fn write(&mut self, files: &mut dyn Files, key: &Key, value: &Value, expected: Expected) -> KVSResponse {
+    fn write(&mut self, files: &mut dyn Files, key: &Key, value: &Value, expected: ExpectedVersion) -> KVSResponse {
         let Some(engine) = &mut self.engine else { return KVSResponse::Refused(KVStoreError::StorageError) };
         match engine.put(files, key, value, expected) {
             Ok(version) => {

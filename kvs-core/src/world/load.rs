@@ -3,7 +3,7 @@
 //! A message takes effect, and the messages that it causes are sent, when the node has finished its work. Timers wait as well, but take no
 //! time. Without [`LoadOptions`], nothing ever waits.
 
-use super::{Due, Envelope, Loss, Observer, Sequence, Slot, World, WorldEvent};
+use super::{Due, Envelope, Loss, NodeSlot, Observer, Sequence, World, WorldEvent};
 use crate::options::{LOAD, choices, options};
 use crate::process::{Event, NodeId, Process, Work};
 use crate::time::Span;
@@ -45,7 +45,7 @@ impl LoadOptions {
     }
 }
 
-impl<P: Process> Slot<P> {
+impl<P: Process> NodeSlot<P> {
     /// Returns how long the node works on a message.
     fn time_for(&self, message: &P::Message, load: &LoadOptions) -> Span {
         match self.process.work(message) {

@@ -132,7 +132,7 @@ enum Due<P: Process> {
 }
 
 #[derive(Clone, Debug)]
-struct Parked<M> {
+struct ParkedMessage<M> {
     id: Sequence,
     needs: WriteNumber,
     /// Whether the message waits for all earlier writes, synced or not; see [`Leaves::WhenWritten`](crate::process::Leaves::WhenWritten).
@@ -149,7 +149,7 @@ enum DiskWork {
 }
 
 #[derive(Clone)]
-struct Slot<P: Process> {
+struct NodeSlot<P: Process> {
     process: Arc<P>,
     disk: Arc<Disk>,
     is_up: bool,
@@ -158,7 +158,7 @@ struct Slot<P: Process> {
     clock: Clock,
     choices: Stream,
     timers: Vec<(P::Timer, Ticket)>,
-    parked: VecDeque<Parked<P::Message>>,
+    parked: VecDeque<ParkedMessage<P::Message>>,
     disk_work: DiskWork,
     /// Events that came due while the node was paused.
     backlog: Vec<(Sequence, Due<P>)>,
@@ -178,7 +178,7 @@ pub struct World<P: Process> {
     delivered: u64,
     queue: Queue<Due<P>>,
     network: Network,
-    nodes: Vec<Slot<P>>,
+    nodes: Vec<NodeSlot<P>>,
     /// The initial state of each node's process, for its first boot and for restarts after a crash.
     fresh: Arc<[P]>,
     disk_options: DiskOptions,
@@ -201,7 +201,7 @@ impl<P: Process> World<P> {
         observer: &mut dyn Observer<P>,
     ) -> Self {
         let fresh: Arc<[P]> = nodes.into_iter().collect();
-        let slots = fresh.iter().enumerate().map(|(node, process)| Slot {
+        let slots = fresh.iter().enumerate().map(|(node, process)| NodeSlot {
             process: Arc::new(process.clone()),
             disk: Arc::new(disk_options.new_disk()),
             is_up: true,

@@ -3,7 +3,7 @@
 use alloc::string::ToString;
 
 use crate::choice::{Choose, Probability, Stream};
-use crate::options::{LINKS, OptionSpec, Options, options};
+use crate::options::{LINKS, NamedOptions, OptionSpec, options};
 use crate::process::NodeId;
 use crate::sorted::{SortedMap, SortedSet};
 use crate::time::{Span, Time};

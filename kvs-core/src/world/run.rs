@@ -2,7 +2,7 @@
 
 use alloc::sync::Arc;
 
-use super::{DiskWork, Due, Envelope, Loss, Moment, Observer, Parked, Sequence, Slot, World, WorldEvent};
+use super::{DiskWork, Due, Envelope, Loss, Moment, NodeSlot, Observer, ParkedMessage, Sequence, World, WorldEvent};
 use crate::process::{Context, Effect, Event, EventOf, Leaves, NodeId, Process};
 use crate::time::Time;
 
@@ -130,14 +130,14 @@ impl<P: Process> World<P> {
                         Some(needs) if !slot.disk.admits(needs) => {
                             let id = self.queue.next_sequence();
                             let takes_all = leaves == Leaves::WhenWritten;
-                            slot.parked.push_back(Parked { id, needs, takes_all, envelope });
+                            slot.parked.push_back(ParkedMessage { id, needs, takes_all, envelope });
                             has_parked = true;
                         }
                         _ => self.dispatch(None, envelope, observer),
                     }
                 }
                 Effect::SetTimer { timer, after } => {
-                    let Slot { clock, timers, .. } = &mut self.nodes[node.index()];
+                    let NodeSlot { clock, timers, .. } = &mut self.nodes[node.index()];
                     let ticket = self.queue.push(self.now.time + clock.until(after), Due::Timer { node, timer });
                     match timers.iter_mut().find(|(set, _)| *set == timer) {
                         Some((_, old)) => {

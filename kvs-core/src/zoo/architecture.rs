@@ -16,7 +16,7 @@ use crate::consensus::rabia::RabiaOptions;
 use crate::consensus::raft::RaftOptions;
 use crate::consensus::vr::VrOptions;
 use crate::gossip::GossipConfig;
-use crate::options::{OptionSpec, Options};
+use crate::options::{NamedOptions, OptionSpec};
 use crate::process::NodeId;
 use crate::routing::view::ShardName;
 use crate::routing::{Retries, RoutingOptions};
@@ -84,8 +84,8 @@ pub enum StorageOptions {
 /// The options of a component, and their place in an architecture. None: the store does not have the component.
 pub(super) struct Component {
     pub(super) options: &'static [OptionSpec],
-    pub(super) get: fn(&Architecture) -> Option<&dyn Options>,
-    pub(super) get_mut: fn(&mut Architecture) -> Option<&mut dyn Options>,
+    pub(super) get: fn(&Architecture) -> Option<&dyn NamedOptions>,
+    pub(super) get_mut: fn(&mut Architecture) -> Option<&mut dyn NamedOptions>,
 }
 
 /// Makes a [`Component`] from the type of its options, and from the field and the pattern that find them.

@@ -9,7 +9,7 @@ use super::{Architecture, Claim, Fault, Guarantee};
 
 /// A difference between the guarantees of two architectures.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Change {
+pub enum ClaimChange {
     /// The guarantee is new.
     Gained(Guarantee),
     /// The guarantee is gone.
@@ -20,14 +20,14 @@ pub enum Change {
     Secured(Guarantee, Fault),
 }
 
-impl Change {
+impl ClaimChange {
     /// Whether the change is an improvement.
     pub fn is_gain(&self) -> bool {
         matches!(self, Self::Gained(_) | Self::Secured(..))
     }
 }
 
-impl fmt::Display for Change {
+impl fmt::Display for ClaimChange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Gained(guarantee) => write!(f, "now guaranteed: {}", guarantee.title()),
@@ -48,7 +48,7 @@ impl Architecture {
     }
 
     /// Returns how the guarantees change with the architecture `instead`. Leaves out guarantees that follow from another one.
-    pub fn changes_of_claims(&self, instead: &Self) -> Vec<Change> {
+    pub fn changes_of_claims(&self, instead: &Self) -> Vec<ClaimChange> {
         let (before, after) = (self.claims(), instead.claims());
         let of = |claims: &[Claim], guarantee| claims.iter().find(|claim| claim.guarantee == guarantee).cloned();
         let own = |architecture: &Self| architecture.own_claims().into_iter().map(|claim| claim.guarantee);
@@ -56,13 +56,13 @@ impl Architecture {
         let mut changes = Vec::new();
         for guarantee in named {
             match (of(&before, guarantee), of(&after, guarantee)) {
-                (None, Some(_)) => changes.push(Change::Gained(guarantee)),
-                (Some(_), None) => changes.push(Change::Lost(guarantee)),
+                (None, Some(_)) => changes.push(ClaimChange::Gained(guarantee)),
+                (Some(_), None) => changes.push(ClaimChange::Lost(guarantee)),
                 (Some(before), Some(after)) => {
                     let new = after.ended_by.difference(&before.ended_by);
                     let old = before.ended_by.difference(&after.ended_by);
-                    changes.extend(new.map(|fault| Change::Endangered(guarantee, *fault)));
-                    changes.extend(old.map(|fault| Change::Secured(guarantee, *fault)));
+                    changes.extend(new.map(|fault| ClaimChange::Endangered(guarantee, *fault)));
+                    changes.extend(old.map(|fault| ClaimChange::Secured(guarantee, *fault)));
                 }
                 (None, None) => {}
             }
@@ -70,13 +70,15 @@ impl Architecture {
         // Leave out what follows from a new guarantee.
         let new: SortedSet<Guarantee> = changes
             .iter()
-            .filter_map(|change| if let Change::Gained(guarantee) = change { Some(guarantee.implied()) } else { None })
+            .filter_map(
+                |change| if let ClaimChange::Gained(guarantee) = change { Some(guarantee.implied()) } else { None },
+            )
             .flatten()
             .copied()
             .collect();
         changes.retain(|change| match change {
-            Change::Gained(guarantee) | Change::Secured(guarantee, _) => !new.contains(guarantee),
-            Change::Lost(_) | Change::Endangered(..) => true,
+            ClaimChange::Gained(guarantee) | ClaimChange::Secured(guarantee, _) => !new.contains(guarantee),
+            ClaimChange::Lost(_) | ClaimChange::Endangered(..) => true,
         });
         changes
     }
@@ -101,23 +103,26 @@ mod tests {
     #[test]
     fn raft_adds_durability_to_a_single_server() {
         let changes = of("local").changes_of_claims(&of("raft"));
-        assert!(changes.contains(&Change::Secured(Guarantee::Durability, Fault::Crash)), "{changes:?}");
-        assert!(changes.iter().all(Change::is_gain), "{changes:?}");
+        assert!(changes.contains(&ClaimChange::Secured(Guarantee::Durability, Fault::Crash)), "{changes:?}");
+        assert!(changes.iter().all(ClaimChange::is_gain), "{changes:?}");
         let back = of("raft").changes_of_claims(&of("local"));
         assert_eq!(back.len(), changes.len());
-        assert!(!back.iter().any(Change::is_gain), "{back:?}");
+        assert!(!back.iter().any(ClaimChange::is_gain), "{back:?}");
     }
 
     #[test]
     fn implied_guarantees_are_not_listed() {
         let changes = of("replicated").changes_of_claims(&of("local"));
-        assert_eq!(changes, [Change::Gained(Guarantee::Linearizability), Change::Lost(Guarantee::Convergence)]);
+        assert_eq!(
+            changes,
+            [ClaimChange::Gained(Guarantee::Linearizability), ClaimChange::Lost(Guarantee::Convergence)]
+        );
     }
 
     #[test]
     fn gossip_trades_linearizability_for_convergence() {
         let changes = of("local").changes_of_claims(&of("replicated"));
-        assert!(changes.contains(&Change::Lost(Guarantee::Linearizability)), "{changes:?}");
-        assert!(changes.contains(&Change::Gained(Guarantee::Convergence)), "{changes:?}");
+        assert!(changes.contains(&ClaimChange::Lost(Guarantee::Linearizability)), "{changes:?}");
+        assert!(changes.contains(&ClaimChange::Gained(Guarantee::Convergence)), "{changes:?}");
     }
 }

@@ -19,7 +19,7 @@ pub use architecture::{Architecture, OrderingOptions, ReplicationOptions, Storag
 pub use catalog::StoreKind;
 pub use claims::{Claim, Fault, Guarantee};
 pub use components::StoreComponent;
-pub use difference::Change;
+pub use difference::ClaimChange;
 pub use error::OptionError;
 pub use names::Names;
 pub use options::{Once, options};

@@ -12,7 +12,7 @@ use crate::routing::hash::HashOf;
 use crate::routing::map::{Placement, ShardMap};
 use crate::routing::view::{Shard, ShardName, View};
 use crate::routing::{Retries, Router};
-use crate::server::program::{Cluster, Task};
+use crate::server::program::{ProgramCluster, Task};
 use crate::server::{
     Agreement, Client, Node, Program, ProgramServer, ReplicatedLog, Server, Store, TimestampServer, VersionedServer,
 };
@@ -46,7 +46,7 @@ impl Architecture {
         let service_program = self.service().map(|_| Program::of_services());
         let programs = self.servers - u32::from(service_program.is_some());
         let Task { workload, service, .. } = self.task;
-        let cluster = Cluster { servers: programs, first: self.first_number(), workload, service };
+        let cluster = ProgramCluster { servers: programs, first: self.first_number(), workload, service };
         let own = self.program.iter().flat_map(|program| (0..programs).map(move |_| program.clone()));
         own.chain(service_program).map(|program| Node::Program(ProgramServer::new(program, cluster))).collect()
     }

@@ -13,7 +13,7 @@ use crate::consensus::rabia::RabiaOptions;
 use crate::consensus::raft::{self, RaftOptions};
 use crate::consensus::vr::{self, VrOptions};
 use crate::gossip::{Certificates, GossipConfig};
-use crate::options::{CLUSTER, GOSSIP, Needs, OptionSpec, OptionValue, Options, Setting, choices};
+use crate::options::{CLUSTER, GOSSIP, NamedOptions, Needs, OptionSpec, OptionValue, Setting, choices};
 use crate::routing::RoutingOptions;
 use crate::routing::map::Placement;
 use crate::routing::ring::RingOptions;
@@ -37,8 +37,8 @@ const CLUSTERS: &[Component] = &[
     component!(Shards, sharding: Some(it) => it),
     Component {
         options: Task::OPTIONS,
-        get: |store| store.program.as_ref().map(|_| &store.task as &dyn Options),
-        get_mut: |store| store.program.as_ref().map(|_| &mut store.task as &mut dyn Options),
+        get: |store| store.program.as_ref().map(|_| &store.task as &dyn NamedOptions),
+        get_mut: |store| store.program.as_ref().map(|_| &mut store.task as &mut dyn NamedOptions),
     },
     component!(ShardingOptions, sharding: Some(Shards { options, .. }) => options),
     component!(MoveRules, sharding: Some(Shards { moves, .. }) => moves),
@@ -50,7 +50,7 @@ const CLUSTERS: &[Component] = &[
 const OTHERS: &[Component] = &[
     component!(Certificates, replication: ReplicationOptions::EpidemicGossip(GossipConfig { certificates, .. }) => certificates),
     component!(raft::Rules, ordering: OrderingOptions::Raft(RaftOptions { rules, .. }) => rules),
-    component!(paxos::Safety, ordering: OrderingOptions::MultiPaxos(PaxosConfig { safety, .. }) => safety),
+    component!(paxos::Rules, ordering: OrderingOptions::MultiPaxos(PaxosConfig { safety, .. }) => safety),
     component!(vr::Rules, ordering: OrderingOptions::Vr(VrOptions { rules, .. }) => rules),
     component!(KVStoreConfig, storage: StorageOptions::Smr(it) => it),
     component!(TransactionOptions, storage: StorageOptions::Transactions(it) => it),
@@ -215,7 +215,7 @@ impl Architecture {
     }
 }
 
-impl Options for Architecture {
+impl NamedOptions for Architecture {
     fn get(&self, option: &str) -> Option<OptionValue> {
         match option {
             "replicas" if self.sharding.is_none() && self.paxos().is_none() => {

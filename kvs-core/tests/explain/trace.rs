@@ -14,7 +14,7 @@ use kvs_core::process::NodeId;
 use kvs_core::routing::map::ShardMap;
 use kvs_core::server::{Message, Node};
 use kvs_core::sim::{History, Input, Operation, Recording, Replay, Sim};
-use kvs_core::storage::Storage;
+use kvs_core::storage::StorageRef;
 use kvs_core::time::Time;
 use kvs_core::transaction::{Answer, TransactionOp};
 use kvs_core::world::{Loss, Observer, Sequence, WorldEvent};
@@ -311,7 +311,7 @@ impl Trace {
     pub(crate) fn has_version(&self, node: NodeId, key: &Key, value: Option<&str>, at: Tick) -> bool {
         let state = self.state(node, at);
         let Some(server) = state.node.as_server().filter(|_| state.is_up) else { return false };
-        let Storage::Transactions(records) = server.storage() else { return false };
+        let StorageRef::Transactions(records) = server.storage() else { return false };
         let Some(record) = records.get(key) else { return false };
         let committed = |start: &u64| record.writes.values().any(|known| known == start);
         let mut values = record.values.iter().filter(|(start, _)| committed(start));

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use kvs_core::op::{KVSOperation, KVSResponse, Key, Outcome};
 use kvs_core::process::NodeId;
-use kvs_core::transaction::{Answer, Command, Timestamp, TransactionOp};
+use kvs_core::transaction::{Answer, ShardCommand, Timestamp, TransactionOp};
 use kvs_core::zoo::Guarantee;
 
 use super::judge::{Case, ensure};
@@ -372,7 +372,7 @@ pub(crate) fn check_missing_rule(case: &Case<'_>, option: &str) -> Result<(), St
         one.reads.iter().any(|read| is_old(read) && test(read))
     };
     let answers = trace.transaction_answers();
-    let commands: Vec<(&Command, &Answer)> = (answers.iter())
+    let commands: Vec<(&ShardCommand, &Answer)> = (answers.iter())
         .filter_map(|(op, answer)| match op {
             TransactionOp::Command(command) => Some((&**command, *answer)),
             _ => None,
@@ -414,7 +414,7 @@ pub(crate) fn check_missing_rule(case: &Case<'_>, option: &str) -> Result<(), St
         "keep-timestamps" => timestamps_began_again(case)?,
         "primary-first" => {
             let is_both = commands.iter().any(|(one, answer)| {
-                let is_committed = |(other, answer): &(&Command, &Answer)| {
+                let is_committed = |(other, answer): &(&ShardCommand, &Answer)| {
                     matches!(answer, Answer::Committed(_)) && other.start == one.start && other.key != one.key
                 };
                 **answer == Answer::RolledBack && commands.iter().any(is_committed)
@@ -423,7 +423,7 @@ pub(crate) fn check_missing_rule(case: &Case<'_>, option: &str) -> Result<(), St
         }
         "note-rollbacks" => {
             let is_late = commands.iter().enumerate().any(|(index, (one, answer))| {
-                let is_locked = |(other, answer): &(&Command, &Answer)| {
+                let is_locked = |(other, answer): &(&ShardCommand, &Answer)| {
                     **answer == Answer::Prewritten && (other.start, &other.key) == (one.start, &one.key)
                 };
                 **answer == Answer::RolledBack && commands[index..].iter().any(is_locked)

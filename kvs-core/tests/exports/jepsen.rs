@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use kvs_core::check::{self, Budget, Verdict, foreign};
 use kvs_core::command::{KVData, KVResult, KVStoreError};
-use kvs_core::explore::{Hunt, Life};
+use kvs_core::explore::{Hunt, RandomRun};
 use kvs_core::lattice::VectorClock;
 use kvs_core::op::{ClientId, KVOperation, KVSOperation, KVSResponse, Key, Outcome, RequestId, Value};
 use kvs_core::process::NodeId;
@@ -349,7 +349,7 @@ fn verdicts(
     let read =
         reader.read(text.as_bytes()).and_then(|()| reader.finish()).unwrap_or_else(|error| panic!("{error}\n{text}"));
     let (_, back) =
-        read.judge(&foreign::Options::default(), Budget::LIVE).unwrap_or_else(|error| panic!("{error}\n{text}"));
+        read.judge(&foreign::CheckOptions::default(), Budget::LIVE).unwrap_or_else(|error| panic!("{error}\n{text}"));
     fn word<T>(verdict: &Verdict<T>) -> &'static str {
         match verdict {
             Verdict::Holds => "holds",
@@ -399,7 +399,7 @@ fn exported_random_runs_get_the_same_verdict() {
         let hunt = Hunt::new(architecture);
         for seed in 0..30 {
             let mut nobody = ();
-            let mut life = Life::new(&hunt, seed, &mut nobody);
+            let mut life = RandomRun::new(&hunt, seed, &mut nobody);
             let _breach = life.faults();
             let (world, recording) = (life.runner().world(), life.runner().recording());
             let [own, back] = verdicts(&recording.architecture, world, life.runner().history(), recording.inputs());

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use kvs_core::process::NodeId;
-use kvs_core::sim::{Entry, Fate, Input, Trace, What, describe, export, summarize};
+use kvs_core::sim::{TraceEntry, Fate, Input, Trace, What, describe, export, summarize};
 use kvs_core::world::{Loss, Sequence};
 
 use super::{EVENTFUL, Run, lines, runs, said, written};
@@ -55,7 +55,7 @@ fn unescape(text: &str) -> String {
 
 /// An event of a node, with the event on another node that caused it, if any.
 struct Caused<'a> {
-    entry: &'a Entry,
+    entry: &'a TraceEntry,
     host: NodeId,
     cause: Option<usize>,
 }

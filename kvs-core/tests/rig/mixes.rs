@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use kvs_core::explore::{Faults, Hunt, Workload};
+use kvs_core::explore::{Faults, Hunt, RequestMix};
 use kvs_core::zoo::{Architecture, StoreKind};
 
 /// The kinds of fault in a run, its size, and what is checked.
@@ -39,12 +39,12 @@ impl Mix {
     }
 
     /// Returns the workload, with a random number of keys and steps in some mixes.
-    pub(crate) fn workload(self, pick: &mut impl FnMut(&[u32]) -> u32) -> Workload {
-        let usual = Workload::default();
+    pub(crate) fn workload(self, pick: &mut impl FnMut(&[u32]) -> u32) -> RequestMix {
+        let usual = RequestMix::default();
         match self {
             Self::Everything | Self::NoCrashes => usual,
-            Self::Large => Workload { keys: pick(&[3, 6, 12]), moves: pick(&[40, 80, 160]), ..usual },
-            Self::Races => Workload { keys: pick(&[1, 2, 4]), moves: pick(&[60, 120]), ..usual },
+            Self::Large => RequestMix { keys: pick(&[3, 6, 12]), moves: pick(&[40, 80, 160]), ..usual },
+            Self::Races => RequestMix { keys: pick(&[1, 2, 4]), moves: pick(&[60, 120]), ..usual },
         }
     }
 

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kvs_core::check::invariants::Violation;
 use kvs_core::check::is_stuck;
 use kvs_core::choice::{Choose, Purpose, Stream};
-use kvs_core::explore::{Breach, Finding, Hunt, Life, Workload};
+use kvs_core::explore::{Breach, Finding, Hunt, RandomRun, RequestMix};
 use kvs_core::process::NodeId;
 use kvs_core::server::Node;
 use kvs_core::sim::schedule::Schedule;
@@ -287,7 +287,7 @@ pub(crate) fn simulate(
     seed: u64,
     fixed: &[(&str, &str)],
     mix: Mix,
-    requests: fn(Workload) -> Workload,
+    requests: fn(RequestMix) -> RequestMix,
     sights: &mut Sights,
 ) -> Result<(), Box<Finding>> {
     // Use another random stream than the faults. Otherwise, options and faults would be correlated: for example, links would be cut only in
@@ -304,7 +304,7 @@ pub(crate) fn simulate(
 
 /// Simulates the run of this seed.
 pub(crate) fn simulate_hunt(hunt: &Hunt, seed: u64, mix: Mix, sights: &mut Sights) -> Result<(), Box<Finding>> {
-    let mut life = Life::new(hunt, seed, sights);
+    let mut life = RandomRun::new(hunt, seed, sights);
     let mut outcome = life.faults().and_then(|()| life.peace());
     if hunt.judges_liveness {
         outcome = outcome.and_then(|()| check_after_recovery(&life));
@@ -317,7 +317,7 @@ pub(crate) fn simulate_hunt(hunt: &Hunt, seed: u64, mix: Mix, sights: &mut Sight
 }
 
 /// Checks what must hold after the phase without faults.
-fn check_after_recovery(life: &Life<'_>) -> Result<(), Breach> {
+fn check_after_recovery(life: &RandomRun<'_>) -> Result<(), Breach> {
     let broken = |id, what: String| {
         let time = life.runner().now();
         Err(Breach::Invariant(Violation { id, time, node: NodeId(0), what }))

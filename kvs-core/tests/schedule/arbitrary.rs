@@ -6,7 +6,7 @@ use kvs_core::choice::Probability;
 use kvs_core::op::{KVOperation, KVSOperation, Key, Value};
 use kvs_core::process::NodeId;
 use kvs_core::server::{Call, Message, OpenTraffic, Timer, Traffic, Watch};
-use kvs_core::sim::schedule::{Answer, Expected, Front, Level, Line, Schedule, Statement};
+use kvs_core::sim::schedule::{ChallengeSpec, Expected, Front, Line, QuizAnswer, Schedule, Statement};
 use kvs_core::sim::{Input, Links, Pattern, Real, SLOWEST, SPEEDS};
 use kvs_core::time::{Span, Time};
 use kvs_core::version::{Generation, Version, Versioned};
@@ -226,11 +226,11 @@ fn statement(servers: u32, clients: u32) -> impl Strategy<Value = Statement> {
 }
 
 /// The answers to a question, exactly one of which is right.
-fn answers() -> impl Strategy<Value = Vec<Answer>> {
+fn answers() -> impl Strategy<Value = Vec<QuizAnswer>> {
     let answers = proptest::collection::vec((text(), text()), 2..5);
     (answers, any::<Index>()).prop_map(|(answers, right)| {
         let right = right.index(answers.len());
-        let answer = |(place, (text, why))| Answer { text, why, is_right: place == right };
+        let answer = |(place, (text, why))| QuizAnswer { text, why, is_right: place == right };
         answers.into_iter().enumerate().map(answer).collect()
     })
 }
@@ -294,11 +294,11 @@ fn front(architecture: &Architecture) -> impl Strategy<Value = Front> + use<> {
     let words = proptest::option::of(text()).boxed();
     let goals: Vec<Guarantee> = architecture.claims().into_iter().map(|claim| claim.guarantee).collect();
     let options = changeable_switches(architecture);
-    let level = (any::<Index>(), any::<Index>(), 0..=Level::PAR_MAX, answers());
+    let level = (any::<Index>(), any::<Index>(), 0..=ChallengeSpec::PAR_MAX, answers());
     let texts = (words.clone(), words.clone(), words.clone(), words);
     (texts, proptest::option::of(level)).prop_map(move |((title, about, rule, try_next), level)| {
         let level = level.filter(|_| !goals.is_empty() && !options.is_empty());
-        let level = level.map(|(goal, option, par, rules)| Level {
+        let level = level.map(|(goal, option, par, rules)| ChallengeSpec {
             goal: *goal.get(&goals),
             par,
             option: option.get(&options).clone(),

@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 
 use kvs_core::check::linearizable::Linearizability;
-use kvs_core::check::model::{Store, StoreOp};
+use kvs_core::check::model::{StoreModel, StoreOp};
 use kvs_core::check::{Budget, Verdict};
 
 use super::histories::{Event, Op};
 
 /// Runs our checker, which supports any number of keys. Returns None if the history is undecided.
 pub(crate) fn ours(history: &[Event], budget: Budget) -> Option<bool> {
-    let mut check = Linearizability::new(Store { has_one_key: true });
+    let mut check = Linearizability::new(StoreModel { has_one_key: true });
     // The initial value 0 stands for none.
     let value = |value: u32| (value != 0).then_some(value.into());
     let mut open = BTreeMap::new();

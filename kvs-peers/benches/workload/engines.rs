@@ -3,8 +3,8 @@
 use kvs_core::disk::{Disk, Honesty};
 use kvs_core::op::{Key, Value};
 use kvs_core::storage::engine::{
-    EmbeddedDbOptions, Engine, EngineOptions, Expected, FlatFileMode, FlatFileOptions, KeyRange, Life, LineFormat,
-    Storage as _,
+    EmbeddedDbOptions, Engine, EngineOptions, ExpectedVersion, FlatFileMode, FlatFileOptions, KeyRange, Life,
+    LineFormat, Storage as _,
 };
 
 /// The number of keys that are put, read and scanned per iteration.
@@ -49,7 +49,7 @@ impl Kept {
         for turn in 0..KEYS {
             let number = shuffled(turn);
             let value = Value::new(&format!("{number:0100}")).expect("short");
-            self.engine.put(&mut self.disk, &key(number), &value, Expected::ABSENT).expect("it is new");
+            self.engine.put(&mut self.disk, &key(number), &value, ExpectedVersion::ABSENT).expect("it is new");
             self.disk.reach_medium(self.disk.last_write());
         }
     }

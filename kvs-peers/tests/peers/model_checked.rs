@@ -10,7 +10,7 @@ use std::time::Instant;
 use crate::models::paxos::{Agreeing, Chosen, Decided, Left};
 use crate::models::rabia::Slot;
 use crate::models::{Core, Verdict, all, ours, theirs};
-use kvs_core::consensus::paxos::{Adopts, Safety};
+use kvs_core::consensus::paxos::{Adopts, Rules};
 use kvs_core::consensus::rabia::{AgreeOn, Coin, RabiaOptions, WithoutMajority};
 use kvs_core::quorum::Counted;
 
@@ -55,7 +55,7 @@ const BOTH: Left = Left { elections: [1, 1], duplicates: 0, crashes: 0 };
 /// A second proposer takes over at any moment, while the first one is working or after it has crashed.
 #[test]
 fn chosen_commands_survive_a_new_leader() {
-    let safety = Safety::default;
+    let safety = Rules::default;
     holds("L2 takes over, votes are lost", &Agreeing::while_l1_leads(safety(), L2).without_votes(), 700);
     holds("L1 is gone", &Agreeing::after_l1_has_crashed(safety(), L2, false), 100);
     holds("five acceptors, votes are lost", &Agreeing::while_l1_leads_many(2, safety(), L2).without_votes(), 30_000);
@@ -65,19 +65,19 @@ fn chosen_commands_survive_a_new_leader() {
 /// This model is not reduced.
 #[test]
 fn chosen_commands_survive_delayed_votes() {
-    holds("L2 takes over", &Agreeing::while_l1_leads(Safety::default(), L2), 100_000);
+    holds("L2 takes over", &Agreeing::while_l1_leads(Rules::default(), L2), 100_000);
 }
 
 /// Only one acceptor has received L1's proposal, and L1 has forgotten it in a crash. Then both proposers campaign.
 #[test]
 fn chosen_commands_survive_two_candidates() {
-    holds("both elect", &Agreeing::after_l1_has_crashed(Safety::default(), BOTH, true).reduced(), 60_000);
+    holds("both elect", &Agreeing::after_l1_has_crashed(Rules::default(), BOTH, true).reduced(), 60_000);
 }
 
 /// L1 is preempted, whether it learns of that or not, and campaigns again.
 #[test]
 fn chosen_commands_survive_a_preempted_leader_that_campaigns_again() {
-    holds("L1 leads, and both elect", &Agreeing::while_l1_leads(Safety::default(), BOTH).reduced(), 150_000);
+    holds("L1 leads, and both elect", &Agreeing::while_l1_leads(Rules::default(), BOTH).reduced(), 150_000);
 }
 
 /// Returns all possible sets of chosen commands, each with the decisions that may be announced, and the number of states.
@@ -93,17 +93,17 @@ fn outcomes(model: &Agreeing) -> (BTreeMap<Chosen, BTreeSet<Decided>>, u64) {
 /// The reduced models have the same outcomes as the full ones.
 #[test]
 fn reduced_models_have_the_same_outcomes() {
-    let takes_over = Agreeing::while_l1_leads(Safety::default(), L2);
+    let takes_over = Agreeing::while_l1_leads(Rules::default(), L2);
     compare_with_reduced("L2 takes over, votes are lost", &takes_over.clone().without_votes());
     compare_with_reduced("L2 takes over", &takes_over);
-    compare_with_reduced("an old vote", &Agreeing::after_l1_has_crashed(Safety::default(), L1, true));
+    compare_with_reduced("an old vote", &Agreeing::after_l1_has_crashed(Rules::default(), L1, true));
 }
 
 /// The reduction leaves 65,975 of 1,660,241 states.
 #[test]
 #[ignore = "takes a minute and 1 GB: cargo test -p kvs-peers model_checked -- --ignored"]
 fn reduced_model_of_two_candidates_has_the_same_outcomes() {
-    compare_with_reduced("both elect, votes are lost", &Agreeing::after_l1_has_crashed(Safety::default(), BOTH, false));
+    compare_with_reduced("both elect, votes are lost", &Agreeing::after_l1_has_crashed(Rules::default(), BOTH, false));
 }
 
 fn compare_with_reduced(name: &str, model: &Agreeing) {
@@ -117,23 +117,23 @@ fn compare_with_reduced(name: &str, model: &Agreeing) {
 #[test]
 fn duplicate_votes_count_once() {
     let left = Left { elections: [0, 0], duplicates: 1, crashes: 0 };
-    let unsafe_rules = Safety { counted: Counted::Messages, ..Safety::default() };
-    holds("a duplicate", &Agreeing::while_l1_leads(Safety::default(), left), 30);
-    let taken_over = Agreeing::while_l1_leads(Safety::default(), Left { elections: [0, 1], ..left });
+    let unsafe_rules = Rules { counted: Counted::Messages, ..Rules::default() };
+    holds("a duplicate", &Agreeing::while_l1_leads(Rules::default(), left), 30);
+    let taken_over = Agreeing::while_l1_leads(Rules::default(), Left { elections: [0, 1], ..left });
     holds("a duplicate, and L2 takes over", &taken_over.without_votes(), 9_000);
     breaks("a duplicate counts", &Agreeing::while_l1_leads(unsafe_rules, left), &["decided but not chosen"]);
 }
 
 #[test]
 fn votes_count_only_in_their_own_ballot() {
-    let unsafe_rules = Safety { votes_by_ballot: false, ..Safety::default() };
-    holds("an old vote", &Agreeing::after_l1_has_crashed(Safety::default(), L1, true), 100);
+    let unsafe_rules = Rules { votes_by_ballot: false, ..Rules::default() };
+    holds("an old vote", &Agreeing::after_l1_has_crashed(Rules::default(), L1, true), 100);
     breaks("an old vote counts", &Agreeing::after_l1_has_crashed(unsafe_rules, L1, true), &["decided but not chosen"]);
 }
 
 #[test]
 fn new_leader_adopts_the_command_with_the_highest_ballot() {
-    let unsafe_rules = Safety { adopts: Adopts::Any, ..Safety::default() };
+    let unsafe_rules = Rules { adopts: Adopts::Any, ..Rules::default() };
     both_break(
         "any command is adopted",
         &Agreeing::after_l1_has_crashed(unsafe_rules, BOTH, false),
@@ -143,8 +143,8 @@ fn new_leader_adopts_the_command_with_the_highest_ballot() {
 
 #[test]
 fn ballots_are_never_reused() {
-    let unsafe_rules = Safety { ballots_persist: false, ..Safety::default() };
-    holds("L1 comes back", &Agreeing::after_l1_has_crashed(Safety::default(), L1, false), 100);
+    let unsafe_rules = Rules { ballots_persist: false, ..Rules::default() };
+    holds("L1 comes back", &Agreeing::after_l1_has_crashed(Rules::default(), L1, false), 100);
     both_break(
         "a ballot is used twice",
         &Agreeing::after_l1_has_crashed(unsafe_rules, L1, false),
@@ -155,8 +155,8 @@ fn ballots_are_never_reused() {
 #[test]
 fn acceptors_persist_their_votes() {
     let left = Left { crashes: 1, ..L2 };
-    let unsafe_rules = Safety { acceptors_persist: false, ..Safety::default() };
-    holds("an acceptor crashes", &Agreeing::while_l1_leads(Safety::default(), left).without_votes(), 1_000);
+    let unsafe_rules = Rules { acceptors_persist: false, ..Rules::default() };
+    holds("an acceptor crashes", &Agreeing::while_l1_leads(Rules::default(), left).without_votes(), 1_000);
     both_break(
         "an acceptor forgets",
         &Agreeing::while_l1_leads(unsafe_rules, left),

@@ -3,11 +3,11 @@
 use adya::sim::{self, Isolation, SimOpts};
 use adya::{Opts, Valid, Workload};
 use kvs_core::check::foreign::{ModelName, Reader};
-use kvs_core::check::transactions::Level;
+use kvs_core::check::transactions::IsolationLevel;
 use kvs_core::check::{Budget, Verdict};
 
 /// Returns the weakest level that a history of lists breaks. None if it breaks none.
-fn broken(text: &str) -> Option<Level> {
+fn broken(text: &str) -> Option<IsolationLevel> {
     let mut reader = Reader::default();
     reader.read(text.as_bytes()).expect("it is a history");
     let history = reader.finish().expect("it is complete");
@@ -22,10 +22,10 @@ fn broken(text: &str) -> Option<Level> {
 #[test]
 fn levels_of_simulated_databases_agree() {
     let levels = [
-        (Level::ReadCommitted, "read-committed"),
-        (Level::Snapshot, "snapshot-isolation"),
-        (Level::Serializable, "serializable"),
-        (Level::StrictSerializable, "strict-serializable"),
+        (IsolationLevel::ReadCommitted, "read-committed"),
+        (IsolationLevel::Snapshot, "snapshot-isolation"),
+        (IsolationLevel::Serializable, "serializable"),
+        (IsolationLevel::StrictSerializable, "strict-serializable"),
     ];
     let mut seen = Vec::new();
     for isolation in [

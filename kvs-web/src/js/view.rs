@@ -12,34 +12,34 @@ use kvs_web::model::inspect::{self, Tree};
 use kvs_web::model::player::{Changes, Player};
 
 #[derive(Serialize)]
-pub(super) struct State {
+pub(super) struct JsState {
     exhibit: &'static str,
     /// As text, because a JavaScript number can't hold every seed.
     seed: String,
     now: f64,
-    nodes: Vec<Node>,
+    nodes: Vec<JsNode>,
     messages: Vec<Message>,
     cuts: Vec<(String, String)>,
 }
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-struct Node {
+struct JsNode {
     name: String,
     is_server: bool,
     is_up: bool,
     is_paused: bool,
-    state: Part,
+    state: JsPart,
 }
 
 #[derive(Serialize)]
-struct Part {
+struct JsPart {
     label: String,
     value: String,
-    children: Vec<Part>,
+    children: Vec<JsPart>,
 }
 
-impl From<Tree> for Part {
+impl From<Tree> for JsPart {
     fn from(Tree { label, value, children }: Tree) -> Self {
         Self { label, value, children: children.into_iter().map(Self::from).collect() }
     }
@@ -57,10 +57,10 @@ struct Message {
     due: Option<f64>,
 }
 
-pub(super) fn state(player: &Player) -> State {
+pub(super) fn state(player: &Player) -> JsState {
     let (world, architecture, names) = (player.world(), player.architecture(), player.names());
     let name = |node: NodeId| names.name(node).to_owned();
-    let nodes = world.node_ids().map(|node| Node {
+    let nodes = world.node_ids().map(|node| JsNode {
         name: name(node),
         is_server: architecture.is_server(node),
         is_up: world.is_up(node),
@@ -85,7 +85,7 @@ pub(super) fn state(player: &Player) -> State {
     });
     let pairs = world.node_ids().flat_map(|from| world.node_ids().map(move |to| (from, to)));
     let cuts = pairs.filter(|(from, to)| world.is_cut(*from, *to)).map(|(from, to)| (name(from), name(to)));
-    State {
+    JsState {
         exhibit: catalog::exhibit_of(architecture.kind).name,
         seed: player.recording().seed.to_string(),
         now: ms(player.now()),
@@ -97,7 +97,7 @@ pub(super) fn state(player: &Player) -> State {
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct Judgement {
+pub(super) struct JsJudgement {
     guarantee: String,
     is_claimed: bool,
     ended_by: Vec<String>,
@@ -108,7 +108,7 @@ pub(super) struct Judgement {
 }
 
 /// Judges each guarantee. Returns nothing if the run is so long that its beginning is no longer kept.
-pub(super) fn verdicts(player: &Player) -> Vec<Judgement> {
+pub(super) fn verdicts(player: &Player) -> Vec<JsJudgement> {
     let run = player.run();
     let judgements = run.map(|run| Judge::new(player.architecture()).judge(&run, Budget::LIVE)).unwrap_or_default();
     let items = judgements.into_iter().map(|judgement| {
@@ -117,7 +117,7 @@ pub(super) fn verdicts(player: &Player) -> Vec<Judgement> {
             Verdict::Broken(proof) => ("broken", Some(proof.what.clone()), proof.operations.clone()),
             Verdict::Undecided(why) => ("undecided", Some(why.to_string()), Vec::new()),
         };
-        Judgement {
+        JsJudgement {
             guarantee: judgement.guarantee.name(),
             is_claimed: judgement.claim.is_some(),
             ended_by: judgement.ended_by.iter().map(ToString::to_string).collect(),
@@ -131,19 +131,19 @@ pub(super) fn verdicts(player: &Player) -> Vec<Judgement> {
 }
 
 #[derive(Serialize)]
-pub(super) struct Entry {
+pub(super) struct JsEntry {
     time: f64,
     words: String,
 }
 
 /// The trace entries from number `from` up to the present.
-pub(super) fn entries(player: &Player, from: usize) -> Vec<Entry> {
+pub(super) fn entries(player: &Player, from: usize) -> Vec<JsEntry> {
     let new = player.entries_from(from).iter();
-    new.filter_map(|entry| Some(Entry { time: ms(entry.time), words: describe(entry, player.names())? })).collect()
+    new.filter_map(|entry| Some(JsEntry { time: ms(entry.time), words: describe(entry, player.names())? })).collect()
 }
 
 #[derive(Serialize)]
-pub(super) struct Operation {
+pub(super) struct JsOperation {
     client: String,
     operation: String,
     called: f64,
@@ -151,13 +151,13 @@ pub(super) struct Operation {
     outcome: Option<String>,
 }
 
-pub(super) fn operations(player: &Player) -> Vec<Operation> {
+pub(super) fn operations(player: &Player) -> Vec<JsOperation> {
     let now = player.now();
     let called =
         player.history().numbered().map(|(_, operation)| operation).filter(|operation| operation.called <= now);
     let items = called.map(|operation| {
         let ended = operation.ended.as_ref().filter(|ended| ended.at <= now);
-        Operation {
+        JsOperation {
             client: player.names().name(operation.client()).to_owned(),
             operation: operation.op().to_string(),
             called: ms(operation.called),
@@ -171,7 +171,7 @@ pub(super) fn operations(player: &Player) -> Vec<Operation> {
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 #[expect(clippy::struct_excessive_bools, reason = "one flag per kind of change")]
-pub(super) struct Change {
+pub(super) struct JsChange {
     now: f64,
     time: bool,
     playback: bool,
@@ -179,12 +179,21 @@ pub(super) struct Change {
     run: bool,
     broken: bool,
     is_playing: bool,
-    happened: Vec<Entry>,
+    happened: Vec<JsEntry>,
 }
 
 /// Builds the change passed to listeners. `reported` is the number of trace entries they already have.
-pub(super) fn change(player: &Player, changes: Changes, reported: usize) -> Change {
+pub(super) fn change(player: &Player, changes: Changes, reported: usize) -> JsChange {
     let Changes { time, playback, recording, run, broken } = changes;
     let happened = if time { entries(player, reported) } else { Vec::new() };
-    Change { now: ms(player.now()), time, playback, recording, run, broken, is_playing: player.is_playing(), happened }
+    JsChange {
+        now: ms(player.now()),
+        time,
+        playback,
+        recording,
+        run,
+        broken,
+        is_playing: player.is_playing(),
+        happened,
+    }
 }

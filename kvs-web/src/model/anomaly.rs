@@ -8,7 +8,7 @@ use kvs_core::check::{Anomaly, AnomalyKind};
 use kvs_core::time::Time;
 use serde::{Deserialize, Serialize};
 
-use crate::model::picture::scene::{Spotlight, Tone};
+use crate::model::picture::scene::{LegRole, Spotlight};
 use crate::model::player::Player;
 use crate::model::share;
 
@@ -39,7 +39,7 @@ pub struct Explained {
     /// The messages that explain it, for the picture.
     pub spotlight: Option<Spotlight>,
     /// The tone and label of each of these messages.
-    pub legs: Vec<(Tone, String)>,
+    pub legs: Vec<(LegRole, String)>,
     /// Whether the run is too long to explain it at once. The page reserves room for the sentences that follow.
     pub is_long: bool,
     /// Whether a worker is to complete this explanation.
@@ -95,11 +95,11 @@ impl Explained {
         let name = |node| player.names().name(node);
         let legs = spotlight.legs.iter().enumerate().map(|(place, leg)| {
             let what = match leg.tone {
-                Tone::Missing => "missing",
-                Tone::Fine if place == 0 => "request",
-                Tone::Fine => "sent on",
-                Tone::Wrong if anomaly.kind == AnomalyKind::WrongAnswer => "wrong answer",
-                Tone::Wrong => "“saved”",
+                LegRole::Missing => "missing",
+                LegRole::Fine if place == 0 => "request",
+                LegRole::Fine => "sent on",
+                LegRole::Wrong if anomaly.kind == AnomalyKind::WrongAnswer => "wrong answer",
+                LegRole::Wrong => "“saved”",
             };
             (leg.tone, format!("{} → {}: {what}", name(leg.from), name(leg.to)))
         });

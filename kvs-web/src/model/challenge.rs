@@ -1,7 +1,7 @@
 //! The state of a challenge: whether the user has broken the guarantee, with how many faults, and which missing rule was guessed.
 
 use kvs_core::check::{Attempt, Budget, Judge, Standing};
-use kvs_core::sim::schedule::{Level, Schedule};
+use kvs_core::sim::schedule::{ChallengeSpec, Schedule};
 use kvs_core::sim::{FaultKind, Recording};
 use kvs_core::time::Time;
 use kvs_core::zoo::Architecture;
@@ -9,7 +9,7 @@ use kvs_core::zoo::Architecture;
 use crate::model::lessons::LessonText;
 use crate::model::player::Player;
 use crate::model::progress::LevelMark;
-use crate::model::work::Judgement;
+use crate::model::work::Verdicts;
 use crate::model::work::check::AT_ONCE_MAX;
 
 /// A challenge and the user's progress in it.
@@ -17,7 +17,7 @@ pub struct Challenge {
     /// The file that defines it.
     pub text: &'static LessonText,
     /// The goal: the guarantee to break, the fewest faults known to break it, and the rules to choose from.
-    pub level: Level,
+    pub level: ChallengeSpec,
     broken: Architecture,
     seed: u64,
     whole: Architecture,
@@ -44,7 +44,7 @@ pub struct Won {
 
 /// An action in a challenge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Step {
+pub enum ChallengeStep {
     /// Guess which rule is missing, by its position.
     Guess(usize),
     /// Replay the run with the rule on.
@@ -117,7 +117,7 @@ impl Challenge {
 
     /// Uses the web worker's verdict on a run that is too long for [`judge_present`](Self::judge_present). Returns true if the run has just
     /// broken the guarantee.
-    pub fn apply_judgement(&mut self, player: &Player, judgement: &Judgement) -> bool {
+    pub fn apply_judgement(&mut self, player: &Player, judgement: &Verdicts) -> bool {
         let scene = self.scene(player);
         let standing = judgement.checked.of(self.level.goal).filter(|_| judgement.is_about(player));
         let (Some(standing), Scene::Broken | Scene::Whole) = (standing, scene) else { return false };

@@ -6,7 +6,7 @@ use kvs_core::server::{
     COPIES_POSSIBLE, FIRST_COPY, IN_ANOTHER_LIFE, MAY_HAVE_ARRIVED, MAY_STILL_ARRIVE, Message, NEVER_LEFT, NEVER_THERE,
     OVERWRITES, PUT_ON_TOP, RETRIED, TAKEN_FOR_SUCCESS,
 };
-use kvs_core::sim::{Entry, Operation, What};
+use kvs_core::sim::{Operation, TraceEntry, What};
 use kvs_core::version::Version;
 
 use crate::model::player::Player;
@@ -20,7 +20,7 @@ pub fn thoughts(player: &Player, operation: &Operation) -> Option<String> {
 }
 
 /// The marks that the client made in the trace between the operation's call and its return, in order.
-pub fn marks_of(trace: &[Entry], operation: &Operation) -> Vec<Mark> {
+pub fn marks_of(trace: &[TraceEntry], operation: &Operation) -> Vec<Mark> {
     let (id, client) = (operation.id, operation.client());
     let start = trace.partition_point(|entry| entry.time < operation.called);
     let is_call =

@@ -36,7 +36,7 @@ pub struct Dare {
 
 /// The state of the dare.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Stage {
+pub enum DareStage {
     /// C1 writes.
     Writing,
     /// It is the user's turn.
@@ -70,19 +70,19 @@ impl Dare {
     }
 
     /// Returns the state of the dare at the player's present.
-    pub fn stage(&self, player: &Player) -> Stage {
+    pub fn stage(&self, player: &Player) -> DareStage {
         let now = player.now();
         let last = player.last_operation_of(reader(player));
         let last = last.map(|operation| operation.ended.as_ref().filter(|ended| ended.at <= now));
         match last {
             // "Rewind to just before" goes to the microsecond before the user's first move. From there, it is the user's turn again.
-            None if player.now() + Span::from_us(1) < self.acknowledged => Stage::Writing,
-            None => Stage::Open,
-            Some(None) => Stage::Reading,
+            None if player.now() + Span::from_us(1) < self.acknowledged => DareStage::Writing,
+            None => DareStage::Open,
+            Some(None) => DareStage::Reading,
             Some(Some(ended)) => match &ended.outcome {
-                Outcome::Ok(KVSResponse::GetResult { values, .. }) if values.is_empty() => Stage::Missed,
-                Outcome::Ok(_) => Stage::Found,
-                _ => Stage::Silent,
+                Outcome::Ok(KVSResponse::GetResult { values, .. }) if values.is_empty() => DareStage::Missed,
+                Outcome::Ok(_) => DareStage::Found,
+                _ => DareStage::Silent,
             },
         }
     }
@@ -101,7 +101,7 @@ impl Dare {
 
     /// Whether C2 waits for a reply.
     pub fn is_reading(&self, player: &Player) -> bool {
-        self.stage(player) == Stage::Reading
+        self.stage(player) == DareStage::Reading
     }
 }
 
@@ -114,26 +114,26 @@ fn reader(player: &Player) -> NodeId {
 mod tests {
     use super::*;
 
-    fn played(moves: &str) -> (Stage, Player) {
+    fn played(moves: &str) -> (DareStage, Player) {
         let dare = Dare::new().expect("it begins");
         let mut player = dare.player();
         player.set_stops(true);
         assert_eq!(
             (dare.stage(&player), dare.waits_in(&player)),
-            (Stage::Writing, Some(dare.acknowledged.since(Time::ZERO)))
+            (DareStage::Writing, Some(dare.acknowledged.since(Time::ZERO)))
         );
         let _changes = player.apply(Command::Seek(dare.acknowledged)).expect("an instant");
-        assert_eq!((dare.stage(&player), dare.waits_in(&player)), (Stage::Open, Some(Span::ZERO)));
+        assert_eq!((dare.stage(&player), dare.waits_in(&player)), (DareStage::Open, Some(Span::ZERO)));
         let _changes = player.apply(script::command(&player, moves).expect("moves")).expect("they are done");
         (dare.stage(&player), player)
     }
 
     #[test]
     fn only_cutting_the_link_to_r2_causes_a_stale_read() {
-        assert_eq!(played("C2: get x; run 300ms").0, Stage::Found);
-        assert_eq!(played("cut R1 | R3; C2: get x; run 300ms").0, Stage::Found);
-        assert_eq!(played("cut R1 | R2; C2: get x; run 10ms").0, Stage::Reading);
-        assert_eq!(played("cut R1 | R2; C2: get x; run 300ms").0, Stage::Missed);
+        assert_eq!(played("C2: get x; run 300ms").0, DareStage::Found);
+        assert_eq!(played("cut R1 | R3; C2: get x; run 300ms").0, DareStage::Found);
+        assert_eq!(played("cut R1 | R2; C2: get x; run 10ms").0, DareStage::Reading);
+        assert_eq!(played("cut R1 | R2; C2: get x; run 300ms").0, DareStage::Missed);
     }
 
     #[test]
@@ -149,6 +149,6 @@ mod tests {
         assert!(explained.twin.is_some());
         let before = player.before_broken().expect("it is broken");
         let _changes = player.apply(Command::Seek(before)).expect("an instant");
-        assert_eq!(Dare::new().expect("it begins").stage(&player), Stage::Open);
+        assert_eq!(Dare::new().expect("it begins").stage(&player), DareStage::Open);
     }
 }

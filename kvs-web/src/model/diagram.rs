@@ -3,7 +3,7 @@
 use kvs_core::op::{KVSOperation, Outcome};
 use kvs_core::process::NodeId;
 use kvs_core::server::Message;
-use kvs_core::sim::{Entry, Input, Operation, What, summarize};
+use kvs_core::sim::{Input, Operation, TraceEntry, What, summarize};
 use kvs_core::sorted::{self, SortedMap, SortedSet};
 use kvs_core::time::Time;
 use kvs_core::transaction::TransactionOp;
@@ -15,7 +15,7 @@ use crate::model::player::{Player, is_on_a_link};
 
 /// The content of the diagram.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Mode {
+pub enum DiagramMode {
     /// Client operations only.
     Calls,
     /// All nodes and messages.
@@ -112,7 +112,7 @@ fn round_step(least: u64) -> u64 {
 
 /// The row of a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Row {
+pub struct NodeRow {
     /// The node.
     pub node: NodeId,
     /// The node's name.
@@ -176,7 +176,7 @@ pub struct Arrow {
     /// When it arrived or was lost; when it is due if it is in flight.
     pub end: Time,
     /// Whether it arrived.
-    pub fate: Fate,
+    pub fate: ArrowEnd,
     /// The CSS class of its kind.
     pub class: &'static str,
     /// Its kind, sender, receiver and content.
@@ -185,7 +185,7 @@ pub struct Arrow {
 
 /// The outcome of sending a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Fate {
+pub enum ArrowEnd {
     /// It arrived.
     Arrived,
     /// It was lost.
@@ -225,8 +225,8 @@ pub struct Cut {
 /// The rows, and everything drawn on them.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Diagram {
-    /// Servers, then clients; only clients in [`Mode::Calls`].
-    pub rows: Vec<Row>,
+    /// Servers, then clients; only clients in [`DiagramMode::Calls`].
+    pub rows: Vec<NodeRow>,
     /// Transactions, which contain several operations.
     pub brackets: Vec<Bracket>,
     /// Client operations that are drawn one by one.
@@ -254,14 +254,14 @@ const FINE: u64 = 1_000;
 
 impl Diagram {
     /// Computes the diagram for a time range. The operations in `pointed` are always drawn one by one.
-    pub fn new(player: &Player, mode: Mode, window: Window, pointed: &[usize]) -> Self {
+    pub fn new(player: &Player, mode: DiagramMode, window: Window, pointed: &[usize]) -> Self {
         let architecture = player.architecture();
-        let row = |node: NodeId, is_client| Row { node, name: player.names().name(node).into(), is_client };
+        let row = |node: NodeId, is_client| NodeRow { node, name: player.names().name(node).into(), is_client };
         let servers = architecture.server_ids().map(|node| row(node, false));
         let clients = architecture.client_ids().map(|node| row(node, true));
-        let rows: Vec<Row> = match mode {
-            Mode::Calls => clients.collect(),
-            Mode::Messages => servers.chain(clients).collect(),
+        let rows: Vec<NodeRow> = match mode {
+            DiagramMode::Calls => clients.collect(),
+            DiagramMode::Messages => servers.chain(clients).collect(),
         };
         let place: SortedMap<NodeId, usize> = rows.iter().enumerate().map(|(place, row)| (row.node, place)).collect();
         let mut bars = bars(player, window, &place);
@@ -271,8 +271,8 @@ impl Diagram {
         }
         let brackets = brackets(player, window, &place);
         let mut diagram = Self { brackets, bars, crowds, rows, ..Self::default() };
-        if mode == Mode::Messages {
-            let mut story = Story::new(window, &place, player.names(), player.horizon());
+        if mode == DiagramMode::Messages {
+            let mut story = TraceReader::new(window, &place, player.names(), player.horizon());
             let entries = player.whole_trace();
             // A crash, pause or cut before the first kept entry may still last.
             let first = entries.first().filter(|_| player.first_entry() > 0).map_or(Time::ZERO, |entry| entry.time);
@@ -362,25 +362,25 @@ fn crowds(bars: &mut Vec<Bar>, window: Window, pointed: &[usize]) -> Vec<Crowd> 
 
 /// A message that may be drawn.
 #[derive(Clone)]
-struct Flight<'a> {
+struct TracedMessage<'a> {
     id: Sequence,
     way: (NodeId, NodeId),
     rows: (usize, usize),
     sent: Time,
     end: Time,
-    fate: Fate,
+    fate: ArrowEnd,
     message: &'a Message,
 }
 
 /// Collects messages, downtimes and cuts from the entries of a trace.
-struct Story<'a> {
+struct TraceReader<'a> {
     window: Window,
     place: &'a SortedMap<NodeId, usize>,
     names: &'a Names,
     horizon: Time,
     /// Messages in flight.
-    travelling: SortedMap<Sequence, Flight<'a>>,
-    flights: Vec<Flight<'a>>,
+    travelling: SortedMap<Sequence, TracedMessage<'a>>,
+    flights: Vec<TracedMessage<'a>>,
     /// Since when a node has been down (true) or paused (false).
     down: SortedMap<NodeId, (Time, bool)>,
     idle: Vec<Idle>,
@@ -388,7 +388,7 @@ struct Story<'a> {
     cuts: Vec<(NodeId, NodeId, Time, Time)>,
 }
 
-impl<'a> Story<'a> {
+impl<'a> TraceReader<'a> {
     fn new(window: Window, place: &'a SortedMap<NodeId, usize>, names: &'a Names, horizon: Time) -> Self {
         Self {
             window,
@@ -404,7 +404,7 @@ impl<'a> Story<'a> {
         }
     }
 
-    fn add_entry(&mut self, entry: &'a Entry) {
+    fn add_entry(&mut self, entry: &'a TraceEntry) {
         let now = entry.time;
         match &entry.what {
             What::Sent { id, from, to, due, message } => {
@@ -412,7 +412,7 @@ impl<'a> Story<'a> {
                     self.travelling.insert(*id, flight);
                 }
             }
-            What::Delivered { id, .. } => self.end_flight(*id, now, Fate::Arrived),
+            What::Delivered { id, .. } => self.end_flight(*id, now, ArrowEnd::Arrived),
             What::Lost { id, from, to, message, .. } => {
                 // On a cut link, a message is lost without having been sent.
                 if !self.travelling.contains_key(id)
@@ -420,7 +420,7 @@ impl<'a> Story<'a> {
                 {
                     self.travelling.insert(*id, flight);
                 }
-                self.end_flight(*id, now, Fate::Lost);
+                self.end_flight(*id, now, ArrowEnd::Lost);
             }
             What::Crashed { node } => {
                 self.end_idle(*node, now);
@@ -439,25 +439,25 @@ impl<'a> Story<'a> {
         way: (NodeId, NodeId),
         (sent, end): (Time, Time),
         message: &'a Message,
-    ) -> Option<Flight<'a>> {
+    ) -> Option<TracedMessage<'a>> {
         if !is_on_a_link(message) || sent.as_us() > self.window.from + self.window.span {
             return None;
         }
         let rows = (*self.place.get(&way.0)?, *self.place.get(&way.1)?);
-        Some(Flight { id, way, rows, sent, end, fate: Fate::Travelling, message })
+        Some(TracedMessage { id, way, rows, sent, end, fate: ArrowEnd::Travelling, message })
     }
 
-    fn arrow(&self, flight: &Flight<'_>) -> Arrow {
-        let &Flight { id, way: (from, to), rows: (from_row, to_row), sent, end, fate, message } = flight;
+    fn arrow(&self, flight: &TracedMessage<'_>) -> Arrow {
+        let &TracedMessage { id, way: (from, to), rows: (from_row, to_row), sent, end, fate, message } = flight;
         let names = format!("{} → {}", self.names.name(from), self.names.name(to));
         let label = format!("{} {names}: {}", message.kind(), summarize(message));
         Arrow { id, from_row, to_row, sent, end, fate, class: look(message.kind()).class, label }
     }
 
-    fn end_flight(&mut self, id: Sequence, at: Time, fate: Fate) {
+    fn end_flight(&mut self, id: Sequence, at: Time, fate: ArrowEnd) {
         let Some(flight) = self.travelling.remove(&id) else { return };
         if self.window.shows(flight.sent, at) {
-            self.flights.push(Flight { end: at, fate, ..flight });
+            self.flights.push(TracedMessage { end: at, fate, ..flight });
         }
     }
 

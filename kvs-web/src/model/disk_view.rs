@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use kvs_core::disk::{Disk, Honesty, Write};
+use kvs_core::disk::{Disk, DiskWrite, Honesty};
 use kvs_core::sorted::SortedSet;
 use kvs_core::storage::{RECORD_HEAD, records};
 
@@ -37,23 +37,23 @@ pub struct File {
     /// The file's length as a process reads it now, in bytes.
     pub bytes: usize,
     /// Its content, split by where it is stored.
-    pub parts: Vec<Part>,
+    pub parts: Vec<FilePart>,
 }
 
 /// A part of a file whose bytes are all stored in the same place.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Part {
+pub struct FilePart {
     /// Where it is stored.
-    pub place: Place,
+    pub place: Location,
     /// Its newest rows.
-    pub rows: Vec<Row>,
+    pub rows: Vec<FileRow>,
     /// The number of older rows left out.
     pub earlier: usize,
 }
 
 /// Where a part of a file is stored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Place {
+pub enum Location {
     /// On disk, and the same in the cache.
     Synced,
     /// Only in the cache.
@@ -62,7 +62,7 @@ pub enum Place {
     Old,
 }
 
-impl Place {
+impl Location {
     /// A symbol for the place, and its explanation.
     pub fn words(self) -> (&'static str, &'static str) {
         match self {
@@ -75,7 +75,7 @@ impl Place {
 
 /// A line of text, or a binary record.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Row {
+pub struct FileRow {
     /// A description of the row, unless it is plain text.
     pub head: String,
     /// Its text, or a hex dump.
@@ -121,66 +121,66 @@ pub fn size(bytes: usize) -> String {
     if bytes < 1_000 { format!("{bytes} B") } else { format!("{}.{} kB", bytes / 1_000, bytes % 1_000 / 100) }
 }
 
-fn words_of(write: &Write) -> String {
+fn words_of(write: &DiskWrite) -> String {
     match write {
-        Write::Append { file, bytes } => format!("append {} to {file}", size(bytes.len())),
-        Write::Truncate { file } => format!("empty {file}"),
-        Write::Remove { file } => format!("remove {file}"),
-        Write::Rename { from, to } => format!("rename {from} to {to}"),
+        DiskWrite::Append { file, bytes } => format!("append {} to {file}", size(bytes.len())),
+        DiskWrite::Truncate { file } => format!("empty {file}"),
+        DiskWrite::Remove { file } => format!("remove {file}"),
+        DiskWrite::Rename { from, to } => format!("rename {from} to {to}"),
     }
 }
 
 fn file(disk: &Disk, name: &str) -> File {
     let (cache, platter) = (disk.read(name), disk.read_medium(name));
-    let part = |place: Place, bytes: &[u8]| part(place, bytes, is_text(cache.or(platter).unwrap_or_default()));
+    let part = |place: Location, bytes: &[u8]| part(place, bytes, is_text(cache.or(platter).unwrap_or_default()));
     let (parts, name_state) = match (cache, platter) {
         (Some(cache), Some(platter)) if cache.starts_with(platter) => {
             let added = &cache[platter.len()..];
-            let synced = (!platter.is_empty() || added.is_empty()).then(|| part(Place::Synced, platter));
-            let unsynced = (!added.is_empty()).then(|| part(Place::Unsynced, added));
+            let synced = (!platter.is_empty() || added.is_empty()).then(|| part(Location::Synced, platter));
+            let unsynced = (!added.is_empty()).then(|| part(Location::Unsynced, added));
             (synced.into_iter().chain(unsynced).collect(), None)
         }
-        (Some(cache), Some(platter)) => (vec![part(Place::Unsynced, cache), part(Place::Old, platter)], None),
-        (Some(cache), None) => (vec![part(Place::Unsynced, cache)], Some("the disk doesn't know this name yet")),
+        (Some(cache), Some(platter)) => (vec![part(Location::Unsynced, cache), part(Location::Old, platter)], None),
+        (Some(cache), None) => (vec![part(Location::Unsynced, cache)], Some("the disk doesn't know this name yet")),
         (None, platter) => {
-            let old = part(Place::Old, platter.unwrap_or_default());
+            let old = part(Location::Old, platter.unwrap_or_default());
             (vec![old], Some("removed or renamed, but the disk still has this name"))
         }
     };
     File { name: name.into(), name_state, bytes: cache.map_or(0, <[u8]>::len), parts }
 }
 
-fn part(place: Place, bytes: &[u8], is_text: bool) -> Part {
+fn part(place: Location, bytes: &[u8], is_text: bool) -> FilePart {
     let mut rows = if is_text { text_rows(bytes) } else { record_rows(bytes) };
     let earlier = rows.len().saturating_sub(ROWS_MAX);
     rows.drain(..earlier);
-    Part { place, rows, earlier }
+    FilePart { place, rows, earlier }
 }
 
 fn is_text(bytes: &[u8]) -> bool {
     std::str::from_utf8(bytes).is_ok_and(|text| !text.contains(|each: char| each.is_control() && each != '\n'))
 }
 
-fn text_rows(bytes: &[u8]) -> Vec<Row> {
+fn text_rows(bytes: &[u8]) -> Vec<FileRow> {
     if bytes.is_empty() {
-        return vec![Row { head: "empty".into(), lines: Vec::new() }];
+        return vec![FileRow { head: "empty".into(), lines: Vec::new() }];
     }
     let text = String::from_utf8_lossy(bytes);
-    text.lines().map(|line| Row { head: String::new(), lines: vec![line.to_owned()] }).collect()
+    text.lines().map(|line| FileRow { head: String::new(), lines: vec![line.to_owned()] }).collect()
 }
 
 /// Splits bytes into records. An incomplete record at the end gets a row of its own.
-fn record_rows(bytes: &[u8]) -> Vec<Row> {
+fn record_rows(bytes: &[u8]) -> Vec<FileRow> {
     let (whole, rest) = records(bytes);
-    let mut rows: Vec<Row> = whole
+    let mut rows: Vec<FileRow> = whole
         .into_iter()
         .map(|record| {
             let head = format!("a record of {}, with a checksum", size(RECORD_HEAD + record.len()));
-            Row { head, lines: dump(record) }
+            FileRow { head, lines: dump(record) }
         })
         .collect();
     if !rest.is_empty() {
-        rows.push(Row { head: format!("{} of an incomplete record", size(rest.len())), lines: dump(rest) });
+        rows.push(FileRow { head: format!("{} of an incomplete record", size(rest.len())), lines: dump(rest) });
     }
     rows
 }

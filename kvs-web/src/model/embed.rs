@@ -105,9 +105,9 @@ fn link_words(error: &ShareError) -> String {
 
 /// The given values, in the order of [`ATTRIBUTES`].
 #[derive(Debug, Default)]
-struct Written<'a>([Option<&'a str>; ATTRIBUTES.len()]);
+struct AttributeValues<'a>([Option<&'a str>; ATTRIBUTES.len()]);
 
-impl<'a> Written<'a> {
+impl<'a> AttributeValues<'a> {
     fn get(&self, name: &str) -> Option<&'a str> {
         ATTRIBUTES.iter().position(|known| *known == name).and_then(|place| self.0[place])
     }
@@ -132,7 +132,7 @@ impl Default for Start {
 impl Start {
     /// Parses pairs of attribute name and value.
     pub fn parse<'a>(pairs: impl IntoIterator<Item = (&'a str, &'a str)>) -> Result<Self, EmbedError> {
-        let (mut written, mut given) = (Written::default(), Once::default());
+        let (mut written, mut given) = (AttributeValues::default(), Once::default());
         for (name, value) in pairs {
             let place = ATTRIBUTES.iter().position(|known| *known == name);
             let place = place.ok_or_else(|| EmbedError::Unknown(short(name)))?;
@@ -237,7 +237,7 @@ impl Start {
     }
 
     /// Starts a run without inputs.
-    fn without_inputs(written: &Written<'_>) -> Result<Self, EmbedError> {
+    fn without_inputs(written: &AttributeValues<'_>) -> Result<Self, EmbedError> {
         let program =
             written.get("program").map(|text| Program::new(text).ok_or(EmbedError::LongProgram)).transpose()?;
         let usual = if program.is_some() { &catalog::OWN } else { DEFAULT };
@@ -253,7 +253,11 @@ impl Start {
     }
 
     /// Runs a schedule. If it fails, finds out whether that is due to `options` or `seed`.
-    fn from_schedule(text: &str, written: &Written<'_>, file: Option<&'static str>) -> Result<Self, EmbedError> {
+    fn from_schedule(
+        text: &str,
+        written: &AttributeValues<'_>,
+        file: Option<&'static str>,
+    ) -> Result<Self, EmbedError> {
         Self::played(text, written, file).map_err(|error| {
             let problem = match &error {
                 EmbedError::Parse(problem) => problem.to_string(),
@@ -262,13 +266,13 @@ impl Start {
             };
             let given = ["options", "seed"].into_iter().filter(|name| written.get(name).is_some());
             let given: Vec<_> = given.map(|name| format!("`{name}`")).collect();
-            let is_due_to_them = !given.is_empty() && Self::played(text, &Written::default(), file).is_ok();
+            let is_due_to_them = !given.is_empty() && Self::played(text, &AttributeValues::default(), file).is_ok();
             if is_due_to_them { EmbedError::Unsuitable(given.join(" or "), problem) } else { error }
         })
     }
 
     /// Runs a schedule. A schedule with text begins at its first text, one without is shown at its end.
-    fn played(text: &str, written: &Written<'_>, file: Option<&'static str>) -> Result<Self, EmbedError> {
+    fn played(text: &str, written: &AttributeValues<'_>, file: Option<&'static str>) -> Result<Self, EmbedError> {
         let architecture = Schedule::parse(&head(text))?.architecture;
         let own = catalog::exhibit_of(architecture.kind).name;
         if let Some(exhibit) = exhibit(written)?.filter(|exhibit| exhibit.name != own) {
@@ -299,18 +303,18 @@ fn head(text: &str) -> String {
     lines[..end].join("\n")
 }
 
-fn exhibit(written: &Written<'_>) -> Result<Option<&'static catalog::Exhibit>, EmbedError> {
+fn exhibit(written: &AttributeValues<'_>) -> Result<Option<&'static catalog::Exhibit>, EmbedError> {
     let find = |name: &str| catalog::exhibit(name).ok_or_else(|| EmbedError::Exhibit(short(name)));
     written.get("exhibit").map(find).transpose()
 }
 
-fn seed(written: &Written<'_>) -> Result<Option<u64>, EmbedError> {
+fn seed(written: &AttributeValues<'_>) -> Result<Option<u64>, EmbedError> {
     let parse = |text: &str| text.parse().map_err(|_| EmbedError::Value("seed", "a whole number", short(text)));
     written.get("seed").map(parse).transpose()
 }
 
 /// Sets the options from the `options` attribute, such as `replicas=5 loss=10%`.
-fn with_options(mut architecture: Architecture, written: &Written<'_>) -> Result<Architecture, EmbedError> {
+fn with_options(mut architecture: Architecture, written: &AttributeValues<'_>) -> Result<Architecture, EmbedError> {
     let mut given = Once::default();
     for word in written.get("options").unwrap_or_default().split_whitespace() {
         let pair = word.split_once('=');

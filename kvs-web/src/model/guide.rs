@@ -7,16 +7,16 @@ use kvs_core::time::{Span, Time};
 use kvs_core::zoo::StoreKind;
 
 use super::anomaly::Explained;
-use super::challenge::{self, Challenge};
+use super::challenge::{Challenge, ChallengeStep};
 use super::command::Command;
 use super::compare::{AlternateFate, ChangedMessage, WhatIf};
 use super::dare::{Dare, Move};
 use super::embed::Start;
 use super::lessons::LessonText;
-use super::open_lesson::{self, Lesson};
+use super::open_lesson::{Lesson, LessonStep};
 use super::player::{Changes, CommandError, Player};
 use super::share;
-use super::work::{Judgement, Report};
+use super::work::{Report, Verdicts};
 
 /// The most events and inputs in a lesson's run. In longer runs, the search for an anomaly takes too long.
 const SHOWN_MAX: u64 = 20_000;
@@ -139,11 +139,11 @@ impl Guide {
 }
 
 /// An action of the user that is no command to the player, or what a worker has found out.
-pub enum Step {
+pub enum GuideStep {
     /// An action in the lesson.
-    Lesson(open_lesson::Step),
+    Lesson(LessonStep),
     /// An action in the challenge.
-    Level(challenge::Step),
+    Level(ChallengeStep),
     /// A move in the dare.
     Dare(Move),
     /// Sets whether runs stop when a guarantee breaks.
@@ -153,7 +153,7 @@ pub enum Step {
     /// Closes this question: continues with the alternative run, or (false) drops it.
     Decide(bool),
     /// A new judgement of the run's guarantees.
-    Judged(Rc<Judgement>),
+    Judged(Rc<Verdicts>),
     /// The worker has explained the anomaly, or refuses to.
     Explained(Report),
 }
@@ -330,31 +330,31 @@ impl GuidedPlayer {
     }
 
     /// Carries out a step. Does nothing if it is for a guide that has been replaced.
-    pub fn step(&mut self, step: Step) -> Result<Changes, CommandError> {
+    pub fn step(&mut self, step: GuideStep) -> Result<Changes, CommandError> {
         match (step, &mut self.guide) {
-            (Step::Lesson(step), Guide::Lesson(_)) => return self.read(step),
-            (Step::Level(step), Guide::Level(_)) => return self.play_level(step),
-            (Step::Dare(step), Guide::Dare(dare)) => {
+            (GuideStep::Lesson(step), Guide::Lesson(_)) => return self.read(step),
+            (GuideStep::Level(step), Guide::Level(_)) => return self.play_level(step),
+            (GuideStep::Dare(step), Guide::Dare(dare)) => {
                 let commands = dare.commands(&self.player, step, self.is_still);
                 return self.apply_all(commands);
             }
-            (Step::Judged(judgement), Guide::Level(challenge)) => {
+            (GuideStep::Judged(judgement), Guide::Level(challenge)) => {
                 // A worker judges a run that is too long to judge at once.
                 let has_won = challenge.apply_judgement(&self.player, &judgement);
                 if has_won {
                     return self.apply(Command::Pause);
                 }
             }
-            (Step::Stop(stops), _) => {
+            (GuideStep::Stop(stops), _) => {
                 self.stops = stops;
                 self.choose_stops();
             }
-            (Step::Explained(report), _) => self.complete_explanation(report),
-            (Step::WhatIf(changed, fate), _) => {
+            (GuideStep::Explained(report), _) => self.complete_explanation(report),
+            (GuideStep::WhatIf(changed, fate), _) => {
                 self.what_if = Some(Rc::new(WhatIf::new(&self.player, changed, fate)?));
                 return self.apply(Command::Pause);
             }
-            (Step::Decide(keeps), _) => {
+            (GuideStep::Decide(keeps), _) => {
                 if let Some(what_if) = self.what_if.take().filter(|_| keeps) {
                     return self.apply(Command::Continue(Box::new(what_if.alternative.clone()), what_if.at));
                 }
@@ -375,27 +375,26 @@ impl GuidedPlayer {
         };
     }
 
-    fn read(&mut self, step: open_lesson::Step) -> Result<Changes, CommandError> {
-        use open_lesson::Step;
+    fn read(&mut self, step: LessonStep) -> Result<Changes, CommandError> {
         let Guide::Lesson(lesson) = &mut self.guide else { return Ok(Changes::default()) };
         match step {
-            Step::Next => return self.play_to_next_stop(),
-            Step::Back => return self.move_by_stops(-1),
-            Step::Again => {
+            LessonStep::Next => return self.play_to_next_stop(),
+            LessonStep::Back => return self.move_by_stops(-1),
+            LessonStep::Again => {
                 if let Some(from) = lesson.again_from() {
                     return self.apply_all([Command::Seek(from), Command::Play]);
                 }
             }
-            Step::Answer(choice) => {
+            LessonStep::Answer(choice) => {
                 lesson.answer(choice);
                 return self.play_to_next_stop();
             }
-            Step::Return => {
+            LessonStep::Return => {
                 lesson.come_back();
                 return self.move_by_stops(0);
             }
-            Step::OnMyOwn => lesson.leave(),
-            Step::Leave => self.guide = Guide::None,
+            LessonStep::OnMyOwn => lesson.leave(),
+            LessonStep::Leave => self.guide = Guide::None,
         }
         Ok(Changes::PLAYBACK)
     }
@@ -422,21 +421,20 @@ impl GuidedPlayer {
         self.apply_all([Command::Pause, Command::Seek(moment)])
     }
 
-    fn play_level(&mut self, step: challenge::Step) -> Result<Changes, CommandError> {
-        use challenge::Step;
+    fn play_level(&mut self, step: ChallengeStep) -> Result<Changes, CommandError> {
         let Guide::Level(challenge) = &mut self.guide else { return Ok(Changes::default()) };
         let load = match step {
-            Step::Leave => {
+            ChallengeStep::Leave => {
                 self.guide = Guide::None;
                 None
             }
-            Step::Guess(rule) => {
+            ChallengeStep::Guess(rule) => {
                 challenge.guess(rule);
                 None
             }
-            Step::Again => Some((challenge.beginning(), Time::ZERO)),
-            Step::Whole => challenge.with_rule(),
-            Step::Broken => challenge.won().map(|won| (won.recording.clone(), won.at)),
+            ChallengeStep::Again => Some((challenge.beginning(), Time::ZERO)),
+            ChallengeStep::Whole => challenge.with_rule(),
+            ChallengeStep::Broken => challenge.won().map(|won| (won.recording.clone(), won.at)),
         };
         match load {
             Some((recording, at)) => self.apply(Command::Load(Box::new(recording), at)),

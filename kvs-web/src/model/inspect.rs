@@ -19,7 +19,7 @@ pub struct Tree {
 
 /// How a field or element differs from the state before the last step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Change {
+pub enum FieldChange {
     /// It is unchanged.
     Same,
     /// It has another value.
@@ -34,11 +34,11 @@ pub fn tree(label: &str, state: &impl Serialize, names: &Names) -> Tree {
 }
 
 /// Compares a tree with the one before the last step; None if there was none.
-pub fn change(tree: &Tree, before: Option<&Tree>) -> Change {
+pub fn change(tree: &Tree, before: Option<&Tree>) -> FieldChange {
     match before {
-        None => Change::Added,
-        Some(before) if before == tree => Change::Same,
-        Some(_) => Change::Changed,
+        None => FieldChange::Added,
+        Some(before) if before == tree => FieldChange::Same,
+        Some(_) => FieldChange::Changed,
     }
 }
 
@@ -193,11 +193,11 @@ mod tests {
         let names = player.names().clone();
         let show = |player: &Player| tree("R1", &**player.world().node(NodeId(0)), &names);
         let before = show(&player);
-        assert_eq!(change(&before, Some(&show(&player))), Change::Same);
+        assert_eq!(change(&before, Some(&show(&player))), FieldChange::Same);
         let _changes = player.apply(Command::Input(call)).expect("a client is there");
         let _changes = player.apply(Command::Seek(Time::from_us(200_000))).expect("a seek");
         let after = show(&player);
-        assert_eq!(change(&after, Some(&before)), Change::Changed);
+        assert_eq!(change(&after, Some(&before)), FieldChange::Changed);
         let text = format!("{after:?}");
         assert!(text.contains("R1:1"), "the vector clock is shown in one line: {text}");
         assert!(text.contains("\"x\""), "{text}");

@@ -14,18 +14,18 @@ pub struct Keyspace {
     /// The epoch of the newest shard map.
     pub epoch: u32,
     /// The shards of that map.
-    pub shards: Vec<Share>,
+    pub shards: Vec<ShardShare>,
     /// The arcs of the ring, with their owners. Empty if the store places keys without a ring.
     pub arcs: Vec<Stretch>,
     /// The keys stored on servers that are up.
-    pub dots: Vec<Dot>,
+    pub dots: Vec<RingKey>,
     /// How many of these keys belonged to another shard in the previous shard map.
     pub moved: u32,
 }
 
 /// A shard's share of the ring and the keys.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Share {
+pub struct ShardShare {
     /// Its name.
     pub name: ShardName,
     /// The fraction of the ring that it owns; None without a ring.
@@ -49,7 +49,7 @@ pub struct Stretch {
 
 /// A key on the ring.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Dot {
+pub struct RingKey {
     /// Its position.
     pub at: f64,
     /// The key.
@@ -73,10 +73,10 @@ impl Keyspace {
         let map = ShardMap::new(player.architecture().sharding.as_ref()?.options.placement, newest.clone());
         let before = views.iter().rev().nth(1).map(|view| map.of(view.clone()));
         let keys = keys(player);
-        let mut shards: Vec<Share> = newest
+        let mut shards: Vec<ShardShare> = newest
             .shards
             .iter()
-            .map(|shard| Share { name: shard.name.clone(), part: None, keys: 0, gained: 0 })
+            .map(|shard| ShardShare { name: shard.name.clone(), part: None, keys: 0, gained: 0 })
             .collect();
         let mut dots = Vec::with_capacity(keys.len());
         for key in keys {
@@ -84,7 +84,7 @@ impl Keyspace {
             let has_moved = before.as_ref().is_some_and(|before| before.shard_of(&key).name != shards[shard].name);
             shards[shard].keys += 1;
             shards[shard].gained += u32::from(has_moved);
-            dots.push(Dot { at: turn(position_of(&key, HashOf::Bytes)), key, shard, has_moved });
+            dots.push(RingKey { at: turn(position_of(&key, HashOf::Bytes)), key, shard, has_moved });
         }
         let arcs = arcs(&map);
         for (place, share) in shards.iter_mut().enumerate().filter(|_| !arcs.is_empty()) {

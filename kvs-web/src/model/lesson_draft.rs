@@ -3,7 +3,7 @@
 use kvs_core::check::{Budget, Judge, Verdict};
 use kvs_core::op::{KVSResponse, Outcome, ShownValues};
 use kvs_core::sim::Input;
-use kvs_core::sim::schedule::{Answer, Expected, Line, Schedule, Statement};
+use kvs_core::sim::schedule::{Expected, Line, QuizAnswer, Schedule, Statement};
 use kvs_core::time::{Span, Time};
 
 use crate::model::player::Player;
@@ -43,7 +43,7 @@ fn question(player: &Player) -> Option<[Statement; 2]> {
     let Outcome::Ok(KVSResponse::GetResult { values, .. }) = &ended.outcome else { return None };
     let answer = |text: String, is_right: bool| {
         let why = if is_right { "Say here why this happens." } else { "Say here why this doesn't happen." };
-        Answer { text, why: why.into(), is_right }
+        QuizAnswer { text, why: why.into(), is_right }
     };
     let question = format!("{} sends {}. What does it get?", player.names().name(*client), call.op);
     let answers = vec![

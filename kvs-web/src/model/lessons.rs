@@ -4,7 +4,7 @@
 
 use std::sync::OnceLock;
 
-use kvs_core::sim::schedule::{Level, Schedule};
+use kvs_core::sim::schedule::{ChallengeSpec, Schedule};
 use kvs_core::zoo::{StoreKind, catalog};
 
 use crate::model::texts;
@@ -25,7 +25,7 @@ pub struct LessonText {
     /// The options changed in its second part (the fix), with their new values.
     pub fixes: Vec<(String, String)>,
     /// The goal, if it is a challenge.
-    pub level: Option<Level>,
+    pub level: Option<ChallengeSpec>,
     /// The parse error, if there is one.
     pub trouble: Option<String>,
 }

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use kvs_core::check::play_within;
 use kvs_core::sim::Recording;
-use kvs_core::sim::schedule::{Answer, Failure, Limits, Outcome, Schedule, Words};
+use kvs_core::sim::schedule::{Failure, QuizAnswer, RunLimits, Schedule, ScheduleOutcome, Words};
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::Guarantee;
 
@@ -48,14 +48,14 @@ struct Half {
 }
 
 impl Half {
-    fn new(outcome: &Outcome) -> Self {
+    fn new(outcome: &ScheduleOutcome) -> Self {
         let verdicts = outcome.verdicts.iter().map(|verdict| (verdict.guarantee, verdict.holds)).collect();
         Self { recording: outcome.recording.clone(), pace: Pace::new(outcome), verdicts }
     }
 }
 
 /// The stops of a run: one for each text, and one after each question, at the moment that shows the answer.
-fn stops(half: usize, outcome: &Outcome) -> impl Iterator<Item = Stop> {
+fn stops(half: usize, outcome: &ScheduleOutcome) -> impl Iterator<Item = Stop> {
     outcome.words.iter().flat_map(move |(at, words)| {
         let (shows, answered) = match words {
             Words::Caption(text) => (Shows::Caption(text.clone()), None),
@@ -86,7 +86,7 @@ pub enum Shows {
         /// The question.
         text: String,
         /// Its answers, in order.
-        answers: Vec<Answer>,
+        answers: Vec<QuizAnswer>,
     },
     /// The explanation of the question at the stop before. The run has just shown the answer.
     Explanation,
@@ -96,7 +96,7 @@ pub enum Shows {
 
 /// An action in a lesson.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Step {
+pub enum LessonStep {
     /// Play to the next stop; while the run plays, jump there.
     Next,
     /// Go back to the stop before.
@@ -119,14 +119,14 @@ pub struct AskedQuestion<'a> {
     /// The question.
     pub text: &'a str,
     /// Its answers, in order.
-    pub answers: &'a [Answer],
+    pub answers: &'a [QuizAnswer],
     /// The index of the chosen answer.
     pub chosen: Option<usize>,
 }
 
 /// Whether a guarantee holds in each run of a lesson.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Verdict {
+pub struct LessonVerdict {
     /// The guarantee.
     pub guarantee: Guarantee,
     /// Whether it holds in the first run that has a verdict on it.
@@ -136,14 +136,18 @@ pub struct Verdict {
 }
 
 /// Limits for the run of a schedule. The playground's own files may take longer than schedules from outside.
-pub fn limits(file: Option<&str>) -> Limits {
-    if file.is_some() { Limits::TOOL } else { Limits::PAGE }
+pub fn limits(file: Option<&str>) -> RunLimits {
+    if file.is_some() { RunLimits::TOOL } else { RunLimits::PAGE }
 }
 
 impl Lesson {
     /// Creates a lesson from a schedule and the outcome of its first run. Runs the part with the fix, and returns an error if that fails.
     /// Returns None if the schedule has no text.
-    pub fn new(schedule: &Schedule, first: &Outcome, file: Option<&'static str>) -> Result<Option<Self>, Failure> {
+    pub fn new(
+        schedule: &Schedule,
+        first: &ScheduleOutcome,
+        file: Option<&'static str>,
+    ) -> Result<Option<Self>, Failure> {
         let (mut halves, mut all) = (vec![Half::new(first)], stops(0, first).collect::<Vec<_>>());
         let mut end = first.end;
         if let Some(fixed) = &schedule.fixed {
@@ -261,7 +265,7 @@ impl Lesson {
     }
 
     /// The verdicts on the guarantees that the lesson judges, strongest guarantee first.
-    pub fn verdicts(&self) -> Vec<Verdict> {
+    pub fn verdicts(&self) -> Vec<LessonVerdict> {
         let last = |half: &Half, guarantee| {
             half.verdicts.iter().rev().find(|(judged, _)| *judged == guarantee).map(|(_, holds)| *holds)
         };
@@ -269,7 +273,7 @@ impl Lesson {
             let mut verdicts = self.halves.iter().map(|half| last(half, *guarantee));
             let (first, with_fix) = (verdicts.next().flatten(), verdicts.next().flatten());
             let holds = first.or(with_fix)?;
-            Some(Verdict { guarantee: *guarantee, holds, holds_with_fix: first.and(with_fix) })
+            Some(LessonVerdict { guarantee: *guarantee, holds, holds_with_fix: first.and(with_fix) })
         };
         Guarantee::ALL.iter().filter_map(judged).collect()
     }

@@ -3,7 +3,7 @@
 use kvs_core::process::NodeId;
 use kvs_core::server::{Node, Server};
 use kvs_core::sim::Replay;
-use kvs_core::sim::schedule::Outcome;
+use kvs_core::sim::schedule::ScheduleOutcome;
 use kvs_core::time::{Span, Time};
 use kvs_core::world::{Loss, Observer, WorldEvent};
 
@@ -31,7 +31,7 @@ pub struct Pace {
 impl Pace {
     /// Computes the speeds for a run: slow after each input, each reply to a client and each dropped message, and around each change of a
     /// server's data.
-    pub fn new(outcome: &Outcome) -> Self {
+    pub fn new(outcome: &ScheduleOutcome) -> Self {
         let inputs = outcome.recording.inputs().iter().map(|(moment, _)| moment.time);
         let answers = outcome.history.operations().iter().filter_map(|operation| Some(operation.ended.as_ref()?.at));
         let mut turns: Vec<Time> = inputs.chain(answers).flat_map(|at| [at, at + FLIGHT]).collect();
@@ -88,7 +88,7 @@ impl Observer<Node> for LastStep {
 }
 
 /// Returns the turns around dropped messages and around changes of a server's data.
-fn events(outcome: &Outcome) -> Vec<Time> {
+fn events(outcome: &ScheduleOutcome) -> Vec<Time> {
     let recording = &outcome.recording;
     let mut step = LastStep::default();
     let mut replay = Replay::new(recording, &mut step);

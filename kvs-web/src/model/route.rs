@@ -135,8 +135,8 @@ impl Route {
 mod tests {
     use super::*;
     use crate::model::command::Command;
-    use crate::model::guide::{Guide, GuidedPlayer, Step};
-    use crate::model::open_lesson;
+    use crate::model::guide::{Guide, GuideStep, GuidedPlayer};
+    use crate::model::open_lesson::LessonStep;
     use crate::model::player::Player;
     use kvs_core::process::NodeId;
     use kvs_core::sim::Input;
@@ -210,8 +210,8 @@ mod tests {
         };
         let mut student = open(&run("lesson/stale_read/2"));
         assert_eq!(student.address_with_answers(), "lesson/stale_read/2");
-        let _changes = student.step(Step::Lesson(open_lesson::Step::Answer(1))).expect("a question");
-        let _changes = student.step(Step::Lesson(open_lesson::Step::OnMyOwn)).expect("a lesson");
+        let _changes = student.step(GuideStep::Lesson(LessonStep::Answer(1))).expect("a question");
+        let _changes = student.step(GuideStep::Lesson(LessonStep::OnMyOwn)).expect("a lesson");
         let _changes = student.apply(Command::Input(Input::Crash(NodeId(0)))).expect("a server");
         let link = student.address_with_answers();
         assert!(link.starts_with("answers/2/lesson/stale_read/"), "{link}");

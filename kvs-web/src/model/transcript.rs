@@ -1,6 +1,6 @@
 //! The trace as sentences: for the log panel, for text export, and for screen readers.
 
-use kvs_core::sim::{Entry, What, describe};
+use kvs_core::sim::{TraceEntry, What, describe};
 use kvs_core::time::Time;
 use kvs_core::world::Loss;
 
@@ -35,7 +35,7 @@ impl Filter {
         FILTERS.iter().find(|(_, known)| *known == name).map_or(Self::Story, |(filter, _)| *filter)
     }
 
-    fn admits(self, entry: &Entry) -> bool {
+    fn admits(self, entry: &TraceEntry) -> bool {
         let is_fault = matches!(
             entry.what,
             What::Lost { .. } | What::Crashed { .. } | What::Booted { .. } | What::Did(_) | What::Marked { .. }
@@ -53,7 +53,7 @@ impl Filter {
 
 /// The category of a line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Kind {
+pub enum LineKind {
     /// A node crashed, or a message was lost.
     Fault,
     /// The user made an input.
@@ -68,34 +68,34 @@ pub enum Kind {
 
 /// A line of the log.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Line {
+pub struct LogLine {
     /// When it happened.
     pub time: Time,
     /// What happened, as a sentence.
     pub words: String,
     /// Its category.
-    pub kind: Kind,
+    pub kind: LineKind,
     /// The number of its trace entry.
     pub place: usize,
 }
 
 /// The lines up to the present, newest first.
-pub fn backwards(player: &Player, filter: Filter) -> impl Iterator<Item = Line> {
+pub fn backwards(player: &Player, filter: Filter) -> impl Iterator<Item = LogLine> {
     let names = player.names();
     let admitted = player.trace().iter().enumerate().rev().filter(move |(_, entry)| filter.admits(entry));
     admitted.filter_map(|(place, entry)| {
         let words = sentence(&describe(entry, names)?);
-        Some(Line { time: entry.time, words, kind: kind(entry), place: player.first_entry() + place })
+        Some(LogLine { time: entry.time, words, kind: kind(entry), place: player.first_entry() + place })
     })
 }
 
-fn kind(entry: &Entry) -> Kind {
+fn kind(entry: &TraceEntry) -> LineKind {
     match entry.what {
-        What::Lost { .. } | What::Crashed { .. } => Kind::Fault,
-        What::Did(_) => Kind::Did,
-        What::Told { .. } => Kind::Told,
-        What::Marked { .. } => Kind::Mark,
-        _ => Kind::Other,
+        What::Lost { .. } | What::Crashed { .. } => LineKind::Fault,
+        What::Did(_) => LineKind::Did,
+        What::Told { .. } => LineKind::Told,
+        What::Marked { .. } => LineKind::Mark,
+        _ => LineKind::Other,
     }
 }
 
@@ -131,7 +131,7 @@ impl Announcer {
         }
         // After a step back, there are fewer entries than announced, so nothing counts as new.
         let new = player.entries_from(self.announced);
-        let is_new = |entry: &&Entry| Filter::Story.admits(entry);
+        let is_new = |entry: &&TraceEntry| Filter::Story.admits(entry);
         let mut sentences: Vec<String> = new
             .iter()
             .filter(is_new)

@@ -36,7 +36,7 @@ const OVERLAYS: &str = "dialog, [popover], .popover, .options";
 const HEADING: &str = ".shelf main > h2, .caption h2, .level h2";
 
 /// The focused element, and the elements that may take the focus after it, best first.
-type Trail = Rc<RefCell<Vec<Element>>>;
+type FocusTrail = Rc<RefCell<Vec<Element>>>;
 
 /// Watches the focus in a part of the page until it is dropped.
 pub struct FocusKeeper {
@@ -48,7 +48,7 @@ pub struct FocusKeeper {
 impl FocusKeeper {
     /// Starts to watch the focus inside an element.
     pub fn new(root: &Element) -> Self {
-        let trail = Trail::default();
+        let trail = FocusTrail::default();
         let focused = trail.clone();
         let on_focus = EventListener::new(root, "focusin", move |event: &Event| {
             if let Some(target) = event.target().and_then(|target| target.dyn_into::<Element>().ok()) {
@@ -100,7 +100,7 @@ fn trail_from(target: Element, before: &[Element]) -> Vec<Element> {
 }
 
 /// Called after changes of the document. If nothing takes the focus yet, because a page is loading, the next change tries again.
-fn keep(root: &Element, trail: &Trail) {
+fn keep(root: &Element, trail: &FocusTrail) {
     let Some(focused) = trail.borrow().first().cloned() else { return };
     if !focused.is_connected() || focused.matches(":disabled").unwrap_or(false) {
         let others = trail.borrow()[1..].to_vec();

@@ -7,7 +7,7 @@ use std::cell::{Cell, RefCell};
 
 use js_sys::Promise;
 use kvs_core::server::Program;
-use kvs_core::server::program::{Step, set_engine};
+use kvs_core::server::program::{ProgramStep, set_engine};
 use kvs_core::sim::Recording;
 use kvs_core::time::Time;
 use kvs_core::zoo::{Architecture, catalog};
@@ -115,7 +115,7 @@ pub fn connect_editors(editors: Option<Editors>) {
     }
 }
 
-fn execute(step: &Step<'_>) -> String {
+fn execute(step: &ProgramStep<'_>) -> String {
     ENGINE.with_borrow(|engine| {
         let Some(engine) = engine else { return "stop the engine that runs programs is not loaded".into() };
         let run = || engine.step(step.before, step.after, step.input);
@@ -178,7 +178,7 @@ const OWN_OPTIONS: &str = "task/options";
 
 /// A challenge for users' programs, or a task that the user has made by choosing options.
 #[derive(Clone, PartialEq)]
-pub struct Challenge {
+pub struct ProgramChallenge {
     editors: Editors,
     name: String,
     /// The title.
@@ -191,7 +191,7 @@ pub struct Challenge {
     architecture: Architecture,
 }
 
-impl Challenge {
+impl ProgramChallenge {
     /// Returns all challenges, easiest first. Empty until the editor is loaded.
     pub fn all() -> Vec<Self> {
         let Some(editors) = EDITORS.with_borrow(Clone::clone) else { return Vec::new() };
@@ -283,11 +283,12 @@ impl Challenge {
 /// Returns a cluster with the program that the user last wrote for it, or else with the one that its challenge begins with. The usual cluster
 /// stands for the challenge that the user has begun last, or for the first one.
 pub fn recall(architecture: Architecture) -> Architecture {
-    let mut tasks: Vec<Challenge> = Challenge::all().into_iter().chain(Challenge::saved_task()).collect();
+    let mut tasks: Vec<ProgramChallenge> =
+        ProgramChallenge::all().into_iter().chain(ProgramChallenge::saved_task()).collect();
     let last = EDITORS.with_borrow(|editors| editors.as_ref()?.present(None));
     let is_usual = architecture == catalog::OWN.architecture();
     let is_meant =
-        |task: &Challenge| if is_usual { Some(&task.name) == last.as_ref() } else { task.is_of(&architecture) };
+        |task: &ProgramChallenge| if is_usual { Some(&task.name) == last.as_ref() } else { task.is_of(&architecture) };
     match tasks.iter().position(is_meant).or_else(|| (is_usual && !tasks.is_empty()).then_some(0)) {
         Some(place) => tasks.swap_remove(place).begin(),
         None => architecture,

@@ -9,7 +9,7 @@ use web_sys::CustomEvent;
 use yew::prelude::*;
 
 use crate::model::player::{Changes, Player, script};
-use crate::ui::store::Store;
+use crate::ui::store::SharedPlayer;
 
 #[wasm_bindgen]
 extern "C" {
@@ -22,7 +22,7 @@ extern "C" {
 #[derive(Clone, PartialEq, Properties)]
 pub struct RealProps {
     /// The run.
-    pub store: Store,
+    pub store: SharedPlayer,
     /// Called when the run has become that of the processes.
     pub on_change: Callback<Changes>,
     /// Called with a sentence for the user.
@@ -55,7 +55,7 @@ pub fn RealProcesses(props: &RealProps) -> Html {
 }
 
 /// Sends an input to the processes, if the run is theirs.
-pub fn send(store: &Store, input: &Input) {
+pub fn send(store: &SharedPlayer, input: &Input) {
     let line = |player: &Player| Schedule::line(input, player.sim(), player.names()).filter(|_| player.is_live());
     if let Some(line) = store.read(line) {
         order(&line);

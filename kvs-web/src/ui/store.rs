@@ -9,19 +9,19 @@ use crate::model::player::Player;
 /// The player with its guide, and a revision number that grows when panels must render again. Panels borrow the player while they render and keep no
 /// copy.
 #[derive(Clone)]
-pub struct Store {
+pub struct SharedPlayer {
     run: Rc<RefCell<GuidedPlayer>>,
     revision: u64,
 }
 
 /// Stores are equal if they have the same player and revision. Yew then skips rendering the panel.
-impl PartialEq for Store {
+impl PartialEq for SharedPlayer {
     fn eq(&self, other: &Self) -> bool {
         Rc::ptr_eq(&self.run, &other.run) && self.revision == other.revision
     }
 }
 
-impl Store {
+impl SharedPlayer {
     /// Wraps a player.
     pub fn new(run: GuidedPlayer) -> Self {
         Self { run: Rc::new(RefCell::new(run)), revision: 0 }

@@ -11,7 +11,7 @@ use wasm_bindgen::prelude::*;
 
 /// A run in which a program breaks a guarantee, in words for a terminal.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-struct Failure {
+struct FailedRun {
     /// The seed of the run that was found first.
     seed: u32,
     /// The name of the guarantee, or of another rule.
@@ -25,16 +25,16 @@ struct Failure {
 }
 
 /// Runs a program on all servers, under random faults, once for each of `runs` seeds from `seed` on. Stops at the first run that breaks a
-/// guarantee, and shrinks it: returns a [`Failure`], or null. `options` are those of the store, such as `replicas=5`. Needs an engine: see
+/// guarantee, and shrinks it: returns a [`FailedRun`], or null. `options` are those of the store, such as `replicas=5`. Needs an engine: see
 /// `setEngine`.
 #[wasm_bindgen(js_name = judgeProgram)]
 pub fn judge_program(program: &str, options: &str, seed: u32, runs: u32) -> Result<JsValue, JsError> {
     let start = Start::parse([("program", program), ("options", options)]);
     let architecture = start.map_err(|error| JsError::new(&sentence(&error.to_string())))?.recording.architecture;
-    Ok(Failure::first(architecture, seed, runs).serialize(&Serializer::json_compatible())?)
+    Ok(FailedRun::first(architecture, seed, runs).serialize(&Serializer::json_compatible())?)
 }
 
-impl Failure {
+impl FailedRun {
     /// Tries `runs` random runs. Returns the smallest form of the first that fails. Runs of processes can't be repeated, so they stay as they are.
     fn first(architecture: Architecture, seed: u32, runs: u32) -> Option<Self> {
         let repeats = !architecture.program.as_ref().is_some_and(|program| program.as_str().starts_with("exec:"));

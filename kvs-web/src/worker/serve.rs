@@ -6,7 +6,7 @@ use kvs_web::model::share;
 use kvs_web::model::work::load::load_curves;
 use kvs_web::model::work::search::search;
 use kvs_web::model::work::survey::survey;
-use kvs_web::model::work::{Answer, Checker, Judge, Order, Report, Survey, after_ok};
+use kvs_web::model::work::{Checker, CrashAnswer, HistoryJob, Job, Report, Survey, after_ok};
 use kvs_web::ui::frame::elapsed_ms;
 use kvs_web::ui::worker::{decode, encode};
 use wasm_bindgen::prelude::*;
@@ -31,7 +31,7 @@ pub(crate) fn serve() {
     send_report(&scope, &Report::Ready);
 }
 
-/// Executes a job. The message is an array: the job, and for [`Order::Judge`] the history as a blob.
+/// Executes a job. The message is an array: the job, and for [`Job::Judge`] the history as a blob.
 fn execute(scope: &DedicatedWorkerGlobalScope, event: &MessageEvent, checker: &mut Option<Checker>) {
     let message = Array::from(&event.data());
     let mut told_ms = elapsed_ms();
@@ -44,19 +44,19 @@ fn execute(scope: &DedicatedWorkerGlobalScope, event: &MessageEvent, checker: &m
         }
     };
     match decode(&message.get(0)) {
-        Some(Order::Search(order)) => search(&order, &mut report),
-        Some(Order::Survey(order)) => {
+        Some(Job::Search(order)) => search(&order, &mut report),
+        Some(Job::Survey(order)) => {
             after_ok::survey(order, &mut report);
             survey(order, &mut report);
         }
-        Some(Order::AfterOk(run)) => report(match share::decode(&run) {
-            Ok((recording, _)) => Report::AfterOk(Answer::measure(&recording.architecture, Survey { seed: 1 })),
+        Some(Job::AfterOk(run)) => report(match share::decode(&run) {
+            Ok((recording, _)) => Report::AfterOk(CrashAnswer::measure(&recording.architecture, Survey { seed: 1 })),
             Err(error) => Report::Refused(error.to_string()),
         }),
-        Some(Order::Load(stores)) => load_curves(&stores, &mut report),
-        Some(Order::Check(order)) => report(Checker::check(checker, &order)),
-        Some(Order::Explain(order)) => report(order.execute()),
-        Some(Order::Judge(order)) => {
+        Some(Job::Load(stores)) => load_curves(&stores, &mut report),
+        Some(Job::Check(order)) => report(Checker::check(checker, &order)),
+        Some(Job::Explain(order)) => report(order.execute()),
+        Some(Job::Judge(order)) => {
             let judged = judge(&order, &message.get(1), &mut report);
             report(judged.unwrap_or_else(Report::Refused));
         }
@@ -65,7 +65,7 @@ fn execute(scope: &DedicatedWorkerGlobalScope, event: &MessageEvent, checker: &m
 }
 
 /// Judges a history. Reads it in pieces, so that the whole text is never in memory.
-fn judge(order: &Judge, text: &JsValue, report: &mut impl FnMut(Report)) -> Result<Report, String> {
+fn judge(order: &HistoryJob, text: &JsValue, report: &mut impl FnMut(Report)) -> Result<Report, String> {
     let unreadable = |_| String::from("the history cannot be read");
     let blob: &Blob = text.dyn_ref().ok_or("there is no history")?;
     order.options()?;

@@ -3,7 +3,7 @@
 
 use alloc::vec::Vec;
 
-use super::{BadPattern, CausalHistory, OperationNumber, Pattern};
+use super::{BadPattern, CausalHistory, OperationNumber, PatternKind};
 
 /// The conflict order as far as it is known, and the first cycle.
 #[derive(Clone, Debug, Default)]
@@ -38,7 +38,7 @@ impl CausalHistory {
                         operations.push(operation);
                     }
                 }
-                self.convergence.found = Some(BadPattern { pattern: Pattern::CyclicCf, operations });
+                self.convergence.found = Some(BadPattern { pattern: PatternKind::CyclicCf, operations });
                 return;
             }
         }

@@ -8,7 +8,7 @@ use alloc::vec::Vec;
 
 use fixedbitset::FixedBitSet;
 
-use super::{BadPattern, CausalHistory, Did, OperationNumber, Pattern};
+use super::{BadPattern, CausalHistory, Did, OperationNumber, PatternKind};
 use crate::check::{Budget, Undecided, Verdict};
 
 impl CausalHistory {
@@ -51,7 +51,7 @@ impl CausalHistory {
                     more.insert(first as usize);
                     if first == second || more.contains(second as usize) {
                         return Verdict::Broken(BadPattern {
-                            pattern: Pattern::CyclicHb,
+                            pattern: PatternKind::CyclicHb,
                             operations: vec![first, second, read],
                         });
                     }
@@ -77,7 +77,7 @@ impl CausalHistory {
             let has_deletes =
                 writes.iter().any(|write| matches!(self.node(*write).did, Did::Wrote(None) | Did::DeletedWhatItKnew));
             let write = writes.iter().copied().find(|write| before[read as usize].contains(*write as usize))?;
-            let pattern = Pattern::WriteHbInitRead;
+            let pattern = PatternKind::WriteHbInitRead;
             (!has_deletes).then(|| BadPattern { pattern, operations: vec![write, read] })
         });
         found.map_or(Verdict::Holds, Verdict::Broken)

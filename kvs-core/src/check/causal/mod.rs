@@ -28,11 +28,9 @@ use alloc::vec::Vec;
 
 use fixedbitset::FixedBitSet;
 
+use super::linearizable::OperationNumber;
 use super::{Budget, Undecided, Verdict};
 pub use sessions::SessionGuarantee;
-
-/// The number of an operation: its index in the history.
-pub type OperationNumber = u32;
 
 /// The maximum number of operations: the causal order of n operations takes n²/16 bytes.
 pub const OPERATIONS_MAX: u32 = 4_000;
@@ -51,7 +49,7 @@ pub enum Did {
 /// A pattern that violates causal consistency.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[expect(missing_docs, reason = "the table of the module says it")]
-pub enum Pattern {
+pub enum PatternKind {
     ThinAirRead,
     WriteCoInitRead,
     WriteCoRead,
@@ -60,7 +58,7 @@ pub enum Pattern {
     CyclicHb,
 }
 
-impl Pattern {
+impl PatternKind {
     /// Describes the pattern in a clause.
     pub fn meaning(self) -> &'static str {
         match self {
@@ -84,7 +82,7 @@ impl Pattern {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BadPattern {
     /// The pattern.
-    pub pattern: Pattern,
+    pub pattern: PatternKind,
     /// The operations. Causes come before effects, except in a cycle.
     pub operations: Vec<OperationNumber>,
 }
@@ -101,7 +99,7 @@ pub enum Notion {
 }
 
 #[derive(Clone, Debug)]
-struct Node {
+struct CausalNode {
     session: u32,
     key: u32,
     did: Did,
@@ -119,14 +117,14 @@ struct Node {
 /// A read must be added after the writes that it saw.
 #[derive(Clone, Debug, Default)]
 pub struct CausalHistory {
-    nodes: Vec<Node>,
+    nodes: Vec<CausalNode>,
     /// The last operation of each session.
     last: Vec<Option<OperationNumber>>,
     /// The writes of each key.
     writes: Vec<Vec<OperationNumber>>,
     consistency: Option<BadPattern>,
     convergence: convergent::Conflicts,
-    sessions: sessions::Broken,
+    sessions: sessions::FirstViolations,
     is_ambiguous: bool,
     is_too_long: bool,
 }
@@ -155,7 +153,7 @@ impl CausalHistory {
         self.writes.get(key as usize).map_or(&[], Vec::as_slice)
     }
 
-    fn node(&self, operation: OperationNumber) -> &Node {
+    fn node(&self, operation: OperationNumber) -> &CausalNode {
         &self.nodes[operation as usize]
     }
 
@@ -166,7 +164,7 @@ impl CausalHistory {
 
     /// Returns the write that a read saw, if every other write that the read knew must precede it.
     fn seen_last(&self, read: OperationNumber) -> Option<OperationNumber> {
-        let Node { did: Did::Read(values), saw, .. } = self.node(read) else { return None };
+        let CausalNode { did: Did::Read(values), saw, .. } = self.node(read) else { return None };
         let &[seen] = &saw[..] else { return None };
         // Several values don't order their writes, and a delete of known values leaves the others.
         (values.len() <= 1 && self.node(seen).did != Did::DeletedWhatItKnew).then_some(seen)
@@ -214,10 +212,10 @@ impl CausalHistory {
         if !matches!(did, Did::Read(_)) {
             self.writes[key as usize].push(number);
         }
-        self.nodes.push(Node { session, key, did, past, before, saw });
+        self.nodes.push(CausalNode { session, key, did, past, before, saw });
         if thin_air {
             let operations = vec![number];
-            self.consistency.get_or_insert(BadPattern { pattern: Pattern::ThinAirRead, operations });
+            self.consistency.get_or_insert(BadPattern { pattern: PatternKind::ThinAirRead, operations });
         }
         if matches!(self.node(number).did, Did::Read(_)) {
             self.check_read(number);
@@ -261,7 +259,8 @@ impl CausalHistory {
             if self.consistency.is_none() {
                 let saw = &self.node(read).saw;
                 let mut operations: Vec<_> = saw.iter().copied().filter(|seen| self.is_cause(*seen, newer)).collect();
-                let pattern = if operations.is_empty() { Pattern::WriteCoInitRead } else { Pattern::WriteCoRead };
+                let pattern =
+                    if operations.is_empty() { PatternKind::WriteCoInitRead } else { PatternKind::WriteCoRead };
                 operations.push(newer);
                 if !saw.contains(&newer) {
                     operations.extend(self.messenger(newer, read));
@@ -279,7 +278,7 @@ impl CausalHistory {
     ///
     /// Returns false if the value was written several times, or if a delete may explain that the read found nothing.
     fn is_stale(&self, read: OperationNumber, write: OperationNumber) -> bool {
-        let Node { key, did: Did::Read(values), saw, .. } = self.node(read) else { return false };
+        let CausalNode { key, did: Did::Read(values), saw, .. } = self.node(read) else { return false };
         if !values.is_empty() {
             return saw.iter().any(|seen| self.is_cause(*seen, write));
         }

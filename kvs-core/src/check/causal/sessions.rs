@@ -3,7 +3,7 @@
 
 use alloc::vec::Vec;
 
-use super::{CausalHistory, Did, Node, OperationNumber};
+use super::{CausalHistory, CausalNode, Did, OperationNumber};
 use crate::check::Verdict;
 
 /// A guarantee to the operations of one session.
@@ -21,7 +21,7 @@ pub enum SessionGuarantee {
 
 /// For each guarantee, the operations that broke it first.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Broken([Option<Vec<OperationNumber>>; 4]);
+pub(super) struct FirstViolations([Option<Vec<OperationNumber>>; 4]);
 
 impl CausalHistory {
     /// Checks whether every session kept a guarantee. If not, returns the operations that prove it, causes before effects.
@@ -30,7 +30,7 @@ impl CausalHistory {
     }
 
     pub(super) fn check_sessions(&mut self, read: OperationNumber) {
-        let Node { key, saw, session, .. } = self.node(read);
+        let CausalNode { key, saw, session, .. } = self.node(read);
         let is_write_of_key = |operation: OperationNumber| {
             self.node(operation).key == *key && !matches!(self.node(operation).did, Did::Read(_))
         };
@@ -98,7 +98,7 @@ impl CausalHistory {
     /// A write is certain to replace what its session had read or written under the key. If deletes remove only known values, a delete may have
     /// removed the replacement and left the old value.
     fn replaced(&self, read: OperationNumber, write: OperationNumber) -> Option<Vec<OperationNumber>> {
-        let Node { key, did: Did::Read(values), saw, .. } = self.node(read) else { return None };
+        let CausalNode { key, did: Did::Read(values), saw, .. } = self.node(read) else { return None };
         if values.is_empty() {
             return self.is_stale(read, write).then(|| saw.clone());
         }

@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 use super::contradiction::{answered, found};
 use super::words::list;
 use super::{Change, Contradiction, Delay, Explanation, Forgetting, Gap, MissingMessage, Rule, Unsent};
-use crate::check::transactions::Kind;
+use crate::check::transactions::Phenomenon;
 use crate::process::NodeId;
 use crate::sim::Operation;
 use crate::sorted::SortedSet;
@@ -103,7 +103,7 @@ impl Explanation {
     }
 
     /// For transactions: says why the store didn't isolate them, if the kind of anomaly shows it.
-    fn lack_of_isolation(&self, kind: Kind) -> Option<String> {
+    fn lack_of_isolation(&self, kind: Phenomenon) -> Option<String> {
         // The store did what its isolation level asks for.
         let is_allowed = self.claim.is_none() && !self.architecture.claims().is_empty();
         let is_strict = self.anomaly.guarantee == Guarantee::StrictSerializability;
@@ -118,9 +118,9 @@ impl Explanation {
                 let fault = if is_wiped { format!("the disk of {name} was wiped") } else { format!("{name} crashed") };
                 return Some(format!("{fault}, and it gave out earlier timestamps again"));
             }
-            Kind::StaleRead | Kind::WrongOrder => return None,
+            Phenomenon::StaleRead | Phenomenon::WrongOrder => return None,
             _ if is_allowed => "isolation",
-            Kind::LostUpdate => "check-conflicts",
+            Phenomenon::LostUpdate => "check-conflicts",
             _ => return None,
         };
         Rule::missing(option, &self.architecture).map(|rule| self.without(rule))
@@ -237,8 +237,10 @@ impl Rule {
         let is_crash =
             matches!(gap, Some(Gap::Forgotten { nodes }) if nodes.iter().all(|(_, why)| *why == Forgetting::Crashed));
         // Read committed has nothing to do with real time.
-        let is_about_time =
-            matches!(contradiction, Contradiction::NotIsolated { kind: Kind::StaleRead | Kind::WrongOrder, .. });
+        let is_about_time = matches!(
+            contradiction,
+            Contradiction::NotIsolated { kind: Phenomenon::StaleRead | Phenomenon::WrongOrder, .. }
+        );
         if is_about_time && (self.option, self.on) == ("isolation", "snapshot") {
             return false;
         }

@@ -4,7 +4,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 pub(super) use crate::check::answered;
-use crate::check::transactions::Kind;
+use crate::check::transactions::Phenomenon;
 use crate::check::{Anomaly, AnomalyKind, Mistake};
 use crate::command::{KVData, KVResult};
 use crate::op::{KVOperation, KVSOperation, KVSResponse, Key, Value};
@@ -113,7 +113,7 @@ pub enum Contradiction {
         /// The transactions and what they saw of each other, in a sentence.
         what: String,
         /// The kind of anomaly.
-        kind: Kind,
+        kind: Phenomenon,
         /// The reads that missed a change, each with the write.
         missed: Vec<(usize, usize)>,
     },

@@ -6,10 +6,10 @@ use crate::op::Value;
 use crate::process::NodeId;
 use crate::request::Write;
 use crate::server::{Message, Node, Server};
-use crate::sharding::Place;
+use crate::sharding::Ownership;
 use crate::sim::{Input, Recording, Replay};
 use crate::sorted::SortedSet;
-use crate::storage::Storage;
+use crate::storage::StorageRef;
 use crate::time::Time;
 use crate::world::{Loss, MessageStatus, Moment, Observer, Sequence, World, WorldEvent};
 use crate::zoo::Architecture;
@@ -207,7 +207,7 @@ impl Trail {
     /// Whether a server knows at the end that the key belongs to another shard.
     pub(super) fn is_elsewhere(&self, node: NodeId) -> bool {
         let sharding = self.world.node(node).as_server().and_then(Server::sharding);
-        sharding.is_some_and(|sharding| sharding.place(&self.write.key) == Place::Elsewhere)
+        sharding.is_some_and(|sharding| sharding.place(&self.write.key) == Ownership::Elsewhere)
     }
 
     /// Returns the values that a server shows at the end under the key of the write. None if it is down.
@@ -239,11 +239,11 @@ fn has_on_disk(world: &World<Node>, node: NodeId, write: &Write) -> bool {
 /// longer the newest version.
 fn has(world: &World<Node>, node: NodeId, write: &Write) -> bool {
     let storage = || Some(world.node(node).as_server().filter(|_| world.is_up(node))?.storage());
-    if let Some(Storage::Transactions(records)) = storage() {
+    if let Some(StorageRef::Transactions(records)) = storage() {
         return records.get(&write.key).is_some_and(|record| record.has_committed(write.value.as_ref()));
     }
     let is_deleted = || match storage()? {
-        Storage::Lattice(store) => store.get(&write.key).map(|stored| stored.values().is_empty()),
+        StorageRef::Lattice(store) => store.get(&write.key).map(|stored| stored.values().is_empty()),
         _ => None,
     };
     match write.value {

@@ -4,21 +4,21 @@ use alloc::borrow::Cow;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
-use super::call::{Call, Keys};
+use super::call::{KeySource, ModelCall};
 use super::error::Error;
 use super::event::{Datum, Function, shown};
-use super::history::{DatumId, End, History};
+use super::history::{DatumId, End, ForeignHistory};
 use crate::check::linearizable::{Linearizability, NotLinearizable};
 use crate::check::model::{CounterOp, Model, TextOp, TextSeen, TextState};
 use crate::check::verdict::{Budget, Verdict};
 
 /// Searches for an order of the operations on each key. `translate` returns None for an operation that says nothing about the data.
 pub(super) fn judge<M: Model>(
-    history: &History,
-    keys: Keys,
+    history: &ForeignHistory,
+    keys: KeySource,
     model: M,
     budget: Budget,
-    mut translate: impl FnMut(&Call<'_>) -> Result<Option<M::Op>, Error>,
+    mut translate: impl FnMut(&ModelCall<'_>) -> Result<Option<M::Op>, Error>,
 ) -> Result<Verdict<NotLinearizable>, Error> {
     let mut search = Linearizability::new(model);
     let mut parts = BTreeMap::new();
@@ -27,7 +27,7 @@ pub(super) fn judge<M: Model>(
     for event in history.events() {
         let operation = &history.operations()[event.operation as usize];
         if event.is_call {
-            let call = Call::new(history, operation, keys)?;
+            let call = ModelCall::new(history, operation, keys)?;
             let op = if operation.end == End::Failed { None } else { translate(&call)? };
             numbers.push(op.map(|op| {
                 let next = u32::try_from(parts.len()).unwrap_or(u32::MAX);
@@ -54,7 +54,7 @@ impl Texts {
         Self { seen: BTreeMap::new(), has_appends }
     }
 
-    pub(super) fn translate(&mut self, call: &Call<'_>) -> Result<Option<TextOp>, Error> {
+    pub(super) fn translate(&mut self, call: &ModelCall<'_>) -> Result<Option<TextOp>, Error> {
         if call.operation.function == Function::Get {
             let seen = |(id, text)| self.seen.entry(id).or_insert_with(|| TextSeen::new(&text_of(text))).clone();
             return Ok(call.answer().map(seen).map(TextOp::Get));
@@ -82,7 +82,7 @@ fn text_of(datum: &Datum) -> Cow<'_, str> {
     }
 }
 
-pub(super) fn counter(call: &Call<'_>) -> Result<Option<CounterOp>, Error> {
+pub(super) fn counter(call: &ModelCall<'_>) -> Result<Option<CounterOp>, Error> {
     let whole = |datum: &Datum| match datum {
         Datum::Int(number) => Ok(*number),
         other => Err(format!("a counter needs 64-bit integers, not {}", shown(other))),

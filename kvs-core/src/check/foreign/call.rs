@@ -5,18 +5,18 @@ use core::str::FromStr;
 
 use super::error::{Error, short};
 use super::event::{Datum, Function, shown};
-use super::history::{DatumId, End, History, Operation};
+use super::history::{DatumId, End, ForeignHistory, ForeignOperation};
 
 /// Where a history contains its keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Keys {
+pub enum KeySource {
     /// In the values, which are `[key value]`, as written by Jepsen's independent generator and Maelstrom's `lin-kv`.
     InValues,
     /// In a field of their own, or there are no keys.
     Apart,
 }
 
-impl Keys {
+impl KeySource {
     /// All variants.
     pub const ALL: [Self; 2] = [Self::InValues, Self::Apart];
 
@@ -29,7 +29,7 @@ impl Keys {
     }
 }
 
-impl FromStr for Keys {
+impl FromStr for KeySource {
     type Err = String;
 
     fn from_str(word: &str) -> Result<Self, String> {
@@ -66,9 +66,9 @@ fn hint(function: Function, argument: &Datum) -> Option<Hint> {
     })
 }
 
-impl Keys {
+impl KeySource {
     /// Detects from the calls where the keys are. The docs of [`foreign`](super) describe the rule.
-    pub(super) fn of(history: &History) -> Result<Self, Error> {
+    pub(super) fn of(history: &ForeignHistory) -> Result<Self, Error> {
         if history.operations().iter().any(|operation| operation.key.is_some()) {
             return Ok(Self::Apart);
         }
@@ -96,7 +96,7 @@ impl Keys {
 }
 
 /// Fails if only some operations have a field `key`. The others would count as operations on one more key.
-pub(super) fn check_keys(history: &History) -> Result<(), Error> {
+pub(super) fn check_keys(history: &ForeignHistory) -> Result<(), Error> {
     let mut about_keys = history.operations().iter().filter(|operation| operation.function.has_key());
     let with = history.operations().iter().find(|operation| operation.key.is_some());
     match (with, about_keys.find(|operation| operation.key.is_none())) {
@@ -110,20 +110,24 @@ pub(super) fn check_keys(history: &History) -> Result<(), Error> {
 }
 
 /// An operation as a model sees it.
-pub(super) struct Call<'a> {
-    pub(super) history: &'a History,
-    pub(super) operation: &'a Operation,
+pub(super) struct ModelCall<'a> {
+    pub(super) history: &'a ForeignHistory,
+    pub(super) operation: &'a ForeignOperation,
     pub(super) key: Option<DatumId>,
     pub(super) argument: DatumId,
     /// The return value, if the operation is known to have happened.
     pub(super) answered: Option<DatumId>,
 }
 
-impl<'a> Call<'a> {
-    pub(super) fn new(history: &'a History, operation: &'a Operation, keys: Keys) -> Result<Self, Error> {
+impl<'a> ModelCall<'a> {
+    pub(super) fn new(
+        history: &'a ForeignHistory,
+        operation: &'a ForeignOperation,
+        keys: KeySource,
+    ) -> Result<Self, Error> {
         let answered = operation.answered.filter(|_| operation.end == End::Done);
         let call = Self { history, operation, key: operation.key, argument: operation.argument, answered };
-        if keys == Keys::Apart || !operation.function.has_key() {
+        if keys == KeySource::Apart || !operation.function.has_key() {
             return Ok(call);
         }
         let part = |datum: &Datum| history.find(datum).unwrap_or(history.data());

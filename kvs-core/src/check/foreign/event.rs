@@ -11,9 +11,9 @@ pub(super) fn shown(datum: &Datum) -> String {
 
 /// A call or a return, as it was read.
 #[derive(Debug)]
-pub(super) struct Record {
+pub(super) struct RawEvent {
     pub(super) process: Datum,
-    pub(super) kind: Kind,
+    pub(super) kind: EventType,
     pub(super) function: Function,
     pub(super) key: Option<Datum>,
     pub(super) value: Datum,
@@ -21,7 +21,7 @@ pub(super) struct Record {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Kind {
+pub(super) enum EventType {
     Invoke,
     Ok,
     /// The operation did not happen.
@@ -31,7 +31,7 @@ pub(super) enum Kind {
     Info,
 }
 
-impl Kind {
+impl EventType {
     pub(super) fn parse(word: &str) -> Result<Self, String> {
         match word {
             "invoke" => Ok(Self::Invoke),

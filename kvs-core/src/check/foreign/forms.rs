@@ -1,10 +1,10 @@
 //! Reads operation maps in EDN or JSON: one after the other, in a list, or in a list that is a field of a map.
 
 use super::error::{Error, LENGTH_MAX, too_long};
-use super::history::History;
+use super::history::ForeignHistory;
 use super::model::ModelName;
 use super::operation_map::{self, field};
-use super::syntax::{Nest, Scanner, Stop, Syntax, Token, is_blank, lines_in};
+use super::syntax::{DataToken, Nest, ReadStop, Scanner, Syntax, is_blank, lines_in};
 
 /// The names that the field with the list of operations may have.
 const LIST_NAMES: [&str; 4] = ["history", "operations", "ops", "events"];
@@ -59,7 +59,7 @@ impl Forms {
         text: &str,
         is_last: bool,
         before: u64,
-        history: &mut History,
+        history: &mut ForeignHistory,
     ) -> Result<usize, Error> {
         let mut rest = text;
         let mut line = before + 1;
@@ -77,10 +77,10 @@ impl Forms {
                     line += lines_in(&rest[..length]);
                     rest = &rest[length..];
                 }
-                Err(Stop::End) if !is_last && rest.len() <= LENGTH_MAX => return Ok(rest.len()),
-                Err(Stop::End) if !is_last => return Err(too_long(line)),
-                Err(Stop::End) => return Err(Error::new(line, "the text ends in the middle of an operation")),
-                Err(Stop::Wrong(cause)) => return Err(Error::new(line, cause)),
+                Err(ReadStop::End) if !is_last && rest.len() <= LENGTH_MAX => return Ok(rest.len()),
+                Err(ReadStop::End) if !is_last => return Err(too_long(line)),
+                Err(ReadStop::End) => return Err(Error::new(line, "the text ends in the middle of an operation")),
+                Err(ReadStop::Wrong(cause)) => return Err(Error::new(line, cause)),
             }
         }
     }
@@ -92,8 +92,8 @@ impl Forms {
         first: char,
         is_last: bool,
         line: u64,
-        history: &mut History,
-    ) -> Result<usize, Stop> {
+        history: &mut ForeignHistory,
+    ) -> Result<usize, ReadStop> {
         let scanner = |from: usize| Scanner::new(self.syntax, &rest[from..], is_last);
         if self.syntax == Syntax::Edn && rest.starts_with("#_") {
             let mut scanner = scanner(2);
@@ -126,13 +126,15 @@ impl Forms {
                 scanner.skip()?;
                 return Ok(scanner.at());
             }
-            Outside::Ended => return Err(Stop::Wrong(format!("unexpected `{first}` after the end of the history"))),
+            Outside::Ended => {
+                return Err(ReadStop::Wrong(format!("unexpected `{first}` after the end of the history")));
+            }
             Outside::List { .. } | Outside::Nothing => {}
         }
         let mut scanner = scanner(0);
         let operation = scanner.skip()?;
-        if let Some(record) = operation_map::read(self.syntax, operation).map_err(Stop::Wrong)? {
-            history.add(record, line).map_err(|error| Stop::Wrong(error.cause))?;
+        if let Some(record) = operation_map::read(self.syntax, operation).map_err(ReadStop::Wrong)? {
+            history.add(record, line).map_err(|error| ReadStop::Wrong(error.cause))?;
         }
         if matches!(self.outside, Outside::Unknown) {
             self.outside = Outside::Nothing;
@@ -146,7 +148,7 @@ impl Forms {
         text: &'a str,
         is_last: bool,
         first: u64,
-        history: &mut History,
+        history: &mut ForeignHistory,
     ) -> Result<&'a str, Error> {
         let mut rest = text;
         loop {
@@ -170,7 +172,7 @@ impl Forms {
 }
 
 /// If a map has the list of operations as a field, returns where the list begins and its type.
-fn list_in(mut scanner: Scanner<'_>) -> Result<Option<(usize, Nest)>, Stop> {
+fn list_in(mut scanner: Scanner<'_>) -> Result<Option<(usize, Nest)>, ReadStop> {
     scanner.begin(None)?;
     while let Some(name) = field(&mut scanner)? {
         if name == "process" {
@@ -178,9 +180,9 @@ fn list_in(mut scanner: Scanner<'_>) -> Result<Option<(usize, Nest)>, Stop> {
         }
         if LIST_NAMES.contains(&name) {
             let mut inside = scanner.clone();
-            if let Some(Token::Open(nest @ (Nest::Vector | Nest::List))) = inside.begin(None)? {
+            if let Some(DataToken::Open(nest @ (Nest::Vector | Nest::List))) = inside.begin(None)? {
                 let at = inside.at();
-                if matches!(inside.begin(Some(nest))?, None | Some(Token::Open(Nest::Map))) {
+                if matches!(inside.begin(Some(nest))?, None | Some(DataToken::Open(Nest::Map))) {
                     return Ok(Some((at, nest)));
                 }
             }

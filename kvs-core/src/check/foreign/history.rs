@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 use hashbrown::HashTable;
 
 use super::error::Error;
-use super::event::{Datum, Function, Kind, Record};
+use super::event::{Datum, EventType, Function, RawEvent};
 use super::model::ModelName;
 use crate::check::linearizable::memo::fingerprint;
 
@@ -17,9 +17,9 @@ pub(super) type DatumId = u32;
 
 /// The calls and returns of several processes, in order.
 #[derive(Default)]
-pub struct History {
-    operations: Vec<Operation>,
-    events: Vec<Event>,
+pub struct ForeignHistory {
+    operations: Vec<ForeignOperation>,
+    events: Vec<ForeignEvent>,
     /// The open operation of each process.
     open_operations: BTreeMap<DatumId, u32>,
     data: Vec<Datum>,
@@ -32,7 +32,7 @@ pub struct History {
 
 /// An operation that a process has called.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Operation {
+pub struct ForeignOperation {
     /// The type of operation.
     pub function: Function,
     /// How it ended.
@@ -63,31 +63,31 @@ pub enum End {
 
 /// A call or a return.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Event {
+pub struct ForeignEvent {
     /// The operation, as an index among the calls.
     pub operation: u32,
     /// Whether this is the call. Otherwise it is the return.
     pub is_call: bool,
 }
 
-impl History {
+impl ForeignHistory {
     /// Returns all operations, in order of their calls.
-    pub fn operations(&self) -> &[Operation] {
+    pub fn operations(&self) -> &[ForeignOperation] {
         &self.operations
     }
 
     /// Returns calls and returns, in order.
-    pub fn events(&self) -> &[Event] {
+    pub fn events(&self) -> &[ForeignEvent] {
         &self.events
     }
 
     /// Returns the process that called an operation: its number or name.
-    pub fn process(&self, operation: &Operation) -> &Datum {
+    pub fn process(&self, operation: &ForeignOperation) -> &Datum {
         self.datum(operation.process)
     }
 
     /// Returns the error that an operation ended with, and its argument, as in `[:version 3]`.
-    pub(super) fn error(&self, operation: &Operation) -> Option<[&Datum; 2]> {
+    pub(super) fn error(&self, operation: &ForeignOperation) -> Option<[&Datum; 2]> {
         match self.datum(operation.error?) {
             Datum::List(items) => Some([0, 1].map(|index| items.get(index).unwrap_or(&Datum::Nil))),
             word => Some([word, &Datum::Nil]),
@@ -95,12 +95,12 @@ impl History {
     }
 
     /// Whether an operation with an unknown outcome can no longer take effect.
-    pub(super) fn is_closed(&self, operation: &Operation) -> bool {
+    pub(super) fn is_closed(&self, operation: &ForeignOperation) -> bool {
         self.error(operation).is_some_and(|[error, _]| error.word() == Some("maybe-closed"))
     }
 
     /// Describes an operation: `put "x" "1"`, `read → 3`.
-    pub fn describe(&self, operation: &Operation) -> String {
+    pub fn describe(&self, operation: &ForeignOperation) -> String {
         let mut text = String::from(operation.function.name());
         if let Some(key) = operation.key {
             text += &format!(" {}", self.datum(key));
@@ -167,12 +167,12 @@ impl History {
     }
 
     /// Adds a call or a return.
-    pub(super) fn add(&mut self, record: Record, line: u64) -> Result<(), Error> {
+    pub(super) fn add(&mut self, record: RawEvent, line: u64) -> Result<(), Error> {
         let process = self.id(record.process);
         let name = |history: &Self| history.datum(process).to_string();
         let wrong = |cause| Err(Error::new(line, cause));
         let (key, value) = (record.key.map(|key| self.id(key)), self.id(record.value));
-        if record.kind == Kind::Invoke {
+        if record.kind == EventType::Invoke {
             if self.operations.len() >= OPERATIONS_MAX {
                 return wrong(format!("a history can have at most {OPERATIONS_MAX} operations"));
             }
@@ -182,7 +182,7 @@ impl History {
                 let name = name(self);
                 return wrong(format!("process {name} has not returned yet from its call in line {other}"));
             }
-            self.operations.push(Operation {
+            self.operations.push(ForeignOperation {
                 function: record.function,
                 end: End::Open,
                 called: line,
@@ -193,14 +193,14 @@ impl History {
                 answered: None,
                 error: None,
             });
-            self.events.push(Event { operation: number, is_call: true });
+            self.events.push(ForeignEvent { operation: number, is_call: true });
             return Ok(());
         }
         let Some(number) = self.open_operations.remove(&process) else {
             return wrong(format!("process {} returns without a call", name(self)));
         };
         let error = record.error.map(|error| self.id(error));
-        let Operation { called, function, key: called_with, .. } = self.operations[number as usize];
+        let ForeignOperation { called, function, key: called_with, .. } = self.operations[number as usize];
         if function != record.function {
             let (name, returns, had_called) = (name(self), record.function.name(), function.name());
             return wrong(format!("process {name} returns from {returns}, but called {had_called} in line {called}"));
@@ -210,16 +210,16 @@ impl History {
         }
         let operation = &mut self.operations[number as usize];
         operation.end = match record.kind {
-            Kind::Ok => End::Done,
-            Kind::Fail => End::Failed,
-            Kind::InVain => End::InVain,
-            Kind::Info | Kind::Invoke => End::Open,
+            EventType::Ok => End::Done,
+            EventType::Fail => End::Failed,
+            EventType::InVain => End::InVain,
+            EventType::Info | EventType::Invoke => End::Open,
         };
         operation.key = operation.key.or(key);
         operation.answered = Some(value);
         operation.error = error;
         operation.returned = Some(line);
-        self.events.push(Event { operation: number, is_call: false });
+        self.events.push(ForeignEvent { operation: number, is_call: false });
         Ok(())
     }
 }

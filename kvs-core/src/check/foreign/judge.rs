@@ -2,10 +2,10 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 use super::by_key::{self, Texts, counter};
-use super::call::{Keys, check_keys};
+use super::call::{KeySource, check_keys};
 use super::error::{Error, short};
 use super::event::{Datum, Function};
-use super::history::{History, Operation};
+use super::history::{ForeignHistory, ForeignOperation};
 use super::model::ModelName;
 use super::store;
 use super::syntax::{Scanner, Syntax};
@@ -15,16 +15,16 @@ use crate::check::verdict::{Budget, Verdict};
 
 /// Settings that a history may not contain.
 #[derive(Clone, Debug, Default)]
-pub struct Options {
+pub struct CheckOptions {
     /// The model. Default: the one that the history names, or else the first that has all its operations.
     pub model: Option<ModelName>,
     /// The initial value of a register. Default: none.
     pub initial: Option<Datum>,
     /// Where the keys are written. Default: detected from the operations.
-    pub keys: Option<Keys>,
+    pub keys: Option<KeySource>,
 }
 
-impl Options {
+impl CheckOptions {
     /// Parses the initial value of a register, written in EDN.
     pub fn parse_initial(text: &str) -> Result<Datum, String> {
         let mut scanner = Scanner::new(Syntax::Edn, text, true);
@@ -36,16 +36,20 @@ impl Options {
     }
 }
 
-impl History {
+impl ForeignHistory {
     /// Checks whether the history is linearizable. Also returns the model that was used. Fails if the model lacks an operation of the history.
-    pub fn judge(&self, options: &Options, budget: Budget) -> Result<(ModelName, Verdict<NotLinearizable>), Error> {
+    pub fn judge(
+        &self,
+        options: &CheckOptions,
+        budget: Budget,
+    ) -> Result<(ModelName, Verdict<NotLinearizable>), Error> {
         let model = self.model(options);
         if options.initial.is_some() && !model.has_initial() {
             return Err(Error::new(1, format!("`initial` needs the model register or cas-register, not {model}")));
         }
         check_keys(self)?;
         self.check_functions(model)?;
-        let keys = options.keys.map_or_else(|| Keys::of(self), Ok)?;
+        let keys = options.keys.map_or_else(|| KeySource::of(self), Ok)?;
         let verdict = match model {
             ModelName::Kv => {
                 let mut texts = Texts::new(self.has(Function::Append));
@@ -58,14 +62,16 @@ impl History {
     }
 
     /// Returns the model by which the history is judged.
-    pub fn model(&self, options: &Options) -> ModelName {
+    pub fn model(&self, options: &CheckOptions) -> ModelName {
         options.model.or(self.model).unwrap_or_else(|| self.guess())
     }
 
     /// Fails if the model lacks an operation of the history.
     pub(super) fn check_functions(&self, model: ModelName) -> Result<(), Error> {
-        let lacks = |operation: &&Operation| !model.functions().contains(&operation.function);
-        let Some(Operation { function, called, .. }) = self.operations().iter().find(lacks) else { return Ok(()) };
+        let lacks = |operation: &&ForeignOperation| !model.functions().contains(&operation.function);
+        let Some(ForeignOperation { function, called, .. }) = self.operations().iter().find(lacks) else {
+            return Ok(());
+        };
         let names: Vec<&str> = model.functions().iter().map(|function| function.name()).collect();
         let cause = format!("the model {model} has no `{}`, only {}", function.name(), names.join(", "));
         Err(Error::new(*called, cause))
@@ -84,7 +90,7 @@ impl History {
             return model;
         }
         let models = [ModelName::CasRegister, ModelName::Kv, ModelName::Map, ModelName::Store];
-        let is_of = |model: &ModelName, operation: &Operation| model.functions().contains(&operation.function);
+        let is_of = |model: &ModelName, operation: &ForeignOperation| model.functions().contains(&operation.function);
         let fits = |model: &ModelName| self.operations().iter().all(|operation| is_of(model, operation));
         // If no model has all, use the first that has the first operation. The error then names the first operation that this model lacks.
         let first = |model: &ModelName| self.operations().first().is_some_and(|operation| is_of(model, operation));

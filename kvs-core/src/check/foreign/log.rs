@@ -13,16 +13,16 @@ use alloc::borrow::Cow;
 use alloc::string::String;
 
 use super::error::{Error, short};
-use super::event::{Datum, Function, Kind, Record, client};
-use super::history::History;
-use super::syntax::{Scanner, Stop, Syntax};
+use super::event::{Datum, EventType, Function, RawEvent, client};
+use super::history::ForeignHistory;
+use super::syntax::{ReadStop, Scanner, Syntax};
 
 /// The logger that writes operations.
 pub(super) const LOGGER: &str = "jepsen.util";
 
 /// The kind of lines in a text.
 #[derive(Clone, Copy)]
-pub(super) enum Lines {
+pub(super) enum LogFormat {
     /// Unknown so far. Contains the number of the first line that was no operation, if there was one.
     Unknown(Option<u64>),
     /// A log. Lines of other loggers are ignored.
@@ -31,9 +31,9 @@ pub(super) enum Lines {
     Operations { has_remark: bool },
 }
 
-impl Lines {
+impl LogFormat {
     /// Reads the next line.
-    pub(super) fn read(&mut self, line: &str, number: u64, history: &mut History) -> Result<(), Error> {
+    pub(super) fn read(&mut self, line: &str, number: u64, history: &mut ForeignHistory) -> Result<(), Error> {
         let line = without_colors(line);
         let wrong = |cause| Error::new(number, cause);
         if !matches!(self, Self::Operations { .. })
@@ -77,17 +77,17 @@ fn logged(line: &str) -> Option<&str> {
 }
 
 /// Reads `0 :invoke :write 3`. Returns None if the text is no operation, and Some(None) if its process is the nemesis.
-pub(super) fn operation(text: &str, is_log: bool) -> Result<Option<Option<Record>>, String> {
+pub(super) fn operation(text: &str, is_log: bool) -> Result<Option<Option<RawEvent>>, String> {
     let (process, rest) = word(text.trim_start());
     let (kind, rest) = word(rest);
     let (function, rest) = word(rest);
     let is_process = process.parse::<i64>().is_ok();
-    let Some(kind) = kind.strip_prefix(':').filter(|kind| is_process || Kind::parse(kind).is_ok()) else {
+    let Some(kind) = kind.strip_prefix(':').filter(|kind| is_process || EventType::parse(kind).is_ok()) else {
         return Ok(None);
     };
-    let process = Scanner::new(Syntax::Edn, process, true).datum().map_err(Stop::message)?;
+    let process = Scanner::new(Syntax::Edn, process, true).datum().map_err(ReadStop::message)?;
     let Some(process) = client(process)? else { return Ok(Some(None)) };
-    let mut kind = Kind::parse(kind)?;
+    let mut kind = EventType::parse(kind)?;
     let Some(function) = function.strip_prefix(':') else {
         return Err(format!("expected an operation such as :read, not `{}`", short(function)));
     };
@@ -99,16 +99,20 @@ pub(super) fn operation(text: &str, is_log: bool) -> Result<Option<Option<Record
     let (value, remark) = match scanner.datum() {
         Ok(value) => (value, scanner.rest().trim()),
         // A failed operation may have a reason, in any words, in place of the value.
-        Err(_) if matches!(kind, Kind::Fail | Kind::Info) => (Datum::Nil, rest),
+        Err(_) if matches!(kind, EventType::Fail | EventType::Info) => (Datum::Nil, rest),
         Err(stop) => return Err(stop.message()),
     };
     // A failed `cas` without a reason means that the store answered: it had another value.
-    if is_log && kind == Kind::Fail && function == Function::Cas && remark.is_empty() && matches!(value, Datum::List(_))
+    if is_log
+        && kind == EventType::Fail
+        && function == Function::Cas
+        && remark.is_empty()
+        && matches!(value, Datum::List(_))
     {
-        kind = Kind::InVain;
+        kind = EventType::InVain;
     }
     let error = (!remark.is_empty()).then(|| Datum::Other(remark.into()));
-    Ok(Some(Some(Record { process, kind, function, key: None, value, error })))
+    Ok(Some(Some(RawEvent { process, kind, function, key: None, value, error })))
 }
 
 fn word(text: &str) -> (&str, &str) {

@@ -1,6 +1,6 @@
 //! Reads histories that other tools recorded, and judges them.
 //!
-//! A [`Reader`] takes a text piece by piece, detects its format, and returns a [`History`]. [`History::judge`] checks whether it is
+//! A [`Reader`] takes a text piece by piece, detects its format, and returns a [`ForeignHistory`]. [`ForeignHistory::judge`] checks whether it is
 //! linearizable. The text becomes calls and returns, then operations, then operations of a model.
 //!
 //! | format | looks like |
@@ -56,10 +56,10 @@
 //! - `store`: every operation is atomic. A `put-for` writes a value that may expire. A `batch` (or `txn`) is a list such as
 //!   `[[:put "a" 1] [:get "b" nil]]`. Writing `nil` deletes the key.
 //!
-//! The model is [`Options::model`], or else the one that the history names in a comment, as exports of this project do, or else `counter` if the
+//! The model is [`CheckOptions::model`], or else the one that the history names in a comment, as exports of this project do, or else `counter` if the
 //! history has an `add`, or else `list-append` or `rw-register` if the first request of a transaction is an `append`, `w` or `r`, or else the first of `cas-register`, `kv`, `map` and `store` that has all operations of the history.
 //!
-//! A read of `nil` found no value. One exception: if the register has an initial value ([`Options::initial`]) and the history isn't a log,
+//! A read of `nil` found no value. One exception: if the register has an initial value ([`CheckOptions::initial`]) and the history isn't a log,
 //! the result of such a read is unknown.
 //!
 //! # Independent keys
@@ -71,7 +71,7 @@
 //!   history that mixes both forms is an error.
 //! - A `write` of `[3 5]` can be either, and follows the other operations. In a history of writes only, it makes no difference.
 //! - If all reads are called with `[3 5]`, as in histories in which a tool has filled in the answers, the form can't be detected. That is an
-//!   error, and [`Options::keys`] must be set.
+//!   error, and [`CheckOptions::keys`] must be set.
 
 mod by_key;
 mod call;
@@ -88,11 +88,11 @@ mod store;
 mod syntax;
 mod transactions;
 
-pub use call::Keys;
+pub use call::KeySource;
 pub use error::Error;
 pub use event::{Datum, Function};
-pub use history::{End, Event, History, Operation};
-pub use judge::Options;
+pub use history::{End, ForeignEvent, ForeignHistory, ForeignOperation};
+pub use judge::CheckOptions;
 pub use model::ModelName;
 pub use reader::Reader;
-pub use transactions::Isolation;
+pub use transactions::IsolationReport;

@@ -3,13 +3,13 @@
 use alloc::string::String;
 
 use super::error::short;
-use super::event::{Datum, Function, Kind, Record, client};
+use super::event::{Datum, EventType, Function, RawEvent, client};
 use super::log;
-use super::syntax::{Nest, Scanner, Stop, Syntax, Token};
+use super::syntax::{DataToken, Nest, ReadStop, Scanner, Syntax};
 
 /// The fields that matter, as they are written.
 #[derive(Default)]
-struct Fields<'a> {
+struct OperationFields<'a> {
     process: Option<&'a str>,
     kind: Option<&'a str>,
     function: Option<&'a str>,
@@ -24,9 +24,9 @@ struct Fields<'a> {
 }
 
 /// Reads a map. Returns None if it isn't an operation of a client.
-pub(super) fn read(syntax: Syntax, text: &str) -> Result<Option<Record>, String> {
-    let fields = Fields::read(syntax, text)?;
-    let datum = |text: &str| Scanner::new(syntax, text, true).datum().map_err(Stop::message);
+pub(super) fn read(syntax: Syntax, text: &str) -> Result<Option<RawEvent>, String> {
+    let fields = OperationFields::read(syntax, text)?;
+    let datum = |text: &str| Scanner::new(syntax, text, true).datum().map_err(ReadStop::message);
     if let (Some(logger), Some(message), None) = (fields.logger, fields.message, fields.process) {
         let message = datum(message)?;
         return match message.word().filter(|_| word(syntax, logger) == Some(log::LOGGER)) {
@@ -39,9 +39,9 @@ pub(super) fn read(syntax: Syntax, text: &str) -> Result<Option<Record>, String>
     if let Some(name) = fields.twice {
         return Err(format!("`{name}` is given twice"));
     }
-    Ok(Some(Record {
+    Ok(Some(RawEvent {
         process,
-        kind: Kind::parse(needed(syntax, "type", fields.kind)?)?,
+        kind: EventType::parse(needed(syntax, "type", fields.kind)?)?,
         function: Function::parse(needed(syntax, "f", fields.function)?)?,
         key: fields.key.map(datum).transpose()?.filter(|key| *key != Datum::Nil),
         value: fields.value.map(datum).transpose()?.unwrap_or(Datum::Nil),
@@ -61,15 +61,15 @@ fn needed<'a>(syntax: Syntax, name: &str, text: Option<&'a str>) -> Result<&'a s
 /// Returns a keyword, a symbol or a text without its punctuation.
 fn word(syntax: Syntax, text: &str) -> Option<&str> {
     match Scanner::new(syntax, text, true).begin(None) {
-        Ok(Some(Token::Atom(word) | Token::Text(word))) => Some(word.strip_prefix(':').unwrap_or(word)),
+        Ok(Some(DataToken::Atom(word) | DataToken::Text(word))) => Some(word.strip_prefix(':').unwrap_or(word)),
         _ => None,
     }
 }
 
-impl<'a> Fields<'a> {
+impl<'a> OperationFields<'a> {
     fn read(syntax: Syntax, text: &'a str) -> Result<Self, String> {
         let mut scanner = Scanner::new(syntax, text, true);
-        if scanner.begin(None).map_err(Stop::message)? != Some(Token::Open(Nest::Map)) {
+        if scanner.begin(None).map_err(ReadStop::message)? != Some(DataToken::Open(Nest::Map)) {
             let example = match syntax {
                 Syntax::Edn => "{:process 0, :type :invoke, …}",
                 Syntax::Json => "{\"process\": 0, \"type\": \"invoke\", …}",
@@ -77,7 +77,7 @@ impl<'a> Fields<'a> {
             return Err(format!("expected a map such as {example}, not `{}`", short(text.trim())));
         }
         let mut fields = Self::default();
-        while let Some(name) = field(&mut scanner).map_err(Stop::message)? {
+        while let Some(name) = field(&mut scanner).map_err(ReadStop::message)? {
             let value = scanner.skip().map_err(|_| format!("`{}` has no value", short(name)))?;
             let index = match name {
                 "process" => &mut fields.process,
@@ -99,11 +99,11 @@ impl<'a> Fields<'a> {
 }
 
 /// Reads the name of the next field of a map. Returns None at the end of the map, and "" if the name is no word.
-pub(super) fn field<'a>(scanner: &mut Scanner<'a>) -> Result<Option<&'a str>, Stop> {
+pub(super) fn field<'a>(scanner: &mut Scanner<'a>) -> Result<Option<&'a str>, ReadStop> {
     let before = scanner.clone();
     Ok(match scanner.begin(Some(Nest::Map))? {
         None => None,
-        Some(Token::Atom(name) | Token::Text(name)) => Some(name.strip_prefix(':').unwrap_or(name)),
+        Some(DataToken::Atom(name) | DataToken::Text(name)) => Some(name.strip_prefix(':').unwrap_or(name)),
         Some(_) => {
             *scanner = before;
             scanner.skip()?;

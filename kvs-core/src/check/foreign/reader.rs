@@ -2,8 +2,8 @@ use alloc::vec::Vec;
 
 use super::error::{Error, LENGTH_MAX, too_long};
 use super::forms::Forms;
-use super::history::History;
-use super::log::Lines;
+use super::history::ForeignHistory;
+use super::log::LogFormat;
 use super::syntax::{Syntax, is_blank, lines_in};
 
 /// The number of bytes that are parsed at once.
@@ -17,13 +17,13 @@ pub struct Reader {
     pending: Vec<u8>,
     /// The number of lines before `pending`.
     lines: u64,
-    history: History,
+    history: ForeignHistory,
 }
 
 #[derive(Clone, Copy)]
 enum Format {
     Maps(Forms),
-    Lines(Lines),
+    Lines(LogFormat),
 }
 
 impl Reader {
@@ -37,7 +37,7 @@ impl Reader {
     }
 
     /// Ends the text and returns the history.
-    pub fn finish(mut self) -> Result<History, Error> {
+    pub fn finish(mut self) -> Result<ForeignHistory, Error> {
         self.parse_pending(true)?;
         // The history may be empty if the text is an empty list, or an export of a run in which no client did anything.
         let mut may_be_empty = self.history.model.is_some();
@@ -110,10 +110,10 @@ fn detect(text: &str, is_last: bool) -> Option<Format> {
             _ => maps(Syntax::Edn),
         },
         // A log line that begins with the time.
-        Some(first) if is_list && first.is_ascii_digit() => Some(Format::Lines(Lines::Unknown(None))),
+        Some(first) if is_list && first.is_ascii_digit() => Some(Format::Lines(LogFormat::Unknown(None))),
         Some('(' | ';' | '#' | ',') => maps(Syntax::Edn),
         _ if is_list => maps(Syntax::Edn),
-        _ => Some(Format::Lines(Lines::Unknown(None))),
+        _ => Some(Format::Lines(LogFormat::Unknown(None))),
     }
 }
 

@@ -4,28 +4,28 @@ use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use super::call::{Call, Keys};
+use super::call::{KeySource, ModelCall};
 use super::error::Error;
 use super::event::{Datum, Function};
-use super::history::{DatumId, End, History, Operation};
+use super::history::{DatumId, End, ForeignHistory, ForeignOperation};
 use super::model::ModelName;
 use crate::check::history::{Semantics, StoreHistory};
 use crate::check::linearizable::NotLinearizable;
-use crate::check::model::{Access, Change, Found, Id, StoreOp};
+use crate::check::model::{Access, Id, Modification, Observed, StoreOp};
 use crate::check::verdict::{Budget, Verdict};
 use crate::version::{Generation, Version};
 
 /// Searches for an order of all operations.
 pub(super) fn judge(
-    history: &History,
+    history: &ForeignHistory,
     model: ModelName,
     initial: Option<&Datum>,
-    keys: Keys,
+    keys: KeySource,
     budget: Budget,
 ) -> Result<Verdict<NotLinearizable>, Error> {
     let semantics = Semantics { is_atomic: model.is_atomic(), evicts: model == ModelName::Cache };
     let translator = Translator::new(history, model, initial);
-    let translate = |operation: &Operation| translator.translate(&Call::new(history, operation, keys)?);
+    let translate = |operation: &ForeignOperation| translator.translate(&ModelCall::new(history, operation, keys)?);
     let mut search = StoreHistory::new(semantics);
     for operation in history.operations().iter().filter(|_| semantics.is_atomic) {
         search.group(&translate(operation)?);
@@ -37,7 +37,7 @@ pub(super) fn judge(
             End::Failed if model != ModelName::Versioned && event.is_call => search.call(StoreOp::nothing()),
             // Until its return, it may have had an effect.
             End::Failed | End::InVain if event.is_call => {
-                search.call(translate(&Operation { end: End::Open, ..*operation })?);
+                search.call(translate(&ForeignOperation { end: End::Open, ..*operation })?);
             }
             End::Failed | End::InVain => search.returned(call, translate(operation)?),
             End::Done | End::Open if event.is_call => search.call(translate(operation)?),
@@ -50,11 +50,11 @@ pub(super) fn judge(
 }
 
 /// A datum with its number in the history.
-type Said<'a> = (DatumId, &'a Datum);
+type NumberedDatum<'a> = (DatumId, &'a Datum);
 
 /// What the meaning of a call depends on.
 struct Translator<'a> {
-    history: &'a History,
+    history: &'a ForeignHistory,
     model: ModelName,
     /// The content of a key at the beginning: nil or the initial value of a register. The model takes it for no value.
     absent: &'a Datum,
@@ -63,13 +63,13 @@ struct Translator<'a> {
 }
 
 impl<'a> Translator<'a> {
-    fn new(history: &'a History, model: ModelName, initial: Option<&'a Datum>) -> Self {
+    fn new(history: &'a ForeignHistory, model: ModelName, initial: Option<&'a Datum>) -> Self {
         let is_later = |version: Version| version.generation != Generation::default();
         let has_later = (0..history.data()).any(|id| version_of(history.datum(id)).is_some_and(is_later));
         Self { history, model, absent: initial.unwrap_or(&Datum::Nil), is_one_generation: !has_later }
     }
 
-    fn said<'b>(&self, datum: &'b Datum) -> Said<'b> {
+    fn said<'b>(&self, datum: &'b Datum) -> NumberedDatum<'b> {
         (self.history.find(datum).unwrap_or(self.history.data()), datum)
     }
 
@@ -78,21 +78,21 @@ impl<'a> Translator<'a> {
     }
 
     /// Returns the value that a datum stands for, or None for no value.
-    fn value(&self, (id, datum): Said<'_>) -> Option<Id> {
+    fn value(&self, (id, datum): NumberedDatum<'_>) -> Option<Id> {
         (datum != self.absent).then_some(id.into())
     }
 
     /// Returns what a read found. If a register had an initial value, a read of nil may mean that the answer is unknown.
-    fn found(&self, answer: Option<Said<'_>>) -> Found {
+    fn found(&self, answer: Option<NumberedDatum<'_>>) -> Observed {
         match answer {
-            None => Found::Anything,
-            Some((_, Datum::Nil)) if *self.absent != Datum::Nil && !self.history.is_nil_known() => Found::Anything,
-            Some(answer) => self.value(answer).map_or(Found::Nothing, Found::Value),
+            None => Observed::Anything,
+            Some((_, Datum::Nil)) if *self.absent != Datum::Nil && !self.history.is_nil_known() => Observed::Anything,
+            Some(answer) => self.value(answer).map_or(Observed::Nothing, Observed::Value),
         }
     }
 
     /// Translates a call, with its answer if it has one.
-    fn translate(&self, call: &Call<'_>) -> Result<StoreOp, Error> {
+    fn translate(&self, call: &ModelCall<'_>) -> Result<StoreOp, Error> {
         let key = call.key.map_or(Id::MAX, Id::from);
         let access = |found, change| StoreOp::One(Access { key, found, change });
         let (argument, answer) = (call.argument(), call.answer());
@@ -101,9 +101,9 @@ impl<'a> Translator<'a> {
             Function::Get if self.model == ModelName::Versioned => match answer {
                 Some((_, seen)) if *seen != Datum::Nil => {
                     let (value, version) = self.versioned(seen).ok_or_else(|| wrong("[value version]", seen))?;
-                    access(Found::ValueAt(value, version), Change::None)
+                    access(Observed::ValueAt(value, version), Modification::None)
                 }
-                answer => access(self.found(answer), Change::None),
+                answer => access(self.found(answer), Modification::None),
             },
             Function::Put if self.model == ModelName::Versioned => self.put_at(key, call)?,
             Function::Cas => {
@@ -111,9 +111,12 @@ impl<'a> Translator<'a> {
                 let [from, to] = pair.ok_or_else(|| call.argument_error(call.expected("[from to]", argument)))?;
                 call.expect_acknowledgment()?;
                 if call.operation.end == End::InVain {
-                    access(from.map_or(Found::Something, Found::NotValue), Change::None)
+                    access(from.map_or(Observed::Something, Observed::NotValue), Modification::None)
                 } else {
-                    access(from.map_or(Found::Nothing, Found::Value), to.map_or(Change::Delete, Change::Put))
+                    access(
+                        from.map_or(Observed::Nothing, Observed::Value),
+                        to.map_or(Modification::Delete, Modification::Put),
+                    )
                 }
             }
             Function::GetMany => {
@@ -130,7 +133,7 @@ impl<'a> Translator<'a> {
                 let read = |key: &Datum| {
                     let value = entries.iter().find(|(other, _)| other == key).map_or(&Datum::Nil, |(_, value)| value);
                     let found = self.found(answer.map(|_| self.said(value)));
-                    StoreOp::One(Access { key: self.id(key), found, change: Change::None })
+                    StoreOp::One(Access { key: self.id(key), found, change: Modification::None })
                 };
                 StoreOp::Batch(asked.iter().copied().chain(others).map(read).collect())
             }
@@ -163,7 +166,7 @@ impl<'a> Translator<'a> {
             // Only a store with batches says whether a deleted key existed.
             Function::Delete if !(self.model.is_atomic() && matches!(answer, Some((_, Datum::Bool(_))))) => {
                 call.expect_acknowledgment()?;
-                access(Found::Anything, Change::Delete)
+                access(Observed::Anything, Modification::Delete)
             }
             function => {
                 if !function.asks() {
@@ -180,23 +183,25 @@ impl<'a> Translator<'a> {
         &self,
         function: Function,
         key: Id,
-        argument: Said<'_>,
-        answer: Option<Said<'_>>,
+        argument: NumberedDatum<'_>,
+        answer: Option<NumberedDatum<'_>>,
     ) -> Result<StoreOp, String> {
         let access = |found, change| StoreOp::One(Access { key, found, change });
-        let put = |put: fn(Id) -> Change| access(Found::Anything, self.value(argument).map_or(Change::Delete, put));
+        let put = |put: fn(Id) -> Modification| {
+            access(Observed::Anything, self.value(argument).map_or(Modification::Delete, put))
+        };
         let wrong = |shape: &str, found| Err(function.expected(shape, found));
         let is_there = match answer {
-            Some((_, Datum::Bool(true))) => Found::Something,
-            Some((_, Datum::Bool(false))) => Found::Nothing,
-            _ => Found::Anything,
+            Some((_, Datum::Bool(true))) => Observed::Something,
+            Some((_, Datum::Bool(false))) => Observed::Nothing,
+            _ => Observed::Anything,
         };
         Ok(match (function, answer.map(|(_, answer)| answer)) {
-            (Function::Read | Function::Get, _) => access(self.found(answer), Change::None),
-            (Function::Write | Function::Put | Function::Set, _) => put(Change::Put),
-            (Function::PutFor, _) => put(Change::PutFor),
-            (Function::Delete, _) => access(is_there, Change::Delete),
-            (Function::Exists, None | Some(Datum::Bool(_))) => access(is_there, Change::None),
+            (Function::Read | Function::Get, _) => access(self.found(answer), Modification::None),
+            (Function::Write | Function::Put | Function::Set, _) => put(Modification::Put),
+            (Function::PutFor, _) => put(Modification::PutFor),
+            (Function::Delete, _) => access(is_there, Modification::Delete),
+            (Function::Exists, None | Some(Datum::Bool(_))) => access(is_there, Modification::None),
             (Function::Exists, Some(other)) => return wrong("true or false", other),
             (Function::Size | Function::List, None) => StoreOp::List(None),
             (Function::Size, Some(Datum::Int(size))) if *size >= 0 => StoreOp::Size(size.unsigned_abs()),
@@ -231,22 +236,22 @@ impl<'a> Translator<'a> {
     }
 
     /// Translates a put that names the version that it replaces.
-    fn put_at(&self, key: Id, call: &Call<'_>) -> Result<StoreOp, Error> {
+    fn put_at(&self, key: Id, call: &ModelCall<'_>) -> Result<StoreOp, Error> {
         let expected = |found| call.expected("[value version]", found);
         let argument = call.argument();
         let (value, version) = self.versioned(argument).ok_or_else(|| call.argument_error(expected(argument)))?;
         if call.operation.end == End::Failed {
             let [error, actual] = self.history.error(call.operation).unwrap_or([&Datum::Nil; 2]);
             let found = match (error.word(), version_of(actual)) {
-                (Some("no-key"), _) if version.number > 0 => Found::Nothing,
-                (Some("version"), Some(actual)) if actual != version => Found::Version(actual),
-                (Some("no-key"), _) | (Some("version"), Some(_)) => Found::Impossible,
+                (Some("no-key"), _) if version.number > 0 => Observed::Nothing,
+                (Some("version"), Some(actual)) if actual != version => Observed::Version(actual),
+                (Some("no-key"), _) | (Some("version"), Some(_)) => Observed::Impossible,
                 // Without the actual version and its generation, the error says only that the key exists.
-                (Some("version"), None) if version.number == 0 || !self.is_one_generation => Found::Something,
-                (Some("version"), None) => Found::NotVersion(version),
-                _ => Found::Anything,
+                (Some("version"), None) if version.number == 0 || !self.is_one_generation => Observed::Something,
+                (Some("version"), None) => Observed::NotVersion(version),
+                _ => Observed::Anything,
             };
-            return Ok(StoreOp::One(Access { key, found, change: Change::None }));
+            return Ok(StoreOp::One(Access { key, found, change: Modification::None }));
         }
         // A put returns its argument or the version that it made.
         let made = match call.answer().filter(|(id, answer)| *id != call.argument && answer.pair().is_some()) {

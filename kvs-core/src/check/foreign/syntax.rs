@@ -18,7 +18,7 @@ pub(super) enum Syntax {
 
 /// A token of a text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Token<'a> {
+pub(super) enum DataToken<'a> {
     Open(Nest),
     Close(char),
     /// The text between quotes, with escapes.
@@ -52,14 +52,14 @@ impl Nest {
 
 /// Why no value could be read.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Stop {
+pub(super) enum ReadStop {
     /// The text ends within the value, or may continue.
     End,
     /// The text is invalid, for this reason.
     Wrong(String),
 }
 
-impl Stop {
+impl ReadStop {
     /// Returns the error message for a text that is complete.
     pub(super) fn message(self) -> String {
         match self {
@@ -98,23 +98,23 @@ impl<'a> Scanner<'a> {
     }
 
     /// Skips the next value, however deeply nested, and returns its text.
-    pub(super) fn skip(&mut self) -> Result<&'a str, Stop> {
+    pub(super) fn skip(&mut self) -> Result<&'a str, ReadStop> {
         let before = self.at;
         let mut open: Vec<char> = Vec::new();
         let mut values = 1_usize;
         while values > 0 {
             match self.token()? {
-                Token::Open(nest) => {
+                DataToken::Open(nest) => {
                     open.push(nest.close());
                     continue;
                 }
-                Token::Close(found) if open.pop() != Some(found) => return Err(unmatched(found)),
-                Token::Discard if open.is_empty() => {
+                DataToken::Close(found) if open.pop() != Some(found) => return Err(unmatched(found)),
+                DataToken::Discard if open.is_empty() => {
                     values += 1;
                     continue;
                 }
-                Token::Tag | Token::Discard => continue,
-                Token::Close(_) | Token::Text(_) | Token::Atom(_) => {}
+                DataToken::Tag | DataToken::Discard => continue,
+                DataToken::Close(_) | DataToken::Text(_) | DataToken::Atom(_) => {}
             }
             values -= usize::from(open.is_empty());
         }
@@ -122,34 +122,34 @@ impl<'a> Scanner<'a> {
     }
 
     /// Reads the first token of the next value. None if the surrounding value ends here.
-    pub(super) fn begin(&mut self, within: Option<Nest>) -> Result<Option<Token<'a>>, Stop> {
+    pub(super) fn begin(&mut self, within: Option<Nest>) -> Result<Option<DataToken<'a>>, ReadStop> {
         loop {
             match self.token()? {
-                Token::Tag => {}
-                Token::Discard => {
+                DataToken::Tag => {}
+                DataToken::Discard => {
                     self.skip()?;
                 }
-                Token::Close(found) if within.is_some_and(|nest| nest.close() == found) => return Ok(None),
-                Token::Close(found) => return Err(unmatched(found)),
+                DataToken::Close(found) if within.is_some_and(|nest| nest.close() == found) => return Ok(None),
+                DataToken::Close(found) => return Err(unmatched(found)),
                 token => return Ok(Some(token)),
             }
         }
     }
 
     /// Reads the next value.
-    pub(super) fn datum(&mut self) -> Result<Datum, Stop> {
-        self.datum_within(None, DEPTH_MAX)?.ok_or(Stop::End)
+    pub(super) fn datum(&mut self) -> Result<Datum, ReadStop> {
+        self.datum_within(None, DEPTH_MAX)?.ok_or(ReadStop::End)
     }
 
-    fn datum_within(&mut self, within: Option<Nest>, depth: u32) -> Result<Option<Datum>, Stop> {
+    fn datum_within(&mut self, within: Option<Nest>, depth: u32) -> Result<Option<Datum>, ReadStop> {
         let nest = match self.begin(within)? {
             None => return Ok(None),
-            Some(Token::Text(raw)) => return Ok(Some(Datum::Text(unescaped(raw)?.into_owned()))),
-            Some(Token::Atom(word)) => return atom(self.syntax, word).map(Some),
-            Some(Token::Open(nest)) => nest,
-            Some(Token::Close(_) | Token::Tag | Token::Discard) => return Err(Stop::End),
+            Some(DataToken::Text(raw)) => return Ok(Some(Datum::Text(unescaped(raw)?.into_owned()))),
+            Some(DataToken::Atom(word)) => return atom(self.syntax, word).map(Some),
+            Some(DataToken::Open(nest)) => nest,
+            Some(DataToken::Close(_) | DataToken::Tag | DataToken::Discard) => return Err(ReadStop::End),
         };
-        let too_deep = || Stop::Wrong(format!("a value is nested deeper than {DEPTH_MAX} levels"));
+        let too_deep = || ReadStop::Wrong(format!("a value is nested deeper than {DEPTH_MAX} levels"));
         let depth = depth.checked_sub(1).ok_or_else(too_deep)?;
         let mut items = Vec::new();
         while let Some(item) = self.datum_within(Some(nest), depth)? {
@@ -165,7 +165,7 @@ impl<'a> Scanner<'a> {
                 let mut entries = Vec::new();
                 let mut items = items.into_iter();
                 while let Some(key) = items.next() {
-                    let missing = || Stop::Wrong(format!("`{}` has no value", short(&key.to_string())));
+                    let missing = || ReadStop::Wrong(format!("`{}` has no value", short(&key.to_string())));
                     let value = items.next().ok_or_else(missing)?;
                     entries.push((key, value));
                 }
@@ -176,30 +176,30 @@ impl<'a> Scanner<'a> {
     }
 
     /// Reads the next token. Skips blanks and comments.
-    fn token(&mut self) -> Result<Token<'a>, Stop> {
+    fn token(&mut self) -> Result<DataToken<'a>, ReadStop> {
         self.skip_blanks();
         let rest = self.rest();
-        let first = rest.chars().next().ok_or(Stop::End)?;
+        let first = rest.chars().next().ok_or(ReadStop::End)?;
         let (token, length) = match (first, self.syntax) {
-            ('[', _) => (Token::Open(Nest::Vector), 1),
-            ('{', _) => (Token::Open(Nest::Map), 1),
-            ('(', Syntax::Edn) => (Token::Open(Nest::List), 1),
-            (']' | '}', _) | (')', Syntax::Edn) => (Token::Close(first), 1),
+            ('[', _) => (DataToken::Open(Nest::Vector), 1),
+            ('{', _) => (DataToken::Open(Nest::Map), 1),
+            ('(', Syntax::Edn) => (DataToken::Open(Nest::List), 1),
+            (']' | '}', _) | (')', Syntax::Edn) => (DataToken::Close(first), 1),
             ('"', _) => self.text(1)?,
             ('#', Syntax::Edn) => self.dispatch()?,
-            ('^', Syntax::Edn) => (Token::Discard, 1),
+            ('^', Syntax::Edn) => (DataToken::Discard, 1),
             // A character literal. The character may be one that otherwise ends a word.
             ('\\', Syntax::Edn) => {
-                let own = 1 + rest.chars().nth(1).ok_or(Stop::End)?.len_utf8();
+                let own = 1 + rest.chars().nth(1).ok_or(ReadStop::End)?.len_utf8();
                 let length = own + self.word_length(own)?;
-                (Token::Atom(&rest[..length]), length)
+                (DataToken::Atom(&rest[..length]), length)
             }
             _ => {
                 let length = self.word_length(0)?;
                 if length == 0 {
-                    return Err(Stop::Wrong(format!("expected a value, not `{first}`")));
+                    return Err(ReadStop::Wrong(format!("expected a value, not `{first}`")));
                 }
-                (Token::Atom(&rest[..length]), length)
+                (DataToken::Atom(&rest[..length]), length)
             }
         };
         self.at += length;
@@ -221,17 +221,17 @@ impl<'a> Scanner<'a> {
     }
 
     /// Reads a token that begins with `#`.
-    fn dispatch(&self) -> Result<(Token<'a>, usize), Stop> {
+    fn dispatch(&self) -> Result<(DataToken<'a>, usize), ReadStop> {
         let rest = self.rest();
-        Ok(match rest[1..].chars().next().ok_or(Stop::End)? {
-            '{' => (Token::Open(Nest::Set), 2),
-            '(' => (Token::Open(Nest::List), 2),
-            '_' | '^' => (Token::Discard, 2),
-            '\'' => (Token::Tag, 2),
+        Ok(match rest[1..].chars().next().ok_or(ReadStop::End)? {
+            '{' => (DataToken::Open(Nest::Set), 2),
+            '(' => (DataToken::Open(Nest::List), 2),
+            '_' | '^' => (DataToken::Discard, 2),
+            '\'' => (DataToken::Tag, 2),
             // A regular expression.
             '"' => {
                 let (_, length) = self.text(2)?;
-                (Token::Atom(&rest[..length]), length)
+                (DataToken::Atom(&rest[..length]), length)
             }
             // An object that can't be read back, such as `#<Timeout java.net.SocketTimeoutException: Read timed out>`.
             '<' => {
@@ -240,22 +240,22 @@ impl<'a> Scanner<'a> {
                     open = open + u32::from(*c == '<') - u32::from(*c == '>' && open > 0);
                     *c == '>' && open == 0
                 });
-                let length = end.ok_or(Stop::End)?.0 + 1;
-                (Token::Atom(&rest[..length]), length)
+                let length = end.ok_or(ReadStop::End)?.0 + 1;
+                (DataToken::Atom(&rest[..length]), length)
             }
             '#' => {
                 let length = 2 + self.word_length(2)?;
-                (Token::Atom(&rest[..length]), length)
+                (DataToken::Atom(&rest[..length]), length)
             }
             _ => match self.word_length(1)? {
-                0 => return Err(Stop::Wrong("`#` needs a tag".into())),
-                length => (Token::Tag, 1 + length),
+                0 => return Err(ReadStop::Wrong("`#` needs a tag".into())),
+                length => (DataToken::Tag, 1 + length),
             },
         })
     }
 
     /// Reads a text in quotes. `before` is the number of bytes up to and including the opening quote.
-    fn text(&self, before: usize) -> Result<(Token<'a>, usize), Stop> {
+    fn text(&self, before: usize) -> Result<(DataToken<'a>, usize), ReadStop> {
         let rest = &self.rest()[before..];
         let mut is_escaped = false;
         let end = rest.bytes().position(|byte| {
@@ -263,12 +263,12 @@ impl<'a> Scanner<'a> {
             is_escaped = byte == b'\\' && !is_escaped;
             is_end
         });
-        let end = end.ok_or(Stop::End)?;
-        Ok((Token::Text(&rest[..end]), before + end + 1))
+        let end = end.ok_or(ReadStop::End)?;
+        Ok((DataToken::Text(&rest[..end]), before + end + 1))
     }
 
     /// Returns the length of the word that begins here.
-    fn word_length(&self, from: usize) -> Result<usize, Stop> {
+    fn word_length(&self, from: usize) -> Result<usize, ReadStop> {
         let rest = &self.rest()[from..];
         let is_json = self.syntax == Syntax::Json;
         let ends = |c: char| {
@@ -279,17 +279,17 @@ impl<'a> Scanner<'a> {
         match rest.find(ends) {
             Some(length) => Ok(length),
             None if self.is_last => Ok(rest.len()),
-            None => Err(Stop::End),
+            None => Err(ReadStop::End),
         }
     }
 }
 
-fn unmatched(close: char) -> Stop {
-    Stop::Wrong(format!("unmatched `{close}`"))
+fn unmatched(close: char) -> ReadStop {
+    ReadStop::Wrong(format!("unmatched `{close}`"))
 }
 
 /// Converts a number or a word. The value of a keyword is its name.
-fn atom(syntax: Syntax, word: &str) -> Result<Datum, Stop> {
+fn atom(syntax: Syntax, word: &str) -> Result<Datum, ReadStop> {
     if let Some(number) = whole_number(syntax, word) {
         return Ok(number);
     }
@@ -304,7 +304,7 @@ fn atom(syntax: Syntax, word: &str) -> Result<Datum, Stop> {
             if is_number || matches!(word, "NaN" | "Infinity") {
                 return Ok(Datum::Other(word.into()));
             }
-            Err(Stop::Wrong(format!("`{}` is not valid JSON", short(word))))
+            Err(ReadStop::Wrong(format!("`{}` is not valid JSON", short(word))))
         }
     }
 }
@@ -329,7 +329,7 @@ fn whole_number(syntax: Syntax, word: &str) -> Option<Datum> {
 }
 
 /// Replaces the escapes in a text.
-fn unescaped(raw: &str) -> Result<Cow<'_, str>, Stop> {
+fn unescaped(raw: &str) -> Result<Cow<'_, str>, ReadStop> {
     if !raw.contains('\\') {
         return Ok(Cow::Borrowed(raw));
     }
@@ -347,13 +347,15 @@ fn unescaped(raw: &str) -> Result<Cow<'_, str>, Stop> {
                 Some('u') => {
                     let digits = rest.as_str().get(..4);
                     let unit = digits.and_then(|digits| u16::from_str_radix(digits, 16).ok());
-                    units.push(unit.ok_or_else(|| Stop::Wrong("`\\u` needs four hex digits, as in `\\u00e9`".into()))?);
+                    units.push(
+                        unit.ok_or_else(|| ReadStop::Wrong("`\\u` needs four hex digits, as in `\\u00e9`".into()))?,
+                    );
                     rest = rest.as_str()[4..].chars();
                     continue;
                 }
                 other => {
                     let what = other.map_or(String::new(), String::from);
-                    return Err(Stop::Wrong(format!("unknown escape `\\{what}`")));
+                    return Err(ReadStop::Wrong(format!("unknown escape `\\{what}`")));
                 }
             }
         } else {

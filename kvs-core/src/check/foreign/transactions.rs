@@ -6,23 +6,23 @@ use alloc::vec::Vec;
 
 use super::error::{Error, short};
 use super::event::{Datum, Function};
-use super::history::{DatumId, End, History, Operation};
-use super::judge::Options;
+use super::history::{DatumId, End, ForeignHistory, ForeignOperation};
+use super::judge::CheckOptions;
 use super::model::ModelName;
-use crate::check::transactions::{Anomaly, Data, Kind, Outcome, Request, Transaction, anomalies};
+use crate::check::transactions::{CommitStatus, Data, IsolationAnomaly, MicroOp, Phenomenon, Transaction, anomalies};
 use crate::check::verdict::{Budget, Verdict};
 
 /// The isolation of a history of transactions.
-pub struct Isolation<'a> {
+pub struct IsolationReport<'a> {
     /// The anomalies. If there is none, the history is strictly serializable.
-    pub verdict: Verdict<Vec<Anomaly>>,
-    history: &'a History,
-    keys: Keys,
+    pub verdict: Verdict<Vec<IsolationAnomaly>>,
+    history: &'a ForeignHistory,
+    keys: KeyNumbers,
 }
 
-impl Isolation<'_> {
+impl IsolationReport<'_> {
     /// Describes the dependencies of an anomaly, one in each sentence.
-    pub fn sentences(&self, anomaly: &Anomaly) -> Vec<String> {
+    pub fn sentences(&self, anomaly: &IsolationAnomaly) -> Vec<String> {
         let transaction = |number: u32| {
             let operation = &self.history.operations()[number as usize];
             format!("process {} (line {})", self.history.process(operation), operation.called)
@@ -36,15 +36,15 @@ impl Isolation<'_> {
 }
 
 /// The keys of the transactions, numbered in order of their appearance.
-type Keys = BTreeMap<DatumId, u32>;
+type KeyNumbers = BTreeMap<DatumId, u32>;
 
-impl History {
+impl ForeignHistory {
     /// Finds anomalies in a history of transactions. The model must [have them](ModelName::has_transactions). The budget is for registers without
     /// an anomaly: only a search for an order shows that there is none.
-    pub fn judge_transactions(&self, model: ModelName, budget: Budget) -> Result<Isolation<'_>, Error> {
+    pub fn judge_transactions(&self, model: ModelName, budget: Budget) -> Result<IsolationReport<'_>, Error> {
         self.check_functions(model)?;
         let data = if model == ModelName::ListAppend { Data::List } else { Data::Register };
-        let mut keys = Keys::new();
+        let mut keys = KeyNumbers::new();
         let mut transactions = Vec::new();
         for operation in self.operations() {
             let (requests, line) = requests_of(self, operation);
@@ -54,9 +54,9 @@ impl History {
                 began: 0,
                 ended: None,
                 outcome: match operation.end {
-                    End::Done => Outcome::Committed,
-                    End::Failed | End::InVain => Outcome::Aborted,
-                    End::Open => Outcome::Unknown,
+                    End::Done => CommitStatus::Committed,
+                    End::Failed | End::InVain => CommitStatus::Aborted,
+                    End::Open => CommitStatus::Unknown,
                 },
                 requests: requests.map_err(|cause| Error::new(line, cause))?,
             });
@@ -65,25 +65,25 @@ impl History {
             let transaction = &mut transactions[event.operation as usize];
             if event.is_call {
                 transaction.began = index;
-            } else if transaction.outcome != Outcome::Unknown {
+            } else if transaction.outcome != CommitStatus::Unknown {
                 transaction.ended = Some(index);
             }
         }
         let verdict = match anomalies(&transactions, data) {
             Ok(found) if found.is_empty() && data == Data::Register => {
-                let options = Options { model: Some(model), ..Options::default() };
-                let no_order = |_| [Anomaly { kind: Kind::NoOrder, steps: Vec::new() }].into();
+                let options = CheckOptions { model: Some(model), ..CheckOptions::default() };
+                let no_order = |_| [IsolationAnomaly { kind: Phenomenon::NoOrder, steps: Vec::new() }].into();
                 self.judge(&options, budget)?.1.map(no_order)
             }
             Ok(found) if found.is_empty() => Verdict::Holds,
             Ok(found) => Verdict::Broken(found),
             Err(why) => Verdict::Undecided(why),
         };
-        Ok(Isolation { verdict, history: self, keys })
+        Ok(IsolationReport { verdict, history: self, keys })
     }
 
     /// Translates a request such as `[:append 3 1]` or `[:r 3 nil]`.
-    fn request(&self, request: &Datum, end: End, data: Data, keys: &mut Keys) -> Result<Request, String> {
+    fn request(&self, request: &Datum, end: End, data: Data, keys: &mut KeyNumbers) -> Result<MicroOp, String> {
         let write = if data == Data::List { "append" } else { "w" };
         let wrong = || format!("expected [r key value] or [{write} key value], not {}", short(&request.to_string()));
         let Datum::List(items) = request else { return Err(wrong()) };
@@ -93,8 +93,8 @@ impl History {
         let next = u32::try_from(keys.len()).unwrap_or(u32::MAX);
         let key = *keys.entry(id(key)).or_insert(next);
         match name.word() {
-            Some(word) if word == write => Ok(Request::Write { key, value: id(value) }),
-            Some("r") if end != End::Done => Ok(Request::Read { key, found: None }),
+            Some(word) if word == write => Ok(MicroOp::Write { key, value: id(value) }),
+            Some("r") if end != End::Done => Ok(MicroOp::Read { key, found: None }),
             Some("r") => {
                 let found = match (data, value) {
                     (_, Datum::Nil) => Vec::new(),
@@ -102,7 +102,7 @@ impl History {
                     (Data::List, Datum::List(list)) => list.iter().map(id).collect(),
                     (Data::List, _) => return Err(wrong()),
                 };
-                Ok(Request::Read { key, found: Some(found) })
+                Ok(MicroOp::Read { key, found: Some(found) })
             }
             _ => Err(wrong()),
         }
@@ -129,7 +129,7 @@ impl History {
 }
 
 /// Returns the requests of a transaction, with their results if it has committed, and the line that they are in.
-fn requests_of<'a>(history: &'a History, operation: &Operation) -> (&'a Datum, u64) {
+fn requests_of<'a>(history: &'a ForeignHistory, operation: &ForeignOperation) -> (&'a Datum, u64) {
     match operation.answered.filter(|_| operation.end == End::Done) {
         Some(answered) => (history.datum(answered), operation.returned.unwrap_or(operation.called)),
         None => (history.datum(operation.argument), operation.called),

@@ -3,17 +3,17 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use super::{Change, Facts, Found, FoundAt, Invariant, check};
+use super::{Facts, Found, FoundAt, Invariant, SteppedNode, check};
 use crate::op::{KVSOperation, Key, RequestId, Value};
 use crate::process::NodeId;
-use crate::server::abd::{Entries, Entry, Message, Round, Tag};
+use crate::server::abd::{Message, Register, RegisterList, Round, Tag};
 use crate::server::{Message as AnyMessage, Node, Request, Response, Server};
 use crate::sorted::SortedMap;
 use crate::world::{World, WorldEvent};
 use crate::zoo::Architecture;
 
 #[derive(Clone, Default)]
-pub(super) struct Watch {
+pub(super) struct AbdInvariants {
     /// By replica: the newest tags that it has shown to others.
     shown: SortedMap<NodeId, SortedMap<Key, Tag>>,
     /// The value of each tag. None is a deletion.
@@ -21,14 +21,14 @@ pub(super) struct Watch {
     /// The tag of each write.
     tags: SortedMap<RequestId, Tag>,
     /// By coordinator and round: what it has asked others to store.
-    updates: SortedMap<(NodeId, Round), Entries>,
+    updates: SortedMap<(NodeId, Round), RegisterList>,
     /// The number of replicas that must have a value before a client gets it.
     quorum: usize,
     /// The replies of the present step, with the replicas that gave them.
     replies: Vec<(NodeId, KVSOperation, Arc<Response>)>,
 }
 
-impl Invariant for Watch {
+impl Invariant for AbdInvariants {
     fn saw(&mut self, event: &WorldEvent<'_, Node>, facts: &Facts) -> Found {
         // A message that the network loses was sent, too.
         let (WorldEvent::Sent { from, to, message: AnyMessage::Abd(message), .. }
@@ -67,7 +67,7 @@ impl Invariant for Watch {
     }
 
     /// Checks that a replica has all that it has shown to others, or newer values (Q1).
-    fn look(&mut self, change: &Change<'_>) -> Found {
+    fn look(&mut self, change: &SteppedNode<'_>) -> Found {
         let Some(abd) = change.server().and_then(Server::abd) else { return Ok(()) };
         let mut shown = self.shown.get(&change.node).into_iter().flatten();
         match shown.find(|(key, tag)| abd.tags().get(*key) < Some(*tag)) {
@@ -80,15 +80,15 @@ impl Invariant for Watch {
     }
 }
 
-impl Watch {
+impl AbdInvariants {
     pub(super) fn new(architecture: &Architecture) -> Option<Self> {
         let (_, quorum) = architecture.abd()?.quorums(architecture.servers);
         Some(Self { quorum: quorum as usize, ..Self::default() })
     }
 
-    fn record_shown(&mut self, replica: NodeId, entries: &[Entry]) {
+    fn record_shown(&mut self, replica: NodeId, entries: &[Register]) {
         let shown = self.shown.entry(replica).or_default();
-        for Entry { key, tag, .. } in entries {
+        for Register { key, tag, .. } in entries {
             let newest = shown.entry(key.clone()).or_insert(*tag);
             *newest = (*newest).max(*tag);
         }
@@ -121,13 +121,13 @@ impl Watch {
     }
 
     /// Checks that no two values share a tag (Q2).
-    fn check_value(&mut self, entry: &Entry) -> Found {
+    fn check_value(&mut self, entry: &Register) -> Found {
         let known = self.values.entry((entry.key.clone(), entry.tag)).or_insert_with(|| entry.value.clone());
         check(*known == entry.value, "Q2", || format!("{entry} has the tag of another value"))
     }
 
     /// Checks that a write has one tag, however often its client has sent it (Q3).
-    fn check_tag(&mut self, id: RequestId, entry: &Entry) -> Found {
+    fn check_tag(&mut self, id: RequestId, entry: &Register) -> Found {
         let known = *self.tags.entry(id).or_insert(entry.tag);
         check(known == entry.tag, "Q3", || format!("{id} is stored as {entry}, but already had the tag {known}"))
     }

@@ -5,33 +5,34 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::fmt;
 
-use super::{Change, Facts, Found, FoundAt, Invariant, Past, check};
+use super::{Facts, Found, FoundAt, Invariant, PreviousStates, SteppedNode, check};
 use crate::check::replicas::groups;
 use crate::disk::WriteNumber;
 use crate::gossip::{Certificates, Dormant, EpidemicGossip, RumorState, Rumors};
 use crate::lattice::{
-    Dependencies, Dot, JoinedClock, Lww, LwwWrapper, Max, ReplicaId, Timestamp, VectorClock, check_laws, is_at_most,
+    Dependencies, Dot, HybridTimestamp, JoinedClock, Lww, LwwWrapper, Max, ReplicaId, VectorClock, check_laws,
+    is_at_most,
 };
 use crate::op::{KVSOperation, KVSResponse, Key, Keyless, RequestId, Value};
 use crate::process::NodeId;
 use crate::server::{Message, Node, Request, Response, Server};
-use crate::sharding::{self, Place};
+use crate::sharding::{self, Ownership};
 use crate::sorted::{SortedMap, SortedSet};
-use crate::storage::{Content, DeathCertificate, LatticeKVSCore, Storage, Stored};
+use crate::storage::{DeathCertificate, LatticeKVSCore, LwwContent, StorageRef, Stored};
 use crate::time::Time;
 use crate::world::{World, WorldEvent};
 use crate::zoo::Architecture;
 
 /// Identifies a version: by replica and count, by timestamp, or, if values have neither, by the value.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Version {
+enum VersionId {
     Dot(Dot),
-    Stamp(Timestamp, ReplicaId),
-    Causal(crate::lattice::Version),
+    Stamp(HybridTimestamp, ReplicaId),
+    Causal(crate::lattice::CausalVersion),
     Value(Value),
 }
 
-impl fmt::Display for Version {
+impl fmt::Display for VersionId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Dot(Dot { replica, count }) => write!(f, "write {count} of {replica}"),
@@ -69,11 +70,11 @@ impl ReplicaState {
 }
 
 #[derive(Clone, Default)]
-pub(super) struct Watch {
-    past: Past<ReplicaState>,
-    values: SortedMap<(Key, Version), Value>,
+pub(super) struct GossipInvariants {
+    past: PreviousStates<ReplicaState>,
+    values: SortedMap<(Key, VersionId), Value>,
     /// By replica: versions that it has replaced in this incarnation.
-    gone: SortedMap<NodeId, SortedSet<(Key, Version)>>,
+    gone: SortedMap<NodeId, SortedSet<(Key, VersionId)>>,
     /// Different states of a key that were reached, for R1.
     states: SortedMap<Key, Vec<Arc<Stored>>>,
     /// The writes that have reached a server, and those of them that may be lost, because every server that had them has crashed since.
@@ -82,19 +83,19 @@ pub(super) struct Watch {
     /// The options for death certificates, if these expire.
     certificates: Option<Certificates>,
     /// The latest deletion of each key, and the time until which its certificate prevents the old value from returning.
-    deleted: SortedMap<Key, ((Timestamp, ReplicaId), Time)>,
+    deleted: SortedMap<Key, ((HybridTimestamp, ReplicaId), Time)>,
     /// Deletions whose certificates were lost in crashes on all servers that should keep them.
-    forgotten: SortedMap<Key, (Timestamp, ReplicaId)>,
+    forgotten: SortedMap<Key, (HybridTimestamp, ReplicaId)>,
     /// By server and key: the deletes that clients have requested, with the server's incarnation, and the timestamps of its deletions.
     deletes: SortedMap<(NodeId, Key), SortedSet<(RequestId, u32)>>,
-    stamped: SortedMap<(NodeId, Key), SortedSet<(Timestamp, ReplicaId)>>,
+    stamped: SortedMap<(NodeId, Key), SortedSet<(HybridTimestamp, ReplicaId)>>,
     /// The number of crashes of each server, and the servers that have crashed in the present step.
     crashes: SortedMap<NodeId, u32>,
     crashed: Vec<NodeId>,
     /// Whether a request takes effect only once per incarnation.
     has_dedupe: bool,
     /// The dependencies of each version, if versions have dependencies.
-    causes: SortedMap<(Key, crate::lattice::Version), Arc<Dependencies>>,
+    causes: SortedMap<(Key, crate::lattice::CausalVersion), Arc<Dependencies>>,
     /// The answers of the present step: to reads, if they leave at once, and to writes, if versions have dependencies.
     reads: Vec<(NodeId, Key, Arc<Response>)>,
     writes: Vec<(NodeId, Arc<Response>)>,
@@ -106,7 +107,7 @@ pub(super) struct Watch {
     has_journal: bool,
 }
 
-impl Invariant for Watch {
+impl Invariant for GossipInvariants {
     fn saw(&mut self, event: &WorldEvent<'_, Node>, _facts: &Facts) -> Found {
         match event {
             WorldEvent::Delivered {
@@ -135,9 +136,9 @@ impl Invariant for Watch {
         Ok(())
     }
 
-    fn look(&mut self, change: &Change<'_>) -> Found {
+    fn look(&mut self, change: &SteppedNode<'_>) -> Found {
         let Some(server) = change.server() else { return Ok(()) };
-        let Storage::Lattice(store) = server.storage() else { return Ok(()) };
+        let StorageRef::Lattice(store) = server.storage() else { return Ok(()) };
         let before = self.past.replace(change, ReplicaState::of(server, store));
         let old_store = before.as_ref().map(|before| &before.store);
         let now = change.world.now().shifted(change.world.clock_offset_us(change.node));
@@ -193,7 +194,7 @@ impl Invariant for Watch {
     }
 }
 
-impl Watch {
+impl GossipInvariants {
     pub(super) fn new(architecture: &Architecture) -> Option<Self> {
         // Without anti-entropy, replicas may never notice that a deleted value has reappeared.
         let gossip = architecture.gossip()?;
@@ -219,7 +220,7 @@ impl Watch {
         self.lost.extend(lost);
         // A deletion is forgotten unless another server keeps its certificate dormant or is named in it as a retention site.
         let keeps = |key: &Key, (other, server): &(NodeId, &Server)| {
-            let Storage::Lattice(store) = server.storage() else { return false };
+            let StorageRef::Lattice(store) = server.storage() else { return false };
             let is_asleep = server.gossip().is_some_and(|gossip| gossip.dormant().keys().any(|it| it == key));
             let certificate = store.get(key).and_then(|stored| stored.certificate());
             let sites = certificate.and_then(|certificate| certificate.retained_by.as_deref());
@@ -235,7 +236,13 @@ impl Watch {
     }
 
     /// Checks that a retention site still has the death certificates that were on its disk when it crashed (R10).
-    fn check_recovered(&mut self, change: &Change<'_>, server: &Server, store: &LatticeKVSCore, now: Time) -> Found {
+    fn check_recovered(
+        &mut self,
+        change: &SteppedNode<'_>,
+        server: &Server,
+        store: &LatticeKVSCore,
+        now: Time,
+    ) -> Found {
         let (Some(gossip), Some(certificates)) = (server.gossip(), &self.certificates) else { return Ok(()) };
         let (node, dormant) = (change.node, gossip.dormant());
         let is_kept = |key: &Key| store.get(key).is_some() || dormant.get(key).is_some();
@@ -244,7 +251,7 @@ impl Watch {
             let of_site = self.on_disk.iter().filter(|((site, _), _)| *site == node);
             // The numbers of writes begin again if the disk was replaced while the server was down. A key can have moved to another shard.
             let is_same_disk = change.world.disk(node).last_write() >= durable;
-            let is_here = |key: &Key| server.sharding().is_none_or(|sharding| sharding.place(key) == Place::Here);
+            let is_here = |key: &Key| server.sharding().is_none_or(|sharding| sharding.place(key) == Ownership::Here);
             let mut must_exist = of_site
                 .filter(|((_, key), (write, until))| is_same_disk && is_here(key) && *write <= durable && now < *until);
             if let Some(((_, key), _)) = must_exist.find(|((_, key), _)| !is_kept(key)) {
@@ -267,7 +274,7 @@ impl Watch {
 
     /// Whether a server has the result of a write, or a value that replaced it causally.
     fn has_seen(&self, request: &Request, server: &Server) -> bool {
-        let Storage::Lattice(store) = server.storage() else { return false };
+        let StorageRef::Lattice(store) = server.storage() else { return false };
         if let KVSOperation::Keyless(Keyless::Add(value)) = &request.op {
             let stored = store.only_key().and_then(|key| store.get(&key));
             // A counter shows only the sum.
@@ -306,7 +313,7 @@ impl Watch {
         for (key, Max(version)) in &made.0 {
             let Some(causes) = self.causes.get(&(key.clone(), *version)) else { continue };
             let is_missing =
-                |(cause, needed): &(&Key, &Max<crate::lattice::Version>)| causes.0.get(*cause) < Some(*needed);
+                |(cause, needed): &(&Key, &Max<crate::lattice::CausalVersion>)| causes.0.get(*cause) < Some(*needed);
             if let Some((cause, _)) = seen.0.iter().find(is_missing) {
                 let what = format!(
                     "{} has made {version}, which does not depend on what its client had seen of {cause}",
@@ -334,7 +341,7 @@ impl Watch {
         }
         let old_entries = old_store.into_iter().flat_map(LatticeKVSCore::iter);
         for (key, stored) in old_entries.filter(|(key, _)| store.get(key).is_none()) {
-            let has_moved = server.sharding().is_some_and(|sharding| sharding.place(key) == Place::Elsewhere);
+            let has_moved = server.sharding().is_some_and(|sharding| sharding.place(key) == Ownership::Elsewhere);
             check(stored.certificate().is_some() || has_moved, "R2", || format!("{key} is gone"))?;
             if let (Some(certificate), Some(certificates)) = (stored.certificate(), &self.certificates)
                 && !has_moved
@@ -421,13 +428,13 @@ impl Watch {
     /// Checks the replicas of one shard.
     fn check_shard_when_quiet(&self, world: &World<Node>, group: &[NodeId], acknowledged: &[&Arc<Request>]) -> FoundAt {
         let stores = group.iter().filter_map(|node| match world.node(*node).as_server()?.storage() {
-            Storage::Lattice(store) => Some((*node, store)),
-            Storage::Core(_) | Storage::Smr(_) | Storage::Versioned(_) | Storage::Transactions(_) => None,
+            StorageRef::Lattice(store) => Some((*node, store)),
+            StorageRef::Core(_) | StorageRef::Smr(_) | StorageRef::Versioned(_) | StorageRef::Transactions(_) => None,
         });
         let stores: Vec<(NodeId, &LatticeKVSCore)> = stores.collect();
         let Some((one, first)) = stores.first().copied() else { return Ok(()) };
         let sharding = world.node(one).as_server().and_then(Server::sharding);
-        let is_theirs = |key: &Key| sharding.is_none_or(|sharding| sharding.place(key) != Place::Elsewhere);
+        let is_theirs = |key: &Key| sharding.is_none_or(|sharding| sharding.place(key) != Ownership::Elsewhere);
         self.check_deletions(world, first)?;
         for (node, store) in stores.iter().copied() {
             if !first.visible().eq(store.visible()) {
@@ -492,11 +499,11 @@ impl Watch {
             .filter(|((known, _), written)| known == key && *written == value)
             .map(|((_, version), _)| version);
         names.any(|version| match (version, &**stored) {
-            (Version::Dot(dot), Stored::MvRegister(register)) => register.context().covers(*dot),
-            (Version::Stamp(time, replica), Stored::Lww(lww)) => (*time, *replica) <= lww.rank(),
-            (Version::Causal(version), Stored::CausalWrapper(wrapper)) => *version <= wrapper.version,
+            (VersionId::Dot(dot), Stored::MvRegister(register)) => register.context().covers(*dot),
+            (VersionId::Stamp(time, replica), Stored::Lww(lww)) => (*time, *replica) <= lww.rank(),
+            (VersionId::Causal(version), Stored::CausalWrapper(wrapper)) => *version <= wrapper.version,
             // These types of values don't guarantee that a newer write wins.
-            (Version::Value(_), Stored::LwwWrapper(_) | Stored::DomPair(_) | Stored::JoinedClock(_)) => true,
+            (VersionId::Value(_), Stored::LwwWrapper(_) | Stored::DomPair(_) | Stored::JoinedClock(_)) => true,
             _ => false,
         }) || matches!(&**stored, Stored::Lww(_) if !self.values.iter().any(|((known, _), written)| known == key && written == value))
     }
@@ -504,7 +511,7 @@ impl Watch {
 
 /// Checks that a replica answers a read with what it stores (G4). Reads the store directly, since the server's own read path is what this checks.
 fn returns_what_is_stored(key: &Key, response: &Response, server: &Server) -> Found {
-    let Storage::Lattice(store) = server.storage() else { return Ok(()) };
+    let StorageRef::Lattice(store) = server.storage() else { return Ok(()) };
     let held = store.get(key);
     let values = held.map(|stored| stored.values()).unwrap_or_default();
     let context = held.map(|stored| stored.context()).unwrap_or_default();
@@ -515,26 +522,26 @@ fn returns_what_is_stored(key: &Key, response: &Response, server: &Server) -> Fo
 }
 
 /// Returns the versions that a stored value contains.
-fn versions(stored: &Stored) -> SortedMap<Version, Value> {
+fn versions(stored: &Stored) -> SortedMap<VersionId, Value> {
     match stored {
         Stored::MvRegister(register) => {
-            register.versions().map(|(dot, value)| (Version::Dot(dot), value.clone())).collect()
+            register.versions().map(|(dot, value)| (VersionId::Dot(dot), value.clone())).collect()
         }
-        Stored::Lww(Lww { time, replica, value: Content::Value(value) }) => {
-            SortedMap::from([(Version::Stamp(*time, *replica), value.clone())])
+        Stored::Lww(Lww { time, replica, value: LwwContent::Value(value) }) => {
+            SortedMap::from([(VersionId::Stamp(*time, *replica), value.clone())])
         }
         Stored::Lww(_) => SortedMap::new(),
         Stored::CausalWrapper(wrapper) => {
-            wrapper.value.iter().map(|value| (Version::Causal(wrapper.version), value.clone())).collect()
+            wrapper.value.iter().map(|value| (VersionId::Causal(wrapper.version), value.clone())).collect()
         }
         Stored::LwwWrapper(LwwWrapper(value)) | Stored::JoinedClock(JoinedClock { value, .. }) => {
-            value.iter().map(|value| (Version::Value(value.clone()), value.clone())).collect()
+            value.iter().map(|value| (VersionId::Value(value.clone()), value.clone())).collect()
         }
         Stored::DomPair(pair) => {
-            pair.value.0.iter().map(|value| (Version::Value(value.clone()), value.clone())).collect()
+            pair.value.0.iter().map(|value| (VersionId::Value(value.clone()), value.clone())).collect()
         }
         Stored::Set(_) | Stored::Counter(_) => {
-            stored.values().into_iter().map(|value| (Version::Value(value.clone()), value)).collect()
+            stored.values().into_iter().map(|value| (VersionId::Value(value.clone()), value)).collect()
         }
     }
 }
@@ -563,7 +570,7 @@ fn check_dormant(
     }
     let mut known = active.filter(|(_, certificate)| is_site(certificate, node)).chain(asleep);
     let is_lost = |(key, certificate): &(&Key, &DeathCertificate)| {
-        let has_moved = server.sharding().is_some_and(|sharding| sharding.place(key) == Place::Elsewhere);
+        let has_moved = server.sharding().is_some_and(|sharding| sharding.place(key) == Ownership::Elsewhere);
         let is_kept = store.get(key).is_some() || dormant.get(key).is_some() || has_moved;
         !is_kept && now.since(certificate.activated) < certificates.life()
     };

@@ -1,6 +1,6 @@
 //! Invariants of shards whose servers agree on an order: which group answers for a key, also while keys move.
 
-use super::{Change, Facts, Found, FoundAt, Invariant, Past, check};
+use super::{Facts, Found, FoundAt, Invariant, PreviousStates, SteppedNode, check};
 use crate::consensus::raft::Raft;
 use crate::op::{Key, RequestId};
 use crate::process::NodeId;
@@ -8,7 +8,7 @@ use crate::routing::view::ShardName;
 use crate::server::{Message, Node, Server};
 use crate::sharding;
 use crate::sorted::{SortedMap, SortedSet};
-use crate::storage::{Group, Sessions, Storage};
+use crate::storage::{Group, Sessions, StorageRef};
 use crate::world::{World, WorldEvent};
 use crate::zoo::Architecture;
 
@@ -31,7 +31,7 @@ impl Decided {
 }
 
 #[derive(Clone, Default)]
-pub(super) struct Watch {
+pub(super) struct GroupInvariants {
     /// How far each group has got, with the keys that it owns then.
     groups: SortedMap<ShardName, (Decided, Group)>,
     /// Whether a slot can have several requests. Then keys may change in the slot in which they arrive.
@@ -44,7 +44,7 @@ pub(super) struct Watch {
     /// answers for no key meanwhile.
     restarted: SortedSet<NodeId>,
     /// The keys that each server's group owned, how far it had got, and its last responses.
-    past: Past<(Group, Decided, Sessions)>,
+    past: PreviousStates<(Group, Decided, Sessions)>,
     /// The writes that clients have requested, and the group that has executed each.
     writes: SortedMap<RequestId, Option<ShardName>>,
     keys: SortedSet<Key>,
@@ -52,7 +52,7 @@ pub(super) struct Watch {
     newest: u32,
 }
 
-impl Invariant for Watch {
+impl Invariant for GroupInvariants {
     fn saw(&mut self, event: &WorldEvent<'_, Node>, _facts: &Facts) -> Found {
         match event {
             WorldEvent::Told { message: Message::Called(request), .. } => {
@@ -79,7 +79,7 @@ impl Invariant for Watch {
         Ok(())
     }
 
-    fn look(&mut self, change: &Change<'_>) -> Found {
+    fn look(&mut self, change: &SteppedNode<'_>) -> Found {
         let Some(server) = change.server() else { return Ok(()) };
         let (Some(group), Some(applied)) = (server.group(), Decided::at(server)) else { return Ok(()) };
         let now = (group.clone(), applied, server.sessions().cloned().unwrap_or_default());
@@ -129,7 +129,7 @@ impl Invariant for Watch {
     }
 }
 
-impl Watch {
+impl GroupInvariants {
     pub(super) fn new(architecture: &Architecture) -> Option<Self> {
         architecture.has_groups().then(|| Self {
             has_batches: architecture.paxos().is_some_and(|config| config.batch > 1)
@@ -193,7 +193,7 @@ impl Watch {
             let mut servers = world.node_ids().filter_map(|node| world.node(node).as_server());
             let Some(other) = servers.find(hands_over) else { continue };
             let is_whole = |key: &Key| match (server.storage(), other.storage()) {
-                (Storage::Transactions(mine), Storage::Transactions(theirs)) => {
+                (StorageRef::Transactions(mine), StorageRef::Transactions(theirs)) => {
                     theirs.get(key).is_none_or(|record| mine.get(key) == Some(record))
                 }
                 (mine, theirs) => !theirs.holds(key) || mine.kept(key) == theirs.kept(key),

@@ -4,22 +4,22 @@ use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use super::{Change, Facts, Found, Invariant, check, shown};
+use super::{Facts, Found, Invariant, SteppedNode, check, shown};
 use crate::disk::Disk;
 use crate::lattice::VectorClock;
 use crate::op::{ClientId, KVSOperation, KVSResponse, Key, RequestId, Value};
 use crate::process::NodeId;
 use crate::server::{Message, Node, Request, Response, Server};
 use crate::sorted::SortedMap;
-use crate::storage::Storage;
+use crate::storage::StorageRef;
 use crate::world::WorldEvent;
 use crate::zoo::{Architecture, StoreKind};
 
-type Map = SortedMap<Key, Value>;
+type ReferenceMap = SortedMap<Key, Value>;
 
 /// The expected answer to a request.
 #[derive(Clone)]
-struct Expected {
+struct ExpectedAnswer {
     sequence: u32,
     values: Vec<Value>,
     /// The number of writes that the answer depends on: for a read, those before it; for a write, also the write itself.
@@ -27,13 +27,13 @@ struct Expected {
 }
 
 #[derive(Clone, Default)]
-pub(super) struct Watch {
+pub(super) struct LocalInvariants {
     has_journal: bool,
     has_dedupe: bool,
     /// The expected data of the server.
-    map: Map,
+    map: ReferenceMap,
     /// Each client's latest request since the last boot.
-    expected: SortedMap<ClientId, Expected>,
+    expected: SortedMap<ClientId, ExpectedAnswer>,
     /// Every write that took effect and was not lost since, oldest first.
     writes: Vec<(RequestId, KVSOperation)>,
     /// The number of these writes that a crash must not erase, because an answer that left the server depends on them.
@@ -41,7 +41,7 @@ pub(super) struct Watch {
     has_crashed: bool,
 }
 
-impl Invariant for Watch {
+impl Invariant for LocalInvariants {
     fn saw(&mut self, event: &WorldEvent<'_, Node>, _facts: &Facts) -> Found {
         match event {
             WorldEvent::Delivered { message: Message::Request(request), .. } => self.arrived(request),
@@ -55,13 +55,13 @@ impl Invariant for Watch {
         self.check_answer(response)
     }
 
-    fn look(&mut self, change: &Change<'_>) -> Found {
+    fn look(&mut self, change: &SteppedNode<'_>) -> Found {
         let disk = change.world.disk(change.node);
         change.server().map_or(Ok(()), |server| self.compare(server, disk))
     }
 }
 
-impl Watch {
+impl LocalInvariants {
     pub(super) fn new(architecture: &Architecture) -> Option<Self> {
         (architecture.kind == StoreKind::Local).then(|| Self {
             has_journal: architecture.server.journal,
@@ -83,14 +83,14 @@ impl Watch {
         if request.op.is_write() {
             self.writes.push((request.id, request.op.clone()));
         }
-        let expected = Expected { sequence: request.id.sequence, values, rests_on: self.writes.len() };
+        let expected = ExpectedAnswer { sequence: request.id.sequence, values, rests_on: self.writes.len() };
         self.expected.insert(request.id.client, expected);
     }
 
     /// An answer leaves the server. From now on, a crash must not erase the writes that it depends on.
     fn check_answer(&mut self, response: &Response) -> Found {
         let newest = self.expected.get(&response.id.client);
-        let Some(Expected { values: expected, rests_on, .. }) =
+        let Some(ExpectedAnswer { values: expected, rests_on, .. }) =
             newest.filter(|newest| newest.sequence == response.id.sequence)
         else {
             // The client has moved on to another request and ignores this answer.
@@ -110,8 +110,8 @@ impl Watch {
     }
 
     fn compare(&mut self, server: &Server, disk: &Disk) -> Found {
-        let Storage::Core(core) = server.storage() else { return Ok(()) };
-        let held: Map = core.iter().map(|(key, value)| (key.clone(), value.clone())).collect();
+        let StorageRef::Core(core) = server.storage() else { return Ok(()) };
+        let held: ReferenceMap = core.iter().map(|(key, value)| (key.clone(), value.clone())).collect();
         if self.has_crashed {
             self.has_crashed = false;
             self.check_recovery(server, &held)?;
@@ -130,9 +130,9 @@ impl Watch {
     }
 
     /// Checks the state after a crash (D1). With a journal, it must be the result of a prefix of the writes that includes all acknowledged ones.
-    fn check_recovery(&mut self, server: &Server, held: &Map) -> Found {
+    fn check_recovery(&mut self, server: &Server, held: &ReferenceMap) -> Found {
         let kept = if self.has_journal {
-            let mut map = Map::new();
+            let mut map = ReferenceMap::new();
             let mut prefixes = Vec::from([map.clone()]);
             for (_, op) in &self.writes {
                 apply(&mut map, op);
@@ -171,14 +171,14 @@ impl Watch {
                 KVSResponse::GetResult { values, .. } => values.clone(),
                 _ => Vec::new(),
             };
-            let expected = Expected { sequence: served.id.sequence, values: answer, rests_on: kept };
+            let expected = ExpectedAnswer { sequence: served.id.sequence, values: answer, rests_on: kept };
             self.expected.insert(served.id.client, expected);
         }
         Ok(())
     }
 }
 
-fn apply(map: &mut Map, op: &KVSOperation) {
+fn apply(map: &mut ReferenceMap, op: &KVSOperation) {
     match op {
         KVSOperation::Put(key, value) => {
             map.insert(key.clone(), value.clone());

@@ -224,7 +224,7 @@ trait Invariant: CloneBoxed + Send + Sync {
     }
 
     /// A node that is no client has taken a step.
-    fn look(&mut self, _change: &Change<'_>) -> Found {
+    fn look(&mut self, _change: &SteppedNode<'_>) -> Found {
         Ok(())
     }
 
@@ -269,7 +269,7 @@ struct Facts {
 }
 
 /// A node after a step.
-struct Change<'a> {
+struct SteppedNode<'a> {
     node: NodeId,
     /// Whether the node has just started, and has forgotten what was not on its disk.
     has_started: bool,
@@ -277,7 +277,7 @@ struct Change<'a> {
     world: &'a World<Node>,
 }
 
-impl<'a> Change<'a> {
+impl<'a> SteppedNode<'a> {
     /// Returns the server, if the node is one.
     fn server(&self) -> Option<&'a Server> {
         self.now.as_server()
@@ -288,22 +288,22 @@ impl<'a> Change<'a> {
 ///
 /// A copy of the whole node would be simpler, but then the simulator would have to copy the node for each step.
 #[derive(Clone)]
-struct Past<T>(SortedMap<NodeId, T>);
+struct PreviousStates<T>(SortedMap<NodeId, T>);
 
-impl<T> Default for Past<T> {
+impl<T> Default for PreviousStates<T> {
     fn default() -> Self {
         Self(SortedMap::new())
     }
 }
 
-impl<T: Clone> Past<T> {
+impl<T: Clone> PreviousStates<T> {
     /// Returns the state after a node's last step, even if it has crashed since.
     fn get(&self, node: NodeId) -> Option<&T> {
         self.0.get(&node)
     }
 
     /// Remembers the present state. Returns the one after the node's previous step; None if it has just started.
-    fn replace(&mut self, change: &Change<'_>, now: T) -> Option<T> {
+    fn replace(&mut self, change: &SteppedNode<'_>, now: T) -> Option<T> {
         self.0.insert(change.node, now).filter(|_| !change.has_started)
     }
 }
@@ -342,24 +342,24 @@ impl Invariants {
         let servers = 0..architecture.servers;
         let of_all = |invariant: Option<Box<dyn Invariant>>| Some((servers.clone(), invariant?));
         let of_store = [
-            boxed(Some(requests::Watch::default())),
-            boxed(local::Watch::new(architecture)),
-            boxed(gossip::Watch::new(architecture)),
-            boxed(sharding::Watch::new(architecture)),
-            boxed(groups::Watch::new(architecture)),
-            boxed(abd::Watch::new(architecture)),
-            boxed(notices::Watch::new(architecture)),
-            boxed(versioned::Watch::new(architecture)),
-            boxed(transactions::Watch::new(architecture)),
+            boxed(Some(requests::RequestInvariants::default())),
+            boxed(local::LocalInvariants::new(architecture)),
+            boxed(gossip::GossipInvariants::new(architecture)),
+            boxed(sharding::ShardingInvariants::new(architecture)),
+            boxed(groups::GroupInvariants::new(architecture)),
+            boxed(abd::AbdInvariants::new(architecture)),
+            boxed(notices::NoticeInvariants::new(architecture)),
+            boxed(versioned::VersionedInvariants::new(architecture)),
+            boxed(transactions::TransactionInvariants::new(architecture)),
         ];
         let of_groups = architecture.groups().flat_map(|servers| {
             let of_group = [
-                boxed(primary_backup::Watch::new(architecture, &servers)),
-                boxed(raft::Watch::new(architecture, &servers)),
-                boxed(rabia::Watch::new(architecture, &servers)),
-                boxed(vr::Watch::new(architecture, &servers)),
-                boxed(paxos::Watch::new(architecture, &servers)),
-                boxed(ordered::Watch::new(architecture, &servers)),
+                boxed(primary_backup::PrimaryBackupInvariants::new(architecture, &servers)),
+                boxed(raft::RaftInvariants::new(architecture, &servers)),
+                boxed(rabia::RabiaInvariants::new(architecture, &servers)),
+                boxed(vr::VrInvariants::new(architecture, &servers)),
+                boxed(paxos::PaxosInvariants::new(architecture, &servers)),
+                boxed(ordered::OrderedInvariants::new(architecture, &servers)),
             ];
             of_group.into_iter().filter_map(move |invariant| Some((servers.clone(), invariant?)))
         });
@@ -380,7 +380,7 @@ impl Invariants {
         }
         let time = world.now();
         for (node, has_started) in self.stepped.drain(..).filter(|(node, _)| world.is_up(*node)) {
-            let change = Change { node, has_started, now: world.node(node), world };
+            let change = SteppedNode { node, has_started, now: world.node(node), world };
             let found = about(&mut self.all, true, node).try_for_each(|invariant| invariant.look(&change));
             found.map_err(|(id, what)| Violation { id, time, node, what })?;
         }

@@ -8,29 +8,29 @@ use crate::op::Key;
 use crate::process::NodeId;
 use crate::server::{Message, Node, Notice, Noticed};
 use crate::sorted::SortedMap;
-use crate::storage::smr::{Delivery, Envelope, Position};
+use crate::storage::smr::{ChangePosition, PublishedChange, Queued};
 use crate::world::{World, WorldEvent};
 use crate::zoo::Architecture;
 
 #[derive(Clone, Default)]
-pub(super) struct Watch {
+pub(super) struct NoticeInvariants {
     /// Every change that some subscriber was notified of.
-    known: SortedMap<Position, Arc<Envelope>>,
-    heard: SortedMap<(NodeId, u32), Heard>,
+    known: SortedMap<ChangePosition, Arc<PublishedChange>>,
+    heard: SortedMap<(NodeId, u32), ReceivedNotices>,
 }
 
 /// The notifications of one subscription.
 #[derive(Clone)]
-struct Heard {
+struct ReceivedNotices {
     prefix: Key,
-    latest: Option<Position>,
+    latest: Option<ChangePosition>,
     /// The last change, unless notifications may be missing after it.
-    before: Option<Position>,
+    before: Option<ChangePosition>,
     /// Pairs of successive notifications. There must be no other change between them that the subscription covers.
-    pairs: Vec<(Position, Position)>,
+    pairs: Vec<(ChangePosition, ChangePosition)>,
 }
 
-impl Invariant for Watch {
+impl Invariant for NoticeInvariants {
     fn saw(&mut self, event: &WorldEvent<'_, Node>, _facts: &Facts) -> Found {
         match event {
             WorldEvent::Told { node, message: Message::Noticed(noticed) } => self.told(*node, noticed),
@@ -43,7 +43,7 @@ impl Invariant for Watch {
     }
 }
 
-impl Watch {
+impl NoticeInvariants {
     pub(super) fn new(architecture: &Architecture) -> Option<Self> {
         let notifies = architecture.smr()?.enable_notifications;
         notifies.then(Self::default)
@@ -51,9 +51,9 @@ impl Watch {
 
     /// A client gets a notification.
     fn told(&mut self, client: NodeId, noticed: &Noticed) -> Found {
-        let new = || Heard { prefix: noticed.prefix.clone(), latest: None, before: None, pairs: Vec::new() };
+        let new = || ReceivedNotices { prefix: noticed.prefix.clone(), latest: None, before: None, pairs: Vec::new() };
         let heard = self.heard.entry((client, noticed.id)).or_insert_with(new);
-        let Notice::Delivery(Delivery::Change(envelope)) = &noticed.notice else {
+        let Notice::Queued(Queued::Change(envelope)) = &noticed.notice else {
             heard.before = None;
             return Ok(());
         };
@@ -72,11 +72,11 @@ impl Watch {
 
     /// Checks that no subscription missed a change that another one was notified of.
     fn check_none_missed(&self) -> FoundAt {
-        for ((client, _), Heard { prefix, pairs, .. }) in &self.heard {
+        for ((client, _), ReceivedNotices { prefix, pairs, .. }) in &self.heard {
             for (one, next) in pairs {
                 let between = self.known.range(*one..*next).skip(1);
                 let missed = between.map(|(_, envelope)| envelope).find(|it| it.change.is_about(prefix.as_str()));
-                if let Some(Envelope { position, .. }) = missed.map(|envelope| &**envelope) {
+                if let Some(PublishedChange { position, .. }) = missed.map(|envelope| &**envelope) {
                     let what = format!("it never got notification {}.{}", position.slot, position.i);
                     return Err(("B11", *client, what));
                 }
@@ -96,13 +96,13 @@ mod tests {
     fn notification(slot: u64, value: &str) -> Noticed {
         let (key, value) = (Key::new("k").expect("short"), Value::new(value).expect("short"));
         let change = ChangeNotification::KeySet { key: key.clone(), value, old_value: None };
-        let envelope = Envelope { position: Position { slot, i: 0 }, cause: Cause::Client, change };
-        let notice = Notice::Delivery(Delivery::Change(envelope.into()));
+        let envelope = PublishedChange { position: ChangePosition { slot, i: 0 }, cause: Cause::Client, change };
+        let notice = Notice::Queued(Queued::Change(envelope.into()));
         Noticed { id: 1, server: NodeId(0), prefix: key, notice }
     }
 
-    fn watch() -> Watch {
-        Watch::new(&catalog::exhibit("smr").expect("an exhibit").architecture()).expect("it notifies")
+    fn watch() -> NoticeInvariants {
+        NoticeInvariants::new(&catalog::exhibit("smr").expect("an exhibit").architecture()).expect("it notifies")
     }
 
     const ONE: NodeId = NodeId(3);
@@ -122,7 +122,7 @@ mod tests {
 
     #[test]
     fn detects_unreported_gaps_in_notifications() {
-        let lagged = Noticed { notice: Notice::Delivery(Delivery::Lagged { n: 1 }), ..notification(0, "") };
+        let lagged = Noticed { notice: Notice::Queued(Queued::Lagged { n: 1 }), ..notification(0, "") };
         for (loss, is_valid) in [(None, false), (Some(lagged), true)] {
             let mut watch = watch();
             for (client, noticed) in [

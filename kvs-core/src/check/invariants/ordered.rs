@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 use core::ops::Range;
 
 use super::raft::{kept_log, was_alone};
-use super::{Change, Facts, Found, FoundAt, Invariant, Past, check};
+use super::{Facts, Found, FoundAt, Invariant, PreviousStates, SteppedNode, check};
 use crate::check::replicas::catching_up_time;
 use crate::consensus::ReadMode;
 use crate::consensus::raft::Log;
@@ -20,11 +20,11 @@ use crate::world::{World, WorldEvent};
 use crate::zoo::Architecture;
 
 #[derive(Clone, Default)]
-pub(super) struct Watch {
+pub(super) struct OrderedInvariants {
     /// The servers that execute the same slots, as numbers of nodes.
     servers: Range<u32>,
     /// The number of slots that each server has executed and, with Raft, its log.
-    past: Past<(u64, Option<Log>)>,
+    past: PreviousStates<(u64, Option<Log>)>,
     /// By number of executed slots: the state of the first server that got there, and when that was.
     states: SortedMap<u64, (NodeId, Time, Arc<MachineSnapshot>)>,
     /// The number of executed slots at which each server's state was last compared with that.
@@ -47,7 +47,7 @@ pub(super) struct Watch {
     crashed_alone: Vec<NodeId>,
 }
 
-impl Invariant for Watch {
+impl Invariant for OrderedInvariants {
     fn saw(&mut self, event: &WorldEvent<'_, Node>, _facts: &Facts) -> Found {
         match event {
             WorldEvent::Told { message: Message::Called(request), .. } if !request.op.is_write() => {
@@ -83,7 +83,7 @@ impl Invariant for Watch {
     }
 
     /// Checks that a server executes no slot twice (P8).
-    fn look(&mut self, change: &Change<'_>) -> Found {
+    fn look(&mut self, change: &SteppedNode<'_>) -> Found {
         let Some(server) = change.server() else { return Ok(()) };
         let Some(applied) = server.applied() else { return Ok(()) };
         self.newest = applied.max(self.newest);
@@ -139,7 +139,7 @@ impl Invariant for Watch {
     }
 }
 
-impl Watch {
+impl OrderedInvariants {
     pub(super) fn new(architecture: &Architecture, servers: &Range<u32>) -> Option<Self> {
         architecture.is_ordered().then(|| Self {
             servers: servers.clone(),

@@ -4,9 +4,9 @@ use alloc::vec::Vec;
 use core::ops::Range;
 
 use super::reference::Reference;
-use super::{Change, Facts, Found, FoundAt, Invariant, Past, after_power_loss, check};
+use super::{Facts, Found, FoundAt, Invariant, PreviousStates, SteppedNode, after_power_loss, check};
 use crate::consensus::paxos::{Acceptor, Ballot, Leader, Message, P2a, Proposer, Replica};
-use crate::consensus::{Command, ReadMode};
+use crate::consensus::{LogCommand, ReadMode};
 use crate::op::RequestId;
 use crate::process::NodeId;
 use crate::server::{self, Node};
@@ -16,7 +16,7 @@ use crate::world::{Loss, World, WorldEvent};
 use crate::zoo::{Architecture, Role};
 
 #[derive(Clone, Default)]
-pub(super) struct Watch {
+pub(super) struct PaxosInvariants {
     f: u32,
     /// The nodes of the group, and those of them that are replicas.
     nodes: Range<u32>,
@@ -26,15 +26,15 @@ pub(super) struct Watch {
     /// By ballot: the acceptors that have promised it in phase 1.
     supporters: SortedMap<Ballot, SortedSet<NodeId>>,
     /// The highest ballot that each acceptor knew after its last step.
-    held: Past<Ballot>,
+    held: PreviousStates<Ballot>,
     /// The command that a ballot has proposed for a slot.
-    proposed: SortedMap<(u64, Ballot), Command>,
+    proposed: SortedMap<(u64, Ballot), LogCommand>,
     /// The acceptors that have accepted it, according to their messages.
     votes: SortedMap<(u64, Ballot), SortedSet<NodeId>>,
     /// The chosen command of each slot, and the lowest ballot that is known to have chosen it.
-    chosen: SortedMap<u64, (Ballot, Command)>,
+    chosen: SortedMap<u64, (Ballot, LogCommand)>,
     /// The commands that replicas were sent as decided.
-    decided: SortedMap<u64, Command>,
+    decided: SortedMap<u64, LogCommand>,
     reference: Reference,
     /// The leader of each ballot.
     leaders: SortedMap<Ballot, NodeId>,
@@ -48,7 +48,7 @@ pub(super) struct Watch {
     passing_on: Vec<NodeId>,
 }
 
-impl Invariant for Watch {
+impl Invariant for PaxosInvariants {
     fn saw(&mut self, event: &WorldEvent<'_, Node>, _facts: &Facts) -> Found {
         match event {
             WorldEvent::Sent { from, message: server::Message::Paxos(message), .. }
@@ -59,7 +59,7 @@ impl Invariant for Watch {
         }
     }
 
-    fn look(&mut self, change: &Change<'_>) -> Found {
+    fn look(&mut self, change: &SteppedNode<'_>) -> Found {
         match change.now {
             Node::Acceptor(acceptor) => {
                 let before = self.held.replace(change, acceptor.promised()).unwrap_or_default();
@@ -89,7 +89,7 @@ impl Invariant for Watch {
     }
 }
 
-impl Watch {
+impl PaxosInvariants {
     pub(super) fn new(architecture: &Architecture, nodes: &Range<u32>) -> Option<Self> {
         let config = architecture.paxos()?;
         let replicas = nodes.clone().map(NodeId).filter(|node| architecture.role(*node) == Role::Replica).collect();
@@ -172,7 +172,7 @@ impl Watch {
         }
     }
 
-    fn decides(&mut self, slot: u64, command: &Command) -> Found {
+    fn decides(&mut self, slot: u64, command: &LogCommand) -> Found {
         let known = self.decided.entry(slot).or_insert_with(|| command.clone());
         check(known == command, "P5", || format!("slot {slot} was decided as {known}, and then as {command}"))?;
         check(self.chosen.get(&slot).is_some_and(|(_, chosen)| chosen == command), "P5", || {

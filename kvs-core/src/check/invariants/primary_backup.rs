@@ -4,7 +4,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::ops::Range;
 
-use super::{Change, Facts, Found, FoundAt, Invariant, Past, check};
+use super::{Facts, Found, FoundAt, Invariant, PreviousStates, SteppedNode, check};
 use crate::consensus::primary_backup::{Form, Member, PrimaryBackup, Reads, ViewService};
 use crate::op::{ClientId, KVSOperation, RequestId};
 use crate::process::NodeId;
@@ -41,11 +41,11 @@ impl ServerState {
 }
 
 #[derive(Clone, Default)]
-pub(super) struct Watch {
+pub(super) struct PrimaryBackupInvariants {
     /// The nodes of the group, and whether there are other groups.
     servers: Range<u32>,
     is_shard: bool,
-    past: Past<ServerState>,
+    past: PreviousStates<ServerState>,
     /// Whether servers remember requests.
     dedupe: bool,
     /// Whether operations go along a chain.
@@ -67,7 +67,7 @@ pub(super) struct Watch {
     new: Vec<(NodeId, Arc<Response>)>,
 }
 
-impl Invariant for Watch {
+impl Invariant for PrimaryBackupInvariants {
     /// Checks that all answers to one request are equal (A5). Skips reads that a server may answer without asking the others.
     fn answered(&mut self, server: NodeId, request: &Request, response: &Arc<Response>) -> Found {
         // A shard executes these requests anew each time.
@@ -82,7 +82,7 @@ impl Invariant for Watch {
         })
     }
 
-    fn look(&mut self, change: &Change<'_>) -> Found {
+    fn look(&mut self, change: &SteppedNode<'_>) -> Found {
         let Some(server) = change.server() else { return Ok(()) };
         let Some(part) = server.primary_backup() else { return Ok(()) };
         let now = ServerState::of(part);
@@ -115,7 +115,7 @@ impl Invariant for Watch {
     }
 }
 
-impl Watch {
+impl PrimaryBackupInvariants {
     pub(super) fn new(architecture: &Architecture, servers: &Range<u32>) -> Option<Self> {
         architecture.primary_backup().map(|options| Self {
             servers: servers.clone(),

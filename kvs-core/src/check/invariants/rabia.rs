@@ -4,9 +4,9 @@
 
 use core::ops::Range;
 
-use super::{Change, Facts, Found, Invariant, check};
-use crate::consensus::Command;
-use crate::consensus::rabia::agreement::Rules;
+use super::{Facts, Found, Invariant, SteppedNode, check};
+use crate::consensus::LogCommand;
+use crate::consensus::rabia::agreement::Parameters;
 use crate::consensus::rabia::{Message, Missed, RabiaOptions, is_tick};
 use crate::op::{KVSOperation, RequestId};
 use crate::process::NodeId;
@@ -17,25 +17,25 @@ use crate::world::{Loss, WorldEvent};
 use crate::zoo::Architecture;
 
 /// A slot and a phase.
-type Round = (u64, u32);
+type SlotPhase = (u64, u32);
 
 #[derive(Clone, Default)]
-pub(super) struct Watch {
+pub(super) struct RabiaInvariants {
     options: RabiaOptions,
     replicas: u32,
     /// Whether a request may be in two slots. That is possible with batches, or if its keys move; the request is then executed only once.
     may_repeat: bool,
-    proposals: SortedMap<u64, SortedMap<NodeId, Command>>,
-    states: SortedMap<Round, SortedMap<NodeId, bool>>,
-    votes: SortedMap<Round, SortedMap<NodeId, Option<bool>>>,
+    proposals: SortedMap<u64, SortedMap<NodeId, LogCommand>>,
+    states: SortedMap<SlotPhase, SortedMap<NodeId, bool>>,
+    votes: SortedMap<SlotPhase, SortedMap<NodeId, Option<bool>>>,
     /// The votes that have arrived at each replica, by phase and receiver.
-    heard: SortedMap<(Round, NodeId), SortedMap<NodeId, Option<bool>>>,
-    decisions: SortedMap<u64, (NodeId, Command)>,
+    heard: SortedMap<(SlotPhase, NodeId), SortedMap<NodeId, Option<bool>>>,
+    decisions: SortedMap<u64, (NodeId, LogCommand)>,
     /// The slot in which each request was executed.
     executed: SortedMap<RequestId, u64>,
 }
 
-impl Invariant for Watch {
+impl Invariant for RabiaInvariants {
     fn saw(&mut self, event: &WorldEvent<'_, Node>, facts: &Facts) -> Found {
         match event {
             WorldEvent::Delivered {
@@ -56,7 +56,7 @@ impl Invariant for Watch {
     }
 
     /// Checks that a replica that has sent state 1 for its open slot has the slot's request, even after a crash (B13). It may be the only one.
-    fn look(&mut self, change: &Change<'_>) -> Found {
+    fn look(&mut self, change: &SteppedNode<'_>) -> Found {
         let log = change.server().and_then(Server::as_replicated_log).map(ReplicatedLog::agreement);
         let Some(Agreement::Rabia(rabia)) = log else { return Ok(()) };
         let slot = rabia.applied();
@@ -69,15 +69,15 @@ impl Invariant for Watch {
     }
 }
 
-impl Watch {
+impl RabiaInvariants {
     pub(super) fn new(architecture: &Architecture, servers: &Range<u32>) -> Option<Self> {
         let options = architecture.rabia()?.clone();
         let may_repeat = (options.batch_max > 1 && architecture.server.dedupe) || architecture.has_groups();
         Some(Self { options, replicas: servers.end - servers.start, may_repeat, ..Self::default() })
     }
 
-    fn rules(&self, slot: u64) -> Rules<'_> {
-        Rules { options: &self.options, replicas: self.replicas, slot }
+    fn rules(&self, slot: u64) -> Parameters<'_> {
+        Parameters { options: &self.options, replicas: self.replicas, slot }
     }
 
     /// Checks a message as it leaves a replica.
@@ -101,7 +101,7 @@ impl Watch {
         }
     }
 
-    fn said_state(&mut self, from: NodeId, round: Round, value: bool) -> Found {
+    fn said_state(&mut self, from: NodeId, round: SlotPhase, value: bool) -> Found {
         let (slot, phase) = round;
         let known = *self.states.entry(round).or_default().entry(from).or_insert(value);
         check(known == value, "B1", || format!("it has changed its state in phase {phase} of slot {slot}"))?;
@@ -129,7 +129,7 @@ impl Watch {
         })
     }
 
-    fn said_vote(&mut self, from: NodeId, round: Round, vote: Option<bool>) -> Found {
+    fn said_vote(&mut self, from: NodeId, round: SlotPhase, vote: Option<bool>) -> Found {
         let (slot, phase) = round;
         let votes = self.votes.entry(round).or_default();
         check(*votes.entry(from).or_insert(vote) == vote, "B1", || {
@@ -154,7 +154,7 @@ impl Watch {
     }
 
     /// Checks that once `f + 1` replicas have voted for a value, all states of the next phase have that value (B4).
-    fn decided_value_stays(&self, round: Round) -> Found {
+    fn decided_value_stays(&self, round: SlotPhase) -> Found {
         let (slot, phase) = round;
         let votes = || self.votes.get(&round).into_iter().flat_map(SortedMap::values);
         let is_decided = |value: &bool| {
@@ -173,7 +173,7 @@ impl Watch {
         }
     }
 
-    fn decided(&mut self, from: NodeId, slot: u64, command: &Command, facts: &Facts) -> Found {
+    fn decided(&mut self, from: NodeId, slot: u64, command: &LogCommand, facts: &Facts) -> Found {
         if let Some((other, known)) = self.decisions.get(&slot) {
             return match known == command {
                 true => Ok(()),
@@ -181,7 +181,7 @@ impl Watch {
             };
         }
         self.decisions.insert(slot, (from, command.clone()));
-        if *command == Command::Noop {
+        if *command == LogCommand::Noop {
             return Ok(());
         }
         let proposals = self.proposals.get(&slot).into_iter().flat_map(SortedMap::values);

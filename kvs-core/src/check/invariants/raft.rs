@@ -4,9 +4,9 @@ use alloc::vec::Vec;
 use core::ops::Range;
 
 use super::reference::Reference;
-use super::{Change, Facts, Found, FoundAt, Invariant, Past, check};
+use super::{Facts, Found, FoundAt, Invariant, PreviousStates, SteppedNode, check};
 use crate::consensus::raft::{Log, Message, Raft};
-use crate::consensus::{Command, Members, ReadMode};
+use crate::consensus::{LogCommand, Members, ReadMode};
 use crate::process::NodeId;
 use crate::server::{self, Node, Server};
 use crate::sorted::{SortedMap, SortedSet};
@@ -18,7 +18,7 @@ use crate::zoo::Architecture;
 #[derive(Clone)]
 struct Committed {
     term: u64,
-    command: Command,
+    command: LogCommand,
     /// The lowest term of a server that treats it as committed. Leaders of later terms must have it.
     seen_in: u64,
     by: NodeId,
@@ -26,14 +26,14 @@ struct Committed {
 
 /// A server after a step.
 #[derive(Clone)]
-struct Known {
+struct RaftState {
     term: u64,
     leads: bool,
     committed: u64,
     log: Log,
 }
 
-impl Known {
+impl RaftState {
     fn of(raft: &Raft) -> Self {
         // Copies of a log share their entries.
         Self { term: raft.term(), leads: raft.leads(), committed: raft.committed(), log: raft.log().clone() }
@@ -46,12 +46,12 @@ impl Known {
 }
 
 #[derive(Clone, Default)]
-pub(super) struct Watch {
-    past: Past<Known>,
+pub(super) struct RaftInvariants {
+    past: PreviousStates<RaftState>,
     /// The leader of each term.
     leaders: SortedMap<u64, NodeId>,
     /// By index and term: the term of the previous entry, and the command.
-    entries: SortedMap<(u64, u64), (u64, Command)>,
+    entries: SortedMap<(u64, u64), (u64, LogCommand)>,
     /// Committed entries by index.
     committed: SortedMap<u64, Committed>,
     /// The candidate that a server has voted for in a term, according to its messages.
@@ -71,7 +71,7 @@ pub(super) struct Watch {
     crashed_alone: Vec<NodeId>,
 }
 
-impl Invariant for Watch {
+impl Invariant for RaftInvariants {
     fn saw(&mut self, event: &WorldEvent<'_, Node>, _facts: &Facts) -> Found {
         match event {
             WorldEvent::Sent { from, to, message: server::Message::Raft(message), .. } => {
@@ -99,10 +99,10 @@ impl Invariant for Watch {
         }
     }
 
-    fn look(&mut self, change: &Change<'_>) -> Found {
+    fn look(&mut self, change: &SteppedNode<'_>) -> Found {
         let Some(server) = change.server() else { return Ok(()) };
         let Some(raft) = server.raft() else { return Ok(()) };
-        let before = self.past.replace(change, Known::of(raft));
+        let before = self.past.replace(change, RaftState::of(raft));
         self.check_server(change.node, before.as_ref(), raft, change.world)?;
         self.reference.look(server)
     }
@@ -126,7 +126,7 @@ impl Invariant for Watch {
     }
 }
 
-impl Watch {
+impl RaftInvariants {
     pub(super) fn new(architecture: &Architecture, servers: &Range<u32>) -> Option<Self> {
         let reference = Reference::new(architecture.first_group(NodeId(servers.start)));
         architecture.raft().map(|options| Self {
@@ -175,7 +175,7 @@ impl Watch {
         Ok(())
     }
 
-    fn check_server(&mut self, node: NodeId, before: Option<&Known>, raft: &Raft, world: &World<Node>) -> Found {
+    fn check_server(&mut self, node: NodeId, before: Option<&RaftState>, raft: &Raft, world: &World<Node>) -> Found {
         let term = raft.term();
         let told = self.terms.get(&node).copied().max(before.map(|before| before.term)).unwrap_or(0);
         check(term >= told, "F7", || format!("it is in term {term}, but was already in term {told}"))?;
@@ -228,7 +228,7 @@ impl Watch {
     }
 
     /// Checks that a majority of the members has voted for a new leader (F14). In the step in which it is elected, it may also change the members.
-    fn check_votes(&self, node: NodeId, before: Option<&Known>, raft: &Raft) -> Found {
+    fn check_votes(&self, node: NodeId, before: Option<&RaftState>, raft: &Raft) -> Found {
         let term = raft.term();
         let has_voted = |server: &&NodeId| **server == node || self.votes.get(&(**server, term)) == Some(&node);
         let votes = |members: &Members| members.servers.iter().filter(has_voted).count();
@@ -239,7 +239,7 @@ impl Watch {
     }
 
     /// Checks log matching by induction: entries with the same index and term have the same command and the same previous term (F3).
-    fn check_entries(&mut self, before: Option<&Known>, raft: &Raft) -> Found {
+    fn check_entries(&mut self, before: Option<&RaftState>, raft: &Raft) -> Found {
         let is_known = |index: u64, term: u64| {
             before
                 .is_some_and(|before| before.log.base() == raft.log().base() && before.log.term_at(index) == Some(term))
@@ -263,7 +263,7 @@ impl Watch {
     }
 
     /// Checks state machine safety: all servers commit the same entries (F5).
-    fn check_commits(&mut self, node: NodeId, before: Option<&Known>, raft: &Raft) -> Found {
+    fn check_commits(&mut self, node: NodeId, before: Option<&RaftState>, raft: &Raft) -> Found {
         // A leader's snapshot may have replaced the entry in this step, so also look in its previous log.
         let known = before.map_or(0, |before| before.committed);
         let led = before.filter(|before| before.led_in(raft.term()));
@@ -365,7 +365,7 @@ pub(super) fn is_member(node: NodeId, world: &World<Node>, servers: &Range<u32>)
 }
 
 /// Checks that majorities of successive configurations overlap (F9).
-fn check_changes(before: Option<&Known>, raft: &Raft) -> Found {
+fn check_changes(before: Option<&RaftState>, raft: &Raft) -> Found {
     if before.is_some_and(|before| before.log.members_at() == raft.log().members_at()) {
         return Ok(());
     }
@@ -400,7 +400,7 @@ fn check_followers(raft: &Raft, world: &World<Node>) -> Found {
 
 /// Checks that a majority of the members has each committed entry; for members that are down, their disks count (F10). In one step, a leader
 /// may change the members several times and commit entries in between, so a majority of any of these member sets suffices.
-fn check_majority(before: &Known, raft: &Raft, world: &World<Node>) -> Found {
+fn check_majority(before: &RaftState, raft: &Raft, world: &World<Node>) -> Found {
     let committed = raft.committed();
     let known = raft.log().term_at(committed).or_else(|| before.log.term_at(committed));
     let Some(term) = known.filter(|_| raft.term() == before.term) else { return Ok(()) };

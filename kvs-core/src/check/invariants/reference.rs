@@ -3,9 +3,9 @@
 use alloc::vec::Vec;
 
 use super::{Found, check};
-use crate::consensus::Command;
+use crate::consensus::LogCommand;
 use crate::server::Server;
-use crate::storage::{Group, KVSCore, Machine, MachineState, Storage};
+use crate::storage::{Group, KVSCore, Machine, MachineState, StorageRef};
 
 #[derive(Clone)]
 pub(super) struct Reference {
@@ -34,7 +34,7 @@ impl Reference {
     }
 
     /// Executes the command that was decided for the next slot.
-    pub(super) fn execute(&mut self, command: &Command) {
+    pub(super) fn execute(&mut self, command: &LogCommand) {
         for request in command.requests() {
             self.machine.execute(request);
         }
@@ -43,7 +43,7 @@ impl Reference {
 
     /// Checks that a server's data equals that of the reference after the same number of slots (P7).
     pub(super) fn look(&self, server: &Server) -> Found {
-        let (Some(applied), Storage::Core(core)) = (server.applied(), server.storage()) else { return Ok(()) };
+        let (Some(applied), StorageRef::Core(core)) = (server.applied(), server.storage()) else { return Ok(()) };
         let expected = usize::try_from(applied).ok().and_then(|applied| self.states.get(applied));
         check(expected.is_none_or(|expected| expected == core), "P7", || {
             format!("after {applied} slots, its state differs from executing each request once and in order")

@@ -3,7 +3,7 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use super::{Change, Facts, Found, Invariant, Past, check};
+use super::{Facts, Found, Invariant, PreviousStates, SteppedNode, check};
 use crate::command::{KVData, KVResult, KVStoreError};
 use crate::consensus::primary_backup::PrimaryBackup;
 use crate::op::{KVOperation, KVSOperation, KVSResponse, Key, Outcome, RequestId, Value};
@@ -15,14 +15,14 @@ use crate::storage::Sessions;
 use crate::world::WorldEvent;
 
 #[derive(Clone, Default)]
-pub(super) struct Watch {
+pub(super) struct RequestInvariants {
     written: SortedSet<(Key, Value)>,
     ended: SortedSet<RequestId>,
     /// The last answers of each server. With a primary and backups: also the view whose state it has.
-    served: Past<(Option<u32>, Sessions)>,
+    served: PreviousStates<(Option<u32>, Sessions)>,
 }
 
-impl Invariant for Watch {
+impl Invariant for RequestInvariants {
     fn saw(&mut self, event: &WorldEvent<'_, Node>, facts: &Facts) -> Found {
         match event {
             WorldEvent::Told { message: Message::Called(request), .. } => {
@@ -47,7 +47,7 @@ impl Invariant for Watch {
     }
 
     /// Checks that a server remembers its last answer to each client (L3).
-    fn look(&mut self, change: &Change<'_>) -> Found {
+    fn look(&mut self, change: &SteppedNode<'_>) -> Found {
         let Some((now, sessions)) = change.server().and_then(|server| Some((server, server.sessions()?))) else {
             return Ok(());
         };
@@ -66,7 +66,7 @@ impl Invariant for Watch {
     }
 }
 
-impl Watch {
+impl RequestInvariants {
     fn returned(&mut self, request: &Request, returned: &Return) -> Found {
         check(self.ended.insert(returned.id), "G3", || format!("{} ended twice", returned.id))?;
         let Outcome::Ok(result) = &returned.outcome else { return Ok(()) };

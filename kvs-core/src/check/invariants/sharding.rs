@@ -4,20 +4,20 @@ use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use super::{Change, Facts, Found, FoundAt, Invariant, Past};
+use super::{Facts, Found, FoundAt, Invariant, PreviousStates, SteppedNode};
 use crate::op::{ClientId, Key, RequestId};
 use crate::process::NodeId;
 use crate::routing::map::{Placement, ShardMap};
 use crate::routing::view::{ShardName, View};
 use crate::server::{Client, Message, Node, Server};
-use crate::sharding::{self, Place, Sharding};
+use crate::sharding::{self, Ownership, Sharding};
 use crate::sorted::{SortedMap, SortedSet};
 use crate::storage::Sessions;
 use crate::world::{World, WorldEvent};
 use crate::zoo::Architecture;
 
 #[derive(Clone)]
-pub(super) struct Watch {
+pub(super) struct ShardingInvariants {
     first: ShardMap,
     /// Whether a new shard map should move as few keys as possible.
     is_ring: bool,
@@ -39,15 +39,15 @@ pub(super) struct Watch {
     handoffs: SortedMap<(NodeId, NodeId, u32, u64), Vec<Key>>,
     handed_over: SortedSet<(NodeId, NodeId, u32, Key)>,
     /// The last answers of each server.
-    served: Past<Sessions>,
+    served: PreviousStates<Sessions>,
     /// The shard map of each server with the state of its handoffs, and the keys that it stores.
-    placed: Past<(Sharding, Vec<Key>)>,
+    placed: PreviousStates<(Sharding, Vec<Key>)>,
     /// The clients that sent a request in the present step, and the senders and receivers of gossip.
     routed: Vec<NodeId>,
     gossiped: Vec<(NodeId, NodeId)>,
 }
 
-impl Invariant for Watch {
+impl Invariant for ShardingInvariants {
     fn saw(&mut self, event: &WorldEvent<'_, Node>, _facts: &Facts) -> Found {
         match event {
             WorldEvent::Told { node, message: Message::Called(request) } => {
@@ -117,7 +117,7 @@ impl Invariant for Watch {
         Ok(())
     }
 
-    fn look(&mut self, change: &Change<'_>) -> Found {
+    fn look(&mut self, change: &SteppedNode<'_>) -> Found {
         let Some(server) = change.server() else { return Ok(()) };
         let Some(sharding) = server.sharding() else { return Ok(()) };
         let served = self.served.replace(change, server.sessions().cloned().unwrap_or_default()).unwrap_or_default();
@@ -171,7 +171,7 @@ impl Invariant for Watch {
     }
 }
 
-impl Watch {
+impl ShardingInvariants {
     pub(super) fn new(architecture: &Architecture) -> Option<Self> {
         let shards = architecture.sharding.as_ref()?;
         let first = architecture.first_map();
@@ -191,8 +191,8 @@ impl Watch {
             down: SortedMap::new(),
             handoffs: SortedMap::new(),
             handed_over: SortedSet::new(),
-            served: Past::default(),
-            placed: Past::default(),
+            served: PreviousStates::default(),
+            placed: PreviousStates::default(),
             routed: Vec::new(),
             gossiped: Vec::new(),
         })
@@ -244,7 +244,7 @@ impl Watch {
     /// Checks that a server deletes a key that it does not own only after all owners have acknowledged it (H5).
     fn check_handed_over(&self, node: NodeId, before: &Sharding, now: &Sharding) -> Found {
         let (map, left) = (before.map(), now.leaving());
-        let is_deleted = |key: &Key| !left.holds(key) && now.place(key) == Place::Elsewhere;
+        let is_deleted = |key: &Key| !left.holds(key) && now.place(key) == Ownership::Elsewhere;
         for key in before.leaving().keys().into_iter().filter(is_deleted) {
             let has_it = |owner: &NodeId| {
                 *owner == node || self.handed_over.contains(&(node, *owner, map.view().epoch, key.clone()))
@@ -279,14 +279,14 @@ impl Watch {
             }
         }
         for key in keys {
-            if sharding.place(key) == Place::Elsewhere {
+            if sharding.place(key) == Ownership::Elsewhere {
                 let owner = &map.shard_of(key).name;
                 return Err((
                     "H1",
                     format!("{key} is stored here, but belongs to shard {owner} in shard map {}", view.epoch),
                 ));
             }
-            if sharding.place(key) == Place::Here
+            if sharding.place(key) == Ownership::Here
                 && let Some(other) = self.other_home(node, key, map, world)
             {
                 return Err(("H1", format!("{key} is stored here and at {other}, and both serve it")));
@@ -306,7 +306,7 @@ impl Watch {
             is_comparable
                 && world.is_up(*other)
                 && sharding.map().shard_of(key).name != *mine
-                && sharding.place(key) == Place::Here
+                && sharding.place(key) == Ownership::Here
                 && server.storage().holds(key)
         };
         world.node_ids().filter(|other| *other != node).find(answers)

@@ -8,15 +8,15 @@ use crate::process::NodeId;
 use crate::request::{Request, Response};
 use crate::server::{Message, Node};
 use crate::sorted::{SortedMap, SortedSet};
-use crate::storage::Storage;
+use crate::storage::StorageRef;
 use crate::storage::transactions::Isolation;
-use crate::transaction::{Action, Answer, Change, Command, Timestamp, TransactionOp};
+use crate::transaction::{Action, Answer, Mutation, ShardCommand, Timestamp, TransactionOp};
 use crate::world::{World, WorldEvent};
 use crate::zoo::Architecture;
 
 /// What is known about a transaction.
 #[derive(Clone, Default)]
-struct Known {
+struct TransactionState {
     client: Option<NodeId>,
     primary: Option<Key>,
     /// The keys that it was to change.
@@ -32,9 +32,9 @@ struct Known {
 }
 
 #[derive(Clone, Default)]
-pub(super) struct Watch {
+pub(super) struct TransactionInvariants {
     /// By start timestamp.
-    transactions: SortedMap<Timestamp, Known>,
+    transactions: SortedMap<Timestamp, TransactionState>,
     /// The request that got each timestamp.
     given: SortedMap<Timestamp, RequestId>,
     /// Whether transactions also lock the keys that they have only read.
@@ -44,7 +44,7 @@ pub(super) struct Watch {
     read: SortedMap<NodeId, SortedSet<Key>>,
 }
 
-impl Invariant for Watch {
+impl Invariant for TransactionInvariants {
     fn saw(&mut self, event: &WorldEvent<'_, Node>, _facts: &Facts) -> Found {
         match event {
             WorldEvent::Told { node, message: Message::Called(request) } => {
@@ -121,7 +121,7 @@ impl Invariant for Watch {
             let is_kept = |key: &Key| {
                 let servers = world.node_ids().filter_map(|node| world.node(node).as_server());
                 let mut records = servers.filter_map(|server| match server.storage() {
-                    Storage::Transactions(records) => records.get(key),
+                    StorageRef::Transactions(records) => records.get(key),
                     _ => None,
                 });
                 records.any(|record| record.has(*start))
@@ -135,7 +135,7 @@ impl Invariant for Watch {
     }
 }
 
-impl Known {
+impl TransactionState {
     fn check(&self, start: Timestamp) -> Found {
         check(!self.is_rolled_back || self.at.is_none(), "X1", || {
             format!("transaction {start} is committed at one key and rolled back at another")
@@ -143,20 +143,20 @@ impl Known {
     }
 }
 
-impl Watch {
+impl TransactionInvariants {
     pub(super) fn new(architecture: &Architecture) -> Option<Self> {
         let is_serializable = architecture.transactions()?.isolation == Isolation::Serializable;
         Some(Self { is_serializable, ..Self::default() })
     }
 
     /// A client sends a command. Checks that it has locked what it has read (X6).
-    fn sent(&mut self, client: NodeId, command: &Command) -> Found {
+    fn sent(&mut self, client: NodeId, command: &ShardCommand) -> Found {
         let known = self.transactions.entry(command.start).or_default();
         match &command.action {
             Action::Prewrite { primary, change } => {
                 known.client = Some(client);
                 known.primary = Some(primary.clone());
-                if *change != Change::None {
+                if *change != Mutation::None {
                     known.written.insert(command.key.clone());
                 }
             }

@@ -10,22 +10,22 @@ use crate::op::{KVSOperation, KVSResponse, Key, Outcome};
 use crate::process::NodeId;
 use crate::server::{Message, Node, Request, Response, Server};
 use crate::sorted::SortedMap;
-use crate::storage::Storage;
+use crate::storage::StorageRef;
 use crate::storage::versioned::{KeyValueServer, VersionedOptions};
 use crate::version::{Version, Versioned};
 use crate::world::{World, WorldEvent};
 use crate::zoo::Architecture;
 
-type Map = SortedMap<Key, Versioned>;
+type VersionMap = SortedMap<Key, Versioned>;
 
 /// The ID of the only server.
 const SERVER: NodeId = NodeId(0);
 
 #[derive(Clone, Default)]
-pub(super) struct Watch {
+pub(super) struct VersionedInvariants {
     options: VersionedOptions,
     /// The server's data after the last step.
-    held: Map,
+    held: VersionMap,
     /// Every write that took effect and was not lost since, oldest first.
     writes: Vec<(Key, Versioned)>,
     /// The number of these writes that a crash must not erase, because answers depend on them.
@@ -43,7 +43,7 @@ pub(super) struct Watch {
     unknown: SortedMap<Key, u64>,
 }
 
-impl Invariant for Watch {
+impl Invariant for VersionedInvariants {
     fn saw(&mut self, event: &WorldEvent<'_, Node>, facts: &Facts) -> Found {
         match event {
             WorldEvent::Crashed { .. } => {
@@ -73,7 +73,7 @@ impl Invariant for Watch {
     }
 }
 
-impl Watch {
+impl VersionedInvariants {
     pub(super) fn new(architecture: &Architecture) -> Option<Self> {
         Some(Self { options: *architecture.versioned()?, ..Self::default() })
     }
@@ -135,7 +135,7 @@ impl Watch {
 
     fn check_store(&mut self, world: &World<Node>) -> Found {
         let server = world.node(SERVER).as_server().filter(|_| world.is_up(SERVER));
-        if let Some(Storage::Versioned(store)) = server.map(Server::storage) {
+        if let Some(StorageRef::Versioned(store)) = server.map(Server::storage) {
             if self.has_crashed {
                 self.has_crashed = false;
                 self.check_recovery(store)?;
@@ -193,9 +193,9 @@ impl Watch {
 
     /// Checks that the state after a crash is the result of a prefix of the writes, which includes all that answers depend on (V5).
     fn check_recovery(&mut self, store: &KeyValueServer) -> Found {
-        let found: Map = store.iter().map(|(key, versioned)| (key.clone(), versioned.clone())).collect();
+        let found: VersionMap = store.iter().map(|(key, versioned)| (key.clone(), versioned.clone())).collect();
         let kept = if self.is_durable() {
-            let mut map = Map::new();
+            let mut map = VersionMap::new();
             let mut kept = (map == found).then_some(0);
             for (index, (key, versioned)) in (1..).zip(&self.writes) {
                 map.insert(key.clone(), versioned.clone());

@@ -3,8 +3,8 @@
 use core::ops::Range;
 
 use super::reference::Reference;
-use super::{Change, Facts, Found, Invariant, Past, check};
-use crate::consensus::Command;
+use super::{Facts, Found, Invariant, PreviousStates, SteppedNode, check};
+use crate::consensus::LogCommand;
 use crate::consensus::vr::{Message as VrMessage, Vr};
 use crate::op::RequestId;
 use crate::process::NodeId;
@@ -16,7 +16,7 @@ use crate::zoo::Architecture;
 
 /// A replica after a step.
 #[derive(Clone, Copy)]
-struct Known {
+struct VrState {
     /// The view, if the replica takes part in it.
     normal_in: Option<u32>,
     length: usize,
@@ -24,7 +24,7 @@ struct Known {
     applied: u64,
 }
 
-impl Known {
+impl VrState {
     fn of(vr: &Vr) -> Self {
         Self {
             normal_in: vr.is_normal().then(|| vr.view()),
@@ -35,8 +35,8 @@ impl Known {
 }
 
 #[derive(Clone, Default)]
-pub(super) struct Watch {
-    past: Past<Known>,
+pub(super) struct VrInvariants {
+    past: PreviousStates<VrState>,
     /// By view and op-number: the request in the log of the first replica that had one there.
     logs: SortedMap<(u32, u64), (NodeId, RequestId)>,
     /// By op-number: the request that some replica has executed, and the earliest view in which one did.
@@ -51,7 +51,7 @@ pub(super) struct Watch {
     /// By replica and nonce: the others that have answered its request for their state.
     answered_by: SortedMap<(NodeId, u32), SortedSet<NodeId>>,
     /// The replicas that recovered their state after their last step.
-    recovering: Past<bool>,
+    recovering: PreviousStates<bool>,
     /// `f`: how many other replicas each decision needs.
     others: usize,
     /// The state after executing these requests.
@@ -60,7 +60,7 @@ pub(super) struct Watch {
     servers: Range<u32>,
 }
 
-impl Invariant for Watch {
+impl Invariant for VrInvariants {
     fn saw(&mut self, event: &WorldEvent<'_, Node>, _facts: &Facts) -> Found {
         match event {
             WorldEvent::Delivered { from, to, message: Message::Vr(VrMessage::StartViewChange { view }), .. } => {
@@ -93,10 +93,10 @@ impl Invariant for Watch {
         Ok(())
     }
 
-    fn look(&mut self, change: &Change<'_>) -> Found {
+    fn look(&mut self, change: &SteppedNode<'_>) -> Found {
         let Some(server) = change.server() else { return Ok(()) };
         let Some(vr) = server.vr() else { return Ok(()) };
-        let before = self.past.replace(change, Known::of(vr));
+        let before = self.past.replace(change, VrState::of(vr));
         if self.recovering.replace(change, vr.is_recovering()) == Some(true) && !vr.is_recovering() {
             self.check_recovery(change.node, change.world.incarnation(change.node))?;
         }
@@ -105,7 +105,7 @@ impl Invariant for Watch {
     }
 }
 
-impl Watch {
+impl VrInvariants {
     pub(super) fn new(architecture: &Architecture, servers: &Range<u32>) -> Option<Self> {
         architecture.vr().map(|_| Self {
             servers: servers.clone(),
@@ -115,7 +115,7 @@ impl Watch {
         })
     }
 
-    fn check_replica(&mut self, node: NodeId, before: Option<Known>, now: &Vr, world: &World<Node>) -> Found {
+    fn check_replica(&mut self, node: NodeId, before: Option<VrState>, now: &Vr, world: &World<Node>) -> Found {
         if !now.is_normal() {
             return Ok(());
         }
@@ -141,7 +141,7 @@ impl Watch {
                 format!("slot {op} was executed as {} here, but as {id} at {first}", request.id)
             })?;
             if op == self.reference.executed() + 1 {
-                self.reference.execute(&Command::Op(request.clone()));
+                self.reference.execute(&LogCommand::Op(request.clone()));
             }
         }
         if now.leads() && was_here.is_none() {

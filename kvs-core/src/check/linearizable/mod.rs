@@ -13,7 +13,7 @@ use alloc::vec::Vec;
 use super::model::Model;
 use super::{Budget, Undecided, Verdict};
 use crate::sorted;
-use search::{End, Search, Status};
+use search::{Completion, OrderSearch, SearchStatus};
 
 /// The number of an operation: its index in the order of calls.
 pub type OperationNumber = u32;
@@ -41,7 +41,7 @@ impl NotLinearizable {
 
 /// The part of an operation, and its number within that part.
 #[derive(Clone, Copy)]
-struct Place {
+struct PartitionIndex {
     part: u32,
     number: u32,
 }
@@ -50,14 +50,14 @@ struct Place {
 #[derive(Clone)]
 pub struct Linearizability<M: Model> {
     model: M,
-    places: Vec<Place>,
-    parts: Vec<Part<M>>,
+    places: Vec<PartitionIndex>,
+    parts: Vec<Partition<M>>,
     proof: Option<NotLinearizable>,
 }
 
 #[derive(Clone)]
-struct Part<M: Model> {
-    search: Search<M>,
+struct Partition<M: Model> {
+    search: OrderSearch<M>,
     /// The numbers of its operations in the whole history.
     operations: Vec<OperationNumber>,
 }
@@ -74,33 +74,33 @@ impl<M: Model> Linearizability<M> {
     pub fn call(&mut self, part: u32, op: M::Op) -> OperationNumber {
         let number = u32::try_from(self.places.len()).unwrap_or(u32::MAX);
         while self.parts.len() <= part as usize {
-            self.parts.push(Part { search: Search::new(self.model.clone()), operations: Vec::new() });
+            self.parts.push(Partition { search: OrderSearch::new(self.model.clone()), operations: Vec::new() });
         }
         let home = &mut self.parts[part as usize];
         home.operations.push(number);
-        self.places.push(Place { part, number: home.search.call(op) });
+        self.places.push(PartitionIndex { part, number: home.search.call(op) });
         number
     }
 
     /// Adds the return of an operation with its outcome. Ignores operations that were not called or have already returned.
     pub fn returned(&mut self, operation: OperationNumber, op: M::Op) {
-        self.end(operation, Some(op), End::Done);
+        self.end(operation, Some(op), Completion::Done);
     }
 
     /// Adds the return of an operation that did what its call says.
     pub fn returned_as_called(&mut self, operation: OperationNumber) {
-        self.end(operation, None, End::Done);
+        self.end(operation, None, Completion::Done);
     }
 
     /// Ends an operation with an unknown outcome: if it took effect at all, then before now.
     pub fn returned_unknown(&mut self, operation: OperationNumber) {
-        self.end(operation, None, End::MayBeDone);
+        self.end(operation, None, Completion::MayBeDone);
     }
 
-    fn end(&mut self, operation: OperationNumber, op: Option<M::Op>, end: End) {
-        let Some(Place { part, number }) = self.places.get(operation as usize).copied() else { return };
+    fn end(&mut self, operation: OperationNumber, op: Option<M::Op>, end: Completion) {
+        let Some(PartitionIndex { part, number }) = self.places.get(operation as usize).copied() else { return };
         let search = &mut self.parts[part as usize].search;
-        if search.end(number) == End::Open {
+        if search.end(number) == Completion::Open {
             let op = op.unwrap_or_else(|| search.op(number).clone());
             search.returned(number, op, end);
         }
@@ -136,13 +136,13 @@ impl<M: Model> Linearizability<M> {
                 let status = self.parts[at].search.run(&mut share);
                 left.steps -= before - share.steps;
                 match status {
-                    Status::Holds => {}
-                    Status::Broken(event) => {
+                    SearchStatus::Holds => {}
+                    SearchStatus::Broken(event) => {
                         let proof = self.prove(at, event);
                         self.proof = Some(proof.clone());
                         return Verdict::Broken(proof);
                     }
-                    Status::Undecided(reason) => {
+                    SearchStatus::Undecided(reason) => {
                         why = reason;
                         has_progress |= reason == Undecided::OutOfSteps;
                         still_open.push(at);
@@ -159,7 +159,7 @@ impl<M: Model> Linearizability<M> {
     }
 
     fn prove(&self, part: usize, event: u32) -> NotLinearizable {
-        let Part { search, operations } = &self.parts[part];
+        let Partition { search, operations } = &self.parts[part];
         let event = search.shortest_broken(event);
         let whole = |number: u32| operations[number as usize];
         let proof::Core { operations, is_minimal } = proof::core(&self.model, search, event);

@@ -8,7 +8,7 @@ use alloc::vec::Vec;
 use core::hash::Hash;
 
 use super::memo::fingerprint;
-use super::search::{End, Search, Status};
+use super::search::{Completion, OrderSearch, SearchStatus};
 use crate::check::Budget;
 use crate::check::model::Model;
 use crate::sorted::{self, SortedMap};
@@ -26,7 +26,7 @@ pub(super) struct Core {
 }
 
 /// Finds a minimal proof for a history that has no order up to this return.
-pub(super) fn core<M: Model>(model: &M, search: &Search<M>, last: u32) -> Core {
+pub(super) fn core<M: Model>(model: &M, search: &OrderSearch<M>, last: u32) -> Core {
     let mut prover = Prover { model, operations: operations_up_to(search, last), budget: ATTEMPTS, is_sure: true };
     let suspects = prover.find_contradiction();
     let mut kept = prover.needed(&mut Vec::new(), false, &suspects);
@@ -36,37 +36,37 @@ pub(super) fn core<M: Model>(model: &M, search: &Search<M>, last: u32) -> Core {
 }
 
 /// An operation and its fingerprint. Equal operations have equal fingerprints.
-type Effect<'a, Op> = (&'a Op, u128);
+type Fingerprinted<'a, Op> = (&'a Op, u128);
 
 /// One operation of a history that has no order.
-struct Operation<'a, Op> {
+struct ProofOperation<'a, Op> {
     number: u32,
     /// The operation with its outcome.
-    known: Effect<'a, Op>,
+    known: Fingerprinted<'a, Op>,
     /// The operation as it was called: outside the proof, it may have had this effect at any time, or never.
-    possible: Effect<'a, Op>,
-    end: End,
+    possible: Fingerprinted<'a, Op>,
+    end: Completion,
     /// The indices of its call and its return among the events.
     call: usize,
     returned: Option<usize>,
 }
 
-fn with_fingerprint<Op: Hash>(op: &Op) -> Effect<'_, Op> {
+fn with_fingerprint<Op: Hash>(op: &Op) -> Fingerprinted<'_, Op> {
     (op, fingerprint(op))
 }
 
-fn operations_up_to<M: Model>(search: &Search<M>, last: u32) -> Vec<Operation<'_, M::Op>> {
-    let mut operations: Vec<Operation<'_, M::Op>> = Vec::new();
+fn operations_up_to<M: Model>(search: &OrderSearch<M>, last: u32) -> Vec<ProofOperation<'_, M::Op>> {
+    let mut operations: Vec<ProofOperation<'_, M::Op>> = Vec::new();
     let mut indices = SortedMap::new();
     for (index, (number, is_call)) in search.events_up_to(last).enumerate() {
         if is_call {
             indices.insert(number, operations.len());
             let possible = with_fingerprint(search.op_until_return(number));
-            operations.push(Operation {
+            operations.push(ProofOperation {
                 number,
                 known: possible,
                 possible,
-                end: End::Open,
+                end: Completion::Open,
                 call: index,
                 returned: None,
             });
@@ -83,7 +83,7 @@ fn operations_up_to<M: Model>(search: &Search<M>, last: u32) -> Vec<Operation<'_
 
 struct Prover<'a, M: Model> {
     model: &'a M,
-    operations: Vec<Operation<'a, M::Op>>,
+    operations: Vec<ProofOperation<'a, M::Op>>,
     /// The remaining budget for attempts.
     budget: u64,
     /// False once an attempt has run out of budget.
@@ -98,7 +98,7 @@ impl<M: Model> Prover<'_, M> {
     fn find_contradiction(&mut self) -> Vec<usize> {
         let mut latest: Vec<usize> = (0..self.operations.len()).collect();
         sorted::sort_by_key(&mut latest, |at| {
-            let Operation { returned, call, .. } = self.operations[*at];
+            let ProofOperation { returned, call, .. } = self.operations[*at];
             core::cmp::Reverse(returned.unwrap_or(call))
         });
         let mut size = 1;
@@ -171,8 +171,8 @@ impl<M: Model> Prover<'_, M> {
         let mut left = Budget { steps, ..ATTEMPT };
         let status = self.search(&kept, &helpers).run(&mut left);
         self.budget -= steps - left.steps;
-        self.is_sure &= !matches!(status, Status::Undecided(_));
-        matches!(status, Status::Broken(_))
+        self.is_sure &= !matches!(status, SearchStatus::Undecided(_));
+        matches!(status, SearchStatus::Broken(_))
     }
 
     /// Returns the other operations that matter: writes that a kept operation or another helper could see. None if the budget runs out.
@@ -188,7 +188,7 @@ impl<M: Model> Prover<'_, M> {
                 continue;
             }
             *budget = budget.checked_sub(operations.len() as u64)?;
-            for (at, Operation { possible, .. }) in operations.iter().enumerate() {
+            for (at, ProofOperation { possible, .. }) in operations.iter().enumerate() {
                 if !is_known[at] && !model.is_read(possible.0) && model.helps(possible.0, by) {
                     is_known[at] = true;
                     to_help.push(*possible);
@@ -201,9 +201,9 @@ impl<M: Model> Prover<'_, M> {
     }
 
     /// Builds a history of the kept operations in which the helpers may happen at any time or never.
-    fn search(&self, kept: &[usize], helpers: &[usize]) -> Search<M> {
+    fn search(&self, kept: &[usize], helpers: &[usize]) -> OrderSearch<M> {
         let Self { model, operations, .. } = self;
-        let mut search = Search::new((*model).clone());
+        let mut search = OrderSearch::new((*model).clone());
         // The number of equal helpers by fingerprint, and the last one.
         let mut equal: BTreeMap<u128, (usize, Option<u32>)> = BTreeMap::new();
         for at in helpers {
@@ -223,7 +223,7 @@ impl<M: Model> Prover<'_, M> {
         sorted::sort(&mut events);
         let mut numbers = SortedMap::new();
         for (_, at, is_call) in events {
-            let Operation { known: (op, _), end, .. } = &operations[at];
+            let ProofOperation { known: (op, _), end, .. } = &operations[at];
             if is_call {
                 numbers.insert(at, search.call((*op).clone()));
             } else if let Some(number) = numbers.get(&at) {

@@ -25,7 +25,7 @@ const NONE: u32 = u32::MAX;
 
 /// How an operation ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum End {
+pub(super) enum Completion {
     /// It has not returned: it may take effect at any time after its call, or never.
     Open,
     /// It took effect before its return.
@@ -35,10 +35,10 @@ pub(super) enum End {
 }
 
 #[derive(Clone)]
-struct Slot<Op> {
+struct SearchedOperation<Op> {
     op: Op,
     call: u32,
-    end: End,
+    end: Completion,
     returned: u32,
     is_read: bool,
     is_taken: bool,
@@ -48,7 +48,7 @@ struct Slot<Op> {
 
 /// A call or a return. The events of operations that are not taken form a linked list, in order.
 #[derive(Clone, Copy)]
-struct Event {
+struct LinkedEvent {
     operation: u32,
     is_call: bool,
     next: u32,
@@ -57,7 +57,7 @@ struct Event {
 
 /// The operations that the search tries next in the present configuration.
 #[derive(Clone, Copy)]
-enum Cursor {
+enum Candidates {
     /// Reads that fit the state.
     Reads,
     /// Writes that have returned, from this event on.
@@ -69,19 +69,19 @@ enum Cursor {
 }
 
 #[derive(Clone)]
-struct Step<State> {
+struct SearchStep<State> {
     operation: u32,
     /// The state before the step.
     state: State,
     /// The alternative to try after backtracking. None if there is none.
-    instead: Option<Cursor>,
+    instead: Option<Candidates>,
     /// The number of events when the operation was taken.
     events: u32,
 }
 
 /// The result of a search so far.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Status {
+pub(super) enum SearchStatus {
     Holds,
     /// There is no order, not even for the history up to this event, which is a return.
     Broken(u32),
@@ -89,15 +89,15 @@ pub(super) enum Status {
 }
 
 #[derive(Clone)]
-pub(super) struct Search<M: Model> {
+pub(super) struct OrderSearch<M: Model> {
     model: M,
-    slots: Vec<Slot<M::Op>>,
-    events: Vec<Event>,
+    slots: Vec<SearchedOperation<M::Op>>,
+    events: Vec<LinkedEvent>,
     first: u32,
     last: u32,
     /// Events that were at the end of the list when they were unlinked. The next appended event becomes their successor.
     left_last: Vec<u32>,
-    path: Vec<Step<M::State>>,
+    path: Vec<SearchStep<M::State>>,
     state: M::State,
     /// The fingerprint of the set of operations on the path.
     taken: u128,
@@ -108,7 +108,7 @@ pub(super) struct Search<M: Model> {
     open: u32,
     /// The number of operations that have returned and are not taken.
     missing: u32,
-    cursor: Cursor,
+    cursor: Candidates,
     /// The latest return that the search failed at. If the history has no order, it has none up to this return.
     furthest: u32,
     /// Whether the model has ruled out states by looking ahead. Then a shorter history may already have no order.
@@ -118,7 +118,7 @@ pub(super) struct Search<M: Model> {
     refused: SortedMap<u32, M::Op>,
 }
 
-impl<M: Model> Search<M> {
+impl<M: Model> OrderSearch<M> {
     pub(super) fn new(model: M) -> Self {
         Self {
             state: model.initial(),
@@ -134,7 +134,7 @@ impl<M: Model> Search<M> {
             seen: ShortMemo::default(),
             open: 0,
             missing: 0,
-            cursor: Cursor::Reads,
+            cursor: Candidates::Reads,
             furthest: 0,
             has_looked_ahead: false,
             is_broken: false,
@@ -166,7 +166,7 @@ impl<M: Model> Search<M> {
         self.events.iter().take(last as usize + 1).map(|event| (event.operation, event.is_call))
     }
 
-    pub(super) fn end(&self, operation: u32) -> End {
+    pub(super) fn end(&self, operation: u32) -> Completion {
         self.slots[operation as usize].end
     }
 
@@ -192,7 +192,7 @@ impl<M: Model> Search<M> {
                     search.returned(operation, self.op(operation).clone(), self.end(operation));
                 }
             }
-            !matches!(search.run(&mut PREFIX.clone()), Status::Broken(_))
+            !matches!(search.run(&mut PREFIX.clone()), SearchStatus::Broken(_))
         });
         returns.get(shortest).or(returns.last()).copied().unwrap_or(last)
     }
@@ -209,19 +209,27 @@ impl<M: Model> Search<M> {
         let call = self.append(operation, true);
         self.open += 1;
         let before = equal.unwrap_or(NONE);
-        self.slots.push(Slot { op, call, end: End::Open, returned: NONE, is_read, is_taken: false, before });
+        self.slots.push(SearchedOperation {
+            op,
+            call,
+            end: Completion::Open,
+            returned: NONE,
+            is_read,
+            is_taken: false,
+            before,
+        });
         operation
     }
 
     /// Adds the return of an operation, with what is now known about it.
-    pub(super) fn returned(&mut self, operation: u32, op: M::Op, end: End) {
+    pub(super) fn returned(&mut self, operation: u32, op: M::Op, end: Completion) {
         // Undo the steps since its call: they were taken without knowing the outcome.
         let call = self.slots[operation as usize].call;
         while self.path.last().is_some_and(|step| step.events > call) {
             self.undo_step();
         }
         self.seen.forget(call);
-        self.cursor = Cursor::Reads;
+        self.cursor = Candidates::Reads;
         let returned = self.append(operation, false);
         self.open -= 1;
         if self.open == 0 {
@@ -239,7 +247,7 @@ impl<M: Model> Search<M> {
 
     fn append(&mut self, operation: u32, is_call: bool) -> u32 {
         let event = index(self.events.len());
-        self.events.push(Event { operation, is_call, next: NONE, previous: self.last });
+        self.events.push(LinkedEvent { operation, is_call, next: NONE, previous: self.last });
         match self.last {
             NONE => self.first = event,
             last => self.events[last as usize].next = event,
@@ -252,7 +260,7 @@ impl<M: Model> Search<M> {
     }
 
     fn unlink(&mut self, event: u32) {
-        let Event { next, previous, .. } = self.events[event as usize];
+        let LinkedEvent { next, previous, .. } = self.events[event as usize];
         match previous {
             NONE => self.first = next,
             previous => self.events[previous as usize].next = next,
@@ -267,7 +275,7 @@ impl<M: Model> Search<M> {
     }
 
     fn relink(&mut self, event: u32) {
-        let Event { next, previous, .. } = self.events[event as usize];
+        let LinkedEvent { next, previous, .. } = self.events[event as usize];
         match previous {
             NONE => self.first = event,
             previous => self.events[previous as usize].next = event,
@@ -288,16 +296,16 @@ impl<M: Model> Search<M> {
 
     fn last_open(&self) -> Option<u32> {
         let last = self.path.last()?.operation;
-        (self.slots[last as usize].end == End::Open).then_some(last)
+        (self.slots[last as usize].end == Completion::Open).then_some(last)
     }
 
-    fn take(&mut self, operation: u32, state: M::State, instead: Option<Cursor>) {
+    fn take(&mut self, operation: u32, state: M::State, instead: Option<Candidates>) {
         let state = core::mem::replace(&mut self.state, state);
-        self.path.push(Step { operation, state, instead, events: index(self.events.len()) });
+        self.path.push(SearchStep { operation, state, instead, events: index(self.events.len()) });
         self.taken ^= member(operation);
         self.last_open = self.last_open();
         self.slots[operation as usize].is_taken = true;
-        let Slot { call, returned, .. } = self.slots[operation as usize];
+        let SearchedOperation { call, returned, .. } = self.slots[operation as usize];
         self.unlink(call);
         if returned != NONE {
             self.unlink(returned);
@@ -306,13 +314,13 @@ impl<M: Model> Search<M> {
     }
 
     /// Undoes the last step. Returns the alternative to try in its place, or None if the path was empty.
-    fn undo_step(&mut self) -> Option<Option<Cursor>> {
-        let Step { operation, state, instead, .. } = self.path.pop()?;
+    fn undo_step(&mut self) -> Option<Option<Candidates>> {
+        let SearchStep { operation, state, instead, .. } = self.path.pop()?;
         self.state = state;
         self.taken ^= member(operation);
         self.last_open = self.last_open();
         self.slots[operation as usize].is_taken = false;
-        let Slot { call, returned, .. } = self.slots[operation as usize];
+        let SearchedOperation { call, returned, .. } = self.slots[operation as usize];
         if returned != NONE {
             self.relink(returned);
             self.missing += 1;
@@ -322,8 +330,8 @@ impl<M: Model> Search<M> {
     }
 
     /// Takes an operation, unless the resulting configuration was seen before or can't lead to an order.
-    fn try_to_take(&mut self, operation: u32, state: M::State, instead: Cursor) -> bool {
-        let is_open = self.slots[operation as usize].end == End::Open;
+    fn try_to_take(&mut self, operation: u32, state: M::State, instead: Candidates) -> bool {
+        let is_open = self.slots[operation as usize].end == Completion::Open;
         let looked_at = Cell::new(0);
         let outlook = self.model.outlook(state, self.left_without(operation, &looked_at));
         let state = match outlook {
@@ -350,14 +358,14 @@ impl<M: Model> Search<M> {
         let mut event = self.first;
         core::iter::from_fn(move || {
             while event != NONE {
-                let Event { operation: other, is_call, next, .. } = self.events[event as usize];
+                let LinkedEvent { operation: other, is_call, next, .. } = self.events[event as usize];
                 let here = core::mem::replace(&mut event, next);
                 let slot = &self.slots[other as usize];
                 match (is_call, slot.end) {
                     _ if other == operation => {}
-                    (true, End::Open) => return Some(Left::Open(&slot.op)),
+                    (true, Completion::Open) => return Some(Left::Open(&slot.op)),
                     (true, _) => return Some(Left::Called(&slot.op)),
-                    (false, End::Done) => {
+                    (false, Completion::Done) => {
                         looked_at.set(here);
                         return Some(Left::Returned(&slot.op));
                     }
@@ -369,32 +377,32 @@ impl<M: Model> Search<M> {
     }
 
     /// Continues the search until it has an answer or the budget runs out.
-    pub(super) fn run(&mut self, budget: &mut Budget) -> Status {
+    pub(super) fn run(&mut self, budget: &mut Budget) -> SearchStatus {
         while !self.is_decided() {
             if self.seen.len() >= budget.configurations as usize {
-                return Status::Undecided(Undecided::OutOfMemory);
+                return SearchStatus::Undecided(Undecided::OutOfMemory);
             }
             if !budget.take() {
-                return Status::Undecided(Undecided::OutOfSteps);
+                return SearchStatus::Undecided(Undecided::OutOfSteps);
             }
             self.cursor = match self.cursor {
-                Cursor::Reads => self.take_reads(budget),
-                Cursor::Writes(from) => self.take_write(from, End::Done, budget),
-                Cursor::Open(from) => self.take_write(from, End::Open, budget),
-                Cursor::Exhausted => match self.backtrack() {
+                Candidates::Reads => self.take_reads(budget),
+                Candidates::Writes(from) => self.take_write(from, Completion::Done, budget),
+                Candidates::Open(from) => self.take_write(from, Completion::Open, budget),
+                Candidates::Exhausted => match self.backtrack() {
                     Some(instead) => instead,
                     None => {
                         self.is_broken = true;
-                        Cursor::Exhausted
+                        Candidates::Exhausted
                     }
                 },
             };
         }
-        if self.is_broken { Status::Broken(self.furthest) } else { Status::Holds }
+        if self.is_broken { SearchStatus::Broken(self.furthest) } else { SearchStatus::Holds }
     }
 
     /// Backtracks to the last step that has an alternative.
-    fn backtrack(&mut self) -> Option<Cursor> {
+    fn backtrack(&mut self) -> Option<Candidates> {
         loop {
             if let Some(instead) = self.undo_step()? {
                 return Some(instead);
@@ -402,16 +410,16 @@ impl<M: Model> Search<M> {
         }
     }
 
-    fn take_reads(&mut self, budget: &mut Budget) -> Cursor {
+    fn take_reads(&mut self, budget: &mut Budget) -> Candidates {
         let mut event = self.first;
         while event != NONE {
-            let Event { operation, is_call, next, previous } = self.events[event as usize];
+            let LinkedEvent { operation, is_call, next, previous } = self.events[event as usize];
             let slot = &self.slots[operation as usize];
             if !is_call {
                 break;
             }
             event = next;
-            if !slot.is_read || slot.end != End::Done {
+            if !slot.is_read || slot.end != Completion::Done {
                 continue;
             }
             budget.steps = budget.steps.saturating_sub(1);
@@ -421,51 +429,51 @@ impl<M: Model> Search<M> {
                 event = if previous == NONE { self.first } else { self.events[previous as usize].next };
             }
         }
-        Cursor::Writes(self.first)
+        Candidates::Writes(self.first)
     }
 
     /// Tries writes up to the first return: those that have returned, or those that have not.
-    fn take_write(&mut self, from: u32, which: End, budget: &mut Budget) -> Cursor {
+    fn take_write(&mut self, from: u32, which: Completion, budget: &mut Budget) -> Candidates {
         let mut event = from;
         while event != NONE {
-            let Event { operation, is_call, next, .. } = self.events[event as usize];
+            let LinkedEvent { operation, is_call, next, .. } = self.events[event as usize];
             let slot = &self.slots[operation as usize];
             if !is_call {
                 return self.at_return(event, which);
             }
             event = next;
             let is_second = slot.before != NONE && !self.slots[slot.before as usize].is_taken;
-            if slot.is_read || (slot.end == End::Open) != (which == End::Open) || is_second {
+            if slot.is_read || (slot.end == Completion::Open) != (which == Completion::Open) || is_second {
                 continue;
             }
             budget.steps = budget.steps.saturating_sub(1);
-            let instead = if which == End::Open { Cursor::Open(next) } else { Cursor::Writes(next) };
+            let instead = if which == Completion::Open { Candidates::Open(next) } else { Candidates::Writes(next) };
             if !self.is_pointless(&slot.op)
                 && let Some(state) = self.model.step(&self.state, &slot.op)
                 && self.try_to_take(operation, state, instead)
             {
-                return Cursor::Reads;
+                return Candidates::Reads;
             }
         }
-        if which == End::Open { Cursor::Exhausted } else { Cursor::Open(self.first) }
+        if which == Completion::Open { Candidates::Exhausted } else { Candidates::Open(self.first) }
     }
 
     /// Handles the first return of an operation that is not taken: it must be taken before any operation that was called later.
-    fn at_return(&mut self, event: u32, which: End) -> Cursor {
-        if which == End::Done {
-            return Cursor::Open(self.first);
+    fn at_return(&mut self, event: u32, which: Completion) -> Candidates {
+        if which == Completion::Done {
+            return Candidates::Open(self.first);
         }
         let operation = self.operation_of(event);
-        if self.slots[operation as usize].end == End::MayBeDone {
+        if self.slots[operation as usize].end == Completion::MayBeDone {
             // It has not taken effect by now, so it never will.
             let state = self.state.clone();
-            if self.try_to_take(operation, state, Cursor::Exhausted) {
-                return Cursor::Reads;
+            if self.try_to_take(operation, state, Candidates::Exhausted) {
+                return Candidates::Reads;
             }
-            return Cursor::Exhausted;
+            return Candidates::Exhausted;
         }
         self.furthest = self.furthest.max(event);
-        Cursor::Exhausted
+        Candidates::Exhausted
     }
 }
 

@@ -3,7 +3,7 @@
 use alloc::vec::Vec;
 
 use crate::check::linearizable::Linearizability;
-use crate::check::model::{Access, Change, Found, Store, StoreOp};
+use crate::check::model::{Access, Modification, Observed, StoreModel, StoreOp};
 use crate::check::verdict::{Budget, Verdict};
 use crate::op::ClientId;
 use crate::sorted;
@@ -15,7 +15,7 @@ const OPERATIONS_MAX: usize = 200;
 
 /// How an operation ended, from its client's point of view.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum End {
+pub(super) enum ClientOutcome {
     /// It has not ended.
     UnderWay,
     /// The client has given up. The operation may still take effect at any later time.
@@ -33,12 +33,12 @@ struct KeyOperation {
     index: usize,
     client: ClientId,
     access: Access,
-    end: End,
+    end: ClientOutcome,
 }
 
 /// Operations that contradict each other, and whether they include operations of the client that got the last answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Contradiction {
+pub(super) struct KeyContradiction {
     /// Indices among all operations of the run, in order of the calls.
     pub(super) operations: Vec<usize>,
     /// Whether one of them is an earlier write of the same session.
@@ -56,7 +56,7 @@ pub(super) struct KeyHistory {
     operations: Vec<KeyOperation>,
     /// Calls (true) and ends (false), with the index of the operation in `operations`.
     events: Vec<(usize, bool)>,
-    search: Option<Linearizability<Store>>,
+    search: Option<Linearizability<StoreModel>>,
     /// Whether checking has stopped because there were too many operations.
     is_off: bool,
 }
@@ -73,11 +73,11 @@ impl KeyHistory {
         }
         self.search().call(0, StoreOp::One(access));
         self.events.push((self.operations.len(), true));
-        self.operations.push(KeyOperation { index, client, access, end: End::UnderWay });
+        self.operations.push(KeyOperation { index, client, access, end: ClientOutcome::UnderWay });
     }
 
     /// Ends a write. This can't reveal a contradiction.
-    pub(super) fn end_write(&mut self, index: usize, end: End) {
+    pub(super) fn end_write(&mut self, index: usize, end: ClientOutcome) {
         let Some(at) = self.open_operation(index) else { return };
         self.end(at, end);
         self.forget_finished();
@@ -88,7 +88,7 @@ impl KeyHistory {
         let Some(at) = self.open_operation(index) else { return };
         if self.is_done(at) {
             // A read has seen its value, so it did have an effect. Keep it, so that later reads of the value don't count as contradictions.
-            self.end(at, End::UnknownButOver);
+            self.end(at, ClientOutcome::UnknownButOver);
         } else {
             self.remove(at);
         }
@@ -96,10 +96,10 @@ impl KeyHistory {
     }
 
     /// Ends a read. If no order of all operations explains the result, returns the operations that prove it.
-    pub(super) fn end_read(&mut self, index: usize, found: Found) -> Option<Contradiction> {
+    pub(super) fn end_read(&mut self, index: usize, found: Observed) -> Option<KeyContradiction> {
         let at = self.open_operation(index)?;
         self.operations[at].access.found = found;
-        self.end(at, End::Done);
+        self.end(at, ClientOutcome::Done);
         let verdict = self.search().judge(ANSWER);
         let contradiction = match verdict {
             Verdict::Broken(found) => {
@@ -107,10 +107,10 @@ impl KeyHistory {
                 let proof: Vec<&KeyOperation> =
                     found.operations.iter().map(|number| &self.operations[*number as usize]).collect();
                 let own = || proof.iter().filter(move |known| known.index != index && known.client == client);
-                Some(Contradiction {
+                Some(KeyContradiction {
                     operations: proof.iter().map(|known| known.index).collect(),
-                    has_own_write: own().any(|known| known.access.change != Change::None),
-                    has_own_read: own().any(|known| known.access.change == Change::None),
+                    has_own_write: own().any(|known| known.access.change != Modification::None),
+                    has_own_read: own().any(|known| known.access.change == Modification::None),
                 })
             }
             Verdict::Holds | Verdict::Undecided(_) => None,
@@ -130,18 +130,18 @@ impl KeyHistory {
     }
 
     fn open_operation(&self, index: usize) -> Option<usize> {
-        self.operations.iter().rposition(|known| known.index == index && known.end == End::UnderWay)
+        self.operations.iter().rposition(|known| known.index == index && known.end == ClientOutcome::UnderWay)
     }
 
     /// Returns the search for an order. Rebuilds it from the operations if necessary.
-    fn search(&mut self) -> &mut Linearizability<Store> {
+    fn search(&mut self) -> &mut Linearizability<StoreModel> {
         let search = self.search.take().unwrap_or_else(|| self.search_without(None));
         self.search.insert(search)
     }
 
     /// Builds a new search in which one operation has no effect and no outcome.
-    fn search_without(&self, silent: Option<usize>) -> Linearizability<Store> {
-        let mut search = Linearizability::new(Store { has_one_key: true });
+    fn search_without(&self, silent: Option<usize>) -> Linearizability<StoreModel> {
+        let mut search = Linearizability::new(StoreModel { has_one_key: true });
         for (at, is_call) in &self.events {
             let KeyOperation { access, end, .. } = self.operations[*at];
             match (is_call, silent == Some(*at)) {
@@ -155,11 +155,11 @@ impl KeyHistory {
         search
     }
 
-    fn end(&mut self, at: usize, end: End) {
+    fn end(&mut self, at: usize, end: ClientOutcome) {
         self.search();
         let known = &mut self.operations[at];
         known.end = end;
-        if end == End::Unknown {
+        if end == ClientOutcome::Unknown {
             return;
         }
         self.events.push((at, false));
@@ -176,18 +176,18 @@ impl KeyHistory {
 
     /// Forgets operations that can no longer affect an answer. Does nothing while an operation is open.
     fn forget_finished(&mut self) {
-        if self.operations.iter().any(|known| known.end == End::UnderWay) {
+        if self.operations.iter().any(|known| known.end == ClientOutcome::UnderWay) {
             return;
         }
         let done: Vec<bool> = (0..self.operations.len()).map(|at| self.is_done(at)).collect();
         let Some(last) = self.last_writes(&done) else { return };
-        let is_to_come = |at: &usize| self.operations[*at].end == End::Unknown && !done[*at];
+        let is_to_come = |at: &usize| self.operations[*at].end == ClientOutcome::Unknown && !done[*at];
         let to_come: Vec<usize> = (0..self.operations.len()).filter(is_to_come).collect();
         let mut next = Self::default();
         for at in last.iter().chain(&to_come) {
             let mut known = self.operations[*at].clone();
             if done[*at] {
-                known.end = End::Done;
+                known.end = ClientOutcome::Done;
             }
             next.events.push((next.operations.len(), true));
             next.operations.push(known);
@@ -199,7 +199,8 @@ impl KeyHistory {
     /// Whether a write has certainly taken effect: its client was told so, or the results of reads can't be explained without it.
     fn is_done(&self, at: usize) -> bool {
         let KeyOperation { end, .. } = self.operations[at];
-        end == End::Done || (self.last_seen(at).is_some() && self.search_without(Some(at)).judge(ANSWER).is_broken())
+        end == ClientOutcome::Done
+            || (self.last_seen(at).is_some() && self.search_without(Some(at)).judge(ANSWER).is_broken())
     }
 
     /// Returns the last event at which a read returned the value of this write.
@@ -215,7 +216,7 @@ impl KeyHistory {
         for (event, (at, is_call)) in self.events.iter().enumerate() {
             if *is_call { called[*at] = event } else { ended[*at] = Some(event) }
         }
-        let is_write = |at: &usize| self.operations[*at].access.change != Change::None;
+        let is_write = |at: &usize| self.operations[*at].access.change != Modification::None;
         let writes: Vec<usize> = (0..count).filter(is_write).collect();
         for at in writes.iter().filter(|at| is_done[**at]) {
             // It took effect before a read saw it.
@@ -254,11 +255,11 @@ impl KeyHistory {
 }
 
 /// Passes the end of an operation to a search.
-fn pass_end(search: &mut Linearizability<Store>, at: usize, access: Access, end: End) {
+fn pass_end(search: &mut Linearizability<StoreModel>, at: usize, access: Access, end: ClientOutcome) {
     let number = u32::try_from(at).unwrap_or(u32::MAX);
     match end {
-        End::Done => search.returned(number, StoreOp::One(access)),
-        End::UnknownButOver => search.returned_unknown(number),
-        End::UnderWay | End::Unknown => {}
+        ClientOutcome::Done => search.returned(number, StoreOp::One(access)),
+        ClientOutcome::UnknownButOver => search.returned_unknown(number),
+        ClientOutcome::UnderWay | ClientOutcome::Unknown => {}
     }
 }

@@ -13,7 +13,7 @@ use core::ops::Bound;
 use super::anomaly::{Anomaly, AnomalyKind};
 use super::isolation;
 use super::mistake::Mistake;
-use super::model::{Access, Change, Found, StoreOp};
+use super::model::{Access, Modification, Observed, StoreOp};
 use super::replicas;
 use super::replies::was_undisturbed;
 use super::run::Run;
@@ -26,10 +26,10 @@ use crate::sorted::{SortedMap, SortedSet};
 use crate::storage::Values;
 use crate::storage::smr::Eviction;
 use crate::time::Time;
-use crate::transaction::Level;
+use crate::transaction::IsolationLevel;
 use crate::world::{Moment, Observer, World, WorldEvent};
 use crate::zoo::{Architecture, Guarantee, Names, StorageOptions};
-use key::{Contradiction, End, KeyHistory};
+use key::{ClientOutcome, KeyContradiction, KeyHistory};
 
 /// Watches a run and reports wrong answers and lost writes as soon as they happen.
 #[derive(Clone)]
@@ -47,7 +47,7 @@ pub struct LiveCheck {
     /// In stores with transactions: all operations. Keys aren't judged separately there.
     transactions: Option<(Arc<Names>, History)>,
     /// All requests without keys. None if clients ask for keys.
-    keyless: Option<(Workload, Level, History)>,
+    keyless: Option<(Workload, IsolationLevel, History)>,
     /// A reply that is wrong if nothing has kept servers from exchanging messages.
     suspect: Option<Mistake>,
     /// Whether a lack of isolation was reported. Later transactions would only repeat it.
@@ -166,7 +166,7 @@ impl LiveCheck {
         let Self { keys, clears, .. } = self;
         let watched = keys.entry(key.clone()).or_insert_with(|| {
             let mut new = Watched::default();
-            let delete = Access { key: id(key.as_str()), found: Found::Anything, change: Change::Delete };
+            let delete = Access { key: id(key.as_str()), found: Observed::Anything, change: Modification::Delete };
             clears.iter().for_each(|(index, client)| new.called(*index, *client, delete, None, false));
             new.into()
         });
@@ -206,9 +206,9 @@ impl LiveCheck {
         let Some((index, request)) = self.open_operations.remove(&request) else { return };
         let end = match outcome {
             Outcome::Ok(response) if response.refusal().is_some() => None,
-            Outcome::Ok(_) => Some(End::Done),
-            Outcome::Maybe => Some(End::Unknown),
-            Outcome::MaybeClosed => Some(End::UnknownButOver),
+            Outcome::Ok(_) => Some(ClientOutcome::Done),
+            Outcome::Maybe => Some(ClientOutcome::Unknown),
+            Outcome::MaybeClosed => Some(ClientOutcome::UnknownButOver),
             Outcome::Unavailable => None,
         };
         let answer = match outcome {
@@ -219,7 +219,7 @@ impl LiveCheck {
         for key in self.keys_of(&request.op) {
             let found = simplified(answer.on(id(key.as_str()))).found;
             // If the store evicts values, finding nothing proves nothing.
-            if is_read && end == Some(End::Done) && !(self.evicts && found == Found::Nothing) {
+            if is_read && end == Some(ClientOutcome::Done) && !(self.evicts && found == Observed::Nothing) {
                 let contradiction = self.watched(&key).history.end_read(index, found);
                 let anomaly = contradiction.map(|contradiction| self.wrong_answer(contradiction, index, at));
                 self.found = anomaly.or(self.found.take());
@@ -232,7 +232,7 @@ impl LiveCheck {
         }
     }
 
-    fn wrong_answer(&self, found: Contradiction, subject: usize, at: Time) -> Anomaly {
+    fn wrong_answer(&self, found: KeyContradiction, subject: usize, at: Time) -> Anomaly {
         let own = [(Guarantee::ReadYourWrites, found.has_own_write), (Guarantee::MonotonicReads, found.has_own_read)];
         let own = own.into_iter().filter(|(_, is_broken)| *is_broken).map(|(guarantee, _)| guarantee);
         // Report the guarantee that the store claims, otherwise the weakest.
@@ -285,11 +285,11 @@ fn clears_all(op: &KVSOperation) -> bool {
 /// Returns an access without what this check can't judge: versions, and the conditions of writes. What it has forgotten may have met these.
 fn simplified(Access { key, found, change }: Access) -> Access {
     let found = match found {
-        _ if change != Change::None => Found::Anything,
-        Found::ValueAt(value, _) => Found::Value(value),
+        _ if change != Modification::None => Observed::Anything,
+        Observed::ValueAt(value, _) => Observed::Value(value),
         found => found,
     };
-    let change = if let Change::PutAt(value, _) = change { Change::Put(value) } else { change };
+    let change = if let Modification::PutAt(value, _) = change { Modification::Put(value) } else { change };
     Access { key, found, change }
 }
 
@@ -303,19 +303,19 @@ struct Watched {
 impl Watched {
     /// `put` is the value that the operation writes, if it writes only this one.
     fn called(&mut self, index: usize, client: ClientId, access: Access, put: Option<&Value>, by_causes: bool) {
-        let may_expire = matches!(access.change, Change::PutFor(_));
+        let may_expire = matches!(access.change, Modification::PutFor(_));
         if may_expire {
-            self.history.call(index, client, Access { change: Change::Delete, ..access });
-            self.history.end_write(index, End::Unknown);
+            self.history.call(index, client, Access { change: Modification::Delete, ..access });
+            self.history.end_write(index, ClientOutcome::Unknown);
         }
         self.history.call(index, client, access);
-        if access.change != Change::None {
+        if access.change != Modification::None {
             self.last_write.called(index, client, put.filter(|_| !may_expire), by_causes);
         }
     }
 
     /// `end` is None if the operation had no effect.
-    fn ended(&mut self, index: usize, end: Option<End>, is_answered: bool) {
+    fn ended(&mut self, index: usize, end: Option<ClientOutcome>, is_answered: bool) {
         match end {
             Some(end) => self.history.end_write(index, end),
             None => self.history.end_without_effect(index),

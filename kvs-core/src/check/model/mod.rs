@@ -2,7 +2,7 @@
 //!
 //! | model | operations | what is checked separately |
 //! |---|---|---|
-//! | [`Store`] | read, write and delete, with conditions; size, list, clear, batches | each group of keys that operations use together |
+//! | [`StoreModel`] | read, write and delete, with conditions; size, list, clear, batches | each group of keys that operations use together |
 //! | [`Text`] | get, put, append, delete | each key |
 //! | [`Counter`] | add, read | each key |
 
@@ -13,7 +13,7 @@ mod text;
 use core::hash::Hash;
 
 pub use counter::{Counter, CounterOp};
-pub use store::{Access, Change, Entries, Entry, Found, Store, StoreOp};
+pub use store::{Access, ModelEntry, ModelState, Modification, Observed, StoreModel, StoreOp};
 pub use text::{Text, TextOp, TextSeen, TextState};
 
 /// Stands for a key or a value. Equal ones have equal IDs.

@@ -7,7 +7,7 @@ use crate::version::{Generation, Version};
 
 /// A key-value store. Its keys are independent of each other as long as no operation uses several of them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Store {
+pub struct StoreModel {
     /// Whether all operations use the same key. Knowing that makes proofs faster.
     pub has_one_key: bool,
 }
@@ -33,14 +33,14 @@ pub struct Access {
     /// The key.
     pub key: Id,
     /// What the operation found.
-    pub found: Found,
+    pub found: Observed,
     /// What the operation changed.
-    pub change: Change,
+    pub change: Modification,
 }
 
 /// What an operation found under a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Found {
+pub enum Observed {
     /// Unknown: fits every state.
     Anything,
     /// No value.
@@ -65,7 +65,7 @@ pub enum Found {
 
 /// What an operation changed under a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Change {
+pub enum Modification {
     /// Nothing.
     None,
     /// The key lost its value.
@@ -80,7 +80,7 @@ pub enum Change {
 
 /// A key with its value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Entry {
+pub struct ModelEntry {
     key: Id,
     value: Id,
     version: Version,
@@ -88,7 +88,7 @@ pub struct Entry {
 }
 
 /// Searches hash states all the time, so this writes few words. A generation follows only if there is one.
-impl Hash for Entry {
+impl Hash for ModelEntry {
     fn hash<H: Hasher>(&self, state: &mut H) {
         let Self { key, value, version, may_expire } = self;
         let has_generation = version.generation != Generation::default();
@@ -103,11 +103,11 @@ impl Hash for Entry {
 
 /// The content of a store, in order of the keys. Most histories are about one key, so a single entry needs no allocation.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Entries {
+pub enum ModelState {
     /// At most one entry.
-    Few(Option<Entry>),
+    Few(Option<ModelEntry>),
     /// At least two entries.
-    Many(Arc<[Entry]>),
+    Many(Arc<[ModelEntry]>),
 }
 
 impl StoreOp {
@@ -118,23 +118,27 @@ impl StoreOp {
 
     /// Returns a read of a key that found this value, or none.
     pub fn read(key: Id, value: Option<Id>) -> Self {
-        Self::One(Access { key, found: value.map_or(Found::Nothing, Found::Value), change: Change::None })
+        Self::One(Access { key, found: value.map_or(Observed::Nothing, Observed::Value), change: Modification::None })
     }
 
     /// Returns a write of this value to a key. None deletes it.
     pub fn write(key: Id, value: Option<Id>) -> Self {
-        Self::One(Access { key, found: Found::Anything, change: value.map_or(Change::Delete, Change::Put) })
+        Self::One(Access {
+            key,
+            found: Observed::Anything,
+            change: value.map_or(Modification::Delete, Modification::Put),
+        })
     }
 
     /// Returns a put that expected a version, and replaced it by `made`. If the answer doesn't say which version it made, `made` is None.
     pub fn put_at(key: Id, value: Id, expected: Version, made: Option<Version>) -> Self {
         let (found, next) = match expected.number {
-            0 => (Found::Nothing, Version::ABSENT),
-            _ => (Found::Version(expected), expected.next()),
+            0 => (Observed::Nothing, Version::ABSENT),
+            _ => (Observed::Version(expected), expected.next()),
         };
         let follows = |made: Version| if expected.number == 0 { made.number == 1 } else { made == next };
-        let found = if made.is_none_or(follows) { found } else { Found::Impossible };
-        Self::One(Access { key, found, change: Change::PutAt(value, made.unwrap_or(next)) })
+        let found = if made.is_none_or(follows) { found } else { Observed::Impossible };
+        Self::One(Access { key, found, change: Modification::PutAt(value, made.unwrap_or(next)) })
     }
 
     /// Returns what the operation does to one key. Of a batch, only the last change counts, or else the last read.
@@ -142,14 +146,14 @@ impl StoreOp {
         let access = |found, change| Access { key, found, change };
         match self {
             Self::One(access) if access.key == key => *access,
-            Self::Clear => access(Found::Anything, Change::Delete),
+            Self::Clear => access(Observed::Anything, Modification::Delete),
             Self::Batch(ops) => {
-                ops.iter().map(|op| op.on(key)).fold(access(Found::Anything, Change::None), |last, next| {
-                    let is_read = last.change == Change::None && next.found != Found::Anything;
-                    if is_read || next.change != Change::None { next } else { last }
+                ops.iter().map(|op| op.on(key)).fold(access(Observed::Anything, Modification::None), |last, next| {
+                    let is_read = last.change == Modification::None && next.found != Observed::Anything;
+                    if is_read || next.change != Modification::None { next } else { last }
                 })
             }
-            Self::One(_) | Self::Size(_) | Self::List(_) => access(Found::Anything, Change::None),
+            Self::One(_) | Self::Size(_) | Self::List(_) => access(Observed::Anything, Modification::None),
         }
     }
 }
@@ -158,17 +162,17 @@ impl Access {
     /// Returns the read that finds what this access has written. None if it has written nothing.
     pub fn read_after(self) -> Option<Self> {
         let found = match self.change {
-            Change::None => return None,
-            Change::Delete => Found::Nothing,
-            Change::Put(value) | Change::PutFor(value) => Found::Value(value),
-            Change::PutAt(value, version) => Found::ValueAt(value, version),
+            Modification::None => return None,
+            Modification::Delete => Observed::Nothing,
+            Modification::Put(value) | Modification::PutFor(value) => Observed::Value(value),
+            Modification::PutAt(value, version) => Observed::ValueAt(value, version),
         };
-        Some(Self { found, change: Change::None, ..self })
+        Some(Self { found, change: Modification::None, ..self })
     }
 }
 
-impl Found {
-    fn fits(self, entry: Option<&Entry>) -> bool {
+impl Observed {
+    fn fits(self, entry: Option<&ModelEntry>) -> bool {
         // A read of the first version of any generation fits a key whose generation is unknown.
         let is_at =
             |kept: Version, version: Version| kept == version || (kept == Version::ABSENT && version.number == 1);
@@ -186,10 +190,10 @@ impl Found {
     }
 }
 
-impl Change {
-    /// Returns the entry after the change. Must not be called for [`Change::None`].
-    fn entry(self, key: Id) -> Option<Entry> {
-        let entry = |value, version, may_expire| Some(Entry { key, value, version, may_expire });
+impl Modification {
+    /// Returns the entry after the change. Must not be called for [`Modification::None`].
+    fn entry(self, key: Id) -> Option<ModelEntry> {
+        let entry = |value, version, may_expire| Some(ModelEntry { key, value, version, may_expire });
         match self {
             Self::None | Self::Delete => None,
             Self::Put(value) => entry(value, Version::ABSENT, false),
@@ -199,15 +203,15 @@ impl Change {
     }
 }
 
-impl Entries {
-    fn all(&self) -> &[Entry] {
+impl ModelState {
+    fn all(&self) -> &[ModelEntry] {
         match self {
             Self::Few(entry) => entry.as_slice(),
             Self::Many(entries) => entries,
         }
     }
 
-    fn get(&self, key: Id) -> Option<&Entry> {
+    fn get(&self, key: Id) -> Option<&ModelEntry> {
         match self {
             Self::Few(entry) => entry.as_ref().filter(|entry| entry.key == key),
             Self::Many(all) => all.binary_search_by_key(&key, |entry| entry.key).ok().map(|index| &all[index]),
@@ -215,14 +219,14 @@ impl Entries {
     }
 
     /// Replaces the entry of a key.
-    fn with(&self, key: Id, entry: Option<Entry>) -> Self {
+    fn with(&self, key: Id, entry: Option<ModelEntry>) -> Self {
         if let Self::Few(kept) = self
             && kept.is_none_or(|kept| kept.key == key)
         {
             return Self::Few(entry);
         }
         let others = self.all().iter().filter(|other| other.key != key);
-        let mut all: Vec<Entry> = others.copied().collect();
+        let mut all: Vec<ModelEntry> = others.copied().collect();
         if let Some(entry) = entry {
             all.insert(all.partition_point(|other| other.key < key), entry);
         }
@@ -230,20 +234,20 @@ impl Entries {
     }
 }
 
-impl Model for Store {
-    type State = Entries;
+impl Model for StoreModel {
+    type State = ModelState;
     type Op = StoreOp;
 
-    fn initial(&self) -> Entries {
-        Entries::Few(None)
+    fn initial(&self) -> ModelState {
+        ModelState::Few(None)
     }
 
-    fn step(&self, state: &Entries, op: &StoreOp) -> Option<Entries> {
+    fn step(&self, state: &ModelState, op: &StoreOp) -> Option<ModelState> {
         let fits = |fits: bool| fits.then(|| state.clone());
         match op {
             StoreOp::One(Access { key, found, change }) => match change {
                 _ if !found.fits(state.get(*key)) => None,
-                Change::None => Some(state.clone()),
+                Modification::None => Some(state.clone()),
                 change => Some(state.with(*key, change.entry(*key))),
             },
             StoreOp::Batch(ops) => ops.iter().try_fold(state.clone(), |state, op| self.step(&state, op)),
@@ -259,7 +263,7 @@ impl Model for Store {
         match op {
             // Deleting a missing key changes nothing.
             StoreOp::One(Access { found, change, .. }) => {
-                matches!((found, change), (_, Change::None) | (Found::Nothing, Change::Delete))
+                matches!((found, change), (_, Modification::None) | (Observed::Nothing, Modification::Delete))
             }
             StoreOp::Batch(ops) => ops.iter().all(|op| self.is_read(op)),
             StoreOp::Size(_) | StoreOp::List(_) => true,
@@ -271,22 +275,22 @@ impl Model for Store {
         match (op, before) {
             (StoreOp::Clear, _) => true,
             (StoreOp::One(op), StoreOp::One(before)) => {
-                op.key == before.key && op.found == Found::Anything && op.change != Change::None
+                op.key == before.key && op.found == Observed::Anything && op.change != Modification::None
             }
             _ => false,
         }
     }
 
     fn settles(&self, op: &StoreOp) -> bool {
-        self.has_one_key && matches!(op, StoreOp::One(access) if access.change != Change::None)
+        self.has_one_key && matches!(op, StoreOp::One(access) if access.change != Modification::None)
     }
 
     fn helps(&self, helper: &StoreOp, op: &StoreOp) -> bool {
         match (helper, op) {
             (StoreOp::Batch(helpers), _) => helpers.iter().any(|helper| self.helps(helper, op)),
             (_, StoreOp::Batch(ops)) => ops.iter().any(|op| self.helps(helper, op)),
-            (StoreOp::One(Access { change: Change::None, .. }) | StoreOp::Size(_) | StoreOp::List(_), _)
-            | (_, StoreOp::One(Access { found: Found::Anything, .. }) | StoreOp::Clear) => false,
+            (StoreOp::One(Access { change: Modification::None, .. }) | StoreOp::Size(_) | StoreOp::List(_), _)
+            | (_, StoreOp::One(Access { found: Observed::Anything, .. }) | StoreOp::Clear) => false,
             (StoreOp::One(helper), StoreOp::One(op)) => {
                 helper.key == op.key && op.found.fits(helper.change.entry(op.key).as_ref())
             }

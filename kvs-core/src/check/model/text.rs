@@ -95,10 +95,10 @@ impl TextState {
 
 /// A text that was read: its fingerprint, and those of its prefixes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct TextSeen(Arc<Seen>);
+pub struct TextSeen(Arc<ReadText>);
 
 #[derive(Debug, PartialEq, Eq, Hash)]
-struct Seen {
+struct ReadText {
     text: Arc<str>,
     state: TextState,
     /// The digests of its first `STRIDE`, 2 `STRIDE`, … bytes.
@@ -118,7 +118,7 @@ impl TextSeen {
                 beginnings.push(state.digests);
             }
         }
-        Self(Arc::new(Seen { text: text.into(), state, beginnings }))
+        Self(Arc::new(ReadText { text: text.into(), state, beginnings }))
     }
 
     /// Whether the text begins with the one that has this fingerprint.

@@ -2,20 +2,20 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 use crate::sorted::SortedSet;
-use crate::transaction::Level;
+use crate::transaction::IsolationLevel;
 
 /// A dependency that contradicts others, or a cycle of them.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Anomaly {
+pub struct IsolationAnomaly {
     /// Its kind.
-    pub kind: Kind,
+    pub kind: Phenomenon,
     /// The dependencies. In a cycle, each begins at the transaction at which the previous one ends.
-    pub steps: Vec<Step>,
+    pub steps: Vec<CycleStep>,
 }
 
 /// A dependency between two transactions, as indices: in a serial execution, `from` comes before `to`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Step {
+pub struct CycleStep {
     /// The transaction that comes first.
     pub from: u32,
     /// The transaction that depends on it.
@@ -39,7 +39,7 @@ pub enum Dependency {
 
 /// The kinds of anomalies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Kind {
+pub enum Phenomenon {
     /// A read returned a value that no transaction had written before.
     Invented,
     /// A transaction didn't see its own write.
@@ -70,7 +70,7 @@ pub enum Kind {
     NoOrder,
 }
 
-impl Level {
+impl IsolationLevel {
     /// The usual name.
     pub fn title(self) -> &'static str {
         match self {
@@ -83,7 +83,7 @@ impl Level {
     }
 }
 
-impl Kind {
+impl Phenomenon {
     /// The usual name, with Adya's in parentheses.
     pub fn title(self) -> &'static str {
         match self {
@@ -105,26 +105,26 @@ impl Kind {
     }
 
     /// The weakest level that forbids it. All stronger ones do, too.
-    pub fn forbidden_by(self) -> Level {
+    pub fn forbidden_by(self) -> IsolationLevel {
         match self {
-            Self::Invented | Self::Disordered | Self::DirtyWrite => Level::ReadUncommitted,
-            Self::AbortedRead | Self::IntermediateRead | Self::CircularFlow => Level::ReadCommitted,
+            Self::Invented | Self::Disordered | Self::DirtyWrite => IsolationLevel::ReadUncommitted,
+            Self::AbortedRead | Self::IntermediateRead | Self::CircularFlow => IsolationLevel::ReadCommitted,
             // As in Elle, read committed is only about what others see.
-            Self::OwnWriteMissed | Self::LostUpdate | Self::ReadSkew | Self::LongFork => Level::Snapshot,
-            Self::WriteSkew => Level::Serializable,
-            Self::StaleRead | Self::WrongOrder | Self::NoOrder => Level::StrictSerializable,
+            Self::OwnWriteMissed | Self::LostUpdate | Self::ReadSkew | Self::LongFork => IsolationLevel::Snapshot,
+            Self::WriteSkew => IsolationLevel::Serializable,
+            Self::StaleRead | Self::WrongOrder | Self::NoOrder => IsolationLevel::StrictSerializable,
         }
     }
 }
 
-impl Anomaly {
+impl IsolationAnomaly {
     /// An anomaly that a single read shows.
-    pub(super) fn of_read(kind: Kind, writer: u32, reader: u32, key: u32) -> Self {
-        Self { kind, steps: [Step { from: writer, to: reader, why: Dependency::Read(key) }].into() }
+    pub(super) fn of_read(kind: Phenomenon, writer: u32, reader: u32, key: u32) -> Self {
+        Self { kind, steps: [CycleStep { from: writer, to: reader, why: Dependency::Read(key) }].into() }
     }
 
     /// Names the anomaly that a cycle shows.
-    pub(super) fn of_cycle(steps: Vec<Step>) -> Self {
+    pub(super) fn of_cycle(steps: Vec<CycleStep>) -> Self {
         let count = |is: fn(&Dependency) -> bool| steps.iter().filter(|step| is(&step.why)).count();
         let misses = count(|why| matches!(why, Dependency::Missed(_)));
         let follow = |index: usize| {
@@ -132,19 +132,19 @@ impl Anomaly {
             matches!((one.why, next.why), (Dependency::Missed(_), Dependency::Missed(_)))
         };
         let kind = if count(|why| *why == Dependency::Time) > 0 {
-            if misses == 1 { Kind::StaleRead } else { Kind::WrongOrder }
+            if misses == 1 { Phenomenon::StaleRead } else { Phenomenon::WrongOrder }
         } else if count(|why| matches!(why, Dependency::Changed(_))) == steps.len() {
-            Kind::DirtyWrite
+            Phenomenon::DirtyWrite
         } else if misses == 0 {
-            Kind::CircularFlow
+            Phenomenon::CircularFlow
         } else if is_lost_update(&steps) {
-            Kind::LostUpdate
+            Phenomenon::LostUpdate
         } else if misses == 1 {
-            Kind::ReadSkew
+            Phenomenon::ReadSkew
         } else if (0..steps.len()).any(follow) {
-            Kind::WriteSkew
+            Phenomenon::WriteSkew
         } else {
-            Kind::LongFork
+            Phenomenon::LongFork
         };
         Self { kind, steps }
     }
@@ -156,28 +156,28 @@ impl Anomaly {
 
     /// Describes each dependency in a sentence. The arguments name transactions and keys.
     pub fn sentences(&self, transaction: impl Fn(u32) -> String, key: impl Fn(u32) -> String) -> Vec<String> {
-        let sentence = |step: &Step| {
+        let sentence = |step: &CycleStep| {
             let (from, to) = (transaction(step.from), transaction(step.to));
             match (self.kind, step.why) {
-                (Kind::Invented, Dependency::Read(of)) => {
+                (Phenomenon::Invented, Dependency::Read(of)) => {
                     format!("{to} read a value of {} that no transaction had written.", key(of))
                 }
-                (Kind::OwnWriteMissed, Dependency::Read(of)) => {
+                (Phenomenon::OwnWriteMissed, Dependency::Read(of)) => {
                     format!("{to} read {} without its own change.", key(of))
                 }
-                (Kind::Disordered, Dependency::Read(of)) if from == to => {
+                (Phenomenon::Disordered, Dependency::Read(of)) if from == to => {
                     format!(
                         "{to} read a list of {} with a value twice, or with its own values in another order.",
                         key(of)
                     )
                 }
-                (Kind::Disordered, Dependency::Read(of)) => {
+                (Phenomenon::Disordered, Dependency::Read(of)) => {
                     format!("{from} and {to} read the values of {} in different orders.", key(of))
                 }
-                (Kind::AbortedRead, Dependency::Read(of)) => {
+                (Phenomenon::AbortedRead, Dependency::Read(of)) => {
                     format!("{to} read what {from} had written to {}, but {from} was rolled back.", key(of))
                 }
-                (Kind::IntermediateRead, Dependency::Read(of)) => {
+                (Phenomenon::IntermediateRead, Dependency::Read(of)) => {
                     format!("{to} read what {from} had written to {}, but {from} then changed it again.", key(of))
                 }
                 (_, Dependency::Changed(of)) => format!("{to} changed {} after {from}.", key(of)),
@@ -191,7 +191,7 @@ impl Anomaly {
 }
 
 /// Whether two transactions changed the same key, and one of them had read it before the other one's change.
-fn is_lost_update(steps: &[Step]) -> bool {
+fn is_lost_update(steps: &[CycleStep]) -> bool {
     use Dependency::{Changed, Missed};
     match steps {
         [one, other] => match (one.why, other.why) {

@@ -6,7 +6,7 @@
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 
-use super::anomaly::{Dependency, Step};
+use super::anomaly::{CycleStep, Dependency};
 use super::versions::Versions;
 use super::{Transaction, count};
 
@@ -51,7 +51,7 @@ struct Builder {
 }
 
 /// Transactions that others depend on together, in ascending order.
-struct Group<'a> {
+struct TransactionSet<'a> {
     members: &'a [(u32, u32)],
     /// If there are many members: the first of the nodes that lead to the beginnings of the list, and after them, to its ends.
     nodes: Option<u32>,
@@ -67,9 +67,9 @@ impl Builder {
         self.edges.push((from, Edge { to, why }));
     }
 
-    fn group<'a>(&mut self, members: &'a [(u32, u32)]) -> Group<'a> {
+    fn group<'a>(&mut self, members: &'a [(u32, u32)]) -> TransactionSet<'a> {
         if members.len() <= 4 {
-            return Group { members, nodes: None };
+            return TransactionSet { members, nodes: None };
         }
         let (beginnings, length) = (self.nodes, count(members.len()));
         let ends = beginnings + length;
@@ -82,11 +82,11 @@ impl Builder {
                 self.edge(ends + index - 1, ends + index, None);
             }
         }
-        Group { members, nodes: Some(beginnings) }
+        TransactionSet { members, nodes: Some(beginnings) }
     }
 
     /// Adds edges from a transaction to all members of a group but itself.
-    fn edges_to(&mut self, group: &Group<'_>, from: u32, why: Dependency) {
+    fn edges_to(&mut self, group: &TransactionSet<'_>, from: u32, why: Dependency) {
         let Some(beginnings) = group.nodes else {
             let others = group.members.iter().filter(|(_, member)| *member != from);
             others.for_each(|(_, member)| self.edge(from, *member, Some(why)));
@@ -159,31 +159,31 @@ impl Graph {
     }
 
     /// Returns a short cycle, as its dependencies. None if there is no cycle of this kind.
-    pub(super) fn cycle(&self, cycles: Cycles, has_time: bool) -> Option<Vec<Step>> {
-        let search = Search { graph: self, cycles, has_time };
+    pub(super) fn cycle(&self, cycles: Cycles, has_time: bool) -> Option<Vec<CycleStep>> {
+        let search = CycleSearch { graph: self, cycles, has_time };
         let members = search.component()?;
         search.short_cycle(&members)
     }
 }
 
 /// A search for cycles of one kind. It visits states: a node, and whether the last dependency was a missed change.
-struct Search<'a> {
+struct CycleSearch<'a> {
     graph: &'a Graph,
     cycles: Cycles,
     has_time: bool,
 }
 
 /// The number of a node, doubled, plus 1 if the last dependency was a missed change.
-type State = u32;
+type CycleState = u32;
 
-impl Search<'_> {
-    fn edges(&self, state: State) -> core::ops::Range<u32> {
+impl CycleSearch<'_> {
+    fn edges(&self, state: CycleState) -> core::ops::Range<u32> {
         let node = (state / 2) as usize;
         self.graph.first[node]..self.graph.first[node + 1]
     }
 
     /// Follows an edge. None if it doesn't count in this search.
-    fn follow(&self, state: State, edge: u32) -> Option<State> {
+    fn follow(&self, state: CycleState, edge: u32) -> Option<CycleState> {
         let Edge { to, why } = self.graph.edges[edge as usize];
         let has_missed = match why {
             None => state % 2,
@@ -201,7 +201,7 @@ impl Search<'_> {
     }
 
     /// Returns a set of states that can all reach each other, if there is one with several. Tarjan's algorithm, without recursion.
-    fn component(&self) -> Option<Vec<State>> {
+    fn component(&self) -> Option<Vec<CycleState>> {
         const DONE: u32 = u32::MAX;
         let nodes = count(self.graph.first.len()) - 1;
         // When each state was reached; 0 if it was not, DONE if its component is known.
@@ -248,7 +248,7 @@ impl Search<'_> {
     }
 
     /// Returns a short cycle among states that can all reach each other: the shortest one through any transaction of the first that it finds.
-    fn short_cycle(&self, members: &[State]) -> Option<Vec<Step>> {
+    fn short_cycle(&self, members: &[CycleState]) -> Option<Vec<CycleStep>> {
         let mut transactions = members.iter().filter(|state| **state / 2 < self.graph.transactions);
         let first = self.cycle_from(*transactions.next()?)?;
         let others: Vec<_> = first.iter().filter_map(|step| self.cycle_from(2 * step.from)).collect();
@@ -256,7 +256,7 @@ impl Search<'_> {
     }
 
     /// Returns the cycle through a state with the fewest dependencies.
-    fn cycle_from(&self, start: State) -> Option<Vec<Step>> {
+    fn cycle_from(&self, start: CycleState) -> Option<Vec<CycleStep>> {
         let mut came_by = vec![None; 2 * (self.graph.first.len() - 1)];
         let mut queue = VecDeque::from([(start, None)]);
         while let Some((state, by)) = queue.pop_front() {
@@ -283,11 +283,11 @@ impl Search<'_> {
     }
 
     /// Reads the dependencies between transactions from the edges by which a search came back to its start.
-    fn steps(&self, start: State, came_by: &[Option<(State, u32)>]) -> Vec<Step> {
+    fn steps(&self, start: CycleState, came_by: &[Option<(CycleState, u32)>]) -> Vec<CycleStep> {
         let (mut steps, mut to, mut state) = (Vec::new(), start / 2, start);
         while let Some((before, edge)) = came_by[state as usize] {
             if let Some(why) = self.graph.edges[edge as usize].why {
-                steps.push(Step { from: before / 2, to, why });
+                steps.push(CycleStep { from: before / 2, to, why });
                 to = before / 2;
             }
             state = before;

@@ -16,12 +16,12 @@ mod versions;
 
 use alloc::vec::Vec;
 
-pub use anomaly::{Anomaly, Dependency, Kind, Step};
+pub use anomaly::{CycleStep, Dependency, IsolationAnomaly, Phenomenon};
 
 use self::graph::{Cycles, Graph};
 use self::versions::Versions;
 use super::Undecided;
-pub use crate::transaction::Level;
+pub use crate::transaction::IsolationLevel;
 
 /// A transaction as its client saw it. Keys and values are small numbers.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -31,14 +31,14 @@ pub struct Transaction {
     /// When its client got the reply, counted in the same way. None: there was no reply.
     pub ended: Option<u32>,
     /// Whether it took effect.
-    pub outcome: Outcome,
+    pub outcome: CommitStatus,
     /// Its requests, in order.
-    pub requests: Vec<Request>,
+    pub requests: Vec<MicroOp>,
 }
 
 /// Whether a transaction took effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Outcome {
+pub enum CommitStatus {
     /// It did.
     Committed,
     /// It did not.
@@ -49,7 +49,7 @@ pub enum Outcome {
 
 /// A request of a transaction.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Request {
+pub enum MicroOp {
     /// Appends a value to the list of a key, or sets a register to it.
     Write {
         /// The key.
@@ -81,7 +81,7 @@ pub enum Data {
 ///
 /// If there is none in a history of lists, it is strictly serializable. One of registers may still have others, because the order of the versions is
 /// only partly known.
-pub fn anomalies(transactions: &[Transaction], data: Data) -> Result<Vec<Anomaly>, Undecided> {
+pub fn anomalies(transactions: &[Transaction], data: Data) -> Result<Vec<IsolationAnomaly>, Undecided> {
     let (versions, mut found) = Versions::new(transactions, data)?;
     found.extend(short_cycle(&Graph::new(transactions, &versions), &Cycles::ALL, &[false, true]));
     Ok(found)
@@ -91,27 +91,27 @@ pub fn anomalies(transactions: &[Transaction], data: Data) -> Result<Vec<Anomaly
 pub(super) fn violation(
     transactions: &[Transaction],
     data: Data,
-    level: Level,
+    level: IsolationLevel,
     has_time: bool,
-) -> Result<Option<Anomaly>, Undecided> {
+) -> Result<Option<IsolationAnomaly>, Undecided> {
     let (versions, found) = Versions::new(transactions, data)?;
     let forbidden = found.into_iter().find(|anomaly| anomaly.kind.forbidden_by() <= level);
     let cycles = match level {
-        Level::ReadUncommitted => &Cycles::ALL[..1],
-        Level::ReadCommitted => &Cycles::ALL[..2],
-        Level::Snapshot => &Cycles::ALL[..3],
-        Level::Serializable | Level::StrictSerializable => &Cycles::ALL,
+        IsolationLevel::ReadUncommitted => &Cycles::ALL[..1],
+        IsolationLevel::ReadCommitted => &Cycles::ALL[..2],
+        IsolationLevel::Snapshot => &Cycles::ALL[..3],
+        IsolationLevel::Serializable | IsolationLevel::StrictSerializable => &Cycles::ALL,
     };
     let times = if has_time { &[false, true][..] } else { &[false] };
     Ok(forbidden.or_else(|| short_cycle(&Graph::new(transactions, &versions), cycles, times)))
 }
 
 /// Returns a cycle of the first kind that there is, without real time if possible: a cycle with it says nothing new then.
-fn short_cycle(graph: &Graph, cycles: &[Cycles], times: &[bool]) -> Option<Anomaly> {
+fn short_cycle(graph: &Graph, cycles: &[Cycles], times: &[bool]) -> Option<IsolationAnomaly> {
     // The most frequent case: there is none.
     graph.cycle(*cycles.last()?, *times.last()?)?;
     let mut kinds = times.iter().flat_map(|has_time| cycles.iter().map(move |cycles| (*cycles, *has_time)));
-    kinds.find_map(|(cycles, has_time)| Some(Anomaly::of_cycle(graph.cycle(cycles, has_time)?)))
+    kinds.find_map(|(cycles, has_time)| Some(IsolationAnomaly::of_cycle(graph.cycle(cycles, has_time)?)))
 }
 
 /// Converts the length of a list. Histories that fit into memory have less than 2³¹ transactions, writes and dependencies.

@@ -2,13 +2,13 @@
 
 use alloc::vec::Vec;
 
-use super::anomaly::{Anomaly, Dependency, Kind, Step};
-use super::{Data, Outcome, Request, Transaction, count};
+use super::anomaly::{CycleStep, Dependency, IsolationAnomaly, Phenomenon};
+use super::{CommitStatus, Data, MicroOp, Transaction, count};
 use crate::check::Undecided;
 
 /// A write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-struct Write {
+struct VersionWrite {
     key: u32,
     value: u32,
     writer: u32,
@@ -19,7 +19,7 @@ struct Write {
 /// All versions of all keys. A version is a write, by its index, or after them the initial version of a key.
 pub(super) struct Versions {
     /// Sorted by key and value.
-    writes: Vec<Write>,
+    writes: Vec<VersionWrite>,
     /// For each key, the index of its first write. The last entry is the number of writes.
     first: Vec<u32>,
     /// Whether each transaction took effect.
@@ -35,15 +35,15 @@ type Pairs<'a> = &'a [(u32, u32)];
 
 impl Versions {
     /// Also returns the anomalies that single reads show.
-    pub(super) fn new(transactions: &[Transaction], data: Data) -> Result<(Self, Vec<Anomaly>), Undecided> {
+    pub(super) fn new(transactions: &[Transaction], data: Data) -> Result<(Self, Vec<IsolationAnomaly>), Undecided> {
         let writes = writes(transactions);
         if writes.windows(2).any(|pair| (pair[0].key, pair[0].value) == (pair[1].key, pair[1].value)) {
             return Err(Undecided::Ambiguous);
         }
-        let keys = transactions.iter().flat_map(|transaction| &transaction.requests).map(Request::key).max();
+        let keys = transactions.iter().flat_map(|transaction| &transaction.requests).map(MicroOp::key).max();
         let keys = keys.map_or(0, |key| key + 1);
         let first = (0..=keys).map(|key| count(writes.partition_point(|write| write.key < key))).collect();
-        let counts = transactions.iter().map(|transaction| transaction.outcome == Outcome::Committed).collect();
+        let counts = transactions.iter().map(|transaction| transaction.outcome == CommitStatus::Committed).collect();
         let mut versions = Self { writes, first, counts, reads: Vec::new(), next: Vec::new() };
         let mut anomalies = Vec::new();
         let lists = versions.read(transactions, data, &mut anomalies);
@@ -64,30 +64,30 @@ impl Versions {
         &mut self,
         transactions: &'a [Transaction],
         data: Data,
-        anomalies: &mut Vec<Anomaly>,
+        anomalies: &mut Vec<IsolationAnomaly>,
     ) -> Vec<(u32, &'a [u32])> {
         // The reader of the longest list of each key, and the list.
         let mut longest: Vec<(u32, &[u32])> = vec![(0, &[]); self.first.len() - 1];
-        let mut add = |anomaly: Anomaly| {
+        let mut add = |anomaly: IsolationAnomaly| {
             if anomalies.iter().all(|known| known.kind != anomaly.kind) {
                 anomalies.push(anomaly);
             }
         };
         for (reader, transaction) in (0..).zip(transactions) {
-            if transaction.outcome != Outcome::Committed {
+            if transaction.outcome != CommitStatus::Committed {
                 continue;
             }
             for (index, request) in transaction.requests.iter().enumerate() {
-                let Request::Read { key, found: Some(found) } = request else { continue };
-                let own = |request: &Request| match request {
-                    Request::Write { key: written, value } if written == key => Some(*value),
+                let MicroOp::Read { key, found: Some(found) } = request else { continue };
+                let own = |request: &MicroOp| match request {
+                    MicroOp::Write { key: written, value } if written == key => Some(*value),
                     _ => None,
                 };
                 // Its own earlier writes, the last one first.
                 let own: Vec<u32> = transaction.requests[..index].iter().rev().filter_map(own).collect();
                 let kept = if data == Data::List { &own[..] } else { &own[..own.len().min(1)] };
                 if kept.iter().any(|value| !found.contains(value)) {
-                    add(Anomaly::of_read(Kind::OwnWriteMissed, reader, reader, *key));
+                    add(IsolationAnomaly::of_read(Phenomenon::OwnWriteMissed, reader, reader, *key));
                 }
                 // What others wrote. Another transaction may have appended a value after these.
                 let common = found.iter().rev().zip(kept).take_while(|(value, own)| value == own).count();
@@ -96,8 +96,8 @@ impl Versions {
                     let (other, known) = &mut longest[*key as usize];
                     let common = known.len().min(found.len());
                     if known[..common] != found[..common] {
-                        let step = Step { from: *other, to: reader, why: Dependency::Read(*key) };
-                        add(Anomaly { kind: Kind::Disordered, steps: [step].into() });
+                        let step = CycleStep { from: *other, to: reader, why: Dependency::Read(*key) };
+                        add(IsolationAnomaly { kind: Phenomenon::Disordered, steps: [step].into() });
                     } else if found.len() > known.len() {
                         (*other, *known) = (reader, found);
                     }
@@ -109,25 +109,27 @@ impl Versions {
                     continue;
                 };
                 let Some(version) = self.find(*key, *value) else {
-                    add(Anomaly::of_read(Kind::Invented, reader, reader, *key));
+                    add(IsolationAnomaly::of_read(Phenomenon::Invented, reader, reader, *key));
                     continue;
                 };
-                let Write { writer, is_final, .. } = self.writes[version as usize];
+                let VersionWrite { writer, is_final, .. } = self.writes[version as usize];
                 if writer == reader {
                     // It wrote its values in another order, or writes this one only later.
-                    let kind = if own.contains(value) { Kind::Disordered } else { Kind::Invented };
-                    add(Anomaly::of_read(kind, reader, reader, *key));
+                    let kind = if own.contains(value) { Phenomenon::Disordered } else { Phenomenon::Invented };
+                    add(IsolationAnomaly::of_read(kind, reader, reader, *key));
                     continue;
                 }
                 self.reads.push((version, reader));
                 match transactions[writer as usize].outcome {
-                    Outcome::Aborted => add(Anomaly::of_read(Kind::AbortedRead, writer, reader, *key)),
+                    CommitStatus::Aborted => {
+                        add(IsolationAnomaly::of_read(Phenomenon::AbortedRead, writer, reader, *key))
+                    }
                     // Another transaction has read its value, so it took effect.
-                    Outcome::Unknown => self.counts[writer as usize] = true,
-                    Outcome::Committed => {}
+                    CommitStatus::Unknown => self.counts[writer as usize] = true,
+                    CommitStatus::Committed => {}
                 }
                 if !is_final {
-                    add(Anomaly::of_read(Kind::IntermediateRead, writer, reader, *key));
+                    add(IsolationAnomaly::of_read(Phenomenon::IntermediateRead, writer, reader, *key));
                 }
             }
         }
@@ -136,22 +138,29 @@ impl Versions {
     }
 
     /// Checks all values of the longest lists. The other lists are their beginnings.
-    fn check_lists(&mut self, transactions: &[Transaction], lists: &[(u32, &[u32])], add: &mut dyn FnMut(Anomaly)) {
+    fn check_lists(
+        &mut self,
+        transactions: &[Transaction],
+        lists: &[(u32, &[u32])],
+        add: &mut dyn FnMut(IsolationAnomaly),
+    ) {
         let mut seen = vec![false; self.writes.len()];
         for (key, (reader, list)) in (0..).zip(lists) {
             for value in *list {
                 let Some(version) = self.find(key, *value) else {
-                    add(Anomaly::of_read(Kind::Invented, *reader, *reader, key));
+                    add(IsolationAnomaly::of_read(Phenomenon::Invented, *reader, *reader, key));
                     continue;
                 };
                 if core::mem::replace(&mut seen[version as usize], true) {
-                    add(Anomaly::of_read(Kind::Disordered, *reader, *reader, key));
+                    add(IsolationAnomaly::of_read(Phenomenon::Disordered, *reader, *reader, key));
                 }
                 let writer = self.writes[version as usize].writer;
                 match transactions[writer as usize].outcome {
-                    Outcome::Aborted => add(Anomaly::of_read(Kind::AbortedRead, writer, *reader, key)),
-                    Outcome::Unknown => self.counts[writer as usize] = true,
-                    Outcome::Committed => {}
+                    CommitStatus::Aborted => {
+                        add(IsolationAnomaly::of_read(Phenomenon::AbortedRead, writer, *reader, key))
+                    }
+                    CommitStatus::Unknown => self.counts[writer as usize] = true,
+                    CommitStatus::Committed => {}
                 }
             }
         }
@@ -187,7 +196,7 @@ impl Versions {
         let replaces = |(version, reader): &&(u32, u32)| {
             let key = self.key(*version);
             let is_write =
-                |request: &Request| matches!(request, Request::Write { key: written, .. } if *written == key);
+                |request: &MicroOp| matches!(request, MicroOp::Write { key: written, .. } if *written == key);
             transactions[*reader as usize].requests.iter().any(is_write)
         };
         let replaced: Vec<(u32, u32)> = self.reads.iter().filter(replaces).copied().collect();
@@ -209,7 +218,7 @@ impl Versions {
     }
 
     /// Two transactions that read the same version and then changed the key: one of them overwrote the other one's change without having seen it.
-    fn find_lost_update(&self, anomalies: &mut Vec<Anomaly>) {
+    fn find_lost_update(&self, anomalies: &mut Vec<IsolationAnomaly>) {
         for (version, readers, next) in self.all() {
             let mut both =
                 readers.iter().filter(|reader| next.binary_search(reader).is_ok()).map(|(_, reader)| *reader);
@@ -217,8 +226,8 @@ impl Versions {
                 && let Some(other) = both.find(|other| *other != one)
             {
                 let why = Dependency::Missed(self.key(version));
-                let steps = [Step { from: one, to: other, why }, Step { from: other, to: one, why }];
-                anomalies.push(Anomaly { kind: Kind::LostUpdate, steps: steps.into() });
+                let steps = [CycleStep { from: one, to: other, why }, CycleStep { from: other, to: one, why }];
+                anomalies.push(IsolationAnomaly { kind: Phenomenon::LostUpdate, steps: steps.into() });
                 return;
             }
         }
@@ -267,7 +276,7 @@ fn take<'a>(pairs: &mut Pairs<'a>, version: u32) -> Pairs<'a> {
     these
 }
 
-impl Request {
+impl MicroOp {
     fn key(&self) -> u32 {
         match self {
             Self::Write { key, .. } | Self::Read { key, .. } => *key,
@@ -276,13 +285,13 @@ impl Request {
 }
 
 /// Returns all writes, sorted by key and value.
-fn writes(transactions: &[Transaction]) -> Vec<Write> {
+fn writes(transactions: &[Transaction]) -> Vec<VersionWrite> {
     let mut writes = Vec::new();
     for (writer, transaction) in (0..).zip(transactions) {
         let mut changed = Vec::new();
         for request in transaction.requests.iter().rev() {
-            if let Request::Write { key, value } = *request {
-                writes.push(Write { key, value, writer, is_final: !changed.contains(&key) });
+            if let MicroOp::Write { key, value } = *request {
+                writes.push(VersionWrite { key, value, writer, is_final: !changed.contains(&key) });
                 changed.push(key);
             }
         }

@@ -1,7 +1,7 @@
 use serde::Serialize;
 
 use super::GapBuffer;
-use crate::consensus::Command;
+use crate::consensus::LogCommand;
 use crate::sorted::SortedMap;
 
 /// Puts commands into slot order: holds back commands that arrive early, and drops duplicates.
@@ -10,7 +10,7 @@ pub struct SlotOrderEnforcer {
     #[serde(skip)]
     buffer: GapBuffer,
     next: u64,
-    waiting: SortedMap<u64, Command>,
+    waiting: SortedMap<u64, LogCommand>,
 }
 
 impl SlotOrderEnforcer {
@@ -25,7 +25,7 @@ impl SlotOrderEnforcer {
     }
 
     /// Returns the commands that wait for earlier slots.
-    pub fn waiting(&self) -> &SortedMap<u64, Command> {
+    pub fn waiting(&self) -> &SortedMap<u64, LogCommand> {
         &self.waiting
     }
 
@@ -41,7 +41,7 @@ impl SlotOrderEnforcer {
     }
 
     /// Adds a command. Call [`pop`](Self::pop) until it returns None to get the commands that are ready.
-    pub fn push(&mut self, slot: u64, command: Command) {
+    pub fn push(&mut self, slot: u64, command: LogCommand) {
         match self.buffer {
             GapBuffer::Kept => {
                 if slot >= self.next {
@@ -61,7 +61,7 @@ impl SlotOrderEnforcer {
     }
 
     /// Returns the next command in order, with its slot. None if it has not arrived.
-    pub fn pop(&mut self) -> Option<(u64, Command)> {
+    pub fn pop(&mut self) -> Option<(u64, LogCommand)> {
         if self.buffer == GapBuffer::None {
             self.next += u64::from(!self.waiting.is_empty());
             return self.waiting.pop_first();
@@ -83,7 +83,7 @@ mod tests {
         let mut enforcer = SlotOrderEnforcer::new(buffer);
         let mut out = Vec::new();
         for slot in slots {
-            enforcer.push(*slot, Command::Noop);
+            enforcer.push(*slot, LogCommand::Noop);
             out.extend(core::iter::from_fn(|| enforcer.pop()).map(|(slot, _)| slot));
         }
         out

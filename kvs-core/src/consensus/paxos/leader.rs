@@ -8,7 +8,7 @@ use alloc::vec::Vec;
 use serde::Serialize;
 
 use super::{Ballot, Cluster, Message, P2a, Paxos, PaxosConfig, Timer, TruncatesAt};
-use crate::consensus::{Command, ProtocolStatus, ReadMode, Slot, SlotState};
+use crate::consensus::{LogCommand, ProtocolStatus, ReadMode, Slot, SlotState};
 use crate::op::{RequestId, Sender};
 use crate::process::{Context, Mark, NodeId};
 use crate::quorum::Votes;
@@ -33,14 +33,14 @@ const RESENT_AT_ONCE: u32 = 8;
 /// A proposed slot.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 struct Proposal {
-    command: Command,
+    command: LogCommand,
     votes: Votes,
     is_chosen: bool,
 }
 
 /// A replica's progress, as it last reported.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
-struct Progress {
+struct ReplicaProgress {
     slot_out: u64,
     snapshot: u64,
     /// The commit index at the last heartbeat. The replica should have executed all slots before it by now.
@@ -86,7 +86,7 @@ pub struct Leader {
     queue: VecDeque<Arc<Request>>,
     /// Open reads.
     reads: SortedMap<Sender, Read>,
-    replicas: SortedMap<NodeId, Progress>,
+    replicas: SortedMap<NodeId, ReplicaProgress>,
     leases: Leases,
     /// Enough replicas have snapshots of all slots before this one, so acceptors may delete those slots.
     truncated: u64,
@@ -100,7 +100,7 @@ pub struct Leader {
 
 impl Leader {
     pub(super) fn new(config: Arc<PaxosConfig>, cluster: Arc<Cluster>, ballot: Ballot, first: u64) -> Self {
-        let replicas = cluster.replicas.iter().map(|replica| (*replica, Progress::default())).collect();
+        let replicas = cluster.replicas.iter().map(|replica| (*replica, ReplicaProgress::default())).collect();
         let grants = Votes::new(config.safety.counted);
         Self {
             config,
@@ -144,8 +144,8 @@ impl Leader {
     // ---- phase 2
 
     /// Proposes a command that an acceptor may have accepted in an earlier ballot, or a no-op that fills a gap.
-    pub(super) fn propose(&mut self, slot: u64, command: Command, cx: &mut Context<'_, Paxos>) {
-        if command == Command::Noop {
+    pub(super) fn propose(&mut self, slot: u64, command: LogCommand, cx: &mut Context<'_, Paxos>) {
+        if command == LogCommand::Noop {
             cx.mark(FILLED, slot);
         }
         self.send_p2a(slot, command, cx);
@@ -159,10 +159,10 @@ impl Leader {
     /// Proposes a no-op in the first slot of its own.
     pub(super) fn propose_own(&mut self, cx: &mut Context<'_, Paxos>) {
         self.own_slot = self.next_slot;
-        self.send_p2a(self.own_slot, Command::Noop, cx);
+        self.send_p2a(self.own_slot, LogCommand::Noop, cx);
     }
 
-    fn send_p2a(&mut self, slot: u64, command: Command, cx: &mut Context<'_, Paxos>) {
+    fn send_p2a(&mut self, slot: u64, command: LogCommand, cx: &mut Context<'_, Paxos>) {
         for acceptor in self.cluster.acceptors.iter() {
             let proposal = P2a { ballot: self.ballot, slot, command: command.clone() };
             cx.durably().send(*acceptor, Message::P2a(proposal));
@@ -195,7 +195,7 @@ impl Leader {
         while self.has_room() && !self.queue.is_empty() {
             let count = self.queue.len().min(self.config.batch.max(1) as usize);
             let requests: Vec<Arc<Request>> = self.queue.drain(..count).collect();
-            self.send_p2a(self.next_slot, Command::of(&requests), cx);
+            self.send_p2a(self.next_slot, LogCommand::of(&requests), cx);
         }
     }
 

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantArray, VariantNames};
 
 use super::{Ballot, P2a};
-use crate::consensus::Command;
+use crate::consensus::LogCommand;
 use crate::op::RequestId;
 use crate::request::{Request, Write};
 use crate::storage::MachineSnapshot;
@@ -16,7 +16,7 @@ pub struct LogValue {
     /// The ballot in which it was accepted.
     pub ballot: Ballot,
     /// The command.
-    pub value: Command,
+    pub value: LogCommand,
 }
 
 /// A message between the roles.
@@ -71,7 +71,7 @@ pub enum Message {
         /// The slot.
         slot: u64,
         /// The command.
-        command: Command,
+        command: LogCommand,
     },
     /// Leader to the other proposers and to replicas: a heartbeat.
     IAmLeader {
@@ -102,7 +102,7 @@ pub enum Message {
         /// If the commands are no longer available: a snapshot of the state after all slots before this one.
         snapshot: Option<(u64, Arc<MachineSnapshot>)>,
         /// The commands, by slot.
-        decisions: Arc<[(u64, Command)]>,
+        decisions: Arc<[(u64, LogCommand)]>,
     },
     /// Leader or proxy to acceptor, for a read: asks for the promised ballot and the last accepted slot.
     ReadIndex {

@@ -29,7 +29,7 @@ use core::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::consensus::Command;
+use crate::consensus::LogCommand;
 use crate::process::{NodeId, Protocol};
 use crate::time::Span;
 
@@ -37,7 +37,7 @@ pub use acceptor::{Acceptor, LEASED, LOST_VOTES, STALE_BALLOT};
 pub use enforcer::SlotOrderEnforcer;
 pub use leader::{FILLED, Leader, NO_LEASE, QUEUED, STALE_VOTE};
 pub use message::{LogValue, Message, Timer};
-pub use options::{Adopts, Cluster, GapBuffer, Part, PaxosConfig, Reproposes, Safety, TruncatesAt};
+pub use options::{Adopts, Cluster, GapBuffer, PaxosConfig, PaxosRole, Reproposes, Rules, TruncatesAt};
 pub use proposer::{LEADS, Proposer, STEPPED_DOWN};
 pub use proxy::Proxy;
 pub use replica::{ASKED, BEHIND, CAUGHT_UP, CHECKPOINT, LOST_SNAPSHOT, Replica};
@@ -75,7 +75,7 @@ pub struct P2a {
     /// The slot.
     pub slot: u64,
     /// The command.
-    pub command: Command,
+    pub command: LogCommand,
 }
 
 impl PaxosConfig {

@@ -57,13 +57,13 @@ options! {
         #[option(LIMITS)]
         pub limits: Limits = Limits::Usual,
         /// Safety options.
-        pub safety: Safety = Safety::default(),
+        pub safety: Rules = Rules::default(),
     }
 }
 
 options! {
     /// Safety options. Changing one from its default breaks a guarantee.
-    pub struct Safety {
+    pub struct Rules {
         /// On: an acceptor writes its promises and votes to disk before it sends them. Off: a crash makes it forget them, and decided values
         /// can change.
         #[option(SAFETY.named("acceptor-journal", "Acceptors write to disk"))]
@@ -150,7 +150,7 @@ choices! {
 
 /// The role of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Part {
+pub enum PaxosRole {
     /// Executes the chosen commands and stores the values.
     Replica,
     /// Proposes a command for each slot.
@@ -173,12 +173,12 @@ impl PaxosConfig {
     }
 
     /// Returns the role of the node with this number, counted from 0, and its index among the nodes of that role. None for a client.
-    pub fn part(&self, node: NodeId) -> Option<(Part, u32)> {
+    pub fn part(&self, node: NodeId) -> Option<(PaxosRole, u32)> {
         let parts = [
-            (Part::Replica, self.replicas),
-            (Part::Proposer, self.proposers),
-            (Part::Acceptor, self.acceptors()),
-            (Part::Proxy, self.proxies),
+            (PaxosRole::Replica, self.replicas),
+            (PaxosRole::Proposer, self.proposers),
+            (PaxosRole::Acceptor, self.acceptors()),
+            (PaxosRole::Proxy, self.proxies),
         ];
         let mut index = node.0;
         for (part, count) in parts {
@@ -220,15 +220,15 @@ pub struct Cluster {
 impl Cluster {
     /// Assigns roles to these nodes: replicas first, then proposers, acceptors and proxies.
     pub fn new(config: &PaxosConfig, nodes: &[NodeId]) -> Self {
-        let of = |wanted: Part| -> Arc<[NodeId]> {
+        let of = |wanted: PaxosRole| -> Arc<[NodeId]> {
             let has_part = |place: u32| config.part(NodeId(place)).is_some_and(|(part, _)| part == wanted);
             nodes.iter().zip(0..).filter(|(_, place)| has_part(*place)).map(|(node, _)| *node).collect()
         };
         Self {
-            replicas: of(Part::Replica),
-            proposers: of(Part::Proposer),
-            acceptors: of(Part::Acceptor),
-            proxies: of(Part::Proxy),
+            replicas: of(PaxosRole::Replica),
+            proposers: of(PaxosRole::Proposer),
+            acceptors: of(PaxosRole::Acceptor),
+            proxies: of(PaxosRole::Proxy),
         }
     }
 

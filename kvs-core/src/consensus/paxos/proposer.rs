@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use super::leader::Leader;
 use super::{Adopts, Ballot, Cluster, LogValue, Message, Paxos, PaxosConfig, Reproposes, Timer, shown};
-use crate::consensus::{Command, ProtocolStatus, ReadMode};
+use crate::consensus::{LogCommand, ProtocolStatus, ReadMode};
 use crate::process::{Context, Event, Mark, NodeId};
 use crate::quorum::Votes;
 use crate::request::Request;
@@ -247,7 +247,7 @@ impl Proposer {
 
     /// Returns the command to propose for a slot: the one that may have been chosen, otherwise a no-op. None if the
     /// slot is to be skipped.
-    fn adopted(&self, slot: u64, promises: &SortedMap<NodeId, Promise>) -> Option<Command> {
+    fn adopted(&self, slot: u64, promises: &SortedMap<NodeId, Promise>) -> Option<LogCommand> {
         let safety = &self.config.safety;
         let of_slot = |promise: &'_ Promise| {
             let index = promise.accepted.binary_search_by_key(&slot, |(slot, _)| *slot).ok()?;
@@ -263,7 +263,7 @@ impl Proposer {
             Adopts::HighestBallot => reported.into_iter().max_by_key(|value| value.ballot),
             Adopts::Any => reported.into_iter().next(),
         };
-        adopted.map(|value| value.value).or_else(|| safety.fills_holes.then_some(Command::Noop))
+        adopted.map(|value| value.value).or_else(|| safety.fills_holes.then_some(LogCommand::Noop))
     }
 
     // ---- leading

@@ -13,7 +13,7 @@ use crate::sorted::SortedMap;
 
 /// A request without a reply so far.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-struct Pending {
+struct ProxiedRequest {
     request: Arc<Request>,
     /// With [`ReadMode::Quorum`]: the acceptors that have replied, and the highest slot that they reported.
     asked: Votes,
@@ -28,7 +28,7 @@ pub struct Proxy {
     #[serde(skip)]
     cluster: Arc<Cluster>,
     /// The open request of each client; a client has one at a time.
-    pending: SortedMap<Sender, Pending>,
+    pending: SortedMap<Sender, ProxiedRequest>,
     /// The highest ballot seen. Its proposer is assumed to lead.
     leader: Ballot,
     /// If that proposer does not reply, the proxy sends requests to the one this many positions after it.
@@ -65,7 +65,7 @@ impl Proxy {
     /// Takes a client's request. It replaces the client's previous request, for which the client no longer waits.
     pub fn on_request(&mut self, request: &Arc<Request>, cx: &mut Context<'_, Paxos>) {
         let sender = request.id.client.sender();
-        let is_older = |pending: &Pending| pending.request.id >= request.id;
+        let is_older = |pending: &ProxiedRequest| pending.request.id >= request.id;
         if self.pending.get(&sender).is_some_and(is_older) {
             // A retry: the request is in progress, and the timer will forward it again.
             return;
@@ -74,12 +74,12 @@ impl Proxy {
             cx.set_timer(Timer::ProxyRetry, self.config.i_am_leader_check_timeout);
         }
         let asked = Votes::new(self.config.safety.counted);
-        self.pending.insert(sender, Pending { request: request.clone(), asked, next: 0 });
+        self.pending.insert(sender, ProxiedRequest { request: request.clone(), asked, next: 0 });
         self.forward(sender, cx);
     }
 
     fn forward(&mut self, sender: Sender, cx: &mut Context<'_, Paxos>) {
-        let Some(Pending { request, .. }) = self.pending.get(&sender) else { return };
+        let Some(ProxiedRequest { request, .. }) = self.pending.get(&sender) else { return };
         let request = request.clone();
         match (request.op.is_write(), self.config.reads) {
             (false, ReadMode::Quorum) => {
@@ -140,7 +140,7 @@ impl Proxy {
     /// include one that has accepted it. A replica that has executed all slots they report has therefore executed those
     /// commands. Charapko, Ailijiang and Demirbas 2019.
     fn on_read_index_reply(&mut self, from: NodeId, id: RequestId, next: u64, cx: &mut Context<'_, Paxos>) {
-        let is_it = |pending: &&mut Pending| pending.request.id == id;
+        let is_it = |pending: &&mut ProxiedRequest| pending.request.id == id;
         let Some(pending) = self.pending.get_mut(&id.client.sender()).filter(is_it) else { return };
         pending.next = pending.next.max(next);
         if pending.asked.add(from) == self.config.f + 1

@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 
 use super::{Ballot, Cluster, GapBuffer, Message, Paxos, PaxosConfig, SlotOrderEnforcer, Timer, shown};
-use crate::consensus::{Command, ProtocolStatus, ReadMode, ReplicaContext, Slot, SlotState};
+use crate::consensus::{LogCommand, ProtocolStatus, ReadMode, ReplicaContext, Slot, SlotState};
 use crate::disk::Disk;
 use crate::op::Sender;
 use crate::process::{Event, Mark, NodeId};
@@ -30,7 +30,7 @@ const SLOTS_AT_ONCE: u32 = 64;
 
 /// A snapshot of the state after all slots before `slot_out`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-struct Snapshot {
+struct Checkpoint {
     /// The first slot that has not been executed.
     slot_out: u64,
     machine: MachineSnapshot,
@@ -44,13 +44,13 @@ pub struct Replica {
     #[serde(skip)]
     cluster: Arc<Cluster>,
     // On disk: a snapshot of the machine.
-    snapshots: Journal<Snapshot, ()>,
+    snapshots: Journal<Checkpoint, ()>,
     /// The first slot that the snapshot does not cover.
     snapshot: u64,
     // In memory.
     enforcer: SlotOrderEnforcer,
     /// The commands executed since the snapshot, for replicas that lack them.
-    executed: SortedMap<u64, Command>,
+    executed: SortedMap<u64, LogCommand>,
     /// The leader's commit index: all slots before it are chosen.
     commit: u64,
     /// The highest ballot in a heartbeat so far.
@@ -134,7 +134,7 @@ impl Replica {
     }
 
     /// Takes a chosen command. It is executed after all earlier slots.
-    fn on_decide(&mut self, slot: u64, command: Command, cx: &mut ReplicaContext<'_, Paxos>) {
+    fn on_decide(&mut self, slot: u64, command: LogCommand, cx: &mut ReplicaContext<'_, Paxos>) {
         self.enforcer.push(slot, command);
         self.execute_ready(cx);
         self.check_for_gaps(cx);
@@ -160,7 +160,7 @@ impl Replica {
         self.snapshot = self.enforcer.next();
         self.executed = self.executed.split_off(&self.snapshot);
         let machine = self.machine_snapshot(cx);
-        self.snapshots.checkpoint(cx.disk(), &Snapshot { slot_out: self.snapshot, machine });
+        self.snapshots.checkpoint(cx.disk(), &Checkpoint { slot_out: self.snapshot, machine });
     }
 
     /// Returns a snapshot of the machine, which normally includes the last response to each client.
@@ -227,7 +227,7 @@ impl Replica {
     fn on_learn_reply(
         &mut self,
         snapshot: Option<(u64, Arc<MachineSnapshot>)>,
-        decisions: &[(u64, Command)],
+        decisions: &[(u64, LogCommand)],
         cx: &mut ReplicaContext<'_, Paxos>,
     ) {
         if let Some((slot, machine)) = snapshot.filter(|(slot, _)| *slot > self.enforcer.next()) {
@@ -264,7 +264,7 @@ impl Replica {
 
     /// Returns the first slot that the snapshot on a disk does not cover; 0 if there is no snapshot.
     pub fn durable_slot(&self, disk: &Disk) -> u64 {
-        let kept = Journal::<Snapshot, ()>::look(disk);
+        let kept = Journal::<Checkpoint, ()>::look(disk);
         kept.map_or(0, |(snapshot, _)| snapshot.slot_out)
     }
 
@@ -272,7 +272,7 @@ impl Replica {
     pub fn protocol_status(&self) -> ProtocolStatus {
         let executed = self.executed.iter().map(|(slot, command)| (*slot, command, SlotState::Applied));
         let waiting = self.enforcer.waiting().iter().map(|(slot, command)| (*slot, command, SlotState::Chosen));
-        let slot = |(number, command, state): (u64, &Command, SlotState)| Slot {
+        let slot = |(number, command, state): (u64, &LogCommand, SlotState)| Slot {
             number,
             command: command.to_string(),
             ballot: String::new(),

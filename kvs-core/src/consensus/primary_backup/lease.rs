@@ -7,7 +7,7 @@
 
 use alloc::sync::Arc;
 
-use super::{Cx, Form, PrimaryBackup, Reads, View};
+use super::{Cx, Form, PrimaryBackup, PrimaryView, Reads};
 use crate::process::Mark;
 use crate::time::Instant;
 
@@ -19,7 +19,7 @@ pub const NO_LEASE: Mark = Mark("no lease: the read goes through the backups");
 impl PrimaryBackup {
     /// Handles the reply of the view service: enters its view if that is newer. If the reply names this server's view and
     /// the server answers reads there, its lease now counts from `asked_at`, when it sent the ping.
-    pub(super) fn on_view_reply(&mut self, views: &[Arc<View>], asked_at: Option<Instant>, cx: &mut Cx<'_>) {
+    pub(super) fn on_view_reply(&mut self, views: &[Arc<PrimaryView>], asked_at: Option<Instant>, cx: &mut Cx<'_>) {
         self.on_views(views, cx);
         let is_now = views.last().is_some_and(|view| view.number == self.view.number);
         if is_now && self.is_reader() {

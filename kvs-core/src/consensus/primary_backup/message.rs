@@ -4,7 +4,7 @@ use core::fmt;
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantArray, VariantNames};
 
-use super::view::View;
+use super::view::PrimaryView;
 use crate::request::{Request, Write};
 use crate::storage::MachineSnapshot;
 use crate::time::Instant;
@@ -25,7 +25,7 @@ pub enum Message {
     /// The current view. With external views: all views newer than the one in the request.
     ViewReply {
         /// The views, in order.
-        views: Arc<[Arc<View>]>,
+        views: Arc<[Arc<PrimaryView>]>,
         /// Whether all members of the last view have its state, as its primary has reported.
         acked: bool,
         /// If this answers a ping: the clock value in the ping.
@@ -62,7 +62,7 @@ pub enum Message {
     /// Rejects a message from an older view, and names the views after it.
     OldView {
         /// The views.
-        views: Arc<[Arc<View>]>,
+        views: Arc<[Arc<PrimaryView>]>,
     },
     /// The state with which a view starts.
     StateTransfer {

@@ -58,7 +58,7 @@ pub use chain::FINISHED;
 pub use lease::{LEASED, NO_LEASE};
 pub use message::{Message, Timer};
 pub use options::{AnsweredBy, Form, Options, Reads, Resends, Views};
-pub use view::{Member, View};
+pub use view::{Member, PrimaryView};
 pub use view_service::{STUCK, VIEW_CHANGED, ViewService};
 
 /// The server enters a new view.
@@ -122,9 +122,9 @@ pub struct PrimaryBackup {
     // In memory:
     /// The number of crashes so far.
     life: u32,
-    view: Arc<View>,
+    view: Arc<PrimaryView>,
     /// With external views: all known views, in order. The server enters them one by one.
-    known: Vec<Arc<View>>,
+    known: Vec<Arc<PrimaryView>>,
     /// With external views: the last view announced before this incarnation started. The incarnation is not a member of
     /// this view or earlier ones. None after a restart, until the first announcement arrives.
     born_in: Option<u32>,
@@ -167,7 +167,7 @@ impl PrimaryBackup {
             complete_in: 0,
             last_op: 0,
             life: 0,
-            view: Arc::new(View::none()),
+            view: Arc::new(PrimaryView::none()),
             known: Vec::new(),
             born_in: None,
             idle_until: 0,
@@ -229,7 +229,7 @@ impl PrimaryBackup {
                 Views::Service => self.servers.get(..=self.options.backups as usize).unwrap_or(&self.servers),
                 Views::External => &self.servers,
             };
-            self.view = Arc::new(View::first(members));
+            self.view = Arc::new(PrimaryView::first(members));
             self.known = [self.view.clone()].into();
             self.born_in = Some(0);
             self.is_in_place = self.leads();
@@ -293,7 +293,7 @@ impl PrimaryBackup {
     // ---- status
 
     /// Returns the view that the server is in.
-    pub fn view(&self) -> &View {
+    pub fn view(&self) -> &PrimaryView {
         &self.view
     }
 
@@ -374,12 +374,12 @@ impl PrimaryBackup {
     }
 
     /// Whether the server has the state with which a view starts.
-    pub fn has_state_for(&self, view: &View) -> bool {
+    pub fn has_state_for(&self, view: &PrimaryView) -> bool {
         self.has_all_until() >= view.from
     }
 
     /// Returns the external view with this number, if the server knows it.
-    pub fn known(&self, number: u32) -> Option<&View> {
+    pub fn known(&self, number: u32) -> Option<&PrimaryView> {
         self.known.iter().find(|view| view.number == number).map(|view| &**view)
     }
 

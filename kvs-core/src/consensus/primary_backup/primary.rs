@@ -157,7 +157,7 @@ impl PrimaryBackup {
     }
 
     /// Handles a rejection: another server is in a newer view, so this server's view is over.
-    pub(super) fn on_old_view(&mut self, views: &[Arc<super::View>], cx: &mut Cx<'_>) {
+    pub(super) fn on_old_view(&mut self, views: &[Arc<super::PrimaryView>], cx: &mut Cx<'_>) {
         self.on_views(views, cx);
         if self.options.views == Views::External
             && views.first().is_some_and(|next| next.number == self.view.number + 1)

@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 
 use crate::process::NodeId;
-use crate::routing::view::View as Members;
+use crate::routing::view::View;
 
 /// A server incarnation. Without a disk, a restarted server has lost its state, so it counts as a new member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -17,7 +17,7 @@ pub struct Member {
 
 /// A view: a primary and its backups.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct View {
+pub struct PrimaryView {
     /// The number of the view, from 1; 0 means no view.
     pub number: u32,
     /// The server that orders requests.
@@ -29,7 +29,7 @@ pub struct View {
     pub from: u32,
 }
 
-impl View {
+impl PrimaryView {
     /// Returns the empty view, without a primary.
     pub fn none() -> Self {
         Self { number: 0, primary: None, backups: Arc::new([]), from: 0 }
@@ -41,7 +41,7 @@ impl View {
     }
 
     /// Makes a view from one that an administrator has announced. The server with the lowest number is primary.
-    pub fn announced(members: &Members) -> Self {
+    pub fn announced(members: &View) -> Self {
         let mut nodes: Vec<NodeId> = members.nodes().collect();
         nodes.sort_unstable();
         Self::of(members.epoch, members.epoch.saturating_sub(1), &nodes)

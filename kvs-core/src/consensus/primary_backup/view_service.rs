@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Form, Member, Message, Options, PrimaryBackup, Reads, Timer, View};
+use super::{Form, Member, Message, Options, PrimaryBackup, PrimaryView, Reads, Timer};
 use crate::consensus::ProtocolStatus;
 use crate::process::{Context, Event, Mark, NodeId};
 use crate::sorted::SortedMap;
@@ -19,7 +19,7 @@ pub const STUCK: Mark = Mark("no server can become primary: the latest data may 
 
 /// The view service's knowledge of a server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-struct Heard {
+struct LastPing {
     /// How often the server has crashed.
     life: u32,
     /// The newest view for which the server has the complete state, by its own report.
@@ -35,7 +35,7 @@ struct Heard {
 /// The state on disk.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Durable {
-    view: Arc<View>,
+    view: Arc<PrimaryView>,
     acked: bool,
 }
 
@@ -49,23 +49,23 @@ pub struct ViewService {
     #[serde(skip)]
     servers: Arc<[NodeId]>,
     // On disk:
-    view: Arc<View>,
+    view: Arc<PrimaryView>,
     acked: bool,
     journal: Journal<Durable, ()>,
     // In memory:
-    heard: SortedMap<NodeId, Heard>,
+    heard: SortedMap<NodeId, LastPing>,
 }
 
 impl ViewService {
     /// Creates a view service for these servers that has not booted.
     pub fn new(options: Arc<Options>, servers: Arc<[NodeId]>) -> Self {
         let members = servers.get(..=options.backups as usize).unwrap_or(&servers);
-        let view = Arc::new(View::first(members));
+        let view = Arc::new(PrimaryView::first(members));
         Self { options, servers, view, acked: true, journal: Journal::default(), heard: SortedMap::new() }
     }
 
     /// Returns the current view.
-    pub fn view(&self) -> &View {
+    pub fn view(&self) -> &PrimaryView {
         &self.view
     }
 
@@ -110,7 +110,7 @@ impl ViewService {
         }
         self.persist(cx);
         let heard_at = cx.now();
-        let heard = |life| Heard { life, complete_in: 0, missed: 0, has_pinged: true, heard_at };
+        let heard = |life| LastPing { life, complete_in: 0, missed: 0, has_pinged: true, heard_at };
         self.heard = self.view.members().map(|member| (member.node, heard(member.life))).collect();
         cx.set_timer(Timer::PingCheck, self.options.ping_check);
     }
@@ -121,7 +121,7 @@ impl ViewService {
 
     /// Handles a server's ping. Information from earlier incarnations of the server is dropped.
     fn on_ping(&mut self, from: NodeId, view: u32, life: u32, at: Instant, cx: &mut Context<'_, PrimaryBackup>) {
-        let new = Heard { life, complete_in: view, missed: 0, has_pinged: true, heard_at: cx.now() };
+        let new = LastPing { life, complete_in: view, missed: 0, has_pinged: true, heard_at: cx.now() };
         if !self.servers.contains(&from) {
             return;
         }
@@ -130,7 +130,7 @@ impl ViewService {
             return;
         }
         let complete_in = if life == heard.life { heard.complete_in.max(view) } else { view };
-        *heard = Heard { complete_in, ..new };
+        *heard = LastPing { complete_in, ..new };
         if !self.acked && view == self.view.number && self.view.primary == Some(Member { node: from, life }) {
             self.acked = true;
             self.persist(cx);
@@ -182,7 +182,7 @@ impl ViewService {
 
     /// Returns the next view, or None if the current one can stay. Fails if the view has to change but no server can
     /// become primary.
-    fn next_view(&self) -> Result<Option<View>, ()> {
+    fn next_view(&self) -> Result<Option<PrimaryView>, ()> {
         let Some(primary) = self.view.primary else { return Ok(None) };
         let alive: Vec<Member> = self.view.backups.iter().copied().filter(|backup| self.is_alive(*backup)).collect();
         let primary = if self.is_alive(primary) {
@@ -203,7 +203,8 @@ impl ViewService {
         }
         let is_same = self.view.primary == Some(primary) && *self.view.backups == *backups;
         let from = if self.acked { self.view.number } else { self.view.from };
-        let next = || View { number: self.view.number + 1, primary: Some(primary), backups: backups.into(), from };
+        let next =
+            || PrimaryView { number: self.view.number + 1, primary: Some(primary), backups: backups.into(), from };
         Ok((!is_same).then(next))
     }
 

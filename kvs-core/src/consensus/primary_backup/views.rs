@@ -3,9 +3,9 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use super::{BEHIND, Cx, ENTERED, Form, Message, PrimaryBackup, Timer, View, Views};
+use super::{BEHIND, Cx, ENTERED, Form, Message, PrimaryBackup, PrimaryView, Timer, Views};
 use crate::process::NodeId;
-use crate::routing::view::View as Members;
+use crate::routing::view::View;
 
 impl PrimaryBackup {
     /// Sends a heartbeat to the view service and rearms the timer.
@@ -29,8 +29,8 @@ impl PrimaryBackup {
 
     /// Takes views that an administrator has announced. After a crash, the first announcement only tells the server
     /// which views existed before it restarted.
-    pub fn announce(&mut self, views: &[Arc<Members>], cx: &mut Cx<'_>) {
-        let views: Vec<Arc<View>> = views.iter().map(|view| Arc::new(View::announced(view))).collect();
+    pub fn announce(&mut self, views: &[Arc<View>], cx: &mut Cx<'_>) {
+        let views: Vec<Arc<PrimaryView>> = views.iter().map(|view| Arc::new(PrimaryView::announced(view))).collect();
         match (self.born_in, views.last()) {
             (None, Some(newest)) => {
                 self.born_in = Some(newest.number);
@@ -42,7 +42,7 @@ impl PrimaryBackup {
     }
 
     /// Handles new views: enters the newest one from the view service, or external ones in order.
-    pub(super) fn on_views(&mut self, views: &[Arc<View>], cx: &mut Cx<'_>) {
+    pub(super) fn on_views(&mut self, views: &[Arc<PrimaryView>], cx: &mut Cx<'_>) {
         match self.options.views {
             Views::Service => {
                 if let Some(newest) = views.last().filter(|newest| newest.number > self.view.number) {
@@ -75,7 +75,7 @@ impl PrimaryBackup {
         }
     }
 
-    fn enter(&mut self, view: Arc<View>, cx: &mut Cx<'_>) {
+    fn enter(&mut self, view: Arc<PrimaryView>, cx: &mut Cx<'_>) {
         cx.mark(ENTERED, u64::from(view.number));
         let has_led = self.leads();
         if self.options.views == Views::External && self.is_member() && self.has_all_until() + 1 == self.view.number {
@@ -131,7 +131,7 @@ impl PrimaryBackup {
     }
 
     /// Returns the known external views after `view`. With a view service, returns only the current view.
-    pub(super) fn views_after(&self, view: u32) -> Arc<[Arc<View>]> {
+    pub(super) fn views_after(&self, view: u32) -> Arc<[Arc<PrimaryView>]> {
         match self.options.views {
             Views::Service => Arc::new([self.view.clone()]),
             Views::External => self.known.iter().filter(|known| known.number > view).cloned().collect(),

@@ -6,7 +6,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{AgreeOn, Coin, RabiaOptions, WithoutMajority, common_coin};
-use crate::consensus::Command;
+use crate::consensus::LogCommand;
 use crate::process::NodeId;
 use crate::quorum::majority;
 use crate::sorted::SortedMap;
@@ -18,7 +18,7 @@ const EPOCH: u32 = 1;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Said {
     /// The request that the replica proposes for the slot.
-    Proposal(Command),
+    Proposal(LogCommand),
     /// The first round of a phase: the replica's current estimate of the outcome.
     State {
         /// The phase, from 1.
@@ -51,7 +51,7 @@ pub enum Turn {
 
 /// The parameters of an agreement.
 #[derive(Clone, Copy, Debug)]
-pub struct Rules<'a> {
+pub struct Parameters<'a> {
     /// The safety options.
     pub options: &'a RabiaOptions,
     /// The number of replicas.
@@ -60,7 +60,7 @@ pub struct Rules<'a> {
     pub slot: u64,
 }
 
-impl Rules<'_> {
+impl Parameters<'_> {
     /// Returns `f`, the number of replicas that may fail.
     pub fn faulty_max(&self) -> u32 {
         self.replicas.saturating_sub(1) / 2
@@ -79,14 +79,14 @@ impl Rules<'_> {
 
 /// The messages received in a phase.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-struct Phase {
+struct PhaseMessages {
     states: SortedMap<NodeId, bool>,
     votes: SortedMap<NodeId, Option<bool>>,
 }
 
 /// The messages that a replica waits for.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
-pub enum Stage {
+pub enum Awaited {
     /// Proposals.
     #[default]
     Proposals,
@@ -100,44 +100,44 @@ pub enum Stage {
 
 /// One replica's view of the agreement on a slot.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-pub struct Agreement {
-    stage: Stage,
-    proposals: SortedMap<NodeId, Command>,
-    phases: SortedMap<u32, Phase>,
+pub struct SlotAgreement {
+    stage: Awaited,
+    proposals: SortedMap<NodeId, LogCommand>,
+    phases: SortedMap<u32, PhaseMessages>,
     /// The request that a majority has proposed, if this replica stored it before a crash.
-    held: Option<Command>,
+    held: Option<LogCommand>,
 }
 
-impl Agreement {
+impl SlotAgreement {
     /// Restores the state after a crash from the replica's own messages and the request it had stored.
-    pub fn restored(me: NodeId, said: &[Said], held: Option<Command>, rules: Rules<'_>) -> Self {
+    pub fn restored(me: NodeId, said: &[Said], held: Option<LogCommand>, rules: Parameters<'_>) -> Self {
         let mut agreement = Self { held, ..Self::default() };
         for said in said {
             agreement.hear(me, said.clone(), rules);
             agreement.stage = match said {
-                Said::Proposal(_) => Stage::Proposals,
-                Said::State { phase, .. } => Stage::States(*phase),
-                Said::Vote { phase, .. } => Stage::Votes(*phase),
+                Said::Proposal(_) => Awaited::Proposals,
+                Said::State { phase, .. } => Awaited::States(*phase),
+                Said::Vote { phase, .. } => Awaited::Votes(*phase),
             };
         }
         agreement
     }
 
     /// Returns the messages that the replica waits for.
-    pub fn stage(&self) -> Stage {
+    pub fn stage(&self) -> Awaited {
         self.stage
     }
 
     /// Returns the current phase; 0 while the replica waits for proposals, and once the slot is decided.
     pub fn phase(&self) -> u32 {
         match self.stage {
-            Stage::Proposals | Stage::Decided(_) => 0,
-            Stage::States(phase) | Stage::Votes(phase) => phase,
+            Awaited::Proposals | Awaited::Decided(_) => 0,
+            Awaited::States(phase) | Awaited::Votes(phase) => phase,
         }
     }
 
     /// Records a message of any replica, this one included. Duplicates change nothing.
-    pub fn hear(&mut self, from: NodeId, said: Said, rules: Rules<'_>) {
+    pub fn hear(&mut self, from: NodeId, said: Said, rules: Parameters<'_>) {
         let is_final = rules.options.votes_are_frozen;
         match said {
             Said::Proposal(command) => {
@@ -158,17 +158,17 @@ impl Agreement {
 
     /// Returns the next message to send, or the decision, if enough messages have arrived. `toss` tosses the replica's
     /// own coin.
-    pub fn turn(&mut self, rules: Rules<'_>, toss: &mut dyn FnMut() -> bool) -> Option<Turn> {
+    pub fn turn(&mut self, rules: Parameters<'_>, toss: &mut dyn FnMut() -> bool) -> Option<Turn> {
         match self.stage {
-            Stage::Proposals => {
+            Awaited::Proposals => {
                 let is_enough = count(&self.proposals) >= rules.heard_min();
                 is_enough.then(|| self.state(1, self.most_proposed(rules).is_some(), false))
             }
-            Stage::States(phase) => {
+            Awaited::States(phase) => {
                 let states = &self.phases.get(&phase)?.states;
                 (count(states) >= rules.heard_min()).then(|| self.vote(phase, rules, toss))
             }
-            Stage::Votes(phase) => {
+            Awaited::Votes(phase) => {
                 let votes = &self.phases.get(&phase)?.votes;
                 if count(votes) < rules.heard_min() {
                     return None;
@@ -176,7 +176,7 @@ impl Agreement {
                 let for_value = |value| number(votes.values().filter(|vote| **vote == Some(value)));
                 Some(match [true, false].map(|value| (value, for_value(value))) {
                     [(value, many), _] | [_, (value, many)] if many > rules.faulty_max() => {
-                        self.stage = Stage::Decided(value);
+                        self.stage = Awaited::Decided(value);
                         Turn::Decide(value)
                     }
                     [(value, some), _] | [_, (value, some)] if some > 0 => self.state(phase + 1, value, false),
@@ -187,18 +187,18 @@ impl Agreement {
                     }
                 })
             }
-            Stage::Decided(_) => None,
+            Awaited::Decided(_) => None,
         }
     }
 
     fn state(&mut self, phase: u32, value: bool, by_coin: bool) -> Turn {
-        self.stage = Stage::States(phase);
+        self.stage = Awaited::States(phase);
         Turn::Say { said: Said::State { phase, value }, by_coin }
     }
 
     /// Computes the vote from the states received so far. States that arrive later do not change it.
-    fn vote(&mut self, phase: u32, rules: Rules<'_>, toss: &mut dyn FnMut() -> bool) -> Turn {
-        self.stage = Stage::Votes(phase);
+    fn vote(&mut self, phase: u32, rules: Parameters<'_>, toss: &mut dyn FnMut() -> bool) -> Turn {
+        self.stage = Awaited::Votes(phase);
         let of_majority = self.of_majority(phase, rules);
         let vote = match rules.options.without_majority {
             WithoutMajority::Question => of_majority,
@@ -207,30 +207,30 @@ impl Agreement {
         Turn::Say { said: Said::Vote { phase, vote }, by_coin: false }
     }
 
-    fn of_majority(&self, phase: u32, rules: Rules<'_>) -> Option<bool> {
+    fn of_majority(&self, phase: u32, rules: Parameters<'_>) -> Option<bool> {
         let states = &self.phases.get(&phase)?.states;
         let many = |value: &bool| number(states.values().filter(|state| *state == value)) >= majority(rules.replicas);
         [true, false].into_iter().find(many)
     }
 
     /// For votes that are not frozen: returns a new vote if the states received since then change the result.
-    pub fn vote_again(&self, me: NodeId, rules: Rules<'_>) -> Option<Turn> {
-        let Stage::Votes(phase) = self.stage else { return None };
+    pub fn vote_again(&self, me: NodeId, rules: Parameters<'_>) -> Option<Turn> {
+        let Awaited::Votes(phase) = self.stage else { return None };
         let mine = *self.phases.get(&phase)?.votes.get(&me)?;
         let vote = self.of_majority(phase, rules);
         (vote != mine).then_some(Turn::Say { said: Said::Vote { phase, vote }, by_coin: false })
     }
 
     /// Returns the request that a majority has proposed, as far as this replica knows.
-    pub fn most_proposed(&self, rules: Rules<'_>) -> Option<&Command> {
-        let many = |command: &&Command| {
+    pub fn most_proposed(&self, rules: Parameters<'_>) -> Option<&LogCommand> {
+        let many = |command: &&LogCommand| {
             number(self.proposals.values().filter(|other| other == command)) >= majority(rules.replicas)
         };
         self.proposals.values().find(many).or(self.held.as_ref())
     }
 
     /// Returns the slot's request if 1 is decided; None if this replica does not have it.
-    pub fn request(&self, me: NodeId, rules: Rules<'_>) -> Option<&Command> {
+    pub fn request(&self, me: NodeId, rules: Parameters<'_>) -> Option<&LogCommand> {
         match rules.options.agree_on {
             AgreeOn::Request => self.most_proposed(rules),
             AgreeOn::Bit => self.proposals.get(&me),

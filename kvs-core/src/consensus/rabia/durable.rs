@@ -4,8 +4,8 @@ use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
-use super::agreement::{Agreement, Rules, Said};
-use super::{COMPACTED, Command, Cx, Message, RESUMED, Rabia, SILENT};
+use super::agreement::{Parameters, Said, SlotAgreement};
+use super::{COMPACTED, Cx, LogCommand, Message, RESUMED, Rabia, SILENT};
 use crate::quorum::majority;
 use crate::sorted::SortedMap;
 use crate::storage::MachineSnapshot;
@@ -16,20 +16,20 @@ pub(super) enum Record {
     /// A message that the replica is about to send.
     Said { slot: u64, said: Said },
     /// The request that a majority has proposed, stored before the replica sends state 1.
-    Held { slot: u64, command: Command },
+    Held { slot: u64, command: LogCommand },
     /// The decided content of a slot.
-    Decided { slot: u64, command: Command },
+    Decided { slot: u64, command: LogCommand },
 }
 
 /// The content of a checkpoint in the journal.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Snapshot {
+pub(super) struct Checkpoint {
     /// The first slot that is not executed.
     slot: u64,
     machine: MachineSnapshot,
-    decided: SortedMap<u64, Command>,
+    decided: SortedMap<u64, LogCommand>,
     said: Vec<Said>,
-    held: Option<Command>,
+    held: Option<LogCommand>,
     silent_until: u64,
 }
 
@@ -73,8 +73,8 @@ impl Rabia {
         if let Some(Said::Proposal(mine)) = self.said.first() {
             cx.mark(RESUMED, self.slot);
             self.pending.add(mine, cx.machine);
-            let rules = Rules { options: &self.options, ..self.rules() };
-            self.agreement = Agreement::restored(self.me, &self.said, held, rules);
+            let rules = Parameters { options: &self.options, ..self.rules() };
+            self.agreement = SlotAgreement::restored(self.me, &self.said, held, rules);
         }
         self.set_tick(cx);
         self.checkpoint(cx);
@@ -104,7 +104,7 @@ impl Rabia {
         };
         let (slot, decided) = (self.slot, self.decided.clone());
         let snapshot =
-            Snapshot { slot, machine: cx.machine.snapshot(), decided, said, held, silent_until: self.silent_until };
+            Checkpoint { slot, machine: cx.machine.snapshot(), decided, said, held, silent_until: self.silent_until };
         self.promise_slot();
         self.journal.checkpoint(cx.disk(), &snapshot);
     }

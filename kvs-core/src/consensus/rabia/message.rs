@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantArray, VariantNames};
 
 use super::Said;
-use crate::consensus::Command;
+use crate::consensus::LogCommand;
 use crate::request::Write;
 use crate::storage::MachineSnapshot;
 
@@ -15,14 +15,14 @@ pub enum Message {
     /// Proxy to all other replicas: a client's request.
     Forward {
         /// The request, or a batch of them.
-        command: Command,
+        command: LogCommand,
     },
     /// The sender's proposal for a slot.
     Proposal {
         /// The slot.
         slot: u64,
         /// The request.
-        command: Command,
+        command: LogCommand,
     },
     /// The first round of a phase: the sender's current estimate of the outcome.
     State {
@@ -47,7 +47,7 @@ pub enum Message {
         /// The slot.
         slot: u64,
         /// The request; a no-op if the slot stays empty.
-        command: Command,
+        command: LogCommand,
     },
     /// Asks for the request of a slot. The sender knows that the slot gets a request, but not which one.
     AskProposal {
@@ -59,7 +59,7 @@ pub enum Message {
         /// The slot.
         slot: u64,
         /// The request.
-        command: Command,
+        command: LogCommand,
     },
     /// Asks for all decisions from a slot on.
     CatchUp {
@@ -83,7 +83,7 @@ pub enum Missed {
         /// The first slot.
         from: u64,
         /// The contents of the slots.
-        commands: Arc<[Command]>,
+        commands: Arc<[LogCommand]>,
     },
     /// A snapshot of the state after all decided slots, because the decisions are no longer available.
     Snapshot(Arc<MachineSnapshot>),
@@ -151,7 +151,7 @@ impl fmt::Display for Message {
             }
             Self::State { slot, phase, value } => write!(f, "slot {slot}, phase {phase}: {}", bit(*value)),
             Self::Vote { slot, phase, vote } => write!(f, "slot {slot}, phase {phase}: {}", vote.map_or('?', bit)),
-            Self::Decision { slot, command: Command::Noop } => write!(f, "slot {slot} stays empty"),
+            Self::Decision { slot, command: LogCommand::Noop } => write!(f, "slot {slot} stays empty"),
             Self::Decision { slot, command } => write!(f, "slot {slot} is {command}"),
             Self::AskProposal { slot } => write!(f, "slot {slot}: send the request"),
             Self::CatchUp { from } => write!(f, "send decisions from slot {from} on"),

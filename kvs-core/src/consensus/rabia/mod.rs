@@ -34,13 +34,13 @@ use alloc::vec::Vec;
 
 use serde::Serialize;
 
-use self::agreement::{Agreement, Rules, Said, Stage, Turn};
+use self::agreement::{Awaited, Parameters, Said, SlotAgreement, Turn};
 pub use self::coin::{Coin, common_coin};
-use self::durable::{Record, Snapshot};
+use self::durable::{Checkpoint, Record};
 pub use self::message::{Message, Missed, Timer};
 use self::pending::Pending;
 pub use self::tick::is_tick;
-use super::{Command, ProtocolStatus, READS, ReadMode, ReplicaContext, Slot, SlotState};
+use super::{LogCommand, ProtocolStatus, READS, ReadMode, ReplicaContext, Slot, SlotState};
 use crate::op::{KVSOperation, RequestId};
 use crate::options::{LIMITS, Limits, ORDER, SAFETY, choices, options};
 use crate::process::{Event, Mark, NodeId, Protocol};
@@ -156,11 +156,11 @@ pub struct Rabia {
     #[serde(skip)]
     me: NodeId,
     // On disk:
-    journal: Journal<Snapshot, Record, 1>,
+    journal: Journal<Checkpoint, Record, 1>,
     /// The first slot that is not decided here. All earlier slots are executed.
     slot: u64,
     /// Past decisions, kept for replicas that lack them.
-    decided: SortedMap<u64, Command>,
+    decided: SortedMap<u64, LogCommand>,
     /// This replica's own messages about the open slot.
     said: Vec<Said>,
     /// The disk was damaged: the replica sends no messages about slots before this one, because it may have sent others.
@@ -169,11 +169,11 @@ pub struct Rabia {
     // In memory:
     pending: Pending,
     /// The messages received about the open slot.
-    agreement: Agreement,
+    agreement: SlotAgreement,
     /// The messages received about later slots.
-    later: SortedMap<u64, Agreement>,
+    later: SortedMap<u64, SlotAgreement>,
     /// Decisions received for slots that are not executed yet.
-    early: SortedMap<u64, Command>,
+    early: SortedMap<u64, LogCommand>,
     /// The open slot of each other replica, as far as known.
     levels: SortedMap<NodeId, u64>,
     /// Requests that wait for the batch to fill.
@@ -206,7 +206,7 @@ impl Rabia {
             said: Vec::new(),
             silent_until: 0,
             pending: Pending::default(),
-            agreement: Agreement::default(),
+            agreement: SlotAgreement::default(),
             later: SortedMap::new(),
             early: SortedMap::new(),
             levels: SortedMap::new(),
@@ -224,7 +224,7 @@ impl Rabia {
     }
 
     /// Returns the state of the agreement on the open slot.
-    pub fn agreement(&self) -> &Agreement {
+    pub fn agreement(&self) -> &SlotAgreement {
         &self.agreement
     }
 
@@ -278,13 +278,13 @@ impl Rabia {
     }
 
     fn send_batch(&mut self, cx: &mut Cx<'_>) {
-        let command = Command::of(&core::mem::take(&mut self.gathering));
+        let command = LogCommand::of(&core::mem::take(&mut self.gathering));
         if self.pending.add(&command, cx.machine) {
             self.send_to_all(&Message::Forward { command }, cx);
         }
     }
 
-    fn on_forward(&mut self, command: &Command, cx: &Cx<'_>) {
+    fn on_forward(&mut self, command: &LogCommand, cx: &Cx<'_>) {
         self.pending.add(command, cx.machine);
     }
 
@@ -292,7 +292,7 @@ impl Rabia {
 
     /// Handles a proposal. An idle replica proposes the same request, because a slot needs the proposals of `n - f`
     /// replicas.
-    fn on_proposal(&mut self, from: NodeId, slot: u64, command: Command, cx: &mut Cx<'_>) {
+    fn on_proposal(&mut self, from: NodeId, slot: u64, command: LogCommand, cx: &mut Cx<'_>) {
         if slot >= self.slot {
             let is_idle = self.pending.is_empty() && self.said.is_empty();
             if self.pending.add(&command, cx.machine) && is_idle && slot == self.slot {
@@ -324,14 +324,14 @@ impl Rabia {
         } else if slot - self.slot > u64::from(self.ahead_max()) || phase > here.saturating_add(self.ahead_max()) {
             cx.mark(TOO_FAR, slot);
         } else {
-            let rules = Rules { options: &self.options, slot, ..self.rules() };
+            let rules = Parameters { options: &self.options, slot, ..self.rules() };
             let is_open = slot == self.slot;
             let agreement = if is_open { &mut self.agreement } else { self.later.entry(slot).or_default() };
             agreement.hear(from, said, rules);
         }
     }
 
-    fn on_decision(&mut self, from: NodeId, slot: u64, command: Command, cx: &mut Cx<'_>) {
+    fn on_decision(&mut self, from: NodeId, slot: u64, command: LogCommand, cx: &mut Cx<'_>) {
         self.record_slot(from, slot.saturating_add(1));
         if slot >= self.slot {
             self.store_early_decision(slot, command, cx);
@@ -349,14 +349,14 @@ impl Rabia {
         }
     }
 
-    fn on_give_proposal(&mut self, from: NodeId, slot: u64, command: Command, cx: &mut Cx<'_>) {
+    fn on_give_proposal(&mut self, from: NodeId, slot: u64, command: LogCommand, cx: &mut Cx<'_>) {
         self.record_slot(from, slot);
-        if slot == self.slot && self.agreement.stage() == Stage::Decided(true) {
+        if slot == self.slot && self.agreement.stage() == Awaited::Decided(true) {
             self.store_early_decision(slot, command, cx);
         }
     }
 
-    fn store_early_decision(&mut self, slot: u64, command: Command, cx: &mut Cx<'_>) {
+    fn store_early_decision(&mut self, slot: u64, command: LogCommand, cx: &mut Cx<'_>) {
         if slot - self.slot > u64::from(self.ahead_max()) {
             cx.mark(TOO_FAR, slot);
             return;
@@ -370,7 +370,7 @@ impl Rabia {
     fn make_progress(&mut self, cx: &mut Cx<'_>) {
         loop {
             if let Some(command) = self.early.remove(&self.slot) {
-                let is_own = matches!(self.agreement.stage(), Stage::Decided(_));
+                let is_own = matches!(self.agreement.stage(), Awaited::Decided(_));
                 self.decide(&command, is_own, cx);
                 continue;
             }
@@ -383,7 +383,7 @@ impl Rabia {
                 self.resend_is_set = true;
                 self.send_durably(Said::Proposal(command), cx);
             }
-            let rules = Rules { options: &self.options, ..self.rules() };
+            let rules = Parameters { options: &self.options, ..self.rules() };
             let turn = self.agreement.turn(rules, &mut || cx.choose(2) == 1);
             match turn {
                 Some(Turn::Say { said, by_coin }) => {
@@ -396,7 +396,7 @@ impl Rabia {
                 None => match self.outcome() {
                     Some(command) => self.decide(&command, true, cx),
                     None => {
-                        if matches!(self.agreement.stage(), Stage::Decided(_)) && !self.has_asked {
+                        if matches!(self.agreement.stage(), Awaited::Decided(_)) && !self.has_asked {
                             self.has_asked = true;
                             cx.mark(ASKED, self.slot);
                             self.send_to_all(&Message::AskProposal { slot: self.slot }, cx);
@@ -409,11 +409,11 @@ impl Rabia {
     }
 
     /// Returns the command that the votes have decided, if this replica has it.
-    fn outcome(&self) -> Option<Command> {
+    fn outcome(&self) -> Option<LogCommand> {
         match self.agreement.stage() {
-            Stage::Decided(false) => Some(Command::Noop),
-            Stage::Decided(true) => self.agreement.request(self.me, self.rules()).cloned(),
-            Stage::Proposals | Stage::States(_) | Stage::Votes(_) => None,
+            Awaited::Decided(false) => Some(LogCommand::Noop),
+            Awaited::Decided(true) => self.agreement.request(self.me, self.rules()).cloned(),
+            Awaited::Proposals | Awaited::States(_) | Awaited::Votes(_) => None,
         }
     }
 
@@ -430,20 +430,20 @@ impl Rabia {
             self.journal.append(cx.disk(), &Record::Said { slot: self.slot, said: said.clone() });
         }
         self.send_to_all(&Message::of(self.slot, &said), cx);
-        let rules = Rules { options: &self.options, ..self.rules() };
+        let rules = Parameters { options: &self.options, ..self.rules() };
         self.agreement.hear(self.me, said.clone(), rules);
         self.said.push(said);
     }
 
     /// Stores a slot's decision, executes it and moves to the next slot. Tells the other replicas if this one decided
     /// by votes.
-    fn decide(&mut self, command: &Command, by_votes: bool, cx: &mut Cx<'_>) {
+    fn decide(&mut self, command: &LogCommand, by_votes: bool, cx: &mut Cx<'_>) {
         let slot = self.slot;
         self.journal.append(cx.disk(), &Record::Decided { slot, command: command.clone() });
         if by_votes {
             self.send_to_all(&Message::Decision { slot, command: command.clone() }, cx);
         }
-        if *command == Command::Noop {
+        if *command == LogCommand::Noop {
             cx.mark(FORFEITED, slot);
         }
         let proposed = self.said.first().cloned();
@@ -460,7 +460,7 @@ impl Rabia {
     }
 
     /// Executes the command of the open slot and moves to the next one. The slot's time is that of its newest request.
-    fn execute(&mut self, command: Command, cx: &mut Cx<'_>) {
+    fn execute(&mut self, command: LogCommand, cx: &mut Cx<'_>) {
         let logged = command.requests().iter().map(|request| request.called).max().unwrap_or(Time::ZERO);
         cx.machine.begin_slot(logged, cx.wall_clock());
         self.executed_at = cx.now();
@@ -487,9 +487,9 @@ impl Rabia {
         self.options.limits.records(AHEAD_MAX)
     }
 
-    fn rules(&self) -> Rules<'_> {
+    fn rules(&self) -> Parameters<'_> {
         let replicas = u32::try_from(self.replicas.len()).unwrap_or(u32::MAX);
-        Rules { options: &self.options, replicas, slot: self.slot }
+        Parameters { options: &self.options, replicas, slot: self.slot }
     }
 
     fn others(&self) -> impl Iterator<Item = NodeId> + use<'_> {

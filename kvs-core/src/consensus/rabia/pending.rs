@@ -2,7 +2,7 @@ use alloc::vec::Vec;
 
 use serde::Serialize;
 
-use crate::consensus::Command;
+use crate::consensus::LogCommand;
 use crate::op::RequestId;
 use crate::sorted::SortedMap;
 use crate::storage::{Known, Machine};
@@ -15,20 +15,20 @@ type Rank = Vec<(Time, RequestId)>;
 /// The requests that wait for a slot: the queue `PQ` of the paper. The paper's dictionary is the machine's table of
 /// executed requests.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-pub(super) struct Pending(SortedMap<Rank, Command>);
+pub(super) struct Pending(SortedMap<Rank, LogCommand>);
 
-fn rank(command: &Command) -> Rank {
+fn rank(command: &LogCommand) -> Rank {
     command.requests().iter().map(|request| (request.called, request.id)).collect()
 }
 
 /// Whether all requests of a command are executed.
-fn is_done(command: &Command, machine: &Machine) -> bool {
+fn is_done(command: &LogCommand, machine: &Machine) -> bool {
     command.requests().iter().all(|request| machine.known(request) != Known::New)
 }
 
 impl Pending {
     /// Adds a command, unless all its requests are executed. Returns true if it was not waiting already.
-    pub(super) fn add(&mut self, command: &Command, machine: &Machine) -> bool {
+    pub(super) fn add(&mut self, command: &LogCommand, machine: &Machine) -> bool {
         !is_done(command, machine) && self.0.insert(rank(command), command.clone()).is_none()
     }
 
@@ -38,7 +38,7 @@ impl Pending {
     }
 
     /// Returns the next command to propose.
-    pub(super) fn first(&self) -> Option<&Command> {
+    pub(super) fn first(&self) -> Option<&LogCommand> {
         self.0.values().next()
     }
 
@@ -48,7 +48,7 @@ impl Pending {
     }
 
     /// Removes an executed command, and all others whose requests are executed.
-    pub(super) fn remove(&mut self, executed: &Command, machine: &Machine) {
+    pub(super) fn remove(&mut self, executed: &LogCommand, machine: &Machine) {
         self.0.retain(|_, command| command != executed && !is_done(command, machine));
     }
 }

@@ -3,7 +3,7 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use super::{CAUGHT_UP, Command, Cx, Message, Missed, Rabia, STRAGGLER_TOLD, Stage, Timer};
+use super::{Awaited, CAUGHT_UP, Cx, LogCommand, Message, Missed, Rabia, STRAGGLER_TOLD, Timer};
 use crate::process::NodeId;
 
 impl Rabia {
@@ -31,7 +31,7 @@ impl Rabia {
         if !self.options.answers_stragglers {
             return;
         }
-        let commands: Vec<Command> = self.decided.range(from..).map(|(_, command)| command.clone()).collect();
+        let commands: Vec<LogCommand> = self.decided.range(from..).map(|(_, command)| command.clone()).collect();
         let is_whole = commands.len() as u64 == self.slot.saturating_sub(from);
         let missed = if is_whole {
             Missed::Decisions { from, commands: commands.into() }
@@ -56,7 +56,7 @@ impl Rabia {
                 self.executed_at = cx.now();
                 self.decided.clear();
                 self.move_to_slot(until);
-                self.pending.remove(&Command::Noop, cx.machine);
+                self.pending.remove(&LogCommand::Noop, cx.machine);
                 self.checkpoint(cx);
                 cx.mark(CAUGHT_UP, until);
             }
@@ -70,7 +70,7 @@ impl Rabia {
     pub(super) fn on_resend(&mut self, cx: &mut Cx<'_>) {
         self.resend_is_set = false;
         self.resend_messages(cx);
-        if matches!(self.agreement.stage(), Stage::Decided(_)) {
+        if matches!(self.agreement.stage(), Awaited::Decided(_)) {
             self.send_to_all(&Message::AskProposal { slot: self.slot }, cx);
         }
         let is_idle = self.said.is_empty();

@@ -48,7 +48,7 @@ pub(super) enum Record {
 }
 
 /// What a server has promised: its term, its vote (0: none), and the last position of its log.
-type Promise = [u64; 4];
+type HardState = [u64; 4];
 
 pub(super) type RaftJournal = Journal<Durable, Record, 4>;
 
@@ -85,7 +85,7 @@ impl Raft {
         self.log.last().max(self.lost)
     }
 
-    fn promise(&self) -> Promise {
+    fn promise(&self) -> HardState {
         let Position { term, index } = self.last_known();
         [self.term, self.kept_vote().map_or(0, |vote| u64::from(vote.0) + 1), term, index]
     }

@@ -5,9 +5,10 @@ use alloc::boxed::Box;
 use super::log::Position;
 use super::replication::Leadership;
 use super::{
-    Cx, DEPOSED, ELECTED, LEADER_HEARD, LOST_ENTRIES, Message, OLD_TERM, OUTDATED_LOG, REFUSED_VOTE, Raft, Role, Timer,
+    Cx, DEPOSED, ELECTED, LEADER_HEARD, LOST_ENTRIES, Message, OLD_TERM, OUTDATED_LOG, REFUSED_VOTE, Raft, RaftRole,
+    Timer,
 };
-use crate::consensus::{Command, ReadMode};
+use crate::consensus::{LogCommand, ReadMode};
 use crate::process::NodeId;
 use crate::quorum::Votes;
 use crate::time::{Instant, Span};
@@ -43,7 +44,7 @@ impl Raft {
             self.keep_vote(cx);
         }
         self.leader = leader;
-        if let Role::Leader(leadership) = core::mem::replace(&mut self.role, Role::Follower) {
+        if let RaftRole::Leader(leadership) = core::mem::replace(&mut self.role, RaftRole::Follower) {
             cx.mark(DEPOSED, self.term);
             cx.cancel_timer(Timer::Heartbeat);
             for read in leadership.reads {
@@ -73,7 +74,7 @@ impl Raft {
 
     pub(super) fn on_election_timeout(&mut self, cx: &mut Cx<'_>) {
         let members = self.members().clone();
-        if let Role::Leader(leadership) = &mut self.role {
+        if let RaftRole::Leader(leadership) = &mut self.role {
             // A leader without contact to a majority can commit nothing, and clients should not wait for it. Thesis,
             // section 6.2.
             if leadership.take_responsive(&members) < members.majority() {
@@ -108,7 +109,7 @@ impl Raft {
     fn ask_for_pre_votes(&mut self, cx: &mut Cx<'_>) {
         let votes = self.own_vote();
         let count = votes.count();
-        self.role = Role::PreCandidate(votes);
+        self.role = RaftRole::PreCandidate(votes);
         if count >= self.majority() {
             self.start_election(cx);
             return;
@@ -146,7 +147,7 @@ impl Raft {
     pub(super) fn on_pre_vote_reply(&mut self, from: NodeId, term: u64, granted: bool, cx: &mut Cx<'_>) {
         let needed = self.majority();
         let is_next = granted && term == self.term.saturating_add(1) && self.members().has(from);
-        if let Role::PreCandidate(votes) = &mut self.role
+        if let RaftRole::PreCandidate(votes) = &mut self.role
             && is_next
             && votes.add(from) >= needed
         {
@@ -164,7 +165,7 @@ impl Raft {
         self.await_leader(cx);
         let votes = self.own_vote();
         let count = votes.count();
-        self.role = Role::Candidate(votes);
+        self.role = RaftRole::Candidate(votes);
         if count >= self.majority() {
             self.become_leader(cx);
             return;
@@ -216,7 +217,7 @@ impl Raft {
     pub(super) fn on_vote_reply(&mut self, from: NodeId, term: u64, granted: bool, cx: &mut Cx<'_>) {
         let needed = self.majority();
         let is_now = granted && term == self.term && self.members().has(from);
-        if let Role::Candidate(votes) = &mut self.role
+        if let RaftRole::Candidate(votes) = &mut self.role
             && is_now
             && votes.add(from) >= needed
         {
@@ -228,10 +229,10 @@ impl Raft {
     fn become_leader(&mut self, cx: &mut Cx<'_>) {
         cx.mark(ELECTED, self.term);
         let last = self.log.last().index;
-        self.role = Role::Leader(Box::new(Leadership::new(self.me, self.peers(), last, cx.now())));
+        self.role = RaftRole::Leader(Box::new(Leadership::new(self.me, self.peers(), last, cx.now())));
         self.leader = Some(cx.me());
         cx.set_timer(Timer::Election, self.options.election_timeout);
-        self.append(Command::Noop, cx);
+        self.append(LogCommand::Noop, cx);
         self.advance_commit(cx);
         self.on_heartbeat(cx);
         self.change_members(cx);

@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
-use crate::consensus::{Command, Members};
+use crate::consensus::{LogCommand, Members};
 use crate::shared::Shared;
 
 /// An index in a log, with the term of the entry there. To find the more up-to-date of two logs, compare their last
@@ -24,7 +24,7 @@ pub struct Entry {
     /// The term of the leader that created the entry.
     pub term: u64,
     /// The command.
-    pub command: Command,
+    pub command: LogCommand,
 }
 
 /// A log: the entries after a snapshot.
@@ -53,7 +53,7 @@ impl Log {
 
     /// Finds the membership changes again, after the log was read from disk.
     pub(super) fn find_changes(&mut self) {
-        let changes = self.iter().filter(|(_, entry)| matches!(entry.command, Command::Members(_)));
+        let changes = self.iter().filter(|(_, entry)| matches!(entry.command, LogCommand::Members(_)));
         self.changes = changes.map(|(index, _)| index).collect();
     }
 
@@ -65,7 +65,7 @@ impl Log {
     /// Returns the membership changes after the snapshot with their indices, newest first.
     pub fn changes(&self) -> impl DoubleEndedIterator<Item = (u64, &Members)> {
         self.changes.iter().rev().filter_map(|index| match &self.get(*index)?.command {
-            Command::Members(members) => Some((*index, members)),
+            LogCommand::Members(members) => Some((*index, members)),
             _ => None,
         })
     }
@@ -159,7 +159,7 @@ impl Log {
                 self.changes.to_mut().retain(|change| *change <= index);
             }
             for (index, entry) in (index.saturating_add(1)..).zip(entries) {
-                if matches!(entry.command, Command::Members(_)) {
+                if matches!(entry.command, LogCommand::Members(_)) {
                     self.changes.to_mut().push(index);
                 }
             }
@@ -194,7 +194,7 @@ mod tests {
     use crate::process::NodeId;
 
     fn log(base: (u64, u64), terms: &[u64]) -> Log {
-        let entries = terms.iter().map(|&term| Entry { term, command: Command::Noop }).collect();
+        let entries = terms.iter().map(|&term| Entry { term, command: LogCommand::Noop }).collect();
         Log::new(Position { term: base.0, index: base.1 }, Members::default(), entries)
     }
 
@@ -214,7 +214,7 @@ mod tests {
     #[test]
     fn membership_follows_appends_rollbacks_and_compaction() {
         let members = |view| Members::new(view, (0..view).map(NodeId));
-        let change = |view| Entry { term: 1, command: Command::Members(members(view)) };
+        let change = |view| Entry { term: 1, command: LogCommand::Members(members(view)) };
         let mut log = Log::new(Position::default(), members(1), [change(2), change(3)].into());
         assert_eq!((log.members(), log.members_at()), (&members(3), 2));
         log.replace_after(1, &[]);
@@ -233,7 +233,7 @@ mod tests {
     #[test]
     fn replaces_entries_after_an_index() {
         let mut log = log((1, 2), &[1, 3, 3]);
-        log.replace_after(3, &[Entry { term: 4, command: Command::Noop }]);
+        log.replace_after(3, &[Entry { term: 4, command: LogCommand::Noop }]);
         assert_eq!(log.last(), Position { term: 4, index: 4 });
         log.replace_after(1, &[]);
         assert_eq!(log.last().index, 4, "entries in the snapshot can't be deleted");

@@ -2,9 +2,9 @@
 
 use alloc::vec::Vec;
 
-use super::replication::Progress;
-use super::{CATCHES_UP, Cx, JOINS, LEAVES, RETIRED, Raft, Role, Timer};
-use crate::consensus::{Command, Members};
+use super::replication::FollowerProgress;
+use super::{CATCHES_UP, Cx, JOINS, LEAVES, RETIRED, Raft, RaftRole, Timer};
+use crate::consensus::{LogCommand, Members};
 use crate::process::NodeId;
 use crate::routing::view::View;
 use crate::sorted;
@@ -37,7 +37,7 @@ impl Raft {
     pub fn ask_for(&mut self, view: &View, cx: &mut Cx<'_>) {
         if self.asked.as_ref().is_none_or(|asked| asked.view < view.epoch) {
             self.asked = Some(Members::new(view.epoch, view.nodes()));
-            if let Role::Leader(leadership) = &mut self.role {
+            if let RaftRole::Leader(leadership) = &mut self.role {
                 leadership.removal_round = None;
             }
             self.change_members(cx);
@@ -68,10 +68,10 @@ impl Raft {
         }
         let next = if rules.one_change_at_a_time { self.next_members(&members, &asked, cx) } else { Some(asked) };
         if let Some(next) = next.filter(|next| next.servers != members.servers) {
-            if let Role::Leader(leadership) = &mut self.role {
+            if let RaftRole::Leader(leadership) = &mut self.role {
                 leadership.removal_round = None;
             }
-            self.append(Command::Members(next), cx);
+            self.append(LogCommand::Members(next), cx);
             self.advance_commit(cx);
             self.replicate(cx);
         }
@@ -84,7 +84,7 @@ impl Raft {
     /// A new server that does not reply blocks nothing: the others can leave without it, as long as a majority of the
     /// requested members are members already.
     fn next_members(&mut self, members: &Members, asked: &Members, cx: &mut Cx<'_>) -> Option<Members> {
-        let Role::Leader(leadership) = &self.role else { return None };
+        let RaftRole::Leader(leadership) = &self.role else { return None };
         let (now, timeout) = (cx.now(), self.options.election_timeout);
         let is_silent = |server: &NodeId| leadership.is_silent(*server, now, timeout);
         let joining = || asked.servers.iter().copied().filter(|server| !members.has(*server));
@@ -112,11 +112,11 @@ impl Raft {
             Some(round) => round,
             None => {
                 self.begin_round(cx);
-                let Role::Leader(leadership) = &mut self.role else { return None };
+                let RaftRole::Leader(leadership) = &mut self.role else { return None };
                 *leadership.removal_round.insert(leadership.round)
             }
         };
-        let Role::Leader(leadership) = &self.role else { return None };
+        let RaftRole::Leader(leadership) = &self.role else { return None };
         leaving.into_iter().map(without).find(|next| leadership.confirmed_round(next) >= round)
     }
 
@@ -124,8 +124,8 @@ impl Raft {
     fn add_learners(&mut self, asked: &Members, cx: &mut Cx<'_>) {
         let (me, last) = (self.me, self.log.last().index);
         for server in asked.servers.iter().copied().filter(|server| *server != me) {
-            let Role::Leader(leadership) = &mut self.role else { return };
-            if leadership.start_replicating(server, Progress::of_learner(last, cx.now())) {
+            let RaftRole::Leader(leadership) = &mut self.role else { return };
+            if leadership.start_replicating(server, FollowerProgress::of_learner(last, cx.now())) {
                 cx.mark(JOINS, u64::from(server.0) + 1);
                 self.send_entries(server, cx);
             }
@@ -135,13 +135,13 @@ impl Raft {
     /// Stops replicating to removed servers, after one last message that tells them. If it is lost, a removed server
     /// may request votes, which the members ignore.
     fn remove_servers(&mut self, members: &Members, asked: &Members, cx: &mut Cx<'_>) {
-        let Role::Leader(leadership) = &self.role else { return };
+        let RaftRole::Leader(leadership) = &self.role else { return };
         let is_gone = |server: &NodeId| !members.has(*server) && !asked.has(*server);
         let gone: Vec<NodeId> = leadership.followers().filter(is_gone).collect();
         for server in gone {
             cx.mark(LEAVES, u64::from(server.0) + 1);
             self.send_entries(server, cx);
-            if let Role::Leader(leadership) = &mut self.role {
+            if let RaftRole::Leader(leadership) = &mut self.role {
                 leadership.stop_replicating(server);
             }
         }
@@ -159,7 +159,7 @@ impl Raft {
     pub(super) fn retire(&mut self, cx: &mut Cx<'_>) {
         cx.mark(RETIRED, u64::from(self.members().view));
         self.leader = None;
-        self.role = Role::Follower;
+        self.role = RaftRole::Follower;
         cx.cancel_timer(Timer::Election);
     }
 
@@ -167,7 +167,7 @@ impl Raft {
     /// everything that was in the log. Otherwise it must next receive what was added meanwhile.
     pub(super) fn note_catching_up(&mut self, server: NodeId, cx: &mut Cx<'_>) {
         let (last, timeout) = (self.log.last().index, self.options.election_timeout);
-        let Role::Leader(leadership) = &mut self.role else { return };
+        let RaftRole::Leader(leadership) = &mut self.role else { return };
         if leadership.note_catching_up(server, last, cx.now(), timeout) {
             cx.mark(CATCHES_UP, u64::from(server.0) + 1);
         }

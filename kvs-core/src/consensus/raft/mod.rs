@@ -189,7 +189,7 @@ use alloc::vec::Vec;
 use serde::Serialize;
 
 use self::durable::RaftJournal;
-use self::reads::Waiting;
+use self::reads::WaitingRead;
 use self::replication::Leadership;
 use super::{Members, ProtocolStatus, ReplicaContext, Slot, SlotState};
 use crate::process::{Event, Mark, NodeId, Protocol};
@@ -241,7 +241,7 @@ pub const RETIRED: Mark = Mark("was removed from the cluster");
 
 /// A server's current role.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-enum Role {
+enum RaftRole {
     /// Replicates the leader's log.
     Follower,
     /// Collects pre-votes.
@@ -280,7 +280,7 @@ pub struct Raft {
     heard_at: Option<Instant>,
     /// The members that an administrator requested last.
     asked: Option<Members>,
-    role: Role,
+    role: RaftRole,
     #[serde(skip)]
     journal: RaftJournal,
 }
@@ -309,7 +309,7 @@ impl Raft {
             leader: None,
             heard_at: None,
             asked: None,
-            role: Role::Follower,
+            role: RaftRole::Follower,
             journal: RaftJournal::default(),
         }
     }
@@ -394,19 +394,19 @@ impl Raft {
 
     /// Whether the server leads, as far as it knows.
     pub fn leads(&self) -> bool {
-        matches!(self.role, Role::Leader(_))
+        matches!(self.role, RaftRole::Leader(_))
     }
 
     /// Whether the server collects votes to become leader.
     pub fn is_candidate(&self) -> bool {
-        matches!(self.role, Role::Candidate(_))
+        matches!(self.role, RaftRole::Candidate(_))
     }
 
     /// Returns, if this server leads, the index up to which each follower is known to store the log.
     pub fn matched(&self) -> impl Iterator<Item = (NodeId, u64)> + '_ {
         let leadership = match &self.role {
-            Role::Leader(leadership) => Some(leadership),
-            Role::Follower | Role::PreCandidate(_) | Role::Candidate(_) => None,
+            RaftRole::Leader(leadership) => Some(leadership),
+            RaftRole::Follower | RaftRole::PreCandidate(_) | RaftRole::Candidate(_) => None,
         };
         leadership.into_iter().flat_map(|leadership| leadership.matched())
     }
@@ -424,12 +424,12 @@ impl Raft {
     /// Returns a summary of the server's state for display.
     pub fn protocol_status(&self) -> ProtocolStatus {
         let role = match &self.role {
-            Role::Follower if !self.may_start_election() && self.leader.is_none() => ProtocolStatus::NO_MEMBER,
-            Role::Follower if !self.may_start_election() => ProtocolStatus::LEARNER,
-            Role::Follower => "follower",
-            Role::PreCandidate(_) => "pre-candidate",
-            Role::Candidate(_) => "candidate",
-            Role::Leader(_) => "leader",
+            RaftRole::Follower if !self.may_start_election() && self.leader.is_none() => ProtocolStatus::NO_MEMBER,
+            RaftRole::Follower if !self.may_start_election() => ProtocolStatus::LEARNER,
+            RaftRole::Follower => "follower",
+            RaftRole::PreCandidate(_) => "pre-candidate",
+            RaftRole::Candidate(_) => "candidate",
+            RaftRole::Leader(_) => "leader",
         };
         let state = |index| match index {
             _ if index <= self.applied => SlotState::Applied,
@@ -444,8 +444,10 @@ impl Raft {
         };
         let slots = self.log.iter().rev().take(ProtocolStatus::SLOTS_MAX).rev().map(slot).collect();
         let votes = match &self.role {
-            Role::PreCandidate(votes) | Role::Candidate(votes) => Some((votes.count(), self.members().majority())),
-            Role::Follower | Role::Leader(_) => None,
+            RaftRole::PreCandidate(votes) | RaftRole::Candidate(votes) => {
+                Some((votes.count(), self.members().majority()))
+            }
+            RaftRole::Follower | RaftRole::Leader(_) => None,
         };
         let longest = self.options.election_timeout.saturating_mul(2);
         let patience = (!self.leads() && self.may_start_election()).then(|| (Timer::Election.into(), longest));

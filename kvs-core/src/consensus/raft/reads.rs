@@ -4,14 +4,14 @@ use alloc::sync::Arc;
 
 use serde::Serialize;
 
-use super::{ALREADY_THERE, Cx, READ_WAITS, Raft, Role};
-use crate::consensus::{Command, ReadMode};
+use super::{ALREADY_THERE, Cx, READ_WAITS, Raft, RaftRole};
+use crate::consensus::{LogCommand, ReadMode};
 use crate::request::Request;
 use crate::time::Instant;
 
 /// A read that waits until a majority has answered a heartbeat round.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub(super) struct Waiting {
+pub(super) struct WaitingRead {
     pub(super) request: Arc<Request>,
     pub(super) round: u64,
 }
@@ -34,7 +34,7 @@ impl Raft {
             // Drops a retry. If each retry were appended, slow replies would cause retries that slow down all replies.
             _ if self.is_in_log(request) => cx.mark(ALREADY_THERE, u64::from(request.id.sequence)),
             _ => {
-                self.append(Command::Op(request.clone()), cx);
+                self.append(LogCommand::Op(request.clone()), cx);
                 self.advance_commit(cx);
                 self.replicate(cx);
             }
@@ -56,7 +56,7 @@ impl Raft {
     /// Whether a majority has answered a round so recently that no other server can have been elected. `now` is this
     /// server's monotonic clock.
     pub fn has_lease(&self, now: Instant) -> bool {
-        let Role::Leader(leadership) = &self.role else { return false };
+        let RaftRole::Leader(leadership) = &self.role else { return false };
         let confirmed = leadership.confirmed_round(self.members());
         let began = match self.options.rules.lease_from_request {
             true => leadership.rounds.iter().find(|(round, _)| *round == confirmed).map(|(_, began)| *began),
@@ -69,14 +69,14 @@ impl Raft {
     /// arrive during a round wait for the next one.
     fn await_round(&mut self, request: &Arc<Request>, cx: &mut Cx<'_>) {
         let members = self.members().clone();
-        let Role::Leader(leadership) = &mut self.role else { return };
+        let RaftRole::Leader(leadership) = &mut self.role else { return };
         cx.mark(READ_WAITS, u64::from(request.id.sequence));
         let is_round_open = leadership.confirmed_round(&members) < leadership.round;
         let joins = is_round_open && !self.options.rules.reads_start_round;
         let round = leadership.round + u64::from(!joins);
         // A retry keeps its original round. Otherwise a client that retries often would never get a reply.
         if leadership.reads.iter().all(|read| read.request.id != request.id) {
-            leadership.reads.push(Waiting { request: request.clone(), round });
+            leadership.reads.push(WaitingRead { request: request.clone(), round });
         }
         if !is_round_open {
             self.begin_round(cx);
@@ -88,7 +88,7 @@ impl Raft {
     /// nothing else to wait for.
     pub(super) fn serve_reads(&mut self, cx: &mut Cx<'_>) {
         let (members, knows_commit) = (self.members().clone(), self.knows_commit());
-        let Role::Leader(leadership) = &mut self.role else { return };
+        let RaftRole::Leader(leadership) = &mut self.role else { return };
         let confirmed = leadership.confirmed_round(&members);
         leadership.reads.retain(|read| {
             let is_confirmed = knows_commit && read.round <= confirmed;

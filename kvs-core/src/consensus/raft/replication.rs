@@ -8,9 +8,10 @@ use serde::Serialize;
 
 use super::log::{Entry, Log, Position};
 use super::{
-    Appended, Cx, INSTALLED, MISSING, Message, NOT_YET_COMMITTED, OLD_TERM, OVERWRITTEN, Raft, Role, Timer, Waiting,
+    Appended, Cx, INSTALLED, MISSING, Message, NOT_YET_COMMITTED, OLD_TERM, OVERWRITTEN, Raft, RaftRole, Timer,
+    WaitingRead,
 };
-use crate::consensus::{Command, Members};
+use crate::consensus::{LogCommand, Members};
 use crate::process::NodeId;
 use crate::quorum::Votes;
 use crate::sorted::SortedMap;
@@ -19,7 +20,7 @@ use crate::time::{Instant, Span};
 
 /// A leader's knowledge of one follower. Figure 2, "volatile state on leaders".
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-pub(super) struct Progress {
+pub(super) struct FollowerProgress {
     /// The index of the next entry to send.
     next: u64,
     /// The last index that the follower is known to store.
@@ -41,7 +42,7 @@ struct CatchingUp {
     since: Instant,
 }
 
-impl Progress {
+impl FollowerProgress {
     /// Progress of a follower whose log is unknown. The leader first tries to send what follows `last`.
     fn new(last: u64, now: Instant) -> Self {
         Self { next: last + 1, matched: 0, under_way: None, round: 0, heard_at: now, catching_up: None }
@@ -58,7 +59,7 @@ impl Progress {
 pub(super) struct Leadership {
     me: NodeId,
     /// The other members, and the learners.
-    followers: SortedMap<NodeId, Progress>,
+    followers: SortedMap<NodeId, FollowerProgress>,
     /// The servers that have replied since the last election timeout.
     heard: Votes,
     /// The number of the latest heartbeat round.
@@ -68,14 +69,14 @@ pub(super) struct Leadership {
     /// The last confirmed round, and when it was confirmed.
     pub(super) confirmed: (u64, Instant),
     /// Reads that wait for a round.
-    pub(super) reads: Vec<Waiting>,
+    pub(super) reads: Vec<WaitingRead>,
     /// Before a live server is removed: the round that a majority of the remaining members must answer first.
     pub(super) removal_round: Option<u64>,
 }
 
 impl Leadership {
     pub(super) fn new(me: NodeId, followers: impl Iterator<Item = NodeId>, last: u64, now: Instant) -> Self {
-        let progress = Progress::new(last, now);
+        let progress = FollowerProgress::new(last, now);
         let mut heard = Votes::default();
         heard.add(me);
         Self {
@@ -100,7 +101,7 @@ impl Leadership {
 
     /// Returns the greatest number that a majority of the members has reached. The leader itself has reached `mine`; it
     /// counts only if it is a member.
-    fn reached(&self, members: &Members, mine: u64, of: impl Fn(&Progress) -> u64) -> u64 {
+    fn reached(&self, members: &Members, mine: u64, of: impl Fn(&FollowerProgress) -> u64) -> u64 {
         let number =
             |server: &NodeId| if *server == self.me { mine } else { self.followers.get(server).map_or(0, &of) };
         let mut numbers: Vec<u64> = members.servers.iter().map(number).collect();
@@ -134,7 +135,7 @@ impl Leadership {
     }
 
     /// Starts to replicate to a server. Returns false if the leader already does.
-    pub(super) fn start_replicating(&mut self, server: NodeId, progress: Progress) -> bool {
+    pub(super) fn start_replicating(&mut self, server: NodeId, progress: FollowerProgress) -> bool {
         let is_new = !self.followers.contains_key(&server);
         self.followers.entry(server).or_insert(progress);
         is_new
@@ -171,7 +172,7 @@ impl Leadership {
 
 impl Raft {
     /// Appends a command to the leader's own log.
-    pub(super) fn append(&mut self, command: Command, cx: &mut Cx<'_>) {
+    pub(super) fn append(&mut self, command: LogCommand, cx: &mut Cx<'_>) {
         let entry = Entry { term: self.term, command };
         self.replace_after(self.log.last().index, &[entry], cx);
     }
@@ -187,7 +188,7 @@ impl Raft {
     /// Starts a heartbeat round. A reply to it proves that the follower still followed this leader after now.
     pub(super) fn begin_round(&mut self, cx: &mut Cx<'_>) {
         let members = self.members().clone();
-        let Role::Leader(leadership) = &mut self.role else { return };
+        let RaftRole::Leader(leadership) = &mut self.role else { return };
         leadership.round += 1;
         leadership.rounds.push_back((leadership.round, cx.now()));
         let confirmed = leadership.confirmed_round(&members);
@@ -202,7 +203,7 @@ impl Raft {
 
     /// Sends new entries to every follower that lacks some and has nothing in flight.
     pub(super) fn replicate(&mut self, cx: &mut Cx<'_>) {
-        let Role::Leader(leadership) = &self.role else { return };
+        let RaftRole::Leader(leadership) = &self.role else { return };
         let followers: Vec<NodeId> = leadership.followers().collect();
         for follower in followers {
             self.send_new_entries(follower, cx);
@@ -210,16 +211,16 @@ impl Raft {
     }
 
     fn send_new_entries(&mut self, to: NodeId, cx: &mut Cx<'_>) {
-        let Role::Leader(leadership) = &self.role else { return };
+        let RaftRole::Leader(leadership) = &self.role else { return };
         let last = self.log.last().index;
-        let is_due = |follower: &Progress| follower.under_way.is_none() && follower.next <= last;
+        let is_due = |follower: &FollowerProgress| follower.under_way.is_none() && follower.next <= last;
         if leadership.followers.get(&to).is_some_and(is_due) {
             self.send_entries(to, cx);
         }
     }
 
     pub(super) fn send_entries(&mut self, to: NodeId, cx: &mut Cx<'_>) {
-        let Role::Leader(leadership) = &mut self.role else { return };
+        let RaftRole::Leader(leadership) = &mut self.role else { return };
         let round = leadership.round;
         let Some(follower) = leadership.followers.get_mut(&to) else { return };
         let before = follower.next.saturating_sub(1);
@@ -318,7 +319,7 @@ impl Raft {
 
     pub(super) fn on_append_reply(&mut self, from: NodeId, term: u64, round: u64, result: Appended, cx: &mut Cx<'_>) {
         let last = self.log.last().index;
-        let Role::Leader(leadership) = &mut self.role else { return };
+        let RaftRole::Leader(leadership) = &mut self.role else { return };
         if term < self.term && self.options.rules.replies_by_term {
             cx.mark(OLD_TERM, term);
             return;
@@ -359,7 +360,7 @@ impl Raft {
     /// currentTerm: set commitIndex = N." The leader's own log counts too, because the leader writes entries to its
     /// disk before it sends them.
     pub(super) fn advance_commit(&mut self, cx: &mut Cx<'_>) {
-        let Role::Leader(leadership) = &self.role else { return };
+        let RaftRole::Leader(leadership) = &self.role else { return };
         let reached = leadership.reached(self.members(), self.log.last().index, |follower| follower.matched);
         if reached <= self.commit {
             return;

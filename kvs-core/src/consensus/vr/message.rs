@@ -7,7 +7,7 @@ use strum::{IntoStaticStr, VariantArray, VariantNames};
 use crate::request::{Request, Write};
 
 /// A log, or a part of one.
-pub type Entries = Arc<[Arc<Request>]>;
+pub type LogEntries = Arc<[Arc<Request>]>;
 
 /// A message between replicas. Names and fields are those of the report, except that the sender is not a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr, VariantNames)]
@@ -49,7 +49,7 @@ pub enum Message {
         /// The op-number after which `log` starts. The sender has executed everything before.
         after: u64,
         /// The rest of the sender's log.
-        log: Entries,
+        log: LogEntries,
         /// The last view in which the sender's status was normal.
         last_normal: u32,
         /// The sender's commit-number.
@@ -62,7 +62,7 @@ pub enum Message {
         /// The op-number after which `log` starts. The sender has executed everything before.
         after: u64,
         /// The rest of the primary's log.
-        log: Entries,
+        log: LogEntries,
         /// The primary's commit-number.
         commit: u64,
     },
@@ -80,7 +80,7 @@ pub enum Message {
         /// The nonce of the `Recovery` message.
         nonce: u32,
         /// The log and the commit-number; only from the primary.
-        state: Option<(Entries, u64)>,
+        state: Option<(LogEntries, u64)>,
     },
     /// Asks for the log of a view after an op-number. Section 5.2.
     GetState {
@@ -96,7 +96,7 @@ pub enum Message {
         /// The op-number after which `log` starts.
         after: u64,
         /// The rest of the log.
-        log: Entries,
+        log: LogEntries,
         /// The commit-number.
         commit: u64,
     },

@@ -76,8 +76,8 @@ use alloc::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use self::normal::Acknowledged;
-use self::recovery::Asked;
-use self::view_change::{Change, Offer};
+use self::recovery::RecoveryProgress;
+use self::view_change::{Offer, ViewChangeProgress};
 use super::{ProtocolStatus, ReplicaContext, Slot, SlotState};
 use crate::process::{Event, Mark, NodeId, Protocol};
 use crate::quorum::majority;
@@ -86,7 +86,7 @@ use crate::shared::Shared;
 use crate::storage::journal::Journal;
 use crate::time::Span;
 
-pub use message::{Entries, Message, Timer};
+pub use message::{LogEntries, Message, Timer};
 pub use options::{Rules, VrOptions};
 
 /// A replica starts a view change: it heard no heartbeat, or another replica asked for a later view.
@@ -119,9 +119,9 @@ enum Status {
     /// The replica is primary or backup of its view. A primary knows how much of the log each backup has.
     Normal(Acknowledged),
     /// The replica takes part in a view change.
-    ViewChange(Change),
+    ViewChange(ViewChangeProgress),
     /// The replica has lost its state and asks the others for it.
-    Recovering(Asked),
+    Recovering(RecoveryProgress),
 }
 
 /// The state on disk.

@@ -3,10 +3,10 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use super::recovery::Asked;
-use super::view_change::Change;
+use super::recovery::RecoveryProgress;
+use super::view_change::ViewChangeProgress;
 use super::{ALREADY_THERE, BEHIND, Cx, DOUBLINGS_MAX, ENTERED, GAP, Message, OLD_VIEW, Status, Vr};
-use crate::consensus::Command;
+use crate::consensus::LogCommand;
 use crate::process::NodeId;
 use crate::request::Request;
 use crate::sorted::SortedMap;
@@ -123,7 +123,7 @@ impl Vr {
         let upto = commit.min(self.last_op());
         while self.commit < upto {
             let Some(request) = self.after(self.commit).first() else { return };
-            cx.execute(&Command::Op(request.clone()));
+            cx.execute(&LogCommand::Op(request.clone()));
             self.commit += 1;
         }
     }
@@ -149,7 +149,9 @@ impl Vr {
             Status::ViewChange(change) => self.resend_change(change, cx),
             Status::Recovering(_) => self.ask_to_recover(cx),
         }
-        if let Status::ViewChange(Change { resent, .. }) | Status::Recovering(Asked { resent, .. }) = &mut self.status {
+        if let Status::ViewChange(ViewChangeProgress { resent, .. })
+        | Status::Recovering(RecoveryProgress { resent, .. }) = &mut self.status
+        {
             *resent = (*resent + 1).min(DOUBLINGS_MAX);
         }
         self.set_resend_timer(cx);

@@ -2,16 +2,16 @@
 
 use serde::Serialize;
 
-use super::{Cx, Durable, Entries, Message, RECOVERED, RECOVERING, Status, Vr};
+use super::{Cx, Durable, LogEntries, Message, RECOVERED, RECOVERING, Status, Vr};
 use crate::process::NodeId;
 use crate::sorted::SortedMap;
 
 /// The content of a `RecoveryResponse`: the sender's view and, from a primary, its log and commit-number.
-type Told = (u32, Option<(Entries, u64)>);
+type Told = (u32, Option<(LogEntries, u64)>);
 
 /// The state of a recovery.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-pub(super) struct Asked {
+pub(super) struct RecoveryProgress {
     /// The number that identifies the crash. Replies with an older nonce are ignored.
     nonce: u32,
     answers: SortedMap<NodeId, Told>,
@@ -41,7 +41,7 @@ impl Vr {
         }
         let nonce = cx.incarnation();
         cx.mark(RECOVERING, u64::from(nonce));
-        self.status = Status::Recovering(Asked { nonce, ..Asked::default() });
+        self.status = Status::Recovering(RecoveryProgress { nonce, ..RecoveryProgress::default() });
         self.ask_to_recover(cx);
         self.set_resend_timer(cx);
     }
@@ -75,7 +75,7 @@ impl Vr {
         from: NodeId,
         view: u32,
         nonce: u32,
-        state: Option<(Entries, u64)>,
+        state: Option<(LogEntries, u64)>,
         cx: &mut Cx<'_>,
     ) {
         let needed = self.quorum() as usize;

@@ -63,7 +63,7 @@ impl Bench {
 }
 
 /// Creates requests with these sequence numbers.
-fn entries(numbers: &[u32]) -> Entries {
+fn entries(numbers: &[u32]) -> LogEntries {
     numbers.iter().map(|number| request(*number, put())).collect()
 }
 

@@ -4,7 +4,7 @@ use alloc::sync::Arc;
 
 use serde::Serialize;
 
-use super::{BEHIND, CALLED, Cx, DOUBLINGS_MAX, ENTERED, Entries, Message, STARTED, Status, TOO_FAR_BEHIND, Vr};
+use super::{BEHIND, CALLED, Cx, DOUBLINGS_MAX, ENTERED, LogEntries, Message, STARTED, Status, TOO_FAR_BEHIND, Vr};
 use crate::process::NodeId;
 use crate::quorum::Votes;
 use crate::request::Request;
@@ -15,7 +15,7 @@ use crate::sorted::SortedMap;
 pub(super) struct Offer {
     pub(super) last_normal: u32,
     pub(super) after: u64,
-    pub(super) log: Entries,
+    pub(super) log: LogEntries,
     pub(super) commit: u64,
 }
 
@@ -28,7 +28,7 @@ impl Offer {
 
 /// The progress of a view change.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-pub(super) struct Change {
+pub(super) struct ViewChangeProgress {
     /// The other replicas that have sent `StartViewChange` for the new view.
     wanted_by: Votes,
     /// Whether this replica has sent its log to the new primary.
@@ -59,7 +59,7 @@ impl Vr {
         cx.mark(CALLED, u64::from(view));
         self.enter_view(view, cx);
         let timeouts = if let Status::ViewChange(change) = &self.status { change.timeouts } else { 0 };
-        self.status = Status::ViewChange(Change { timeouts, ..Change::default() });
+        self.status = Status::ViewChange(ViewChangeProgress { timeouts, ..ViewChangeProgress::default() });
         self.send_to_all(&Message::StartViewChange { view }, cx);
         self.restart_timers(cx);
         self.set_resend_timer(cx);
@@ -67,7 +67,7 @@ impl Vr {
     }
 
     /// Resends the messages of a view change.
-    pub(super) fn resend_change(&self, change: &Change, cx: &mut Cx<'_>) {
+    pub(super) fn resend_change(&self, change: &ViewChangeProgress, cx: &mut Cx<'_>) {
         self.send_to_all(&Message::StartViewChange { view: self.view }, cx);
         let primary = self.primary_of(self.view);
         if change.is_offered && primary != self.me {
@@ -87,7 +87,7 @@ impl Vr {
     }
 
     /// Returns the end of the log, and the op-number after which it starts.
-    fn recent(&self) -> (u64, Entries) {
+    fn recent(&self) -> (u64, LogEntries) {
         let after = self.commit.saturating_sub(self.options.overlap.into());
         (after, self.after(after).into())
     }

@@ -2,7 +2,7 @@
 
 use alloc::vec::Vec;
 
-use super::Life;
+use super::RandomRun;
 use crate::explore::Breach;
 use crate::process::NodeId;
 use crate::server::program::Workload;
@@ -10,7 +10,7 @@ use crate::server::{Call, Traffic};
 use crate::sim::{Input, Links};
 use crate::time::Span;
 
-impl Life<'_> {
+impl RandomRun<'_> {
     /// Begins one run in four with what often reveals a mistake in this task.
     pub(super) fn aim(&mut self) -> Result<(), Breach> {
         let task = &self.hunt.architecture.task;

@@ -2,7 +2,7 @@
 
 use alloc::vec::Vec;
 
-use super::{Life, Workload};
+use super::{RandomRun, RequestMix};
 use crate::choice::{Choose, Probability, Purpose, Stream};
 use crate::op::{KVOperation, KVSOperation, Key, Value};
 use crate::process::NodeId;
@@ -42,7 +42,7 @@ impl Random {
     }
 }
 
-impl Life<'_> {
+impl RandomRun<'_> {
     pub(super) fn draw_links(&mut self) -> LinkOptions {
         let usual = self.hunt.architecture.links;
         let loss = Probability::from_percent(self.random.pick(&[0, 0, 5, 25], 0)).max(usual.loss);
@@ -57,7 +57,7 @@ impl Life<'_> {
     }
 
     fn draw_operation(&mut self) -> Option<KVSOperation> {
-        let Workload { keys, reads_percent, deletes_percent, .. } = self.hunt.workload;
+        let RequestMix { keys, reads_percent, deletes_percent, .. } = self.hunt.workload;
         if !self.hunt.architecture.workload().has_keys() {
             let reads = self.random.percent(reads_percent);
             return self.request(reads);

@@ -82,7 +82,7 @@ impl Faults {
 
 /// The requests of a random run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Workload {
+pub struct RequestMix {
     /// The minimum number of steps in the fault phase, each with at most one request or fault. A run has fewer than twice as many.
     pub moves: u32,
     /// The number of keys.
@@ -95,7 +95,7 @@ pub struct Workload {
     pub named_percent: u32,
 }
 
-impl Default for Workload {
+impl Default for RequestMix {
     fn default() -> Self {
         Self { moves: 40, keys: 2, reads_percent: 40, deletes_percent: 10, named_percent: 50 }
     }
@@ -107,7 +107,7 @@ pub struct Hunt {
     /// The architecture under test.
     pub architecture: Architecture,
     /// The requests.
-    pub workload: Workload,
+    pub workload: RequestMix,
     /// The kinds of fault that may occur.
     pub faults: Faults,
     /// The only guarantee to break, whether or not the store claims it. None to break any guarantee that the store claims.
@@ -144,10 +144,10 @@ impl Hunt {
             };
             // In the same time, short runs find about as many mistakes as long ones. Most of these are in replies to reads.
             let workload =
-                Workload { moves: 10, keys: 1, reads_percent: 60, deletes_percent: 0, ..Workload::default() };
+                RequestMix { moves: 10, keys: 1, reads_percent: 60, deletes_percent: 0, ..RequestMix::default() };
             return Self { architecture, workload, faults, goal: None, watches_inside: false, judges_liveness: true };
         }
-        let workload = Workload::default();
+        let workload = RequestMix::default();
         Self { architecture, workload, faults, goal: None, watches_inside: true, judges_liveness: true }
     }
 
@@ -182,7 +182,7 @@ impl Hunt {
 
     /// Like [`Self::world`], with an observer of the run.
     pub fn world_seen_by(&self, seed: u64, observer: &mut dyn Observer<Node>) -> Option<Finding> {
-        let mut life = Life::new(self, seed, observer);
+        let mut life = RandomRun::new(self, seed, observer);
         let result = life.faults().and_then(|()| life.peace());
         let finding = Finding::new(result.err()?, &life.runner);
         if finding.breach.name() == NO_REPLY {
@@ -198,14 +198,14 @@ impl Hunt {
         let mut calls = finding.recording.inputs().iter().rev().map(|(_, input)| input);
         let call = calls.find(|input| matches!(input, Input::Call { .. }))?;
         let mut observer = ();
-        let mut life = Life::new(self, seed, &mut observer);
+        let mut life = RandomRun::new(self, seed, &mut observer);
         let breach = life.ask_once(call.clone()).err()?;
         (breach.name() == NO_REPLY).then(|| Finding::new(breach, &life.runner))
     }
 }
 
 /// One random run.
-pub struct Life<'a> {
+pub struct RandomRun<'a> {
     hunt: &'a Hunt,
     random: Random,
     /// The kinds of fault in this run.
@@ -224,7 +224,7 @@ pub struct Life<'a> {
     is_partly_announced: bool,
 }
 
-impl<'a> Life<'a> {
+impl<'a> RandomRun<'a> {
     /// Starts the run of a seed.
     pub fn new(hunt: &'a Hunt, seed: u64, observer: &'a mut dyn Observer<Node>) -> Self {
         let mut random = Random::new(seed);
@@ -344,7 +344,7 @@ impl<'a> Life<'a> {
         // Users' programs mostly break when requests overlap.
         if self.random.one_in(3) || self.hunt.architecture.program.is_some() {
             let every = Span::from_ms(u64::from(self.random.pick(&[20_u32, 100, 400], 100)));
-            let Workload { keys, reads_percent, .. } = self.hunt.workload;
+            let RequestMix { keys, reads_percent, .. } = self.hunt.workload;
             self.act(Input::Traffic(Some(Traffic { every, keys: keys.clamp(1, Traffic::KEYS_MAX), reads_percent })))?;
         }
         let moves = self.hunt.workload.moves;

@@ -2,7 +2,7 @@
 
 use alloc::vec::Vec;
 
-use super::Life;
+use super::RandomRun;
 use crate::check::invariants::Violation;
 use crate::check::{SPREADING, catching_up_time, is_stuck, settling_time};
 use crate::choice::Probability;
@@ -31,7 +31,7 @@ fn has_long_timeouts(architecture: &Architecture) -> bool {
     timeout >= architecture.links.latency_max.saturating_mul(ELECTION + AGREEMENT * requests)
 }
 
-impl Life<'_> {
+impl RandomRun<'_> {
     /// Runs the phase without faults: ends all faults, waits until every client is idle and replicas had time to catch up, and checks the
     /// guarantees.
     pub fn peace(&mut self) -> Result<(), Breach> {

@@ -44,14 +44,14 @@ pub struct StressClient {
 
 /// A mistake in a configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Mistake {
+pub struct ConfigError {
     /// The path of the wrong value, such as `clients[0].keys[2]`; empty for the whole file.
     pub path: String,
     /// The error message.
     pub what: String,
 }
 
-impl fmt::Display for Mistake {
+impl fmt::Display for ConfigError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { path, what } = self;
         if path.is_empty() { f.write_str(what) } else { write!(f, "{path}: {what}") }
@@ -67,11 +67,11 @@ const SLEEP_MAX_MS: u64 = 60_000;
 
 impl StressConfig {
     /// Parses a configuration. On error, returns all mistakes in the order of the fields.
-    pub fn parse(text: &str) -> Result<Self, Vec<Mistake>> {
-        let refuse = |error| Vec::from([Mistake { path: String::new(), what: format!("invalid JSON: {error}") }]);
+    pub fn parse(text: &str) -> Result<Self, Vec<ConfigError>> {
+        let refuse = |error| Vec::from([ConfigError { path: String::new(), what: format!("invalid JSON: {error}") }]);
         serde_json::from_str::<Unambiguous>(text).map_err(refuse)?;
         let json: Json = serde_json::from_str(text).map_err(refuse)?;
-        let mut reader = Reader::default();
+        let mut reader = ConfigReader::default();
         let config = reader.config(&json);
         match config {
             Some(config) if reader.mistakes.is_empty() => Ok(config),
@@ -139,13 +139,13 @@ impl<'de> Visitor<'de> for Unambiguous {
 
 /// Reads the parts of a configuration and continues after mistakes.
 #[derive(Default)]
-struct Reader {
-    mistakes: Vec<Mistake>,
+struct ConfigReader {
+    mistakes: Vec<ConfigError>,
 }
 
-impl Reader {
+impl ConfigReader {
     fn wrong<T>(&mut self, path: &str, what: impl Into<String>) -> Option<T> {
-        self.mistakes.push(Mistake { path: path.into(), what: what.into() });
+        self.mistakes.push(ConfigError { path: path.into(), what: what.into() });
         None
     }
 

@@ -6,7 +6,7 @@ mod config;
 use alloc::string::String;
 use alloc::vec::Vec;
 
-pub use config::{Mistake, StressClient, StressConfig};
+pub use config::{ConfigError, StressClient, StressConfig};
 
 use super::{Finding, first_breach_of};
 use crate::check::{Budget, Judge, Proof, Run, Undecided, Verdict};
@@ -69,7 +69,7 @@ impl ClientReport {
 
 /// The results of a run.
 #[derive(Clone, Debug)]
-pub struct Report {
+pub struct StressReport {
     /// The results of each client.
     pub clients: Vec<ClientReport>,
     /// Whether the history, including the final reads, is linearizable.
@@ -82,7 +82,7 @@ pub struct Report {
     pub end: Time,
 }
 
-impl Report {
+impl StressReport {
     /// Returns the run up to the first reply that contradicts the others. None if the history is linearizable.
     pub fn finding(&self) -> Option<Finding> {
         if !self.linearizable.is_broken() {
@@ -99,11 +99,11 @@ pub struct ServerRunner<'a> {
     runner: Runner,
     /// The number of history events that have been counted.
     counted: usize,
-    clients: Vec<Worker>,
+    clients: Vec<ClientState>,
 }
 
 /// The state of one client.
-struct Worker {
+struct ClientState {
     node: NodeId,
     /// When the client starts its next operation; None while one is open.
     next: Option<Time>,
@@ -120,7 +120,7 @@ impl<'a> ServerRunner<'a> {
     fn of(config: &'a StressConfig, architecture: Architecture, seed: u64) -> Self {
         let nodes = architecture.client_ids();
         let runner = Runner::new(Recording::new(architecture, seed), &mut ());
-        let worker = |(node, client): (NodeId, &StressClient)| Worker {
+        let worker = |(node, client): (NodeId, &StressClient)| ClientState {
             node,
             next: Some(Time::ZERO),
             values: 0,
@@ -147,7 +147,7 @@ impl<'a> ServerRunner<'a> {
 
     /// Lets clients work for the configured duration, reads every key, and checks the history. Calls `progress` with the simulated time
     /// about every 100 ms.
-    pub fn run(mut self, mut progress: impl FnMut(Span)) -> Report {
+    pub fn run(mut self, mut progress: impl FnMut(Span)) -> StressReport {
         let end = Time::ZERO + self.config.duration;
         let mut reported = Time::ZERO;
         while self.now() < end {
@@ -164,7 +164,7 @@ impl<'a> ServerRunner<'a> {
         let run = Run::so_far(&self.runner);
         let judgement = Judge::new(run.architecture).judge_only(Guarantee::Linearizability, &run, Budget::PATIENT);
         let linearizable = judgement.map_or(Verdict::Undecided(Undecided::Unknown), |judgement| judgement.verdict);
-        Report {
+        StressReport {
             clients: self.clients.into_iter().map(|client| client.report).collect(),
             linearizable,
             kept,

@@ -26,7 +26,7 @@ impl fmt::Display for Tag {
 
 /// The content of a register.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Entry {
+pub struct Register {
     /// The key.
     pub key: Key,
     /// The value's tag.
@@ -35,7 +35,7 @@ pub struct Entry {
     pub value: Option<Value>,
 }
 
-impl fmt::Display for Entry {
+impl fmt::Display for Register {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.value {
             Some(value) => write!(f, "{} = {value} @{}", self.key, self.tag),
@@ -45,7 +45,7 @@ impl fmt::Display for Entry {
 }
 
 /// Registers in the order of their keys. Those that were never written are left out.
-pub type Entries = Arc<[Entry]>;
+pub type RegisterList = Arc<[Register]>;
 
 /// Identifies one phase of an operation at its coordinator, so that late replies to an earlier phase don't count.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -71,7 +71,7 @@ pub enum Message {
         /// The round of the query.
         round: Round,
         /// The registers.
-        entries: Entries,
+        entries: RegisterList,
     },
     /// Coordinator to replica: store these values, unless there are newer ones.
     Update {
@@ -80,7 +80,7 @@ pub enum Message {
         /// The client's request.
         id: RequestId,
         /// The values.
-        entries: Entries,
+        entries: RegisterList,
     },
     /// The reply to `Update`: the replica has these values or newer ones.
     UpdateAck {

@@ -65,12 +65,12 @@ use crate::op::{KVSOperation, KVSResponse, Kept, Key, Sender, Value};
 use crate::process::{Context, Event, EventOf, Mark, NodeId};
 use crate::request::{Request, Response, Seen};
 use crate::sorted::{SortedMap, SortedSet};
-use crate::storage::Storage;
+use crate::storage::StorageRef;
 use crate::storage::journal::Journal;
 
 use registers::{Record, Registers};
 
-pub use message::{Entries, Entry, Message, Round, Tag, Timer};
+pub use message::{Message, Register, RegisterList, Round, Tag, Timer};
 pub use options::Options;
 
 /// A read has found older copies, so it stores the newest value at a majority.
@@ -100,25 +100,25 @@ pub struct Abd {
     journal: Journal<Registers, Record>,
     // In memory:
     /// By client: the request that this replica coordinates.
-    operations: SortedMap<Sender, Operation>,
+    operations: SortedMap<Sender, QuorumOperation>,
     /// The number of rounds since the last crash.
     rounds: u32,
 }
 
 /// A request in progress.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-struct Operation {
+struct QuorumOperation {
     request: Arc<Request>,
     round: Round,
-    phase: Phase,
+    phase: QuorumPhase,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-enum Phase {
+enum QuorumPhase {
     /// Asks a majority for tags and values. These replicas have replied.
-    Query(SortedMap<NodeId, Entries>),
+    Query(SortedMap<NodeId, RegisterList>),
     /// Stores these values at a majority. These replicas have acknowledged them.
-    Update(Entries, SortedSet<NodeId>),
+    Update(RegisterList, SortedSet<NodeId>),
 }
 
 impl ServerProgram for Abd {
@@ -145,8 +145,8 @@ impl ServerProgram for Abd {
         }
     }
 
-    fn storage(&self) -> Storage<'_> {
-        Storage::Core(self.registers.values())
+    fn storage(&self) -> StorageRef<'_> {
+        StorageRef::Core(self.registers.values())
     }
 
     fn held(&self) -> Vec<String> {
@@ -204,7 +204,7 @@ impl Abd {
     }
 
     /// Stores the values whose tags are newer.
-    fn store(&mut self, entries: &[Entry], cx: &mut Context<'_, Node>) {
+    fn store(&mut self, entries: &[Register], cx: &mut Context<'_, Node>) {
         for entry in entries {
             match self.tags().get(&entry.key) {
                 Some(tag) if *tag > entry.tag => cx.mark(HAS_NEWER, tag.number),
@@ -243,13 +243,15 @@ impl Abd {
 
     /// Starts the first phase: asks for the newest tags and values.
     fn query(&mut self, request: &Arc<Request>, cx: &mut Context<'_, Node>) {
-        let round = self.start(request, Phase::Query(SortedMap::new()), cx);
+        let round = self.start(request, QuorumPhase::Query(SortedMap::new()), cx);
         self.on_query_reply(self.me, round, self.registers.entries(requested_keys(&request.op).as_deref()), cx);
     }
 
-    fn on_query_reply(&mut self, from: NodeId, round: Round, entries: Entries, cx: &mut Context<'_, Node>) {
+    fn on_query_reply(&mut self, from: NodeId, round: Round, entries: RegisterList, cx: &mut Context<'_, Node>) {
         let (to_read, to_write) = self.quorums();
-        let Some(Operation { request, phase: Phase::Query(replies), .. }) = self.in_round(round) else { return };
+        let Some(QuorumOperation { request, phase: QuorumPhase::Query(replies), .. }) = self.in_round(round) else {
+            return;
+        };
         replies.insert(from, entries);
         if replies.len() < to_read {
             return;
@@ -284,15 +286,16 @@ impl Abd {
     }
 
     /// Starts the second phase: stores values at a majority.
-    fn update(&mut self, request: &Arc<Request>, entries: Entries, cx: &mut Context<'_, Node>) {
+    fn update(&mut self, request: &Arc<Request>, entries: RegisterList, cx: &mut Context<'_, Node>) {
         self.store(&entries, cx);
-        let round = self.start(request, Phase::Update(entries, SortedSet::new()), cx);
+        let round = self.start(request, QuorumPhase::Update(entries, SortedSet::new()), cx);
         self.on_update_ack(self.me, round, cx);
     }
 
     fn on_update_ack(&mut self, from: NodeId, round: Round, cx: &mut Context<'_, Node>) {
         let (_, to_write) = self.quorums();
-        let Some(Operation { request, phase: Phase::Update(entries, stored), .. }) = self.in_round(round) else {
+        let Some(QuorumOperation { request, phase: QuorumPhase::Update(entries, stored), .. }) = self.in_round(round)
+        else {
             return;
         };
         stored.insert(from);
@@ -303,10 +306,10 @@ impl Abd {
     }
 
     /// Starts a phase of a request and sends its message to the other replicas. Returns its round.
-    fn start(&mut self, request: &Arc<Request>, phase: Phase, cx: &mut Context<'_, Node>) -> Round {
+    fn start(&mut self, request: &Arc<Request>, phase: QuorumPhase, cx: &mut Context<'_, Node>) -> Round {
         self.rounds += 1;
         let round = Round { life: cx.incarnation(), number: self.rounds };
-        let operation = Operation { request: request.clone(), round, phase };
+        let operation = QuorumOperation { request: request.clone(), round, phase };
         operation.send(&self.servers, self.me, cx);
         // If other requests are in progress, the timer is already running. Restarting it for each new request could delay it forever.
         if self.operations.is_empty() {
@@ -316,7 +319,7 @@ impl Abd {
         round
     }
 
-    fn in_round(&mut self, round: Round) -> Option<&mut Operation> {
+    fn in_round(&mut self, round: Round) -> Option<&mut QuorumOperation> {
         self.operations.values_mut().find(|operation| operation.round == round)
     }
 
@@ -338,20 +341,20 @@ impl Abd {
     }
 }
 
-impl Operation {
+impl QuorumOperation {
     /// Sends the phase's message to the other replicas that have not answered it.
     fn send(&self, servers: &[NodeId], me: NodeId, cx: &mut Context<'_, Node>) {
         let round = self.round;
         for server in servers.iter().copied().filter(|server| *server != me) {
             match &self.phase {
-                Phase::Query(replies) if !replies.contains_key(&server) => {
+                QuorumPhase::Query(replies) if !replies.contains_key(&server) => {
                     cx.durably().send(server, Message::Query { round, keys: requested_keys(&self.request.op) });
                 }
-                Phase::Update(entries, stored) if !stored.contains(&server) => {
+                QuorumPhase::Update(entries, stored) if !stored.contains(&server) => {
                     let (id, entries) = (self.request.id, entries.clone());
                     cx.durably().send(server, Message::Update { round, id, entries });
                 }
-                Phase::Query(_) | Phase::Update(..) => {}
+                QuorumPhase::Query(_) | QuorumPhase::Update(..) => {}
             }
         }
     }
@@ -365,8 +368,8 @@ struct Written<'a> {
 }
 
 impl Written<'_> {
-    fn tagged(self, tag: Tag) -> Entry {
-        Entry { key: self.key.clone(), tag, value: self.value.cloned() }
+    fn tagged(self, tag: Tag) -> Register {
+        Register { key: self.key.clone(), tag, value: self.value.cloned() }
     }
 }
 
@@ -385,8 +388,8 @@ fn requested_keys(op: &KVSOperation) -> Option<Arc<[Key]>> {
 }
 
 /// Returns the newest entry of each key.
-fn newest(replies: &SortedMap<NodeId, Entries>) -> Entries {
-    let mut newest: SortedMap<&Key, &Entry> = SortedMap::new();
+fn newest(replies: &SortedMap<NodeId, RegisterList>) -> RegisterList {
+    let mut newest: SortedMap<&Key, &Register> = SortedMap::new();
     for entry in replies.values().flat_map(|entries| entries.iter()) {
         let known = newest.entry(&entry.key).or_insert(entry);
         if known.tag < entry.tag {
@@ -397,7 +400,7 @@ fn newest(replies: &SortedMap<NodeId, Entries>) -> Entries {
 }
 
 /// Returns the response to an operation that has read or written these entries.
-fn result(op: &KVSOperation, entries: &[Entry]) -> KVSResponse {
+fn result(op: &KVSOperation, entries: &[Register]) -> KVSResponse {
     let values = |key: &Key| -> Vec<Value> {
         entries.iter().filter(|entry| entry.key == *key).filter_map(|entry| entry.value.clone()).collect()
     };

@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Entries, Entry, Tag};
+use super::{Register, RegisterList, Tag};
 use crate::op::{ClientId, KVSOperation, Key, RequestId};
 use crate::sorted::SortedMap;
 use crate::storage::KVSCore;
@@ -13,7 +13,7 @@ use crate::storage::KVSCore;
 /// A value with a newer tag.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Record {
-    pub(super) entry: Entry,
+    pub(super) entry: Register,
     /// The write to which this replica has given the tag. In the same record as the value: if a crash could lose the value alone, another write
     /// would get the same tag.
     pub(super) given_to: Option<RequestId>,
@@ -32,7 +32,7 @@ pub(super) struct Registers {
 impl Registers {
     /// Returns the registers after a change.
     pub(super) fn after(mut self, record: &Record) -> Self {
-        let Record { entry: Entry { key, tag, value }, given_to } = record;
+        let Record { entry: Register { key, tag, value }, given_to } = record;
         self.values.apply(&match value {
             Some(value) => KVSOperation::Put(key.clone(), value.clone()),
             None => KVSOperation::Delete(key.clone()),
@@ -58,10 +58,10 @@ impl Registers {
     }
 
     /// Returns the content of these registers, or of all.
-    pub(super) fn entries(&self, keys: Option<&[Key]>) -> Entries {
+    pub(super) fn entries(&self, keys: Option<&[Key]>) -> RegisterList {
         let is_asked = |key: &Key| keys.is_none_or(|keys| keys.contains(key));
         let entry =
-            |(key, tag): (&Key, &Tag)| Entry { key: key.clone(), tag: *tag, value: self.values.get(key).cloned() };
+            |(key, tag): (&Key, &Tag)| Register { key: key.clone(), tag: *tag, value: self.values.get(key).cloned() };
         self.tags.iter().filter(|(key, _)| is_asked(key)).map(entry).collect()
     }
 

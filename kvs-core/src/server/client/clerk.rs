@@ -22,7 +22,7 @@ use alloc::sync::Arc;
 use serde::Serialize;
 
 use super::message::ClerkMessage;
-use super::{Asked, Client};
+use super::{Client, SentRequest};
 use crate::choice::Probability;
 use crate::command::KVStoreError;
 use crate::op::{KVSOperation, KVSResponse, Key, Outcome};
@@ -305,7 +305,7 @@ impl Client {
             Conclusion::Ask(op) => {
                 let request = Arc::new(Request { op, ..(*pending.request).clone() });
                 clerk.ask(from, &request, cx);
-                pending.asked = [Asked::new(from, request)].into();
+                pending.asked = [SentRequest::new(from, request)].into();
                 cx.set_timer(Timer::Retry, self.options.retry_after);
             }
             Conclusion::Over(outcome) => {

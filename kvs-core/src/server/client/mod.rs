@@ -143,10 +143,10 @@ const REROUTES_MAX: u32 = 10;
 
 /// The operation in progress.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-struct Pending {
+struct PendingOperation {
     request: Arc<Request>,
     /// The requests sent for it: one, or for a read of several keys one per shard.
-    asked: Vec<Asked>,
+    asked: Vec<SentRequest>,
     /// The results of a multi-key read so far.
     answered: SortedMap<Key, Kept>,
     retries: u32,
@@ -160,7 +160,7 @@ struct Pending {
     reroutes: u32,
 }
 
-impl Pending {
+impl PendingOperation {
     /// Whether the user has chosen the server.
     fn is_named(&self) -> bool {
         self.call.to.is_some()
@@ -174,7 +174,7 @@ fn names_server<S: Serializer>(call: &Arc<Call>, serializer: S) -> Result<S::Ok,
 
 /// A request that was sent and has no response yet.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-struct Asked {
+struct SentRequest {
     /// The server to which the request was last sent.
     server: NodeId,
     /// The server with which the last attempt began, before any redirects. The next attempt begins with the server
@@ -183,7 +183,7 @@ struct Asked {
     request: Arc<Request>,
 }
 
-impl Asked {
+impl SentRequest {
     fn new(server: NodeId, request: Arc<Request>) -> Self {
         Self { server, began_at: server, request }
     }
@@ -198,7 +198,7 @@ pub struct Client {
     /// The current session. A new one begins when the outcome of an operation stays unknown.
     session: u32,
     last_sequence: u32,
-    pending: Option<Pending>,
+    pending: Option<PendingOperation>,
     waiting: VecDeque<Arc<Call>>,
     /// The causal context read for each key.
     contexts: SortedMap<Key, VectorClock>,
@@ -396,16 +396,23 @@ impl Client {
     /// Sends a request for the first time: to this server, or to those that the router chooses.
     fn send(&mut self, request: Arc<Request>, to: Option<NodeId>, call: Arc<Call>, cx: &mut Context<'_, Node>) {
         let asked = match to {
-            Some(server) => [Asked::new(server, request.clone())].into(),
+            Some(server) => [SentRequest::new(server, request.clone())].into(),
             None => self.route(&request),
         };
-        for Asked { server, request, .. } in &asked {
+        for SentRequest { server, request, .. } in &asked {
             clerk::ask(&mut self.clerk, *server, request, cx);
         }
         self.router.turn();
         cx.set_timer(Timer::Retry, self.options.retry_after);
-        self.pending =
-            Some(Pending { request, asked, answered: SortedMap::new(), retries: 0, call, redirects: 0, reroutes: 0 });
+        self.pending = Some(PendingOperation {
+            request,
+            asked,
+            answered: SortedMap::new(),
+            retries: 0,
+            call,
+            redirects: 0,
+            reroutes: 0,
+        });
     }
 
     /// Takes the next steps of a transaction, until one needs a response.
@@ -441,7 +448,7 @@ impl Client {
     }
 
     /// Handles the response to a request of the transaction protocol.
-    fn on_transaction_response(&mut self, pending: Pending, response: &Response, cx: &mut Context<'_, Node>) {
+    fn on_transaction_response(&mut self, pending: PendingOperation, response: &Response, cx: &mut Context<'_, Node>) {
         let (Some(coordinator), KVSOperation::Transaction(asked)) = (&mut self.coordinator, &pending.request.op) else {
             return;
         };
@@ -458,7 +465,7 @@ impl Client {
     }
 
     /// Chooses the servers for a request: one for each shard that owns some of its keys.
-    fn route(&self, request: &Arc<Request>) -> Vec<Asked> {
+    fn route(&self, request: &Arc<Request>) -> Vec<SentRequest> {
         let mut shards: SortedMap<usize, Vec<Key>> = SortedMap::new();
         for key in request.op.keys() {
             shards.entry(self.router.shard(key)).or_default().push(key.clone());
@@ -470,7 +477,7 @@ impl Client {
         let ask = |(shard, keys): (usize, Vec<Key>)| {
             let server = self.router.server(shard)?;
             let part = || Request { op: KVSOperation::MGet(keys.into()), ..(**request).clone() };
-            Some(Asked::new(server, if is_one { request.clone() } else { part().into() }))
+            Some(SentRequest::new(server, if is_one { request.clone() } else { part().into() }))
         };
         shards.into_iter().filter_map(ask).collect()
     }
@@ -513,7 +520,7 @@ impl Client {
 
     /// Reads a key again if its value is older than a version that another value in the result depends on. The second
     /// read waits for that version. This is the second round of `get_trans` in Lloyd et al. 2011, section 5.
-    fn read_dependencies(&self, pending: &mut Pending, cx: &mut Context<'_, Node>) {
+    fn read_dependencies(&self, pending: &mut PendingOperation, cx: &mut Context<'_, Node>) {
         let Some(seen) = self.seen.versions.as_ref().filter(|_| self.options.read_context == ReadContext::Carried)
         else {
             return;
@@ -529,7 +536,7 @@ impl Client {
         cx.mark(SECOND_ROUND, stale.len() as u64);
         let (op, seen) = (KVSOperation::MGet(stale.into()), self.seen.clone());
         pending.asked = self.route(&Request { op, seen, ..(*pending.request).clone() }.into());
-        for Asked { server, request, .. } in &pending.asked {
+        for SentRequest { server, request, .. } in &pending.asked {
             cx.send(*server, Message::Request(request.clone()));
         }
     }
@@ -566,11 +573,11 @@ impl Client {
         cx: &mut Context<'_, Node>,
     ) {
         self.router.install(hint);
-        let is_it = |pending: &&mut Pending| pending.request.id == id && pending.reroutes < REROUTES_MAX;
+        let is_it = |pending: &&mut PendingOperation| pending.request.id == id && pending.reroutes < REROUTES_MAX;
         let Some(pending) = self.pending.as_mut().filter(is_it) else { return };
         // Ignore the refusal if the request is newer than the server's shard map: the server may still become the owner
         // and execute a late copy.
-        let is_refused = |asked: &Asked| asked.server == from && asked.request.epoch <= epoch;
+        let is_refused = |asked: &SentRequest| asked.server == from && asked.request.epoch <= epoch;
         let Some(place) = pending.asked.iter().position(is_refused) else { return };
         let refused = pending.asked[place].clone();
         let newest = self.router.map().view().epoch;
@@ -581,7 +588,7 @@ impl Client {
             return;
         }
         cx.mark(REROUTED, u64::from(id.sequence));
-        for Asked { server, request, .. } in &again {
+        for SentRequest { server, request, .. } in &again {
             cx.send(*server, Message::Request(request.clone()));
         }
         if let Some(pending) = &mut self.pending {
@@ -609,7 +616,7 @@ impl Client {
     fn on_retry(&mut self, cx: &mut Context<'_, Node>) {
         if let Some(coordinator) = self.coordinator.as_mut().filter(|coordinator| coordinator.is_waiting()) {
             let next = coordinator.next(cx.now());
-            let Some(Pending { call, .. }) = self.pending.take() else { return };
+            let Some(PendingOperation { call, .. }) = self.pending.take() else { return };
             return self.go_on(next, call, cx);
         }
         let Some(pending) = &mut self.pending else {

@@ -19,7 +19,7 @@ use crate::process::NodeId;
 use crate::sorted::{SortedMap, SortedSet};
 use crate::storage::transactions::{Isolation, TimestampSource, TransactionOptions};
 use crate::time::Instant;
-use crate::transaction::{Action, Answer, Change, Command, Lock, Timestamp, TransactionOp};
+use crate::transaction::{Action, Answer, Lock, Mutation, ShardCommand, Timestamp, TransactionOp};
 use crate::version::Version;
 
 /// What a client does next.
@@ -42,24 +42,24 @@ pub(super) struct Coordinator {
     /// The user's operation in progress.
     op: Option<(RequestId, KVSOperation)>,
     /// The transaction that the user has begun, or that of a single operation.
-    open: Option<Transaction>,
+    open: Option<OpenTransaction>,
     /// The last lock of another transaction that the client has met.
     met: Option<Met>,
     /// The commands that remain after the user got the outcome of a transaction.
-    rest: VecDeque<Command>,
+    rest: VecDeque<ShardCommand>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-struct Transaction {
+struct OpenTransaction {
     /// Whether the user has not begun it, but only requested one operation.
     is_single: bool,
     start: Option<Timestamp>,
     reads: SortedSet<Key>,
-    writes: SortedMap<Key, Change>,
+    writes: SortedMap<Key, Mutation>,
     /// The timestamp of the operation in progress: of the commit, or with [`Isolation::ReadCommitted`] of a read.
     at: Option<Timestamp>,
     /// The keys to lock for the commit, the primary first, and how many of them are locked.
-    locks: Vec<(Key, Change)>,
+    locks: Vec<(Key, Mutation)>,
     locked: usize,
 }
 
@@ -69,12 +69,12 @@ struct Met {
     key: Key,
     lock: Lock,
     since: Instant,
-    fate: Fate,
+    fate: LockOwner,
 }
 
 /// What the client knows about the transaction that has a lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-enum Fate {
+enum LockOwner {
     Unknown,
     Running,
     Committed(Timestamp),
@@ -110,21 +110,23 @@ impl Coordinator {
 
     /// Whether the client waits for another transaction to end.
     pub(super) fn is_waiting(&self) -> bool {
-        self.met.as_ref().is_some_and(|met| met.fate == Fate::Running)
+        self.met.as_ref().is_some_and(|met| met.fate == LockOwner::Running)
     }
 
     /// Begins an operation of the user.
     pub(super) fn begin(&mut self, id: RequestId, op: KVSOperation) {
         match &op {
-            KVSOperation::Transaction(TransactionOp::Begin) => self.open = Some(Transaction::default()),
+            KVSOperation::Transaction(TransactionOp::Begin) => self.open = Some(OpenTransaction::default()),
             KVSOperation::Transaction(_) => {}
-            _ if self.open.is_none() => self.open = Some(Transaction { is_single: true, ..Transaction::default() }),
+            _ if self.open.is_none() => {
+                self.open = Some(OpenTransaction { is_single: true, ..OpenTransaction::default() })
+            }
             _ => {}
         }
         if let Some(open) = &mut self.open {
             match &op {
-                KVSOperation::Put(key, value) => open.writes.insert(key.clone(), Change::Put(value.clone())),
-                KVSOperation::Delete(key) => open.writes.insert(key.clone(), Change::Delete),
+                KVSOperation::Put(key, value) => open.writes.insert(key.clone(), Mutation::Put(value.clone())),
+                KVSOperation::Delete(key) => open.writes.insert(key.clone(), Mutation::Delete),
                 _ => None,
             };
             open.at = None;
@@ -132,7 +134,7 @@ impl Coordinator {
                 open.locks = open.writes.iter().map(|(key, change)| (key.clone(), change.clone())).collect();
                 let only_read = open.reads.iter().filter(|key| !open.writes.contains_key(*key));
                 let locks_reads = self.options.isolation == Isolation::Serializable;
-                open.locks.extend(only_read.filter(|_| locks_reads).map(|key| (key.clone(), Change::None)));
+                open.locks.extend(only_read.filter(|_| locks_reads).map(|key| (key.clone(), Mutation::None)));
             }
         }
         self.op = Some((id, op));
@@ -150,7 +152,7 @@ impl Coordinator {
         let Some(open) = &self.open else {
             return self.end(Outcome::Ok(KVSResponse::Refused(KVStoreError::NoTransaction)));
         };
-        let command = |key: &Key, start, action| Next::Ask(Command { key: key.clone(), start, action }.into());
+        let command = |key: &Key, start, action| Next::Ask(ShardCommand { key: key.clone(), start, action }.into());
         match (op, open.start) {
             (KVSOperation::Transaction(TransactionOp::Abort), _) => {
                 self.open = None;
@@ -163,7 +165,7 @@ impl Coordinator {
             (KVSOperation::Put(..) | KVSOperation::Delete(_), _) if !open.is_single => self.end(ok),
             (KVSOperation::Get(key), _) if open.writes.contains_key(key) => {
                 let values = match open.writes.get(key) {
-                    Some(Change::Put(value)) => [value.clone()].into(),
+                    Some(Mutation::Put(value)) => [value.clone()].into(),
                     _ => Vec::new(),
                 };
                 self.end(Outcome::Ok(KVSResponse::GetResult { values, context: Default::default() }))
@@ -193,7 +195,7 @@ impl Coordinator {
     }
 
     /// Returns the place of the key that is committed before the user gets the reply.
-    fn first(&self, open: &Transaction) -> usize {
+    fn first(&self, open: &OpenTransaction) -> usize {
         if self.options.commits_primary_first { 0 } else { open.locks.len() - 1 }
     }
 
@@ -212,13 +214,13 @@ impl Coordinator {
                 return self.end(Outcome::Ok(result.clone()));
             }
         };
-        if let Some(met) = self.met.as_mut().filter(|met| met.fate != Fate::Over) {
+        if let Some(met) = self.met.as_mut().filter(|met| met.fate != LockOwner::Over) {
             met.fate = match (answer, &command.action) {
                 (Answer::Running, _) if open.locked > 0 => return self.fail(now),
-                (Answer::Running, _) => Fate::Running,
-                (Answer::Committed(at), Action::Decide { .. }) => Fate::Committed(*at),
-                (_, Action::Decide { .. }) => Fate::RolledBack,
-                _ => Fate::Over,
+                (Answer::Running, _) => LockOwner::Running,
+                (Answer::Committed(at), Action::Decide { .. }) => LockOwner::Committed(*at),
+                (_, Action::Decide { .. }) => LockOwner::RolledBack,
+                _ => LockOwner::Over,
             };
             return if self.is_waiting() { Next::Idle } else { self.next(now) };
         }
@@ -226,7 +228,7 @@ impl Coordinator {
             Answer::Locked(lock) => {
                 let known = self.met.take().filter(|met| met.key == command.key && met.lock == *lock);
                 let since = known.map_or(now, |met| met.since);
-                self.met = Some(Met { key: command.key.clone(), lock: lock.clone(), since, fate: Fate::Unknown });
+                self.met = Some(Met { key: command.key.clone(), lock: lock.clone(), since, fate: LockOwner::Unknown });
                 self.next(now)
             }
             Answer::Prewritten => {
@@ -258,7 +260,7 @@ impl Coordinator {
         let done = if *action == Action::RollBack { None } else { Some(self.first(&open)) };
         let locked = open.locks.iter().take(open.locked).enumerate().filter(|(index, _)| Some(*index) != done);
         let start = open.start.unwrap_or_default();
-        self.rest.extend(locked.map(|(_, (key, _))| Command { key: key.clone(), start, action: action.clone() }));
+        self.rest.extend(locked.map(|(_, (key, _))| ShardCommand { key: key.clone(), start, action: action.clone() }));
     }
 
     /// Handles a request that got no response. Locks that are left will be found by others.
@@ -267,7 +269,7 @@ impl Coordinator {
             self.rest.clear();
             return self.next(now);
         };
-        let is_about_lock = self.met.as_ref().is_some_and(|met| met.fate != Fate::Over);
+        let is_about_lock = self.met.as_ref().is_some_and(|met| met.fate != LockOwner::Over);
         let is_commit =
             matches!(asked, TransactionOp::Command(command) if matches!(command.action, Action::Commit { .. }));
         if op.is_write() {
@@ -280,7 +282,7 @@ impl Coordinator {
     fn end(&mut self, outcome: Outcome) -> Next {
         self.open.take_if(|open| open.is_single);
         if let Some(met) = &mut self.met {
-            met.fate = Fate::Over;
+            met.fate = LockOwner::Over;
         }
         match self.op.take() {
             Some((id, _)) => Next::End(id, outcome),
@@ -291,23 +293,23 @@ impl Coordinator {
 
 impl Met {
     /// Returns the next command to get rid of the lock. None if that is done.
-    fn command(&mut self, now: Instant, options: TransactionOptions) -> Option<Command> {
+    fn command(&mut self, now: Instant, options: TransactionOptions) -> Option<ShardCommand> {
         let Lock { start, primary, .. } = &self.lock;
         let (key, action) = match self.fate {
-            Fate::Over => return None,
-            Fate::Committed(at) => (&self.key, Action::Commit { at }),
-            Fate::RolledBack => (&self.key, Action::RollBack),
-            Fate::Unknown | Fate::Running => {
-                self.fate = Fate::Unknown;
+            LockOwner::Over => return None,
+            LockOwner::Committed(at) => (&self.key, Action::Commit { at }),
+            LockOwner::RolledBack => (&self.key, Action::RollBack),
+            LockOwner::Unknown | LockOwner::Running => {
+                self.fate = LockOwner::Unknown;
                 (primary, Action::Decide { has_expired: now.since(self.since) >= options.lock_timeout })
             }
         };
-        Some(Command { key: key.clone(), start: *start, action })
+        Some(ShardCommand { key: key.clone(), start: *start, action })
     }
 }
 
-impl From<Command> for TransactionOp {
-    fn from(command: Command) -> Self {
+impl From<ShardCommand> for TransactionOp {
+    fn from(command: ShardCommand) -> Self {
         Self::Command(Arc::new(command))
     }
 }

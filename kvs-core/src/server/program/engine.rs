@@ -24,20 +24,20 @@ use crate::time::{Instant, Time};
 /// | `var NAME VALUE` | a variable, for display |
 /// | `row TEXT` | an entry of the variable that seems to be the store, for display |
 ///
-/// **Equal programs with equal inputs must return equal lines.** An engine may cache the states of programs, with [`Step::before`] as the key.
-pub type Engine = fn(&Step<'_>) -> String;
+/// **Equal programs with equal inputs must return equal lines.** An engine may cache the states of programs, with [`ProgramStep::before`] as the key.
+pub type Executor = fn(&ProgramStep<'_>) -> String;
 
-static ENGINE: OnceBox<Engine> = OnceBox::new();
+static ENGINE: OnceBox<Executor> = OnceBox::new();
 
 /// Sets the engine for all programs of this process. Later calls have no effect.
-pub fn set_engine(engine: Engine) {
+pub fn set_engine(engine: Executor) {
     // An engine is set once, when it is loaded.
     let _is_first = ENGINE.set(Box::new(engine));
 }
 
 /// The input of a program in one step.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Input {
+pub struct ProgramInput {
     /// The server's monotonic clock.
     pub now: Instant,
     /// The server's wall clock.
@@ -49,7 +49,7 @@ pub struct Input {
 }
 
 /// The three numbers and the line, separated by spaces.
-impl fmt::Display for Input {
+impl fmt::Display for ProgramInput {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let now = self.now.since(Instant::START);
         write!(f, "{} {} {} {}", now.as_us(), self.wall.as_us(), self.random, self.line)
@@ -57,19 +57,19 @@ impl fmt::Display for Input {
 }
 
 /// A step of a program.
-pub struct Step<'a> {
+pub struct ProgramStep<'a> {
     /// The text of the program.
     pub program: &'a str,
     /// Identifies the state before the step: a hash of the program and all its inputs so far.
     pub before: u64,
     /// Identifies the state after the step.
     pub after: u64,
-    /// The new [`Input`], as text.
+    /// The new [`ProgramInput`], as text.
     pub input: &'a str,
-    past: Option<&'a Arc<Link>>,
+    past: Option<&'a Arc<InputLink>>,
 }
 
-impl Step<'_> {
+impl ProgramStep<'_> {
     /// Returns all inputs before this one, oldest first, each with the state before it.
     pub fn past(&self) -> Vec<(u64, &str)> {
         let links = core::iter::successors(self.past, |link| link.before.as_ref());
@@ -81,19 +81,19 @@ impl Step<'_> {
 
 /// All inputs of a program since its server booted. Copies share them.
 #[derive(Clone)]
-pub struct Past {
+pub struct PastInputs {
     hash: u64,
-    last: Option<Arc<Link>>,
+    last: Option<Arc<InputLink>>,
 }
 
-struct Link {
+struct InputLink {
     /// The state before the input.
     state: u64,
     input: Box<str>,
-    before: Option<Arc<Link>>,
+    before: Option<Arc<InputLink>>,
 }
 
-impl Drop for Link {
+impl Drop for InputLink {
     fn drop(&mut self) {
         // Drops the links in a loop, because recursion could overflow the stack.
         let mut before = self.before.take();
@@ -104,37 +104,42 @@ impl Drop for Link {
 }
 
 /// Pasts are equal if their hashes are.
-impl PartialEq for Past {
+impl PartialEq for PastInputs {
     fn eq(&self, other: &Self) -> bool {
         self.hash == other.hash
     }
 }
 
-impl Eq for Past {}
+impl Eq for PastInputs {}
 
-impl fmt::Debug for Past {
+impl fmt::Debug for PastInputs {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Past({:x})", self.hash)
     }
 }
 
-impl Past {
+impl PastInputs {
     /// The past of a program that has read nothing.
     pub(super) fn of(program: &Program) -> Self {
         Self { hash: xxh64(program.as_str().as_bytes(), 0), last: None }
     }
 
-    /// Adds an input and executes the step. Returns the output of the [`Engine`].
-    pub(super) fn take(&mut self, program: &Program, input: &Input) -> String {
+    /// Adds an input and executes the step. Returns the output of the [`Executor`].
+    pub(super) fn take(&mut self, program: &Program, input: &ProgramInput) -> String {
         let input = format!("{input}");
         let after = xxh64(input.as_bytes(), self.hash);
-        let step =
-            Step { program: program.as_str(), before: self.hash, after, input: &input, past: self.last.as_ref() };
+        let step = ProgramStep {
+            program: program.as_str(),
+            before: self.hash,
+            after,
+            input: &input,
+            past: self.last.as_ref(),
+        };
         let output = match ENGINE.get() {
             Some(engine) => engine(&step),
             None => "stop the engine that runs programs is not loaded".into(),
         };
-        let link = Link { state: self.hash, input: input.into(), before: self.last.take() };
+        let link = InputLink { state: self.hash, input: input.into(), before: self.last.take() };
         *self = Self { hash: after, last: Some(Arc::new(link)) };
         output
     }

@@ -11,7 +11,7 @@ use super::ProgramMessage;
 use super::task::{SERVICES, Service, Workload};
 use crate::command::KVStoreError;
 use crate::lattice::VectorClock;
-use crate::op::{KVOperation, KVSOperation, KVSResponse, Kept, Key, Keyless, Operation, RequestId, Value};
+use crate::op::{KVOperation, KVSOperation, KVSResponse, Kept, Key, Keyless, OperationOf, RequestId, Value};
 use crate::process::NodeId;
 use crate::request::Request;
 
@@ -24,7 +24,7 @@ const SERVICE: &str = "service";
 
 /// The nodes that messages can name, and what clients ask them for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Cluster {
+pub struct ProgramCluster {
     /// How many servers run the user's program. They are the first nodes. The service follows, if there is one, and then the clients.
     pub servers: u32,
     /// The number of the first server: see [`Program::first_number`](super::Program::first_number).
@@ -35,7 +35,7 @@ pub struct Cluster {
     pub service: Service,
 }
 
-impl Cluster {
+impl ProgramCluster {
     /// The number of nodes that are not clients.
     fn before_clients(self) -> u32 {
         self.servers + u32::from(self.service != Service::None)
@@ -78,7 +78,7 @@ pub(super) fn number(id: RequestId) -> u64 {
 }
 
 /// The first line that a program reads.
-pub(super) fn init(me: NodeId, cluster: Cluster) -> String {
+pub(super) fn init(me: NodeId, cluster: ProgramCluster) -> String {
     let (me, all) = (cluster.name(me), cluster.server_names().join(","));
     format!(
         r#"{{"src":"{OUTSIDE}","dest":"{me}","body":{{"type":"init","msg_id":1,"node_id":"{me}","node_ids":[{all}]}}}}"#
@@ -86,7 +86,7 @@ pub(super) fn init(me: NodeId, cluster: Cluster) -> String {
 }
 
 /// The second line that a program reads, if it is to broadcast: which servers are neighbors. They form a grid.
-pub(super) fn topology(me: NodeId, cluster: Cluster) -> Option<String> {
+pub(super) fn topology(me: NodeId, cluster: ProgramCluster) -> Option<String> {
     if cluster.workload != Workload::Broadcast {
         return None;
     }
@@ -129,7 +129,7 @@ fn asked(op: &KVSOperation, workload: Workload) -> Option<(&'static str, Option<
 }
 
 /// Returns a client's request as a line. None if the protocol has no such operation.
-pub(super) fn request(request: &Request, from: NodeId, me: NodeId, cluster: Cluster) -> Option<String> {
+pub(super) fn request(request: &Request, from: NodeId, me: NodeId, cluster: ProgramCluster) -> Option<String> {
     let (kind, _) = asked(&request.op, cluster.workload)?;
     let others = match &request.op {
         KVSOperation::Batch(commands) => {
@@ -161,9 +161,9 @@ pub(super) fn request(request: &Request, from: NodeId, me: NodeId, cluster: Clus
 /// Returns an operation of a transaction, such as `["r",1,null]`.
 fn micro_operation(command: &KVOperation) -> Option<String> {
     let (name, key, value) = match command {
-        Operation::Get(key) => ("r", key, None),
-        Operation::Put(key, value) => ("w", key, Some(value)),
-        Operation::Keyless(Keyless::Append(key, value)) => ("append", key, Some(value)),
+        OperationOf::Get(key) => ("r", key, None),
+        OperationOf::Put(key, value) => ("w", key, Some(value)),
+        OperationOf::Keyless(Keyless::Append(key, value)) => ("append", key, Some(value)),
         _ => return None,
     };
     let value = value.map_or_else(|| "null".into(), |value| json(value.as_str()));
@@ -171,7 +171,7 @@ fn micro_operation(command: &KVOperation) -> Option<String> {
 }
 
 /// Returns a message of another server as a line.
-pub(super) fn between(from: NodeId, me: NodeId, body: &str, cluster: Cluster) -> String {
+pub(super) fn between(from: NodeId, me: NodeId, body: &str, cluster: ProgramCluster) -> String {
     let line = |from: &str, me: &str, body: &str| format!(r#"{{"src":"{from}","dest":"{me}","body":{body}}}"#);
     let (sender, receiver) = (cluster.name(from), cluster.name(me));
     if let Ok(Json::Object(mut fields)) = serde_json::from_str(body)
@@ -216,14 +216,14 @@ pub(super) enum Printed {
     /// A message to a server.
     ToServer(NodeId, Arc<str>),
     /// A reply to a client.
-    ToClient(NodeId, Reply),
+    ToClient(NodeId, ProgramReply),
     /// A reply to `init` or `topology`, and its type.
     ToOutside(String),
 }
 
 /// A reply to a client.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Reply {
+pub(super) struct ProgramReply {
     pub(super) in_reply_to: u64,
     body: Json,
 }
@@ -267,7 +267,7 @@ pub(super) fn are_alike(one: &str, other: &str) -> bool {
 }
 
 /// Interprets a line. Only an object with `dest` and `body` is a message.
-pub(super) fn parse(line: &str, cluster: Cluster) -> Printed {
+pub(super) fn parse(line: &str, cluster: ProgramCluster) -> Printed {
     let Some((Json::String(to), mut body)) = serde_json::from_str(line).ok().and_then(|mut message: Json| {
         let fields = message.as_object_mut()?;
         Some((fields.remove("dest")?, fields.remove("body")?))
@@ -296,12 +296,12 @@ pub(super) fn parse(line: &str, cluster: Cluster) -> Printed {
         return Printed::ToServer(node, body.to_string().into());
     }
     match body.get("in_reply_to").and_then(Json::as_u64) {
-        Some(in_reply_to) => Printed::ToClient(node, Reply { in_reply_to, body }),
+        Some(in_reply_to) => Printed::ToClient(node, ProgramReply { in_reply_to, body }),
         None => Printed::Wrong(format!("`{kind}` to {to} needs `in_reply_to`, the msg_id of the client's request")),
     }
 }
 
-impl Reply {
+impl ProgramReply {
     /// Returns the result for the client. An error is an entry of the event log; then the client gets no reply.
     pub(super) fn result(&self, op: &KVSOperation, workload: Workload) -> Result<KVSResponse, ProgramMessage> {
         let kind = self.body.get("type").and_then(Json::as_str).unwrap_or_default();
@@ -341,7 +341,7 @@ impl Reply {
         let done =
             done.ok_or_else(|| not_sent("`txn` must have the operations of the request, each with its result"))?;
         let item = |(command, done): (&KVOperation, &Json)| {
-            let Operation::Get(key) = command else { return None };
+            let OperationOf::Get(key) = command else { return None };
             let found = match done.get(2) {
                 None | Some(Json::Null) => &[],
                 Some(Json::Array(items)) if workload == Workload::TxnListAppend => &items[..],
@@ -434,13 +434,14 @@ mod tests {
     use crate::request::Seen;
     use crate::time::Time;
 
-    const CLUSTER: Cluster = Cluster { servers: 3, first: 0, workload: Workload::ReadWrite, service: Service::None };
+    const CLUSTER: ProgramCluster =
+        ProgramCluster { servers: 3, first: 0, workload: Workload::ReadWrite, service: Service::None };
 
-    fn of(workload: Workload) -> Cluster {
-        Cluster { workload, ..CLUSTER }
+    fn of(workload: Workload) -> ProgramCluster {
+        ProgramCluster { workload, ..CLUSTER }
     }
 
-    fn request_line(op: KVSOperation, cluster: Cluster) -> String {
+    fn request_line(op: KVSOperation, cluster: ProgramCluster) -> String {
         let id = RequestId { client: ClientId { node: NodeId(3), session: 1 }, sequence: 2 };
         let called = Time::ZERO;
         let asked = Request { id, op, called, context: VectorClock::default(), seen: Seen::default(), epoch: 1 };
@@ -550,13 +551,13 @@ mod tests {
 
     #[test]
     fn messages_address_services_by_name() {
-        let cluster = Cluster { service: Service::SeqKv, ..CLUSTER };
+        let cluster = ProgramCluster { service: Service::SeqKv, ..CLUSTER };
         assert_eq!(
             parse(r#"{"dest":"seq-kv","body":{"type":"read"}}"#, cluster),
             Printed::ToServer(NodeId(3), r#"{"service":"seq-kv","type":"read"}"#.into())
         );
         assert_eq!(between(NodeId(3), NodeId(0), "{}", cluster), r#"{"src":"seq-kv","dest":"n0","body":{}}"#);
-        let all = Cluster { service: Service::All, ..CLUSTER };
+        let all = ProgramCluster { service: Service::All, ..CLUSTER };
         let Printed::ToServer(NodeId(3), body) = parse(r#"{"dest":"lin-tso","body":{"type":"ts"}}"#, all) else {
             panic!("not sent")
         };
@@ -634,7 +635,7 @@ mod tests {
         assert_eq!(words("{"), "{");
     }
 
-    fn result(op: &KVSOperation, body: &str, cluster: Cluster) -> Result<String, String> {
+    fn result(op: &KVSOperation, body: &str, cluster: ProgramCluster) -> Result<String, String> {
         let line = format!(r#"{{"dest":"c1","body":{{"in_reply_to":1,{body}}}}}"#);
         let Printed::ToClient(NodeId(3), reply) = parse(&line, cluster) else { panic!("{line}") };
         reply.result(op, cluster.workload).map(|response| response.to_string()).map_err(|why| why.to_string())

@@ -1,7 +1,7 @@
 //! A server whose program comes from outside, such as a user's own store.
 //!
-//! The program reads and prints lines of JSON, by the protocol of [Maelstrom](https://github.com/jepsen-io/maelstrom): see `lines`. An [`Engine`]
-//! executes it. Everything that a program learns is in its [`Input`]s, so a server's state is the list of inputs since it booted, which is cheap to
+//! The program reads and prints lines of JSON, by the protocol of [Maelstrom](https://github.com/jepsen-io/maelstrom): see `lines`. An [`Executor`]
+//! executes it. Everything that a program learns is in its [`ProgramInput`]s, so a server's state is the list of inputs since it booted, which is cheap to
 //! copy. An engine can cache the states of running programs. If it lacks a state, for example after a run was rewound, it replays the inputs.
 
 mod engine;
@@ -21,9 +21,9 @@ use crate::request::{Request, Response, Seen};
 use crate::sorted::SortedMap;
 use crate::time::{Instant, Span};
 
-pub use engine::{Engine, Input, Past, Step, set_engine};
-pub use lines::Cluster;
+pub use engine::{Executor, PastInputs, ProgramInput, ProgramStep, set_engine};
 use lines::Printed;
+pub use lines::ProgramCluster;
 use task::SERVICES;
 pub use task::{Service, Task, Trouble, Workload};
 
@@ -106,15 +106,15 @@ impl fmt::Display for ProgramMessage {
 #[derive(Clone, Debug)]
 pub struct ProgramServer {
     program: Program,
-    cluster: Cluster,
-    past: Past,
+    cluster: ProgramCluster,
+    past: PastInputs,
     /// The last request of each client. A reply must answer it.
     asked: SortedMap<NodeId, Arc<Request>>,
     /// When the program's next timer is due.
     wakes_at: Option<Instant>,
     stopped: Option<Arc<str>>,
     shown: Arc<str>,
-    load: Load,
+    load: MessageLoad,
     setup: Setup,
     /// The requests that wait for the end of the setup.
     held: VecDeque<String>,
@@ -142,15 +142,15 @@ const EPOCH: Span = Span::from_secs(1_767_225_600);
 /// How many servers in a row may forward a message. Even in the largest cluster, it has then been at each server several times.
 const FORWARDED_MAX: u32 = 100;
 
-/// The messages that a server got from servers in the present [`Load::PERIOD`].
+/// The messages that a server got from servers in the present [`MessageLoad::PERIOD`].
 #[derive(Clone, Copy, Debug)]
-struct Load {
+struct MessageLoad {
     since: Instant,
     last: Instant,
     messages: u32,
 }
 
-impl Load {
+impl MessageLoad {
     const PERIOD: Span = Span::from_ms(100);
     /// Servers that repeat messages regularly stay far below. Those that forward each message they get soon exceed any number.
     const MESSAGES_MAX: u32 = 1_000;
@@ -185,10 +185,10 @@ impl Serialize for ProgramServer {
 
 impl ProgramServer {
     /// Creates a server that has not booted.
-    pub fn new(program: Program, cluster: Cluster) -> Self {
-        let past = Past::of(&program);
+    pub fn new(program: Program, cluster: ProgramCluster) -> Self {
+        let past = PastInputs::of(&program);
         let (asked, shown) = (SortedMap::new(), Arc::default());
-        let load = Load { since: Instant::START, last: Instant::START, messages: 0 };
+        let load = MessageLoad { since: Instant::START, last: Instant::START, messages: 0 };
         let (setup, held) = (Setup::Init, VecDeque::new());
         Self { program, cluster, past, asked, wakes_at: None, stopped: None, shown, load, setup, held, reading: None }
     }
@@ -254,7 +254,7 @@ impl ProgramServer {
                 self.read(line, cx);
                 self.reading = None;
                 if !self.load.add(cx.now()) && self.stopped.is_none() {
-                    let max = Load::MESSAGES_MAX;
+                    let max = MessageLoad::MESSAGES_MAX;
                     self.stop(format!("it got more than {max} messages from servers within 0.1 s. Do servers forward what they already have?").into(), cx);
                 }
             }
@@ -276,13 +276,17 @@ impl ProgramServer {
         if self.stopped.is_some() {
             return;
         }
-        let input =
-            Input { now: cx.now(), wall: cx.wall_clock() + EPOCH, random: cx.choose(u32::MAX), line: line.into() };
+        let input = ProgramInput {
+            now: cx.now(),
+            wall: cx.wall_clock() + EPOCH,
+            random: cx.choose(u32::MAX),
+            line: line.into(),
+        };
         let output = self.past.take(&self.program, &input);
         self.apply_output(&output, cx);
     }
 
-    /// Carries out what the program did in a step: see [`Engine`].
+    /// Carries out what the program did in a step: see [`Executor`].
     fn apply_output(&mut self, output: &str, cx: &mut Context<'_, Node>) {
         let (mut wakes_at, mut shown) = (None, String::new());
         for line in output.lines() {

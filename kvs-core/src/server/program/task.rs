@@ -3,7 +3,7 @@
 use crate::choice::{Choose, Purpose, Stream};
 use crate::op::{KVOperation, KVSOperation, Key, Keyless, Value};
 use crate::options::{CLUSTER, OptionValue, Setting, choices, options};
-use crate::transaction::Level;
+use crate::transaction::IsolationLevel;
 
 choices! {
     /// The requests that clients send. The names are those of Maelstrom's workloads, except for the first.
@@ -225,7 +225,7 @@ options! {
         pub messages: u32 = 0,
         /// Which anomalies of transactions count as mistakes. The levels are those of Maelstrom.
         #[option(CLUSTER.named("isolation", "Isolation"))]
-        pub isolation: Level = Level::StrictSerializable,
+        pub isolation: IsolationLevel = IsolationLevel::StrictSerializable,
     }
 }
 
@@ -234,7 +234,7 @@ impl Task {
     pub fn is_always_available(&self) -> bool {
         let is_possible = match self.workload {
             Workload::UniqueIds => true,
-            Workload::TxnRwRegister => self.isolation <= Level::ReadCommitted,
+            Workload::TxnRwRegister => self.isolation <= IsolationLevel::ReadCommitted,
             _ => false,
         };
         is_possible && self.faults != Trouble::Nothing

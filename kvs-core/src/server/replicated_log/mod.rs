@@ -28,7 +28,7 @@ use crate::routing::view::View;
 use crate::sharding;
 use crate::sorted::SortedMap;
 use crate::storage::smr::SubscriptionId;
-use crate::storage::{Known, Machine, MachineState, Sessions, Storage};
+use crate::storage::{Known, Machine, MachineState, Sessions, StorageRef};
 
 /// The protocol by which servers agree on an order of requests.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -172,7 +172,7 @@ impl ServerProgram for ReplicatedLog {
         }
     }
 
-    fn storage(&self) -> Storage<'_> {
+    fn storage(&self) -> StorageRef<'_> {
         self.machine.storage()
     }
 

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::Store;
 use crate::disk::Disk;
 use crate::gossip::Dormant;
-use crate::lattice::Timestamp;
+use crate::lattice::HybridTimestamp;
 use crate::op::{KVSOperation, Key, RequestId, Value};
 use crate::process::{Context, NodeId};
 use crate::request::{Request, Response, Seen};
@@ -31,16 +31,16 @@ pub(super) enum Record {
     /// In lattice stores: the new content of each changed key (None if the key is no longer stored), and the response to the write that has
     /// changed them. In one record: if a crash could lose the response alone, the client's retry would become a second write, newer than any
     /// write made since. `clock`: the store's clock after the changes, which can be ahead of all timestamps in the store.
-    Changed { entries: Vec<(Key, Option<Arc<Stored>>)>, response: Option<Arc<Response>>, clock: Timestamp },
+    Changed { entries: Vec<(Key, Option<Arc<Stored>>)>, response: Option<Arc<Response>>, clock: HybridTimestamp },
 }
 
 /// A checkpoint in the journal.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Snapshot {
+pub(super) struct Checkpoint {
     core: KVSCore,
     entries: SortedMap<Key, Arc<Stored>>,
     dormant: Dormant,
-    clock: Timestamp,
+    clock: HybridTimestamp,
     served: Sessions,
     sharding: Option<sharding::Durable>,
 }
@@ -53,7 +53,7 @@ impl Store {
             return Ok(());
         }
         let recovered = self.journal.recover(cx.disk()).map_err(|damaged| damaged.fault)?;
-        let Snapshot { core, entries, dormant, clock, served, sharding } = replayed(recovered);
+        let Checkpoint { core, entries, dormant, clock, served, sharding } = replayed(recovered);
         if self.options.journal {
             if served.iter().len() > 0 {
                 cx.mark(RECOVERED, served.iter().len() as u64);
@@ -87,17 +87,17 @@ impl Store {
         }
         let keeps_values = self.options.journal;
         let (core, entries, clock) = match &self.entries {
-            Entries::Core(core) if keeps_values => (core.clone(), SortedMap::new(), Timestamp::default()),
+            Entries::Core(core) if keeps_values => (core.clone(), SortedMap::new(), HybridTimestamp::default()),
             Entries::Lattice(store) if keeps_values => {
                 let entries = store.iter().map(|(key, stored)| (key.clone(), stored.clone())).collect();
                 (KVSCore::default(), entries, store.clock())
             }
-            _ => (KVSCore::default(), SortedMap::new(), Timestamp::default()),
+            _ => (KVSCore::default(), SortedMap::new(), HybridTimestamp::default()),
         };
         let dormant = self.gossip.as_ref().filter(|_| keeps_values).map(|gossip| gossip.dormant().clone());
         let served = if keeps_values { self.served.clone() } else { Sessions::default() };
         let sharding = self.sharding.as_ref().map(|sharding| sharding.durable(keeps_values));
-        let snapshot = Snapshot { core, entries, dormant: dormant.unwrap_or_default(), clock, served, sharding };
+        let snapshot = Checkpoint { core, entries, dormant: dormant.unwrap_or_default(), clock, served, sharding };
         self.journal.checkpoint(cx.disk(), &snapshot);
     }
 
@@ -142,7 +142,7 @@ impl Store {
     /// Whether the server `me` will protect the deletion of a key after a recovery from this disk: it has the dormant death certificate, or will have
     /// it.
     pub fn replays_certificate(&self, disk: &Disk, key: &Key, me: NodeId) -> bool {
-        let Snapshot { entries, dormant, .. } = replayed(Journal::<_, _>::look(disk));
+        let Checkpoint { entries, dormant, .. } = replayed(Journal::<_, _>::look(disk));
         let certificate = entries.get(key).and_then(|stored| stored.certificate());
         let sites = certificate.and_then(|certificate| certificate.retained_by.as_deref());
         dormant.keys().any(|it| it == key) || sites.is_some_and(|sites| sites.contains(&me))
@@ -150,14 +150,14 @@ impl Store {
 
     /// Whether the journal on this disk contains this value of a key, either in the store or waiting to be handed over.
     pub fn replays_to(&self, disk: &Disk, key: &Key, value: &Value) -> bool {
-        let Snapshot { core, entries, sharding, .. } = replayed(Journal::<_, _>::look(disk));
+        let Checkpoint { core, entries, sharding, .. } = replayed(Journal::<_, _>::look(disk));
         let is_merged = entries.get(key).is_some_and(|stored| stored.values().contains(value));
         is_merged || core.get(key) == Some(value) || sharding.is_some_and(|sharding| sharding.hands_over(key, value))
     }
 }
 
 /// Applies the records of a recovered journal to its snapshot.
-fn replayed(recovered: Option<(Snapshot, Vec<Record>)>) -> Snapshot {
+fn replayed(recovered: Option<(Checkpoint, Vec<Record>)>) -> Checkpoint {
     let (mut snapshot, records) = recovered.unwrap_or_default();
     for record in records {
         match record {

@@ -13,7 +13,7 @@ use alloc::vec::Vec;
 
 use serde::Serialize;
 
-use self::durable::{Record, Snapshot};
+use self::durable::{Checkpoint, Record};
 use super::{Message, Node, OUTDATED, REPEATED, ServerProgram, Timer};
 use crate::command::KVStoreError;
 use crate::gossip::{self, EpidemicGossip};
@@ -25,7 +25,7 @@ use crate::request::{Request, Response};
 use crate::sharding::{self, Admission, Forwarded, HostState, Sharding};
 use crate::sorted::SortedMap;
 use crate::storage::journal::Journal;
-use crate::storage::{Entries, Known, LatticeKVSCore, Sessions, Stamp, Storage, Timestamps};
+use crate::storage::{Entries, Known, LatticeKVSCore, Sessions, Stamp, StorageRef, Timestamps};
 use crate::time::Span;
 
 options! {
@@ -116,7 +116,7 @@ const SNAPSHOT_INTERVAL: Span = Span::from_ms(100);
 
 /// A request that waits.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-struct Parked {
+struct ParkedRequest {
     from: NodeId,
     request: Arc<Request>,
     is_proxied: bool,
@@ -134,8 +134,8 @@ pub struct Store {
     /// The shard map and the state of handoffs, if the store is sharded.
     sharding: Option<Box<Sharding>>,
     /// Requests that wait for updates that their sessions have seen, or for keys that are still being handed over.
-    parked: SortedMap<ClientId, Parked>,
-    journal: Journal<Snapshot, Record>,
+    parked: SortedMap<ClientId, ParkedRequest>,
+    journal: Journal<Checkpoint, Record>,
     /// With [`Pipeline::Split`]: the snapshot that answers reads.
     snapshot: Option<Box<Entries>>,
     /// With [`ReplicatedInto::SecondStore`]: the second store.
@@ -174,7 +174,7 @@ impl ServerProgram for Store {
         }
     }
 
-    fn storage(&self) -> Storage<'_> {
+    fn storage(&self) -> StorageRef<'_> {
         self.entries.as_storage()
     }
 
@@ -366,18 +366,18 @@ impl Store {
 
     /// Lets a request wait.
     fn park(&mut self, from: NodeId, request: &Arc<Request>, is_proxied: bool) {
-        self.parked.insert(request.id.client, Parked { from, request: request.clone(), is_proxied });
+        self.parked.insert(request.id.client, ParkedRequest { from, request: request.clone(), is_proxied });
     }
 
     /// Serves the waiting requests that no longer need to wait.
     fn serve_parked(&mut self, cx: &mut Context<'_, Node>) {
-        let is_ready = |(client, Parked { request, is_proxied, .. }): (&ClientId, &Parked)| {
+        let is_ready = |(client, ParkedRequest { request, is_proxied, .. }): (&ClientId, &ParkedRequest)| {
             let is_coming = self.sharding.as_ref().is_some_and(|sharding| sharding.is_coming(request, *is_proxied));
             (!is_coming && self.has_seen_updates(request)).then_some(*client)
         };
         let ready: Vec<ClientId> = self.parked.iter().filter_map(is_ready).collect();
         for client in ready {
-            if let Some(Parked { from, request, is_proxied }) = self.parked.remove(&client) {
+            if let Some(ParkedRequest { from, request, is_proxied }) = self.parked.remove(&client) {
                 self.on_request(from, &request, is_proxied, cx);
             }
         }

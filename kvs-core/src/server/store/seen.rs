@@ -4,10 +4,10 @@ use alloc::sync::Arc;
 
 use super::{CausalReads, Store};
 use crate::gossip;
-use crate::lattice::{Dependencies, Max, Merge, Timestamp, VectorClock};
+use crate::lattice::{Dependencies, HybridTimestamp, Max, Merge, VectorClock};
 use crate::op::{KVSOperation, Key};
 use crate::request::{Request, Seen};
-use crate::sharding::Place;
+use crate::sharding::Ownership;
 use crate::storage::Entries;
 
 impl Store {
@@ -41,7 +41,8 @@ impl Store {
         let Entries::Lattice(store) = &self.entries else { return true };
         let CausalReads { wait, are_closed, .. } = self.options.causal_reads;
         let has = |key: &Key, version| store.get(key).and_then(|stored| stored.version()) >= Some(version);
-        let owns = |key: &Key| self.sharding.as_ref().is_none_or(|sharding| sharding.place(key) != Place::Elsewhere);
+        let owns =
+            |key: &Key| self.sharding.as_ref().is_none_or(|sharding| sharding.place(key) != Ownership::Elsewhere);
         let seen = request.seen.versions.as_deref();
         let is_there = |key: &Key| seen.and_then(|seen| seen.0.get(key)).is_none_or(|Max(version)| has(key, *version));
         match &request.op {
@@ -61,7 +62,7 @@ impl Store {
         let updates = self.updates().map(|updates| updates.applied().clone()).unwrap_or_default();
         let time = match &self.entries {
             Entries::Lattice(store) => store.latest(),
-            Entries::Core(_) => Timestamp::default(),
+            Entries::Core(_) => HybridTimestamp::default(),
         };
         Seen { updates, versions: self.dependencies_of(op), time }
     }

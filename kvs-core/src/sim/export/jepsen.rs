@@ -4,7 +4,7 @@ use core::fmt;
 
 use super::Datum;
 use crate::command::{KVData, KVResult, KVStoreError};
-use crate::op::{KVOperation, KVSOperation, KVSResponse, Key, Keyless, Operation as StoreOperation, Outcome, Value};
+use crate::op::{KVOperation, KVSOperation, KVSResponse, Key, Keyless, OperationOf, Outcome, Value};
 use crate::server::program::Workload;
 use crate::sim::{Ended, History, HistoryEvent, Operation};
 use crate::sorted::SortedMap;
@@ -108,35 +108,35 @@ fn write_event(
     writeln!(out, ", :time {}, :index {index}}}", u128::from(time.as_us()) * 1_000)
 }
 
-fn name<B>(op: &StoreOperation<B>) -> &'static str {
+fn name<B>(op: &OperationOf<B>) -> &'static str {
     match op {
-        StoreOperation::Put(..) | StoreOperation::PutIf(..) => "put",
-        StoreOperation::Get(_) => "get",
-        StoreOperation::Delete(_) => "delete",
-        StoreOperation::MGet(_) => "mget",
-        StoreOperation::GetAll => "getall",
-        StoreOperation::PutFor(..) => "put-for",
-        StoreOperation::Exists(_) => "exists",
-        StoreOperation::ListKeys => "keys",
-        StoreOperation::Clear => "clear",
-        StoreOperation::Size => "size",
-        StoreOperation::Batch(_) => "batch",
-        StoreOperation::Tick => "tick",
-        StoreOperation::Cas(..) => "cas",
-        StoreOperation::Keyless(Keyless::Echo(_)) => "echo",
-        StoreOperation::Keyless(Keyless::Generate) => "generate",
-        StoreOperation::Keyless(Keyless::Broadcast(_)) => "broadcast",
-        StoreOperation::Keyless(Keyless::Add(_)) => "add",
-        StoreOperation::Keyless(Keyless::Read) => "read",
-        StoreOperation::Keyless(Keyless::Send(..)) => "send",
-        StoreOperation::Keyless(Keyless::Poll(..)) => "poll",
-        StoreOperation::Keyless(Keyless::Commit(..)) | StoreOperation::Transaction(TransactionOp::Commit) => "commit",
-        StoreOperation::Keyless(Keyless::Committed(_)) => "committed",
-        StoreOperation::Keyless(Keyless::Append(..)) => "append",
-        StoreOperation::Move(_) => "move",
-        StoreOperation::Transaction(TransactionOp::Begin) => "begin",
-        StoreOperation::Transaction(TransactionOp::Transfer { .. }) => "transfer",
-        StoreOperation::Transaction(_) => "abort",
+        OperationOf::Put(..) | OperationOf::PutIf(..) => "put",
+        OperationOf::Get(_) => "get",
+        OperationOf::Delete(_) => "delete",
+        OperationOf::MGet(_) => "mget",
+        OperationOf::GetAll => "getall",
+        OperationOf::PutFor(..) => "put-for",
+        OperationOf::Exists(_) => "exists",
+        OperationOf::ListKeys => "keys",
+        OperationOf::Clear => "clear",
+        OperationOf::Size => "size",
+        OperationOf::Batch(_) => "batch",
+        OperationOf::Tick => "tick",
+        OperationOf::Cas(..) => "cas",
+        OperationOf::Keyless(Keyless::Echo(_)) => "echo",
+        OperationOf::Keyless(Keyless::Generate) => "generate",
+        OperationOf::Keyless(Keyless::Broadcast(_)) => "broadcast",
+        OperationOf::Keyless(Keyless::Add(_)) => "add",
+        OperationOf::Keyless(Keyless::Read) => "read",
+        OperationOf::Keyless(Keyless::Send(..)) => "send",
+        OperationOf::Keyless(Keyless::Poll(..)) => "poll",
+        OperationOf::Keyless(Keyless::Commit(..)) | OperationOf::Transaction(TransactionOp::Commit) => "commit",
+        OperationOf::Keyless(Keyless::Committed(_)) => "committed",
+        OperationOf::Keyless(Keyless::Append(..)) => "append",
+        OperationOf::Move(_) => "move",
+        OperationOf::Transaction(TransactionOp::Begin) => "begin",
+        OperationOf::Transaction(TransactionOp::Transfer { .. }) => "transfer",
+        OperationOf::Transaction(_) => "abort",
     }
 }
 

@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use super::{message, node};
 use crate::server::Message;
-use crate::sim::{Entry, Input, Recording, Trace, What, describe, summarize};
+use crate::sim::{Input, Recording, Trace, TraceEntry, What, describe, summarize};
 use crate::zoo::{Names, catalog};
 
 /// The name of the format in the header.
@@ -28,7 +28,7 @@ struct Header<'a> {
 
 /// All other lines. Fields without a value are omitted.
 #[derive(Default, Serialize)]
-struct Line<'a> {
+struct EventLine<'a> {
     time_us: u64,
     what: &'static str,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -62,8 +62,8 @@ struct Line<'a> {
     text: Option<String>,
 }
 
-impl<'a> Line<'a> {
-    fn new(entry: &'a Entry, names: &'a Names) -> Self {
+impl<'a> EventLine<'a> {
+    fn new(entry: &'a TraceEntry, names: &'a Names) -> Self {
         let message = message(&entry.what);
         let common = Self {
             time_us: entry.time.as_us(),
@@ -115,7 +115,7 @@ pub fn json_lines(out: &mut impl fmt::Write, recording: &Recording, trace: &Trac
         nodes: names.iter().collect(),
     };
     write_line(out, &header)?;
-    trace.entries().iter().try_for_each(|entry| write_line(out, &Line::new(entry, &names)))
+    trace.entries().iter().try_for_each(|entry| write_line(out, &EventLine::new(entry, &names)))
 }
 
 fn write_line(out: &mut impl fmt::Write, line: &impl Serialize) -> fmt::Result {

@@ -3,7 +3,7 @@ use core::fmt;
 
 use crate::process::NodeId;
 use crate::server::Message;
-use crate::sim::{Entry, Trace, What, describe, summarize};
+use crate::sim::{Trace, TraceEntry, What, describe, summarize};
 use crate::time::Time;
 use crate::zoo::{Architecture, Names};
 
@@ -53,7 +53,7 @@ enum Drawing {
 }
 
 /// Returns the element for an entry; None if the entry is not drawn.
-fn draw(entry: &Entry, names: &Names) -> Option<Drawing> {
+fn draw(entry: &TraceEntry, names: &Names) -> Option<Drawing> {
     let says = |message: &Message| format!("{} {}", message.kind(), summarize(message));
     Some(match &entry.what {
         What::Delivered { from, to, message, .. } => Drawing::Arrow { from: *from, to: *to, text: says(message) },

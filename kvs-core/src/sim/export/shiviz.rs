@@ -6,7 +6,7 @@ use serde::{Serialize, Serializer};
 
 use super::{message, node};
 use crate::process::NodeId;
-use crate::sim::{Entry, Fate, Input, Trace, What, describe, summarize};
+use crate::sim::{Fate, Input, Trace, TraceEntry, What, describe, summarize};
 use crate::sorted::SortedMap;
 use crate::world::{Loss, Sequence};
 use crate::zoo::Names;
@@ -28,13 +28,13 @@ pub const PARSER: &str = r"(?<host>\S*) (?<clock>{.*})\n(?<time>\S*) (?<event>.*
 /// it sent the message. A lost message has only its send event. A duplicate made by the network appears as another send event. If the user
 /// holds, releases, duplicates or drops a message, no node has an event. Messages from or to the outside of the world carry no clock.
 pub fn shiviz(out: &mut impl fmt::Write, names: &Names, trace: &Trace) -> fmt::Result {
-    let mut clocks = Clocks::new(names.iter().count());
+    let mut clocks = VectorClocks::new(names.iter().count());
     let mut copied = None;
     for entry in trace.entries() {
         if let Some(node) = clocks.tick(entry, copied)
             && let Some(clock) = clocks.nodes.get(node.index())
         {
-            let clock = serde_json::to_string(&Shown { names, clock }).map_err(|_| fmt::Error)?;
+            let clock = serde_json::to_string(&NamedCounts { names, clock }).map_err(|_| fmt::Error)?;
             writeln!(out, "{} {clock}", names.name(node))?;
             writeln!(out, "{} {}", entry.time, one_line(&sentence(entry, node, names)))?;
         }
@@ -47,22 +47,22 @@ pub fn shiviz(out: &mut impl fmt::Write, names: &Names, trace: &Trace) -> fmt::R
 }
 
 /// A vector clock: the number of known events of each node.
-type Clock = Vec<u64>;
+type EventCounts = Vec<u64>;
 
 /// The clocks of all nodes, and of all messages when they were sent.
-struct Clocks {
-    nodes: Vec<Clock>,
-    messages: SortedMap<Sequence, Clock>,
+struct VectorClocks {
+    nodes: Vec<EventCounts>,
+    messages: SortedMap<Sequence, EventCounts>,
 }
 
-impl Clocks {
+impl VectorClocks {
     fn new(nodes: usize) -> Self {
         Self { nodes: vec![vec![0; nodes]; nodes], messages: SortedMap::new() }
     }
 
     /// Updates the clocks for an entry. Returns the node whose event it is, if any. `copied` is the message that the user has just
     /// duplicated.
-    fn tick(&mut self, entry: &Entry, copied: Option<Sequence>) -> Option<NodeId> {
+    fn tick(&mut self, entry: &TraceEntry, copied: Option<Sequence>) -> Option<NodeId> {
         match &entry.what {
             What::Sent { id, from, .. } => {
                 if self.messages.contains_key(id) {
@@ -104,7 +104,7 @@ impl Clocks {
     }
 
     /// Counts an event of a node and returns the node's clock.
-    fn count(&mut self, node: NodeId) -> Option<&Clock> {
+    fn count(&mut self, node: NodeId) -> Option<&EventCounts> {
         let clock = self.nodes.get_mut(node.index())?;
         *clock.get_mut(node.index())? += 1;
         Some(clock)
@@ -112,18 +112,18 @@ impl Clocks {
 }
 
 /// Serializes a clock as an object from node names to event counts, without zeros.
-struct Shown<'a> {
+struct NamedCounts<'a> {
     names: &'a Names,
     clock: &'a [u64],
 }
 
-impl Serialize for Shown<'_> {
+impl Serialize for NamedCounts<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.collect_map(self.names.iter().zip(self.clock).filter(|(_, events)| **events > 0))
     }
 }
 
-fn sentence(entry: &Entry, node: NodeId, names: &Names) -> String {
+fn sentence(entry: &TraceEntry, node: NodeId, names: &Names) -> String {
     describe(entry, names).unwrap_or_else(|| {
         let (name, kind) = (names.name(node), <&str>::from(&entry.what));
         match message(&entry.what) {

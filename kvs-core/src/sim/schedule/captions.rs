@@ -7,7 +7,7 @@ use super::parse::WORDS_MAX;
 use super::{Front, Schedule, Statement};
 use crate::process::NodeId;
 use crate::server::{Message, Node};
-use crate::sim::{Entry, Fate, Input, Pattern, Recording, What, describe};
+use crate::sim::{Fate, Input, Pattern, Recording, TraceEntry, What, describe};
 use crate::time::Time;
 use crate::world::World;
 use crate::zoo::Names;
@@ -67,7 +67,7 @@ fn caption_of(input: &Input, world: &World<Node>, names: &Names) -> String {
             }
         }
         other => {
-            let entry = Entry { time: Time::ZERO, what: What::Did(other.clone()) };
+            let entry = TraceEntry { time: Time::ZERO, what: What::Did(other.clone()) };
             capital(&describe(&entry, names).unwrap_or_else(|| "the user changes something".into())) + "."
         }
     }

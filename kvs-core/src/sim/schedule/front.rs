@@ -19,12 +19,12 @@ pub struct Front {
     /// Something that readers can try next in the same store.
     pub try_next: Option<String>,
     /// The goal, if the lesson is a challenge.
-    pub level: Option<Level>,
+    pub level: Option<ChallengeSpec>,
 }
 
 /// An answer that readers can choose, with its explanation.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Answer {
+pub struct QuizAnswer {
     /// The answer.
     pub text: String,
     /// Why it is right or wrong.
@@ -35,7 +35,7 @@ pub struct Answer {
 
 /// A challenge: a store in which one safety option is off, and the guarantee that this breaks.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Level {
+pub struct ChallengeSpec {
     /// The guarantee to break.
     pub goal: Guarantee,
     /// The fewest faults that have broken it so far.
@@ -43,10 +43,10 @@ pub struct Level {
     /// The option that is off, and its safe value.
     pub option: (String, String),
     /// The answers to "Which rule is missing?".
-    pub rules: Vec<Answer>,
+    pub rules: Vec<QuizAnswer>,
 }
 
-impl Level {
+impl ChallengeSpec {
     /// The maximum of `par`.
     pub const PAR_MAX: u32 = 20;
 
@@ -68,14 +68,14 @@ impl fmt::Display for Front {
     }
 }
 
-impl fmt::Display for Answer {
+impl fmt::Display for QuizAnswer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { text, why, is_right } = self;
         write!(f, "{} {}: {}", if *is_right { "right" } else { "wrong" }, in_quotes(text), in_quotes(why))
     }
 }
 
-impl fmt::Display for Level {
+impl fmt::Display for ChallengeSpec {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { goal, par, option: (option, value), rules } = self;
         write!(f, "level {} par {par} missing {option}={value}", goal.name())?;

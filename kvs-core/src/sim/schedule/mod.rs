@@ -41,8 +41,8 @@ use crate::world::Moment;
 use crate::zoo::{Architecture, Guarantee, Names};
 
 pub use error::{ParseError, ParseProblem};
-pub use front::{Answer, Front, Level};
-pub use run::{ExpectedVerdict, Failure, Interpreter, Limits, Outcome, Problem, Shown, Words};
+pub use front::{ChallengeSpec, Front, QuizAnswer};
+pub use run::{ExpectedVerdict, Failure, Interpreter, Problem, RunLimits, ScheduleOutcome, Shown, Words};
 
 /// A parsed schedule: a store, and what happens in its simulation.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -86,7 +86,7 @@ pub enum Statement {
     At { time: Time, events: Option<u32> },
     Settle,
     Say(String),
-    Ask { question: String, answers: Vec<Answer> },
+    Ask { question: String, answers: Vec<QuizAnswer> },
     ExpectHeld { node: NodeId, key: Key, values: Vec<Value> },
     ExpectAgree(bool),
     ExpectUp { node: NodeId, up: bool },
@@ -158,16 +158,16 @@ impl Schedule {
     }
 
     /// Runs the schedule to its end, or to the first line that fails.
-    pub fn run(&self, observer: &mut dyn crate::world::Observer<crate::server::Node>) -> Outcome {
-        self.run_within(Limits::TOOL, observer)
+    pub fn run(&self, observer: &mut dyn crate::world::Observer<crate::server::Node>) -> ScheduleOutcome {
+        self.run_within(RunLimits::TOOL, observer)
     }
 
     /// Like [`run`](Self::run), but fails when it exceeds these limits.
     pub fn run_within(
         &self,
-        limits: Limits,
+        limits: RunLimits,
         observer: &mut dyn crate::world::Observer<crate::server::Node>,
-    ) -> Outcome {
+    ) -> ScheduleOutcome {
         let mut interpreter = Interpreter::new(self, observer).within(limits);
         while interpreter.next_line(observer) {}
         interpreter.finish()

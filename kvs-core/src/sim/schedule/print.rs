@@ -35,7 +35,8 @@ impl fmt::Display for Schedule {
             }
             let names = half.names();
             let mut lines = half.lines.iter();
-            lines.try_for_each(|line| writeln!(f, "{}", Shown { statement: &line.statement, names: &names }))?;
+            lines
+                .try_for_each(|line| writeln!(f, "{}", NamedStatement { statement: &line.statement, names: &names }))?;
             before = &half.architecture;
         }
         Ok(())
@@ -43,17 +44,17 @@ impl fmt::Display for Schedule {
 }
 
 /// A statement with the node names for printing it.
-struct Shown<'a> {
+struct NamedStatement<'a> {
     statement: &'a Statement,
     names: &'a Names,
 }
 
 /// Prints a statement as a line of a schedule.
 pub(super) fn line(statement: &Statement, names: &Names) -> String {
-    Shown { statement, names }.to_string()
+    NamedStatement { statement, names }.to_string()
 }
 
-impl fmt::Display for Shown<'_> {
+impl fmt::Display for NamedStatement<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let name = |node: &NodeId| self.names.name(*node);
         match self.statement {
@@ -181,7 +182,7 @@ impl fmt::Display for Shown<'_> {
     }
 }
 
-impl Shown<'_> {
+impl NamedStatement<'_> {
     fn nodes(&self, nodes: &[NodeId]) -> String {
         nodes.iter().map(|node| self.names.name(*node)).collect::<Vec<_>>().join(" ")
     }

@@ -2,13 +2,13 @@
 //!
 //! ```no_run
 //! use kvs_core::op::{Key, Value};
-//! use kvs_core::storage::engine::{Database, EmbeddedDbOptions, EngineOptions, Expected, StorageError};
+//! use kvs_core::storage::engine::{Database, EmbeddedDbOptions, EngineOptions, ExpectedVersion, StorageError};
 //!
 //! let options = EngineOptions::Embedded(EmbeddedDbOptions::default());
 //! let mut database = Database::open("data", options)?;
 //! let (key, value) = (Key::new("k").expect("short"), Value::new("x").expect("short"));
 //! // When this returns, the value survives a power failure.
-//! let version = database.put(&key, &value, Expected::ABSENT)?;
+//! let version = database.put(&key, &value, ExpectedVersion::ABSENT)?;
 //! assert_eq!(database.get(&key)?.map(|kept| kept.version), Some(version));
 //! # Ok::<(), StorageError>(())
 //! ```
@@ -25,7 +25,7 @@ use std::thread;
 use std::time::Duration;
 
 use super::{
-    Batch, Engine, EngineOptions, Expected, Files, KeyRange, Life, Storage, StorageError, StorageFault, Version,
+    Batch, Engine, EngineOptions, ExpectedVersion, Files, KeyRange, Life, Storage, StorageError, StorageFault, Version,
     Versioned,
 };
 use crate::op::{Key, Value};
@@ -221,12 +221,12 @@ impl Database {
     }
 
     /// See [`Storage::put`].
-    pub fn put(&mut self, key: &Key, value: &Value, expected: Expected) -> Result<Version, StorageError> {
+    pub fn put(&mut self, key: &Key, value: &Value, expected: ExpectedVersion) -> Result<Version, StorageError> {
         self.engine.put(&mut self.directory, key, value, expected)
     }
 
     /// See [`Storage::delete`].
-    pub fn delete(&mut self, key: &Key, expected: Expected) -> Result<Version, StorageError> {
+    pub fn delete(&mut self, key: &Key, expected: ExpectedVersion) -> Result<Version, StorageError> {
         self.engine.delete(&mut self.directory, key, expected)
     }
 

@@ -16,14 +16,14 @@ use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
-use super::plan::{Effect, Plan};
-use super::table::{Cursor, Merge, Table, TableWriter, damaged};
+use super::plan::{BatchEffect, Plan};
+use super::table::{MergedCursors, Table, TableCursor, TableWriter, damaged};
 use super::{Batch, Files, Generation, KeyRange, Life, Storage, StorageError, StorageFault, Version, Versioned};
 use crate::op::Key;
 use crate::options::{SAFETY, options};
 use crate::sorted::SortedMap;
 use crate::storage::RECORD_HEAD;
-use crate::storage::frame::{End, UNREADABLE, frame, read_log, sealed, take_frame};
+use crate::storage::frame::{LogEnd, UNREADABLE, frame, read_log, sealed, take_frame};
 
 /// The file that names the current log and tables.
 const MANIFEST: &str = "manifest";
@@ -132,7 +132,7 @@ impl EmbeddedDbStorage {
         let name = log_name(self.manifest.log);
         let Some(bytes) = files.read(&name)? else { return Ok(false) };
         let log = read_log::<0>(&bytes);
-        if let End::Damaged { position, .. } = log.end {
+        if let LogEnd::Damaged { position, .. } = log.end {
             return Err(damaged(&name, position as u64, UNREADABLE));
         }
         self.log_length = bytes.len();
@@ -141,10 +141,10 @@ impl EmbeddedDbStorage {
             let effect = postcard::from_bytes(record).map_err(|_| damaged(&name, 0, "this is not a log"))?;
             self.remember(effect);
         }
-        Ok(log.end == End::Torn)
+        Ok(log.end == LogEnd::Torn)
     }
 
-    fn remember(&mut self, effect: Effect) {
+    fn remember(&mut self, effect: BatchEffect) {
         self.recent.extend(effect.entries);
         self.manifest.generation = effect.generation;
     }
@@ -162,7 +162,7 @@ impl EmbeddedDbStorage {
         Ok(())
     }
 
-    fn write(&mut self, files: &mut dyn Files, effect: Effect) -> Result<(), StorageFault> {
+    fn write(&mut self, files: &mut dyn Files, effect: BatchEffect) -> Result<(), StorageFault> {
         let durable = if self.options.sync { self.log_length } else { 0 };
         let (bytes, size) = sealed(&effect, self.log_length, durable, []);
         let name = log_name(self.manifest.log);
@@ -190,8 +190,8 @@ impl EmbeddedDbStorage {
         let kept = self.tables_to_keep();
         let merged = self.tables.split_off(kept);
         let recent = core::mem::take(&mut self.recent);
-        let sources = merged.iter().map(|table| Cursor::over_table(table.clone(), &KeyRange::all()));
-        let mut merge = Merge::new(sources.chain([Cursor::over_entries(recent)]).collect());
+        let sources = merged.iter().map(|table| TableCursor::over_table(table.clone(), &KeyRange::all()));
+        let mut merge = MergedCursors::new(sources.chain([TableCursor::over_entries(recent)]).collect());
 
         let number = self.take_number();
         let mut writer = TableWriter::new(table_name(number), self.options.block_bytes, self.options.buffer_bytes);
@@ -275,8 +275,8 @@ impl Storage for EmbeddedDbStorage {
             return Ok(Vec::new());
         }
         let recent = self.recent.range(range.bounds()).map(|(key, entry)| (key.clone(), entry.clone()));
-        let sources = self.tables.iter().map(|table| Cursor::over_table(table.clone(), range));
-        let mut merge = Merge::new(sources.chain([Cursor::over_entries(recent)]).collect());
+        let sources = self.tables.iter().map(|table| TableCursor::over_table(table.clone(), range));
+        let mut merge = MergedCursors::new(sources.chain([TableCursor::over_entries(recent)]).collect());
         let mut found = Vec::new();
         while let Some((key, entry)) = merge.next(files)? {
             if !range.contains(&key) {

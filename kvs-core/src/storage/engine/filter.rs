@@ -13,11 +13,11 @@ const PROBES: u64 = 7;
 
 /// The filter of a table. An empty filter matches every key.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Filter {
+pub(super) struct BloomFilter {
     words: Vec<u64>,
 }
 
-impl Filter {
+impl BloomFilter {
     /// Returns the hash from which the bits of a key are derived.
     pub(super) fn hash(key: &Key) -> u64 {
         xxh64(key.as_str().as_bytes(), 0)
@@ -58,11 +58,11 @@ mod tests {
     #[test]
     fn no_false_negatives_and_few_false_positives() {
         let key = |number: u32| Key::new(&format!("key-{number}")).expect("short");
-        let hashes: Vec<u64> = (0..2_000).map(|number| Filter::hash(&key(number))).collect();
-        let filter = Filter::new(&hashes);
+        let hashes: Vec<u64> = (0..2_000).map(|number| BloomFilter::hash(&key(number))).collect();
+        let filter = BloomFilter::new(&hashes);
         assert!((0..2_000).all(|number| filter.may_hold(&key(number))));
         let false_positives = (2_000..12_000).filter(|number| filter.may_hold(&key(*number))).count();
         assert!(false_positives < 300, "{false_positives} of 10000");
-        assert!(Filter::default().may_hold(&key(0)));
+        assert!(BloomFilter::default().may_hold(&key(0)));
     }
 }

@@ -14,7 +14,7 @@ use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 
 use super::lines::{self, LineFormat};
-use super::plan::{Effect, Plan};
+use super::plan::{BatchEffect, Plan};
 use super::{Batch, Files, InMemoryStorage, KeyRange, Life, Storage, StorageError, StorageFault, Version, Versioned};
 use crate::op::Key;
 use crate::options::{SAFETY, choices, options};
@@ -104,7 +104,7 @@ impl FlatFileStorage {
     }
 
     /// Whether unreadable lines can be the remains of a change that was never acknowledged.
-    fn may_be_torn(&self, content: &lines::Content) -> bool {
+    fn may_be_torn(&self, content: &lines::ParsedFile) -> bool {
         match self.options.mode {
             FlatFileMode::RewriteInPlace => true,
             FlatFileMode::AtomicReplace => false,
@@ -112,7 +112,7 @@ impl FlatFileStorage {
         }
     }
 
-    fn write(&mut self, files: &mut dyn Files, effect: Effect) -> Result<(), StorageFault> {
+    fn write(&mut self, files: &mut dyn Files, effect: BatchEffect) -> Result<(), StorageFault> {
         let changes = effect.entries.len();
         let is_spacious = self.written + changes <= 2 * self.kept.iter().len() + self.options.spare_changes as usize;
         match self.options.mode {

@@ -17,7 +17,7 @@ use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh64::xxh64;
 
-use super::plan::Effect;
+use super::plan::BatchEffect;
 use super::{Generation, Version, Versioned};
 use crate::op::{Key, Value};
 use crate::options::choices;
@@ -34,7 +34,7 @@ choices! {
 
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-enum Line {
+enum FileLine {
     Put {
         key: Key,
         value: Value,
@@ -54,9 +54,9 @@ fn is_first(generation: &Generation) -> bool {
 
 /// The parsed content of a file.
 #[derive(Debug, Default)]
-pub(super) struct Content {
+pub(super) struct ParsedFile {
     /// The effects of all intact blocks before the first broken one.
-    pub(super) effects: Vec<Effect>,
+    pub(super) effects: Vec<BatchEffect>,
     /// The position of the first broken block, if there is one.
     pub(super) broken_at: Option<u64>,
     /// Whether a power failure can't have cut the broken block short: it has a complete line that can't be read, or a wrong checksum, or intact blocks
@@ -65,7 +65,7 @@ pub(super) struct Content {
 }
 
 /// Encodes an effect as a block.
-pub(super) fn block(format: LineFormat, effect: &Effect) -> Vec<u8> {
+pub(super) fn block(format: LineFormat, effect: &BatchEffect) -> Vec<u8> {
     match format {
         LineFormat::Json => json_block(effect),
         LineFormat::Commas => {
@@ -79,39 +79,39 @@ pub(super) fn block(format: LineFormat, effect: &Effect) -> Vec<u8> {
     }
 }
 
-fn json_block(effect: &Effect) -> Vec<u8> {
+fn json_block(effect: &BatchEffect) -> Vec<u8> {
     let entries = effect.entries.iter().map(|(key, entry)| match entry {
         Some(Versioned { value, version: Version { number, generation } }) => {
-            Line::Put { key: key.clone(), value: value.clone(), version: *number, generation: *generation }
+            FileLine::Put { key: key.clone(), value: value.clone(), version: *number, generation: *generation }
         }
-        None => Line::Delete(key.clone()),
+        None => FileLine::Delete(key.clone()),
     });
-    let generation = core::iter::once(Line::Generation(effect.generation));
+    let generation = core::iter::once(FileLine::Generation(effect.generation));
     let mut block = Vec::new();
     for line in entries.chain(generation) {
         add(&mut block, &line);
     }
     let sum = xxh64(&block, 0);
-    add(&mut block, &Line::Commit(sum));
+    add(&mut block, &FileLine::Commit(sum));
     block
 }
 
-fn add(block: &mut Vec<u8>, line: &Line) {
+fn add(block: &mut Vec<u8>, line: &FileLine) {
     // Encoding plain data into memory does not fail.
     block.extend(serde_json::to_vec(line).unwrap_or_default());
     block.push(b'\n');
 }
 
 /// Parses a file.
-pub(super) fn read(format: LineFormat, bytes: &[u8]) -> Content {
+pub(super) fn read(format: LineFormat, bytes: &[u8]) -> ParsedFile {
     match format {
         LineFormat::Json => read_json(bytes),
         LineFormat::Commas => read_commas(bytes),
     }
 }
 
-fn read_json(bytes: &[u8]) -> Content {
-    let mut content = Content::default();
+fn read_json(bytes: &[u8]) -> ParsedFile {
+    let mut content = ParsedFile::default();
     let mut position = 0;
     while position < bytes.len() {
         match take_block(&bytes[position..]) {
@@ -122,7 +122,7 @@ fn read_json(bytes: &[u8]) -> Content {
                 }
                 position += length;
             }
-            Err(Broken { length, has_whole_line }) => {
+            Err(BrokenBlock { length, has_whole_line }) => {
                 if content.broken_at.is_none() && !has_whole_line {
                     content.effects.extend(without_end_of_line(&bytes[position..]));
                 }
@@ -136,7 +136,7 @@ fn read_json(bytes: &[u8]) -> Content {
 }
 
 /// A block that can't be read.
-struct Broken {
+struct BrokenBlock {
     /// The offset at which the next block may begin.
     length: usize,
     /// Whether a complete line is wrong. A power failure leaves only the last line incomplete.
@@ -144,39 +144,41 @@ struct Broken {
 }
 
 /// Parses a last block of which only the last byte, the end of its line, is missing or damaged.
-fn without_end_of_line(block: &[u8]) -> Option<Effect> {
+fn without_end_of_line(block: &[u8]) -> Option<BatchEffect> {
     let (_, shorter) = block.split_last()?;
     let mended = [block, shorter].map(|lines| [lines, b"\n"].concat());
     mended.iter().find_map(|lines| Some(take_block(lines).ok()?.0))
 }
 
 /// Parses the block at the front. Returns its effect and length.
-fn take_block(bytes: &[u8]) -> Result<(Effect, usize), Broken> {
-    let broken = |length| Broken { length, has_whole_line: true };
-    let mut effect = Effect { entries: [].into(), generation: Generation::default() };
+fn take_block(bytes: &[u8]) -> Result<(BatchEffect, usize), BrokenBlock> {
+    let broken = |length| BrokenBlock { length, has_whole_line: true };
+    let mut effect = BatchEffect { entries: [].into(), generation: Generation::default() };
     let mut position = 0;
     loop {
         let rest = &bytes[position..];
-        let length =
-            rest.iter().position(|byte| *byte == b'\n').ok_or(Broken { length: bytes.len(), has_whole_line: false })?
-                + 1;
+        let length = rest
+            .iter()
+            .position(|byte| *byte == b'\n')
+            .ok_or(BrokenBlock { length: bytes.len(), has_whole_line: false })?
+            + 1;
         match serde_json::from_slice(&rest[..length]).map_err(|_| broken(position + length))? {
-            Line::Put { key, value, version: number, generation } => {
+            FileLine::Put { key, value, version: number, generation } => {
                 effect.entries.insert(key, Some(Versioned { value, version: Version { generation, number } }));
             }
-            Line::Delete(key) => {
+            FileLine::Delete(key) => {
                 effect.entries.insert(key, None);
             }
-            Line::Generation(generation) => effect.generation = generation,
-            Line::Commit(sum) if sum == xxh64(&bytes[..position], 0) => return Ok((effect, position + length)),
-            Line::Commit(_) => return Err(broken(position + length)),
+            FileLine::Generation(generation) => effect.generation = generation,
+            FileLine::Commit(sum) if sum == xxh64(&bytes[..position], 0) => return Ok((effect, position + length)),
+            FileLine::Commit(_) => return Err(broken(position + length)),
         }
         position += length;
     }
 }
 
-fn read_commas(bytes: &[u8]) -> Content {
-    let mut effect = Effect { entries: [].into(), generation: Generation::default() };
+fn read_commas(bytes: &[u8]) -> ParsedFile {
+    let mut effect = BatchEffect { entries: [].into(), generation: Generation::default() };
     for line in String::from_utf8_lossy(bytes).lines() {
         let mut parts = line.splitn(3, ',');
         let (Some(key), Some(value), Some(version)) = (parts.next(), parts.next(), parts.next()) else { continue };
@@ -184,5 +186,5 @@ fn read_commas(bytes: &[u8]) -> Content {
         let entry = (number > 0).then_some(Versioned { value, version: Version::new(number) });
         effect.entries.insert(key, entry);
     }
-    Content { effects: [effect].into(), broken_at: None, is_damaged: false }
+    ParsedFile { effects: [effect].into(), broken_at: None, is_damaged: false }
 }

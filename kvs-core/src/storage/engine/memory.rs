@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
-use super::plan::{Effect, Plan};
+use super::plan::{BatchEffect, Plan};
 use super::{Batch, Files, Generation, KeyRange, Life, Storage, StorageError, Version, Versioned};
 use crate::op::Key;
 use crate::sorted::SortedMap;
@@ -29,9 +29,9 @@ impl InMemoryStorage {
     }
 
     /// Returns the effect that recreates this state in an empty store.
-    pub(super) fn whole(&self) -> Effect {
+    pub(super) fn whole(&self) -> BatchEffect {
         let entries = self.entries.iter().map(|(key, versioned)| (key.clone(), Some(versioned.clone()))).collect();
-        Effect { entries, generation: self.generation }
+        BatchEffect { entries, generation: self.generation }
     }
 
     /// Checks a batch and computes its effect, without executing it.
@@ -40,7 +40,7 @@ impl InMemoryStorage {
     }
 
     /// Applies the effect of a batch.
-    pub(super) fn apply_effect(&mut self, effect: Effect) {
+    pub(super) fn apply_effect(&mut self, effect: BatchEffect) {
         for (key, entry) in effect.entries {
             match entry {
                 Some(versioned) => self.entries.insert(key, versioned),
@@ -75,9 +75,9 @@ mod tests {
     use super::*;
     use crate::disk::{Disk, Honesty};
     use crate::op::Value;
-    use crate::storage::engine::{Change, Expected};
+    use crate::storage::engine::{Change, ExpectedVersion};
 
-    fn put(key: &str, expected: Expected) -> Change {
+    fn put(key: &str, expected: ExpectedVersion) -> Change {
         let (key, value) = (Key::new(key).expect("short"), Value::new("x").expect("short"));
         Change::Put { key, value, expected }
     }
@@ -86,11 +86,11 @@ mod tests {
     fn batches_are_atomic() {
         let mut disk = Disk::new(Honesty::Honest);
         let mut store = InMemoryStorage::new(Life::counted(0));
-        let mut batch = Batch::from(put("a", Expected::ABSENT));
+        let mut batch = Batch::from(put("a", ExpectedVersion::ABSENT));
         batch.changes.push(put("a", Version::new(1).into()));
         assert_eq!(store.batch(&mut disk, &batch), Ok([Version::new(1), Version::new(2)].into()));
         let before = store.clone();
-        batch.changes[0] = put("b", Expected::ABSENT);
+        batch.changes[0] = put("b", ExpectedVersion::ABSENT);
         let refused = store.batch(&mut disk, &batch);
         assert_eq!(refused, Err(StorageError::VersionMismatch { expected: Version::new(1), actual: Version::new(2) }));
         assert_eq!(store, before);
@@ -102,9 +102,9 @@ mod tests {
         let key = Key::new("a").expect("short");
         for (life, again) in [(Life::counted(1), "1/1.1"), (Life::UNCOUNTED, "1")] {
             let mut store = InMemoryStorage::new(life);
-            store.batch(&mut disk, &put("a", Expected::ABSENT).into()).expect("it is new");
-            store.delete(&mut disk, &key, Expected::Any).expect("it is there");
-            store.batch(&mut disk, &put("a", Expected::ABSENT).into()).expect("it is new again");
+            store.batch(&mut disk, &put("a", ExpectedVersion::ABSENT).into()).expect("it is new");
+            store.delete(&mut disk, &key, ExpectedVersion::Any).expect("it is there");
+            store.batch(&mut disk, &put("a", ExpectedVersion::ABSENT).into()).expect("it is new again");
             let version = store.get(&disk, &key).expect("it works").expect("it is there").version;
             assert_eq!(
                 version,

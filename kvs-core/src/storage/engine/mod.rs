@@ -7,15 +7,15 @@
 //! ```
 //! use kvs_core::disk::{Disk, Honesty};
 //! use kvs_core::op::{Key, Value};
-//! use kvs_core::storage::engine::{Expected, InMemoryStorage, Life, Storage, StorageError, Version};
+//! use kvs_core::storage::engine::{ExpectedVersion, InMemoryStorage, Life, Storage, StorageError, Version};
 //!
 //! let mut disk = Disk::new(Honesty::Honest);
 //! let mut store = InMemoryStorage::new(Life::counted(0));
 //! let (key, value) = (Key::new("k")?, Value::new("x")?);
 //!
-//! let first = store.put(&mut disk, &key, &value, Expected::ABSENT).expect("there is no such key yet");
+//! let first = store.put(&mut disk, &key, &value, ExpectedVersion::ABSENT).expect("there is no such key yet");
 //! assert_eq!(first, Version::new(1));
-//! let again = store.put(&mut disk, &key, &value, Expected::ABSENT);
+//! let again = store.put(&mut disk, &key, &value, ExpectedVersion::ABSENT);
 //! assert_eq!(again, Err(StorageError::KeyAlreadyExists));
 //! # Ok::<(), kvs_core::op::TooLong>(())
 //! ```
@@ -54,7 +54,7 @@ pub use flat_file::{FlatFileMode, FlatFileOptions, FlatFileStorage, REPLACEMENT,
 pub use lines::LineFormat;
 pub use memory::InMemoryStorage;
 pub use range::KeyRange;
-pub use version::{Expected, Generation, Version, Versioned, admit_delete, admit_put};
+pub use version::{ExpectedVersion, Generation, Version, Versioned, admit_delete, admit_put};
 
 /// A change to one key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -66,14 +66,14 @@ pub enum Change {
         /// The value.
         value: Value,
         /// The version that the key must have before the change.
-        expected: Expected,
+        expected: ExpectedVersion,
     },
     /// Deletes the key.
     Delete {
         /// The key.
         key: Key,
         /// The version that the key must have before the change.
-        expected: Expected,
+        expected: ExpectedVersion,
     },
 }
 
@@ -142,14 +142,14 @@ pub trait Storage {
         files: &mut dyn Files,
         key: &Key,
         value: &Value,
-        expected: Expected,
+        expected: ExpectedVersion,
     ) -> Result<Version, StorageError> {
         let change = Change::Put { key: key.clone(), value: value.clone(), expected };
         Ok(only(&self.batch(files, &change.into())?))
     }
 
     /// Deletes a key and returns the deleted version.
-    fn delete(&mut self, files: &mut dyn Files, key: &Key, expected: Expected) -> Result<Version, StorageError> {
+    fn delete(&mut self, files: &mut dyn Files, key: &Key, expected: ExpectedVersion) -> Result<Version, StorageError> {
         let change = Change::Delete { key: key.clone(), expected };
         Ok(only(&self.batch(files, &change.into())?))
     }

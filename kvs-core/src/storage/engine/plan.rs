@@ -12,14 +12,14 @@ use crate::sorted::SortedMap;
 /// A checked batch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Plan {
-    pub(super) effect: Effect,
+    pub(super) effect: BatchEffect,
     /// The version that each change has created or deleted.
     pub(super) versions: Vec<Version>,
 }
 
 /// The result of a batch. Applying it is unconditional and idempotent.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Effect {
+pub(super) struct BatchEffect {
     /// The new state of each changed key; None: deleted.
     pub(super) entries: SortedMap<Key, Option<Versioned>>,
     /// The generation of keys that are created from now on.
@@ -34,7 +34,7 @@ impl Plan {
         counts_deletions: bool,
         mut current: impl FnMut(&Key) -> Result<Option<Versioned>, StorageError>,
     ) -> Result<Self, StorageError> {
-        let mut effect = Effect { entries: SortedMap::new(), generation };
+        let mut effect = BatchEffect { entries: SortedMap::new(), generation };
         let mut versions = Vec::with_capacity(batch.changes.len());
         for change in &batch.changes {
             let key = change.key();

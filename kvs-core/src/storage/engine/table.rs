@@ -13,7 +13,7 @@ use core::ops::Bound;
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh64::xxh64;
 
-use super::filter::Filter;
+use super::filter::BloomFilter;
 use super::{Files, KeyRange, StorageFault, Version, Versioned};
 use crate::op::{Key, Value};
 use crate::storage::frame::{framed, take_body, take_frame};
@@ -21,9 +21,9 @@ use crate::storage::frame::{framed, take_body, take_frame};
 const FOOTER: u64 = 24;
 
 /// A key and its value; None: the key was deleted, which hides its values in older tables.
-pub(super) type Entry = (Key, Option<Versioned>);
+pub(super) type TableEntry = (Key, Option<Versioned>);
 
-/// The encoded form of an [`Entry`] in a block.
+/// The encoded form of an [`TableEntry`] in a block.
 #[derive(Serialize, Deserialize)]
 struct RawEntry<'a> {
     key: &'a str,
@@ -36,7 +36,7 @@ impl RawEntry<'_> {
         Some(Some(Versioned { value: Value::new(value).ok()?, version }))
     }
 
-    fn entry(&self) -> Option<Entry> {
+    fn entry(&self) -> Option<TableEntry> {
         Some((Key::new(self.key).ok()?, self.kept()?))
     }
 }
@@ -50,17 +50,17 @@ struct Block {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-struct Index {
+struct TableIndex {
     records: u64,
     blocks: Vec<Block>,
-    filter: Filter,
+    filter: BloomFilter,
 }
 
 /// A written table with its index in memory.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(super) struct Table {
     file: String,
-    index: Index,
+    index: TableIndex,
 }
 
 impl Table {
@@ -107,7 +107,7 @@ impl Table {
     }
 
     /// Returns all entries of a block.
-    fn entries(&self, files: &dyn Files, block: &Block) -> Result<VecDeque<Entry>, StorageFault> {
+    fn entries(&self, files: &dyn Files, block: &Block) -> Result<VecDeque<TableEntry>, StorageFault> {
         self.with_block(files, block, |body| {
             let (mut rest, mut entries) = (body, VecDeque::new());
             while !rest.is_empty() {
@@ -145,7 +145,7 @@ pub(super) struct TableWriter {
     file: String,
     block_bytes: usize,
     buffer_bytes: usize,
-    index: Index,
+    index: TableIndex,
     /// The block that is being filled. Its first key is in `first`.
     block: Vec<u8>,
     first: Option<Key>,
@@ -162,7 +162,7 @@ impl TableWriter {
             file,
             block_bytes: block_bytes as usize,
             buffer_bytes: buffer_bytes as usize,
-            index: Index::default(),
+            index: TableIndex::default(),
             block: Vec::new(),
             first: None,
             buffer: Vec::new(),
@@ -184,7 +184,7 @@ impl TableWriter {
         // Encoding plain data into memory does not fail.
         self.block.extend(postcard::to_allocvec(&raw).unwrap_or_default());
         self.index.records += 1;
-        self.hashes.push(Filter::hash(key));
+        self.hashes.push(BloomFilter::hash(key));
         if self.block.len() >= self.block_bytes { self.end_block(files) } else { Ok(()) }
     }
 
@@ -219,7 +219,7 @@ impl TableWriter {
         if self.index.records == 0 {
             return Ok(None);
         }
-        self.index.filter = Filter::new(&self.hashes);
+        self.index.filter = BloomFilter::new(&self.hashes);
         // Encoding plain data into memory does not fail.
         let index = framed(&postcard::to_allocvec(&self.index).unwrap_or_default());
         let mut footer = self.position.to_le_bytes().to_vec();
@@ -236,15 +236,15 @@ impl TableWriter {
 }
 
 /// Iterates over the entries of a table, or over those in memory.
-pub(super) struct Cursor {
-    entries: VecDeque<Entry>,
+pub(super) struct TableCursor {
+    entries: VecDeque<TableEntry>,
     /// The table, and the index of the next block to read.
     rest: Option<(Arc<Table>, usize)>,
     from: Bound<Key>,
 }
 
-impl Cursor {
-    pub(super) fn over_entries(entries: impl IntoIterator<Item = Entry>) -> Self {
+impl TableCursor {
+    pub(super) fn over_entries(entries: impl IntoIterator<Item = TableEntry>) -> Self {
         Self { entries: entries.into_iter().collect(), rest: None, from: Bound::Unbounded }
     }
 
@@ -273,17 +273,17 @@ impl Cursor {
 }
 
 /// Merges several cursors in key order. For equal keys, returns only the newest entry.
-pub(super) struct Merge {
+pub(super) struct MergedCursors {
     /// Oldest first.
-    cursors: Vec<Cursor>,
+    cursors: Vec<TableCursor>,
 }
 
-impl Merge {
-    pub(super) fn new(cursors: Vec<Cursor>) -> Self {
+impl MergedCursors {
+    pub(super) fn new(cursors: Vec<TableCursor>) -> Self {
         Self { cursors }
     }
 
-    pub(super) fn next(&mut self, files: &dyn Files) -> Result<Option<Entry>, StorageFault> {
+    pub(super) fn next(&mut self, files: &dyn Files) -> Result<Option<TableEntry>, StorageFault> {
         let mut least: Option<Key> = None;
         for cursor in &mut self.cursors {
             if let Some(key) = cursor.peek(files)?

@@ -8,19 +8,19 @@ pub use crate::version::{Generation, Version, Versioned};
 
 /// The version that a change expects to find.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Expected {
+pub enum ExpectedVersion {
     /// Any version, or no such key.
     Any,
     /// This version. [`Version::ABSENT`], or any other version with number 0, means that the key must not exist.
     Version(Version),
 }
 
-impl Expected {
+impl ExpectedVersion {
     /// The key must not exist.
     pub const ABSENT: Self = Self::Version(Version::ABSENT);
 }
 
-impl From<Version> for Expected {
+impl From<Version> for ExpectedVersion {
     fn from(version: Version) -> Self {
         Self::Version(version)
     }
@@ -29,27 +29,27 @@ impl From<Version> for Expected {
 /// Checks a put against the `current` version and returns the new version. A new key gets version 1 of `generation`. All engines use this rule.
 pub fn admit_put(
     current: Option<Version>,
-    expected: Expected,
+    expected: ExpectedVersion,
     generation: Generation,
 ) -> Result<Version, StorageError> {
     match (current, expected) {
-        (None, Expected::Any) => Ok(Version::first(generation)),
-        (None, Expected::Version(version)) if version.number == 0 => Ok(Version::first(generation)),
-        (None, Expected::Version(_)) => Err(StorageError::KeyNotFound),
-        (Some(current), Expected::Any) => Ok(current.next()),
-        (Some(current), Expected::Version(version)) if version == current => Ok(current.next()),
-        (Some(_), Expected::Version(version)) if version.number == 0 => Err(StorageError::KeyAlreadyExists),
-        (Some(actual), Expected::Version(expected)) => Err(StorageError::VersionMismatch { expected, actual }),
+        (None, ExpectedVersion::Any) => Ok(Version::first(generation)),
+        (None, ExpectedVersion::Version(version)) if version.number == 0 => Ok(Version::first(generation)),
+        (None, ExpectedVersion::Version(_)) => Err(StorageError::KeyNotFound),
+        (Some(current), ExpectedVersion::Any) => Ok(current.next()),
+        (Some(current), ExpectedVersion::Version(version)) if version == current => Ok(current.next()),
+        (Some(_), ExpectedVersion::Version(version)) if version.number == 0 => Err(StorageError::KeyAlreadyExists),
+        (Some(actual), ExpectedVersion::Version(expected)) => Err(StorageError::VersionMismatch { expected, actual }),
     }
 }
 
 /// Checks a deletion against the `current` version and returns the deleted version.
-pub fn admit_delete(current: Option<Version>, expected: Expected) -> Result<Version, StorageError> {
+pub fn admit_delete(current: Option<Version>, expected: ExpectedVersion) -> Result<Version, StorageError> {
     match (current, expected) {
         (None, _) => Err(StorageError::KeyNotFound),
-        (Some(current), Expected::Any) => Ok(current),
-        (Some(current), Expected::Version(version)) if version == current => Ok(current),
-        (Some(actual), Expected::Version(expected)) => Err(StorageError::VersionMismatch { expected, actual }),
+        (Some(current), ExpectedVersion::Any) => Ok(current),
+        (Some(current), ExpectedVersion::Version(version)) if version == current => Ok(current),
+        (Some(actual), ExpectedVersion::Version(expected)) => Err(StorageError::VersionMismatch { expected, actual }),
     }
 }
 
@@ -68,11 +68,11 @@ mod tests {
         assert_eq!(put(Some(three), three), Ok(four));
         assert_eq!(put(Some(three), Version::ABSENT), Err(StorageError::KeyAlreadyExists));
         assert_eq!(put(Some(three), four), Err(StorageError::VersionMismatch { expected: four, actual: three }));
-        assert_eq!(admit_put(Some(three), Expected::Any, now), Ok(four));
+        assert_eq!(admit_put(Some(three), ExpectedVersion::Any, now), Ok(four));
         assert_eq!(admit_delete(Some(three), three.into()), Ok(three));
-        assert_eq!(admit_delete(None, Expected::Any), Err(StorageError::KeyNotFound));
+        assert_eq!(admit_delete(None, ExpectedVersion::Any), Err(StorageError::KeyNotFound));
         let mismatch = StorageError::VersionMismatch { expected: Version::ABSENT, actual: three };
-        assert_eq!(admit_delete(Some(three), Expected::ABSENT), Err(mismatch));
+        assert_eq!(admit_delete(Some(three), ExpectedVersion::ABSENT), Err(mismatch));
     }
 
     #[test]

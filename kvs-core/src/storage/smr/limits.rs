@@ -1,7 +1,7 @@
 //! The limits of a store, and its eviction order. Memory use is computed by a formula, not measured, so that all replicas refuse the same
 //! writes.
 
-use super::state::{Entry, KVStoreState};
+use super::state::{KVStoreState, ValueEntry};
 use crate::command::KVStoreError;
 use crate::op::{Key, Value};
 use crate::options::{SAFETY, STORE, choices, options};
@@ -157,13 +157,13 @@ impl Index {
         index
     }
 
-    pub(super) fn insert(&mut self, key: &Key, entry: &Entry, eviction: Eviction) {
+    pub(super) fn insert(&mut self, key: &Key, entry: &ValueEntry, eviction: Eviction) {
         self.room = self.room.saturating_add(room(key, &entry.value));
         self.due.extend(entry.due.map(|due| (due, key.clone())));
         self.order.extend(entry.place(eviction).map(|place| (place, key.clone())));
     }
 
-    pub(super) fn remove(&mut self, key: &Key, entry: &Entry, eviction: Eviction) {
+    pub(super) fn remove(&mut self, key: &Key, entry: &ValueEntry, eviction: Eviction) {
         self.room = self.room.saturating_sub(room(key, &entry.value));
         if let Some(due) = entry.due {
             self.due.remove(&(due, key.clone()));
@@ -189,7 +189,7 @@ impl Index {
     }
 }
 
-impl Entry {
+impl ValueEntry {
     /// Returns the slot by which the entry is ordered for eviction.
     fn place(&self, eviction: Eviction) -> Option<u64> {
         match eviction {

@@ -6,7 +6,7 @@
 //!
 //! ```
 //! use kvs_core::op::{Key, Value};
-//! use kvs_core::storage::smr::{Delivery, KVData, KVOperation, KVResult, KVStoreConfig, KVStoreSMR, StateMachine};
+//! use kvs_core::storage::smr::{Queued, KVData, KVOperation, KVResult, KVStoreConfig, KVStoreSMR, StateMachine};
 //! use kvs_core::time::{Span, Time};
 //!
 //! let mut store = KVStoreSMR::new_with_notifications(KVStoreConfig::default());
@@ -17,7 +17,7 @@
 //! let set = KVOperation::PutFor(key.clone(), value.clone(), Span::from_secs(2));
 //! let results = store.apply_commands(&[set, KVOperation::Get(key.clone())]);
 //! assert_eq!(results, [KVResult::DONE, KVResult::success(value)]);
-//! assert!(matches!(store.take_notification(changes), Some(Delivery::Change(_))));
+//! assert!(matches!(store.take_notification(changes), Some(Queued::Change(_))));
 //!
 //! // The value expires when a slot with a later time begins.
 //! store.begin_slot(2, Time::from_us(3_000_000), Time::ZERO);
@@ -35,12 +35,12 @@ mod store;
 
 pub use self::limits::{Batches, Dates, ENTRY_OVERHEAD, Eviction, Expiry, KVStoreConfig, Touch, room};
 pub use self::notifications::{
-    Cause, ChangeNotification, Delivery, Envelope, NotificationBus, Position, SubscriptionId,
+    Cause, ChangeNotification, ChangePosition, NotificationBus, PublishedChange, Queued, SubscriptionId,
 };
 pub use self::operations::execute;
 pub use self::smr_impl::StateMachine;
 pub use self::snapshot::{Snapshot, SnapshotError};
-pub use self::state::{Entry, KVStoreState};
+pub use self::state::{KVStoreState, ValueEntry};
 pub use self::store::{KVStoreSMR, Metrics};
 pub use crate::command::{KVData, KVResult, KVStoreError};
 pub use crate::op::KVOperation;

@@ -51,7 +51,7 @@ pub enum Cause {
 
 /// The position of a change in the order of all changes. It is the same at all replicas.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct Position {
+pub struct ChangePosition {
     /// The slot.
     pub slot: u64,
     /// The index of the change in its slot, from 0.
@@ -60,9 +60,9 @@ pub struct Position {
 
 /// A change with its position and cause.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Envelope {
+pub struct PublishedChange {
     /// The position.
-    pub position: Position,
+    pub position: ChangePosition,
     /// The cause.
     pub cause: Cause,
     /// The change.
@@ -71,9 +71,9 @@ pub struct Envelope {
 
 /// One item of a subscriber's queue.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Delivery {
+pub enum Queued {
     /// A change.
-    Change(Arc<Envelope>),
+    Change(Arc<PublishedChange>),
     /// The subscriber was too slow, and changes were dropped.
     Lagged {
         /// The number of dropped changes.
@@ -93,14 +93,14 @@ pub struct SubscriptionId(pub u64);
 
 /// A subscription with its queue.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-struct Subscription {
+struct SubscriberQueue {
     /// Only changes of keys with this prefix are delivered.
     prefix: Arc<str>,
     /// Only changes after this position are delivered.
-    after: Option<Position>,
+    after: Option<ChangePosition>,
     resync: Option<u64>,
     lagged: u64,
-    queue: VecDeque<Arc<Envelope>>,
+    queue: VecDeque<Arc<PublishedChange>>,
 }
 
 /// The subscriptions of one replica. They are not part of the replicated state.
@@ -109,11 +109,11 @@ pub struct NotificationBus {
     is_on: bool,
     buffer: u32,
     last_id: u64,
-    subscriptions: SortedMap<SubscriptionId, Subscription>,
+    subscriptions: SortedMap<SubscriptionId, SubscriberQueue>,
     /// The latest changes, for subscribers that reconnect.
-    latest: VecDeque<Arc<Envelope>>,
+    latest: VecDeque<Arc<PublishedChange>>,
     /// The first position that `latest` covers.
-    recorded_from: Position,
+    recorded_from: ChangePosition,
 }
 
 impl ChangeNotification {
@@ -126,7 +126,7 @@ impl ChangeNotification {
     }
 }
 
-impl Position {
+impl ChangePosition {
     /// Returns the next position in the same slot.
     fn next(self) -> Self {
         Self { i: self.i.saturating_add(1), ..self }
@@ -147,18 +147,18 @@ impl NotificationBus {
             last_id: 0,
             subscriptions: SortedMap::new(),
             latest: VecDeque::new(),
-            recorded_from: Position::default(),
+            recorded_from: ChangePosition::default(),
         }
     }
 
     /// Subscribes to changes of keys with a prefix, after a known position; None: to new changes only. Returns None if the bus is off.
-    pub fn subscribe(&mut self, prefix: &str, after: Option<Position>) -> Option<SubscriptionId> {
+    pub fn subscribe(&mut self, prefix: &str, after: Option<ChangePosition>) -> Option<SubscriptionId> {
         if !self.is_on {
             return None;
         }
         self.last_id += 1;
         let id = SubscriptionId(self.last_id);
-        let mut new = Subscription { prefix: prefix.into(), after, resync: None, lagged: 0, queue: VecDeque::new() };
+        let mut new = SubscriberQueue { prefix: prefix.into(), after, resync: None, lagged: 0, queue: VecDeque::new() };
         if let Some(after) = after {
             // If `latest` does not cover all changes since then, the subscriber must read the store again.
             new.resync = self.recorded_from.is_beyond(after).then_some(self.recorded_from.slot);
@@ -176,18 +176,18 @@ impl NotificationBus {
     }
 
     /// Returns the next delivery for a subscriber, if there is one.
-    pub fn take(&mut self, id: SubscriptionId) -> Option<Delivery> {
+    pub fn take(&mut self, id: SubscriptionId) -> Option<Queued> {
         let subscription = self.subscriptions.get_mut(&id)?;
         if let Some(slot) = subscription.resync.take() {
-            return Some(Delivery::Resync { slot });
+            return Some(Queued::Resync { slot });
         }
         if subscription.lagged > 0 {
-            return Some(Delivery::Lagged { n: core::mem::take(&mut subscription.lagged) });
+            return Some(Queued::Lagged { n: core::mem::take(&mut subscription.lagged) });
         }
-        subscription.queue.pop_front().map(Delivery::Change)
+        subscription.queue.pop_front().map(Queued::Change)
     }
 
-    /// Returns the number of queued changes, and of those dropped since the last [`Delivery::Lagged`].
+    /// Returns the number of queued changes, and of those dropped since the last [`Queued::Lagged`].
     pub fn waiting(&self, id: SubscriptionId) -> (u64, u64) {
         self.subscriptions.get(&id).map_or((0, 0), |one| (one.queue.len() as u64, one.lagged))
     }
@@ -203,7 +203,7 @@ impl NotificationBus {
     }
 
     /// Queues a change for all subscribers that it concerns. Returns how many older changes were dropped for it.
-    pub(super) fn publish(&mut self, envelope: Envelope) -> u64 {
+    pub(super) fn publish(&mut self, envelope: PublishedChange) -> u64 {
         if !self.is_on {
             return 0;
         }
@@ -219,8 +219,8 @@ impl NotificationBus {
     }
 
     /// Notes that the replica has installed a snapshot; the next change will be at `to`. Subscribers that may have missed changes get a
-    /// [`Delivery::Resync`] instead of their queued changes.
-    pub(super) fn jump(&mut self, to: Position) {
+    /// [`Queued::Resync`] instead of their queued changes.
+    pub(super) fn jump(&mut self, to: ChangePosition) {
         self.latest.clear();
         self.recorded_from = to;
         for subscription in self.subscriptions.values_mut() {
@@ -233,9 +233,9 @@ impl NotificationBus {
     }
 }
 
-impl Subscription {
+impl SubscriberQueue {
     /// Queues a change if it concerns the subscriber. Returns how many older changes were dropped for it.
-    fn push(&mut self, envelope: &Arc<Envelope>, buffer: u32) -> u64 {
+    fn push(&mut self, envelope: &Arc<PublishedChange>, buffer: u32) -> u64 {
         let is_new = self.after.is_none_or(|after| envelope.position > after);
         if !is_new || !envelope.change.is_about(&self.prefix) {
             return 0;

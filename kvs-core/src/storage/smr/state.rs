@@ -8,7 +8,7 @@ use crate::time::Time;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KVStoreState {
     /// The entries, in key order.
-    pub data: SortedMap<Key, Entry>,
+    pub data: SortedMap<Key, ValueEntry>,
     /// The number of executed commands.
     pub operation_count: u64,
     /// The log time at the first slot.
@@ -25,7 +25,7 @@ pub struct KVStoreState {
 
 /// A value with its metadata.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Entry {
+pub struct ValueEntry {
     /// The value.
     pub value: Value,
     /// The slot that wrote it.

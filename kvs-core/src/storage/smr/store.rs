@@ -6,10 +6,12 @@ use alloc::vec::Vec;
 use serde::Serialize;
 
 use super::limits::{Dates, Eviction, Expiry, Index, KVStoreConfig, Touch, room};
-use super::notifications::{Cause, ChangeNotification, Delivery, Envelope, NotificationBus, Position, SubscriptionId};
-use super::state::{Entry, KVStoreState};
+use super::notifications::{
+    Cause, ChangeNotification, ChangePosition, NotificationBus, PublishedChange, Queued, SubscriptionId,
+};
+use super::state::{KVStoreState, ValueEntry};
 use crate::command::{KVData, KVResult, KVStoreError};
-use crate::op::{Commands, KVOperation, Key, Operation, Value};
+use crate::op::{Commands, KVOperation, Key, OperationOf, Value};
 use crate::time::{Span, Time};
 
 /// Counters of one replica. They are not part of the replicated state.
@@ -51,7 +53,7 @@ pub struct KVStoreSMR {
 /// The undo log of a batch, with its notifications.
 struct Overlay {
     /// The previous entries of changed keys, in the order of the changes.
-    before: Vec<(Key, Option<Entry>)>,
+    before: Vec<(Key, Option<ValueEntry>)>,
     operation_count: u64,
     last_modified: Time,
     changes: Vec<(Cause, ChangeNotification)>,
@@ -107,14 +109,14 @@ impl KVStoreSMR {
     }
 
     /// Executes a command in the current slot.
-    pub fn apply<B: Commands>(&mut self, command: &Operation<B>) -> KVResult {
+    pub fn apply<B: Commands>(&mut self, command: &OperationOf<B>) -> KVResult {
         let mut results = self.apply_all(core::slice::from_ref(command), true);
         results.pop().unwrap_or(KVResult::NotFound)
     }
 
     /// Executes a batch in the current slot and returns one result per command. If a command is refused, the batch ends there. If it is
     /// atomic, it is also rolled back.
-    pub(super) fn apply_all<B: Commands>(&mut self, commands: &[Operation<B>], is_atomic: bool) -> Vec<KVResult> {
+    pub(super) fn apply_all<B: Commands>(&mut self, commands: &[OperationOf<B>], is_atomic: bool) -> Vec<KVResult> {
         let mut overlay = Overlay {
             before: Vec::new(),
             operation_count: self.state.operation_count,
@@ -160,29 +162,29 @@ impl KVStoreSMR {
         self.metrics = overlay.metrics;
     }
 
-    fn execute<B: Commands>(&mut self, command: &Operation<B>, overlay: &mut Overlay) -> KVResult {
+    fn execute<B: Commands>(&mut self, command: &OperationOf<B>, overlay: &mut Overlay) -> KVResult {
         let result = match command {
-            Operation::Put(key, value) => match self.set_entry(key, value, None, overlay) {
+            OperationOf::Put(key, value) => match self.set_entry(key, value, None, overlay) {
                 Ok(()) => KVResult::DONE,
                 Err(error) => return KVResult::Error(error),
             },
-            Operation::PutFor(key, value, ttl) => match self.set_entry(key, value, Some(*ttl), overlay) {
+            OperationOf::PutFor(key, value, ttl) => match self.set_entry(key, value, Some(*ttl), overlay) {
                 Ok(()) => KVResult::DONE,
                 Err(error) => return KVResult::Error(error),
             },
-            Operation::Get(key) => {
+            OperationOf::Get(key) => {
                 self.touch(key, Some(overlay));
                 let found = self.get(key).cloned();
                 self.count_read(found.is_some());
                 found.map_or(KVResult::NotFound, KVResult::success)
             }
-            Operation::Exists(key) => {
+            OperationOf::Exists(key) => {
                 self.touch(key, Some(overlay));
                 let is_there = self.get(key).is_some();
                 self.count_read(is_there);
                 KVResult::success(is_there)
             }
-            Operation::Delete(key) => match self.replace(key, None, overlay) {
+            OperationOf::Delete(key) => match self.replace(key, None, overlay) {
                 Some(old) => {
                     let change = ChangeNotification::KeyDeleted { key: key.clone(), old_value: old.value };
                     overlay.changes.push((Cause::Client, change));
@@ -190,9 +192,9 @@ impl KVStoreSMR {
                 }
                 None => KVResult::NotFound,
             },
-            Operation::ListKeys => KVResult::Success(KVData::Keys(self.state.data.keys().cloned().collect())),
-            Operation::Size => KVResult::success(self.size()),
-            Operation::Clear => {
+            OperationOf::ListKeys => KVResult::Success(KVData::Keys(self.state.data.keys().cloned().collect())),
+            OperationOf::Size => KVResult::success(self.size()),
+            OperationOf::Clear => {
                 let key_count = self.size();
                 for key in self.state.data.keys().cloned().collect::<Vec<_>>() {
                     self.replace(&key, None, overlay);
@@ -202,16 +204,16 @@ impl KVStoreSMR {
                 }
                 KVResult::DONE
             }
-            Operation::Tick => KVResult::DONE,
+            OperationOf::Tick => KVResult::DONE,
             // Values have no versions in this store, reads of several keys are batches, and `execute` turns a compare-and-set into a put.
-            Operation::Keyless(_)
-            | Operation::Move(_)
-            | Operation::PutIf(..)
-            | Operation::Cas(..)
-            | Operation::MGet(_)
-            | Operation::GetAll
-            | Operation::Batch(_)
-            | Operation::Transaction(_) => {
+            OperationOf::Keyless(_)
+            | OperationOf::Move(_)
+            | OperationOf::PutIf(..)
+            | OperationOf::Cas(..)
+            | OperationOf::MGet(_)
+            | OperationOf::GetAll
+            | OperationOf::Batch(_)
+            | OperationOf::Transaction(_) => {
                 return KVResult::Error(KVStoreError::Unsupported);
             }
         };
@@ -239,7 +241,7 @@ impl KVStoreSMR {
         }
         let now = self.current_slot();
         let due = ttl.filter(|_| self.config.key_expiration_enabled).map(|ttl| self.state.log_time + ttl);
-        let entry = Entry { value: value.clone(), written: now, touched: now, due };
+        let entry = ValueEntry { value: value.clone(), written: now, touched: now, due };
         let old_value = self.replace(key, Some(entry), overlay).map(|old| old.value);
         let change = ChangeNotification::KeySet { key: key.clone(), value: value.clone(), old_value };
         overlay.changes.push((Cause::Client, change));
@@ -261,7 +263,7 @@ impl KVStoreSMR {
         }
         let now = self.current_slot();
         let Some(entry) = self.state.data.get(key).filter(|entry| entry.touched != now) else { return };
-        let used = Some(Entry { touched: now, ..entry.clone() });
+        let used = Some(ValueEntry { touched: now, ..entry.clone() });
         let before = self.put(key, used);
         if let Some(overlay) = overlay {
             overlay.before.push((key.clone(), before));
@@ -269,7 +271,7 @@ impl KVStoreSMR {
     }
 
     /// Replaces the entry of a key so that the change can be rolled back. Returns the old entry.
-    fn replace(&mut self, key: &Key, entry: Option<Entry>, overlay: &mut Overlay) -> Option<Entry> {
+    fn replace(&mut self, key: &Key, entry: Option<ValueEntry>, overlay: &mut Overlay) -> Option<ValueEntry> {
         if entry.is_none() && !self.state.data.contains_key(key) {
             return None;
         }
@@ -280,7 +282,7 @@ impl KVStoreSMR {
     }
 
     /// Replaces the entry of a key and keeps the index up to date. All changes of entries go through here.
-    fn put(&mut self, key: &Key, entry: Option<Entry>) -> Option<Entry> {
+    fn put(&mut self, key: &Key, entry: Option<ValueEntry>) -> Option<ValueEntry> {
         let eviction = self.config.eviction;
         let old = self.state.data.remove(key);
         if let Some(old) = &old {
@@ -294,9 +296,9 @@ impl KVStoreSMR {
     }
 
     fn publish(&mut self, cause: Cause, change: ChangeNotification) {
-        let position = Position { slot: self.current_slot(), i: self.state.changes };
+        let position = ChangePosition { slot: self.current_slot(), i: self.state.changes };
         self.state.changes = self.state.changes.saturating_add(1);
-        let lagged = self.bus.publish(Envelope { position, cause, change });
+        let lagged = self.bus.publish(PublishedChange { position, cause, change });
         self.count(|metrics| metrics.lagged += lagged);
     }
 
@@ -329,7 +331,7 @@ impl KVStoreSMR {
     pub fn set_state(&mut self, state: KVStoreState) {
         self.index = Index::of(&state, self.config.eviction);
         self.state = state;
-        self.bus.jump(Position { slot: self.current_slot(), i: self.state.changes });
+        self.bus.jump(ChangePosition { slot: self.current_slot(), i: self.state.changes });
     }
 
     /// Returns the replicated state.
@@ -386,12 +388,12 @@ impl KVStoreSMR {
     }
 
     /// Subscribes to all changes after a known position; None: to new changes only. Returns None if notifications are disabled.
-    pub fn subscribe_to_changes(&mut self, after: Option<Position>) -> Option<SubscriptionId> {
+    pub fn subscribe_to_changes(&mut self, after: Option<ChangePosition>) -> Option<SubscriptionId> {
         self.bus.subscribe("", after)
     }
 
     /// Subscribes to changes of keys with a prefix; see [`subscribe_to_changes`](Self::subscribe_to_changes).
-    pub fn subscribe_to_prefix(&mut self, prefix: &str, after: Option<Position>) -> Option<SubscriptionId> {
+    pub fn subscribe_to_prefix(&mut self, prefix: &str, after: Option<ChangePosition>) -> Option<SubscriptionId> {
         self.bus.subscribe(prefix, after)
     }
 
@@ -401,7 +403,7 @@ impl KVStoreSMR {
     }
 
     /// Returns the next delivery for a subscriber, if there is one.
-    pub fn take_notification(&mut self, id: SubscriptionId) -> Option<Delivery> {
+    pub fn take_notification(&mut self, id: SubscriptionId) -> Option<Queued> {
         self.bus.take(id)
     }
 

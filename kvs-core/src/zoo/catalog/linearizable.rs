@@ -2,7 +2,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use crate::consensus::ReadMode;
-use crate::consensus::paxos::{Acceptor, Cluster, Part, PaxosConfig, Proposer, Proxy, Replica};
+use crate::consensus::paxos::{Acceptor, Cluster, PaxosConfig, PaxosRole, Proposer, Proxy, Replica};
 use crate::process::NodeId;
 use crate::server::{Agreement, ClientOptions, Node};
 use crate::time::Span;
@@ -54,10 +54,12 @@ impl StoreProtocol for PaxosConfig {
         let config = Arc::new(self.clone());
         let cluster = Arc::new(Cluster::new(self, servers));
         let node = |(me, place): (&NodeId, u32)| match self.part(NodeId(place)) {
-            Some((Part::Proposer, index)) => Node::Proposer(Proposer::new(config.clone(), cluster.clone(), index + 1)),
-            Some((Part::Acceptor, _)) => Node::Acceptor(Acceptor::new(config.clone())),
-            Some((Part::Proxy, _)) => Node::Proxy(Proxy::new(config.clone(), cluster.clone())),
-            Some((Part::Replica, _)) | None => {
+            Some((PaxosRole::Proposer, index)) => {
+                Node::Proposer(Proposer::new(config.clone(), cluster.clone(), index + 1))
+            }
+            Some((PaxosRole::Acceptor, _)) => Node::Acceptor(Acceptor::new(config.clone())),
+            Some((PaxosRole::Proxy, _)) => Node::Proxy(Proxy::new(config.clone(), cluster.clone())),
+            Some((PaxosRole::Replica, _)) | None => {
                 store.replicated_log(*me, Agreement::MultiPaxos(Replica::new(config.clone(), cluster.clone()).into()))
             }
         };
@@ -66,10 +68,10 @@ impl StoreProtocol for PaxosConfig {
 
     fn role(&self, server: NodeId) -> Role {
         match self.part(server) {
-            Some((Part::Proposer, _)) => Role::Proposer,
-            Some((Part::Acceptor, _)) => Role::Acceptor,
-            Some((Part::Proxy, _)) => Role::Proxy,
-            Some((Part::Replica, _)) | None => Role::Replica,
+            Some((PaxosRole::Proposer, _)) => Role::Proposer,
+            Some((PaxosRole::Acceptor, _)) => Role::Acceptor,
+            Some((PaxosRole::Proxy, _)) => Role::Proxy,
+            Some((PaxosRole::Replica, _)) | None => Role::Replica,
         }
     }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 
-use kvs_core::explore::exhaustive::{Limits, Space, search};
+use kvs_core::explore::exhaustive::{SearchLimits, Space, search};
 use stateright::{Checker, Model, Property};
 
 pub(crate) mod paxos;
@@ -28,7 +28,7 @@ pub(crate) enum Verdict {
 }
 
 /// Explores all states, the nearest first.
-const ALL: Limits = Limits { states: u64::MAX, breadth: usize::MAX };
+const ALL: SearchLimits = SearchLimits { states: u64::MAX, breadth: usize::MAX };
 
 /// Runs our own search.
 pub(crate) fn ours<C: Core>(first: &C) -> Verdict {

@@ -6,8 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use kvs_core::consensus::Command;
-use kvs_core::consensus::rabia::agreement::{Agreement, Rules, Said, Stage, Turn};
+use kvs_core::consensus::LogCommand;
+use kvs_core::consensus::rabia::agreement::{Awaited, Parameters, Said, SlotAgreement, Turn};
 use kvs_core::consensus::rabia::{Coin, RabiaOptions, WithoutMajority};
 use kvs_core::explore::exhaustive::{Space, fingerprint_of};
 use kvs_core::op::{ClientId, KVSOperation, Key, RequestId, Value};
@@ -19,16 +19,16 @@ use super::Core;
 const REPLICAS: u32 = 3;
 
 /// Returns a command that differs from others by its client.
-pub(crate) fn command(client: u32) -> Command {
+pub(crate) fn command(client: u32) -> LogCommand {
     let op = KVSOperation::Put(Key::new("k").expect("short"), Value::new("v").expect("short"));
     let id = RequestId { client: ClientId { node: NodeId(client), session: 0 }, sequence: 1 };
     let (called, context, seen) = Default::default();
-    Command::Op(Request { id, op, called, context, seen, epoch: 1 }.into())
+    LogCommand::Op(Request { id, op, called, context, seen, epoch: 1 }.into())
 }
 
 #[derive(Clone)]
 struct Replica {
-    agreement: Agreement,
+    agreement: SlotAgreement,
     /// The messages that the replica has sent since its last restart, or has on disk.
     said: Vec<Said>,
     decided: Option<bool>,
@@ -71,12 +71,12 @@ pub(crate) enum Choice {
 }
 
 /// Orders stages. A message for an earlier stage than the replica's own has no effect.
-fn order(stage: Stage) -> u32 {
+fn order(stage: Awaited) -> u32 {
     match stage {
-        Stage::Proposals => 0,
-        Stage::States(phase) => 2 * phase - 1,
-        Stage::Votes(phase) => 2 * phase,
-        Stage::Decided(_) => u32::MAX,
+        Awaited::Proposals => 0,
+        Awaited::States(phase) => 2 * phase - 1,
+        Awaited::Votes(phase) => 2 * phase,
+        Awaited::Decided(_) => u32::MAX,
     }
 }
 
@@ -93,11 +93,11 @@ impl Slot {
     pub(crate) fn new(options: RabiaOptions, proposed: [u32; 3], coin: &[bool], phases_max: u32, crashes: u8) -> Self {
         let options = Arc::new(options);
         let shows = |slot: &u64| {
-            let rules = Rules { options: &options, replicas: REPLICAS, slot: *slot };
+            let rules = Parameters { options: &options, replicas: REPLICAS, slot: *slot };
             (1..).zip(coin).all(|(phase, wanted)| rules.coin(phase) == *wanted)
         };
         let number = (0..).find(shows).expect("some slot has these coin values");
-        let fresh = Replica { agreement: Agreement::default(), said: Vec::new(), decided: None };
+        let fresh = Replica { agreement: SlotAgreement::default(), said: Vec::new(), decided: None };
         let replicas = vec![fresh; REPLICAS as usize];
         let (envelopes, votes) = (Vec::new(), BTreeMap::new());
         let mut slot = Self {
@@ -158,7 +158,7 @@ impl Slot {
             }
         }
         let options = self.options.clone();
-        let rules = Rules { options: &options, replicas: REPLICAS, slot: self.number };
+        let rules = Parameters { options: &options, replicas: REPLICAS, slot: self.number };
         let speaker = &mut self.replicas[replica as usize];
         speaker.said.push(said.clone());
         speaker.agreement.hear(NodeId(replica), said.clone(), rules);
@@ -169,7 +169,7 @@ impl Slot {
     /// Lets a replica continue as far as it can after a message.
     fn go_on(&mut self, replica: u32, toss: bool) {
         let options = self.options.clone();
-        let rules = Rules { options: &options, replicas: REPLICAS, slot: self.number };
+        let rules = Parameters { options: &options, replicas: REPLICAS, slot: self.number };
         loop {
             let agreement = &mut self.replicas[replica as usize].agreement;
             match agreement.turn(rules, &mut || toss) {
@@ -185,7 +185,7 @@ impl Slot {
         self.envelopes.retain(|envelope| envelope.to != replica || order_of(&envelope.said) >= least);
     }
 
-    fn decides(&mut self, replica: u32, value: bool, rules: Rules<'_>) {
+    fn decides(&mut self, replica: u32, value: bool, rules: Parameters<'_>) {
         if !self.decisions.contains(&value) {
             self.decisions.push(value);
         }
@@ -205,15 +205,15 @@ impl Slot {
     /// Crashes and restarts a replica. The others resend their messages to it.
     fn crash(&mut self, replica: u32, proposes: u32) {
         let options = self.options.clone();
-        let rules = Rules { options: &options, replicas: REPLICAS, slot: self.number };
+        let rules = Parameters { options: &options, replicas: REPLICAS, slot: self.number };
         let before = self.replicas[replica as usize].clone();
         self.envelopes.retain(|envelope| envelope.to != replica);
         if options.persists_votes {
             let held = before.agreement.most_proposed(rules).cloned();
-            let agreement = Agreement::restored(NodeId(replica), &before.said, held, rules);
+            let agreement = SlotAgreement::restored(NodeId(replica), &before.said, held, rules);
             self.replicas[replica as usize] = Replica { agreement, ..before };
         } else {
-            let agreement = Agreement::default();
+            let agreement = SlotAgreement::default();
             self.replicas[replica as usize] = Replica { agreement, said: Vec::new(), decided: None };
             self.say(replica, &Said::Proposal(command(proposes)));
         }
@@ -257,7 +257,7 @@ impl Space for Slot {
     fn after(mut self, choice: &Choice) -> Self {
         match *choice {
             Choice::Deliver { to, place, along, toss } => {
-                let rules = Rules { options: &self.options, replicas: REPLICAS, slot: self.number };
+                let rules = Parameters { options: &self.options, replicas: REPLICAS, slot: self.number };
                 // Remove the later index first, so that the earlier one stays valid.
                 for place in along.into_iter().chain([place]) {
                     let Envelope { from, said, .. } = self.envelopes.remove(place);

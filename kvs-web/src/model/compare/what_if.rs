@@ -1,7 +1,7 @@
 //! An alternative run, in which one message has another fate.
 
 use kvs_core::process::NodeId;
-use kvs_core::sim::{Difference, Entry, Fate, Input, Recording, Refusal, Replay, Trace, What, first_difference};
+use kvs_core::sim::{Difference, Fate, Input, Recording, Refusal, Replay, Trace, TraceEntry, What, first_difference};
 use kvs_core::time::{Span, Time};
 use kvs_core::world::{Moment, Sequence};
 
@@ -63,7 +63,7 @@ pub enum ChangedMessage {
 
 impl ChangedMessage {
     /// Returns the message of a trace entry, with its receiver. None if the entry isn't about a message on a link.
-    pub fn about(entry: &Entry, place: usize) -> Option<(Self, NodeId)> {
+    pub fn about(entry: &TraceEntry, place: usize) -> Option<(Self, NodeId)> {
         match &entry.what {
             What::Sent { to, message, .. } | What::Delivered { to, message, .. } if is_on_a_link(message) => {
                 Some((Self::Then(place), *to))

@@ -6,7 +6,7 @@ pub mod markup;
 pub mod scene;
 
 use layout::Layout;
-use scene::View;
+use scene::SceneState;
 
 use crate::model::player::Player;
 
@@ -23,6 +23,6 @@ pub fn to_styled_svg_string(player: &Player, width: f64, height: f64) -> String 
 pub fn to_svg_string(player: &Player, width: f64, height: f64) -> String {
     let layout = Layout::new(player.architecture(), width, height);
     let mut text = String::new();
-    scene::scene(player, &layout, View::default()).with("xmlns", "http://www.w3.org/2000/svg").print(&mut text);
+    scene::scene(player, &layout, SceneState::default()).with("xmlns", "http://www.w3.org/2000/svg").print(&mut text);
     text
 }

@@ -24,12 +24,12 @@ const LONG: u64 = 5_000_000;
 #[derive(Clone)]
 pub(super) struct Present {
     pub(super) replay: Replay,
-    pub(super) seen: Seen,
+    pub(super) seen: Totals,
 }
 
 /// Counters and checks over the run up to one moment.
 #[derive(Clone)]
-pub(super) struct Seen {
+pub(super) struct Totals {
     pub(super) check: LiveCheck,
     /// The number of trace entries.
     pub(super) entries: usize,
@@ -39,12 +39,12 @@ pub(super) struct Seen {
     last_input: Time,
 }
 
-struct Watch<'a> {
-    seen: &'a mut Seen,
+struct KeyframeObserver<'a> {
+    seen: &'a mut Totals,
     story: Option<&'a mut Story>,
 }
 
-impl Observer<Node> for Watch<'_> {
+impl Observer<Node> for KeyframeObserver<'_> {
     fn saw(&mut self, now: Time, event: WorldEvent<'_, Node>) {
         self.seen.entries += 1;
         if let WorldEvent::Told { message: Message::Called(_), .. } = event {
@@ -60,9 +60,13 @@ impl Observer<Node> for Watch<'_> {
 impl Present {
     /// Starts a run and records it in a new story.
     pub(super) fn new(recording: &Recording, story: &mut Story) -> Self {
-        let mut seen =
-            Seen { check: LiveCheck::new(&recording.architecture), entries: 0, operations: 0, last_input: Time::ZERO };
-        let replay = Replay::new(recording, &mut Watch { seen: &mut seen, story: Some(story) });
+        let mut seen = Totals {
+            check: LiveCheck::new(&recording.architecture),
+            entries: 0,
+            operations: 0,
+            last_input: Time::ZERO,
+        };
+        let replay = Replay::new(recording, &mut KeyframeObserver { seen: &mut seen, story: Some(story) });
         story.note_step();
         Self { replay, seen }
     }
@@ -88,7 +92,7 @@ impl Present {
                 story.record_input(at.time, input.clone());
             }
         }
-        let watch = &mut Watch { seen: &mut self.seen, story: story.as_deref_mut() };
+        let watch = &mut KeyframeObserver { seen: &mut self.seen, story: story.as_deref_mut() };
         let has_happened = self.replay.step(recording, watch);
         if has_happened {
             self.note_step(keys, recording, story);
@@ -102,7 +106,7 @@ impl Present {
         self.seen.entries += 1;
         self.seen.last_input = self.moment().time;
         story.record_input(self.moment().time, input.clone());
-        self.replay.act(recording, input, &mut Watch { seen: &mut self.seen, story: Some(story) })?;
+        self.replay.act(recording, input, &mut KeyframeObserver { seen: &mut self.seen, story: Some(story) })?;
         self.note_step(KEYS_AFTER_INPUT, recording, Some(story));
         Ok(())
     }

@@ -14,7 +14,7 @@ mod timeline;
 use kvs_core::check::{Anomaly, AnomalyKind, Run};
 use kvs_core::process::NodeId;
 use kvs_core::server::{Message, Node, Program};
-use kvs_core::sim::{Entry, Input, Operation, Real, RecentHistory, Recording, Refusal, Sim};
+use kvs_core::sim::{Input, Operation, Real, RecentHistory, Recording, Refusal, Sim, TraceEntry};
 use kvs_core::time::{Span, Time};
 use kvs_core::world::{Moment, World};
 use kvs_core::zoo::{Architecture, Names, OptionError, catalog};
@@ -292,12 +292,12 @@ impl Player {
     }
 
     /// The trace up to the present. In a long run, its oldest entries are dropped.
-    pub fn trace(&self) -> &[Entry] {
+    pub fn trace(&self) -> &[TraceEntry] {
         self.timeline.trace()
     }
 
     /// All trace entries that are kept, including those after the present.
-    pub fn whole_trace(&self) -> &[Entry] {
+    pub fn whole_trace(&self) -> &[TraceEntry] {
         self.timeline.whole_trace()
     }
 
@@ -307,7 +307,7 @@ impl Player {
     }
 
     /// Returns the trace entry with this number, if it is kept and not after the present.
-    pub fn entry(&self, number: usize) -> Option<&Entry> {
+    pub fn entry(&self, number: usize) -> Option<&TraceEntry> {
         self.trace().get(number.checked_sub(self.first_entry())?)
     }
 
@@ -317,12 +317,12 @@ impl Player {
     }
 
     /// Returns the kept trace entries from this number up to the present.
-    pub fn entries_from(&self, number: usize) -> &[Entry] {
+    pub fn entries_from(&self, number: usize) -> &[TraceEntry] {
         self.trace().get(number.saturating_sub(self.first_entry())..).unwrap_or_default()
     }
 
     /// The trace entries of the last event or input.
-    pub fn last_step(&self) -> &[Entry] {
+    pub fn last_step(&self) -> &[TraceEntry] {
         self.timeline.last_step()
     }
 

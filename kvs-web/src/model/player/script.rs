@@ -2,7 +2,7 @@
 
 use kvs_core::check::play_within;
 use kvs_core::process::NodeId;
-use kvs_core::sim::schedule::{Limits, Line, Schedule, Statement};
+use kvs_core::sim::schedule::{Line, RunLimits, Schedule, Statement};
 use kvs_core::sim::{Pattern, Recording};
 use kvs_core::time::Time;
 
@@ -39,9 +39,11 @@ fn continued(player: &Player, text: &str) -> Result<(Recording, Time), String> {
     schedule.lines.push(Line { number: 0, statement: present });
     schedule.lines.extend(new);
     // The limits apply to the new part only, not to the past.
-    let Limits { time, events } = Limits::PAGE;
-    let limits =
-        Limits { time: moment.time + time.since(Time::ZERO), events: player.world().events().saturating_add(events) };
+    let RunLimits { time, events } = RunLimits::PAGE;
+    let limits = RunLimits {
+        time: moment.time + time.since(Time::ZERO),
+        events: player.world().events().saturating_add(events),
+    };
     let outcome = play_within(limits, &schedule, &mut ());
     match outcome.failure {
         None => Ok((outcome.recording, outcome.end)),

@@ -1,7 +1,7 @@
 //! The part of a run's trace and history that is kept. It ends at or after the present.
 
 use kvs_core::server::Node;
-use kvs_core::sim::{Entry, Input, RecentHistory, Trace};
+use kvs_core::sim::{Input, RecentHistory, Trace, TraceEntry};
 use kvs_core::time::Time;
 use kvs_core::world::{Observer, WorldEvent};
 
@@ -45,7 +45,7 @@ impl Story {
         &self.history
     }
 
-    pub(super) fn trace(&self) -> &[Entry] {
+    pub(super) fn trace(&self) -> &[TraceEntry] {
         self.trace.entries()
     }
 

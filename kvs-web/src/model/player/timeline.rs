@@ -5,7 +5,7 @@
 
 use kvs_core::check::Anomaly;
 use kvs_core::server::Node;
-use kvs_core::sim::{Entry, Input, RecentHistory, Recording, Refusal, Replay, Sim};
+use kvs_core::sim::{Input, RecentHistory, Recording, Refusal, Replay, Sim, TraceEntry};
 use kvs_core::time::{Span, Time};
 use kvs_core::world::{Moment, World};
 
@@ -95,13 +95,13 @@ impl Timeline {
     // ---- trace and history
 
     /// The trace up to the present. In a long run, its oldest entries are dropped.
-    pub(super) fn trace(&self) -> &[Entry] {
+    pub(super) fn trace(&self) -> &[TraceEntry] {
         let entries = self.present.seen.entries.saturating_sub(self.story.first_entry());
         self.story.trace().get(..entries).unwrap_or_default()
     }
 
     /// All trace entries that are kept, including those after the present.
-    pub(super) fn whole_trace(&self) -> &[Entry] {
+    pub(super) fn whole_trace(&self) -> &[TraceEntry] {
         self.story.trace()
     }
 
@@ -115,7 +115,7 @@ impl Timeline {
         self.story.extent_at(self.progress()).map_or(0, |extent| extent.events)
     }
 
-    pub(super) fn last_step(&self) -> &[Entry] {
+    pub(super) fn last_step(&self) -> &[TraceEntry] {
         let before = self.progress().checked_sub(1).and_then(|before| self.story.extent_at(before));
         let before = before.map_or(0, |before| before.entries - self.story.first_entry());
         self.trace().get(before..).unwrap_or_default()

@@ -6,7 +6,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use kvs_core::explore::after_ok::{AfterOk, CrashRun, Safety};
+use kvs_core::explore::after_ok::{AfterOk, CrashRun, CrashSafety};
 use kvs_core::time::Span;
 use kvs_core::zoo::Architecture;
 use kvs_core::zoo::catalog::{self, EXHIBITS};
@@ -26,7 +26,7 @@ const KNOWN: &str = include_str!("after_ok.txt");
 
 /// The answer for one store.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Answer {
+pub struct CrashAnswer {
     /// The store's name.
     pub store: String,
     /// How long after the OK the write was safe, in milliseconds: 0 if at once, None if never.
@@ -37,7 +37,7 @@ pub struct Answer {
     pub later: Option<String>,
 }
 
-impl Answer {
+impl CrashAnswer {
     /// Measures a store in runs with the seeds of a survey. None if a client gets no reply.
     pub fn measure(architecture: &Architecture, order: Survey) -> Option<Self> {
         let seeds = u64::from(order.seed)..u64::from(order.seed) + u64::from(RUNS_A_FIELD);
@@ -47,9 +47,9 @@ impl Answer {
         Some(Self {
             store: catalog::exhibit_of(architecture.kind).name.into(),
             safe_after_ms: match safety {
-                Safety::Safe => Some(0),
-                Safety::OnceCopied(after) => Some(ms(after)),
-                Safety::Lost => None,
+                CrashSafety::Safe => Some(0),
+                CrashSafety::OnceCopied(after) => Some(ms(after)),
+                CrashSafety::Lost => None,
             },
             run: link(&at_once),
             later: later.as_ref().map(link),
@@ -78,12 +78,12 @@ impl Answer {
 }
 
 /// The answers for all stores with their default options.
-pub fn all_known() -> impl Iterator<Item = Answer> {
+pub fn all_known() -> impl Iterator<Item = CrashAnswer> {
     KNOWN.lines().filter_map(|line| line.parse().ok())
 }
 
 /// Formats the answer as one line of `after_ok.txt`.
-impl fmt::Display for Answer {
+impl fmt::Display for CrashAnswer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let after = self.safe_after_ms.map_or_else(|| "never".into(), |ms| ms.to_string());
         write!(f, "{} {after} {}", self.store, self.run)?;
@@ -91,7 +91,7 @@ impl fmt::Display for Answer {
     }
 }
 
-impl FromStr for Answer {
+impl FromStr for CrashAnswer {
     type Err = NoField;
 
     fn from_str(line: &str) -> Result<Self, NoField> {
@@ -106,6 +106,6 @@ impl FromStr for Answer {
 
 /// Executes a job for every store. Reports each answer as soon as it is known.
 pub fn survey(order: Survey, report: &mut impl FnMut(Report)) {
-    let answers = EXHIBITS.iter().filter_map(|exhibit| Answer::measure(&exhibit.architecture(), order));
+    let answers = EXHIBITS.iter().filter_map(|exhibit| CrashAnswer::measure(&exhibit.architecture(), order));
     answers.for_each(|answer| report(Report::AfterOk(Some(answer))));
 }

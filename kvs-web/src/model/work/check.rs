@@ -33,7 +33,7 @@ pub struct Check {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Checked {
     /// The guarantees that apply to the store, stronger ones first.
-    pub guarantees: Vec<Standing>,
+    pub guarantees: Vec<GuaranteeResult>,
     /// The judged part, if the run was too long to judge all of it.
     pub only: Option<Beginning>,
 }
@@ -55,18 +55,18 @@ impl Checked {
     }
 
     fn new(judgements: Vec<check::Judgement>, only: Option<Beginning>) -> Self {
-        Self { guarantees: judgements.into_iter().map(Standing::from).collect(), only }
+        Self { guarantees: judgements.into_iter().map(GuaranteeResult::from).collect(), only }
     }
 
     /// Returns the result for a guarantee; None if it doesn't apply to the store.
-    pub fn of(&self, guarantee: Guarantee) -> Option<&Standing> {
+    pub fn of(&self, guarantee: Guarantee) -> Option<&GuaranteeResult> {
         self.guarantees.iter().find(|standing| standing.guarantee == guarantee)
     }
 }
 
 /// The result for one guarantee.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Standing {
+pub struct GuaranteeResult {
     /// The guarantee.
     pub guarantee: Guarantee,
     /// The title: that of the store's claim, if it makes one.
@@ -85,14 +85,14 @@ pub struct Standing {
     pub operations: Vec<u32>,
 }
 
-impl Standing {
+impl GuaranteeResult {
     /// Whether the store breaks a guarantee that it claims.
     pub fn is_breach(&self) -> bool {
         self.is_claimed && self.ended_by.is_empty() && self.holds == Some(false)
     }
 }
 
-impl From<check::Judgement> for Standing {
+impl From<check::Judgement> for GuaranteeResult {
     fn from(judgement: check::Judgement) -> Self {
         let check::Judgement { guarantee, claim, ended_by, verdict } = judgement;
         let is_open = matches!(verdict, Verdict::Undecided(Undecided::OutOfSteps | Undecided::OutOfMemory));
@@ -109,7 +109,7 @@ impl From<check::Judgement> for Standing {
 
 /// The results for a run up to one of its moments.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Judgement {
+pub struct Verdicts {
     /// The store, the seed, and the inputs up to that moment.
     recording: Recording,
     progress: u64,
@@ -119,7 +119,7 @@ pub struct Judgement {
     pub checked: Checked,
 }
 
-impl Judgement {
+impl Verdicts {
     /// Stores the results for a player's run up to its present.
     pub fn new(player: &Player, checked: Checked) -> Self {
         let mut recording = player.recording().clone();

@@ -1,6 +1,6 @@
 //! Judges a history recorded by another tool, and selects the operations to draw.
 
-use kvs_core::check::foreign::{End, History, ModelName, Operation, Options};
+use kvs_core::check::foreign::{CheckOptions, End, ForeignHistory, ForeignOperation, ModelName};
 use kvs_core::check::{Budget, Verdict};
 use serde::{Deserialize, Serialize};
 
@@ -8,7 +8,7 @@ use crate::model::sentence;
 
 /// A job: how to judge a history.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Judge {
+pub struct HistoryJob {
     /// The model's name. Defaults to the one named in the history, or else to the first model that supports its operations.
     pub model: Option<String>,
     /// How the operations name their keys. Derived from the operations if not given.
@@ -25,14 +25,14 @@ pub struct Judged {
     /// The verdict in a sentence.
     pub what: String,
     /// The operations to draw, in order of their calls.
-    pub bars: Vec<Bar>,
+    pub bars: Vec<HistoryBar>,
     /// The number of operations not drawn.
     pub left_out: u32,
 }
 
 /// An operation in the drawing. Its horizontal axis has one step per call or return.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Bar {
+pub struct HistoryBar {
     /// The process, as text.
     pub process: String,
     /// The operation and its result.
@@ -56,19 +56,19 @@ const AROUND: usize = 24;
 /// Enough for a few seconds of work and roughly 100 MB of memory.
 const BUDGET: Budget = Budget { steps: 50_000_000, configurations: 2_000_000 };
 
-impl Judge {
+impl HistoryJob {
     /// Parses the model, the keys and the initial value. Empty texts count as not given.
-    pub fn options(&self) -> Result<Options, String> {
+    pub fn options(&self) -> Result<CheckOptions, String> {
         let filled = |word: &Option<String>| word.clone().filter(|word| !word.trim().is_empty());
-        Ok(Options {
+        Ok(CheckOptions {
             model: filled(&self.model).map(|model| model.parse()).transpose()?,
             keys: filled(&self.keys).map(|keys| keys.parse()).transpose()?,
-            initial: filled(&self.initial).map(|initial| Options::parse_initial(&initial)).transpose()?,
+            initial: filled(&self.initial).map(|initial| CheckOptions::parse_initial(&initial)).transpose()?,
         })
     }
 
     /// Judges a history.
-    pub fn judge(&self, history: &History) -> Result<Judged, String> {
+    pub fn judge(&self, history: &ForeignHistory) -> Result<Judged, String> {
         let options = self.options()?;
         let model = history.model(&options);
         if model.has_transactions() {
@@ -99,7 +99,7 @@ impl Judge {
 }
 
 /// Finds anomalies of transactions, and describes the one that the weakest isolation level forbids.
-fn judge_transactions(history: &History, model: ModelName) -> Result<Judged, String> {
+fn judge_transactions(history: &ForeignHistory, model: ModelName) -> Result<Judged, String> {
     let isolation = history.judge_transactions(model, BUDGET).map_err(|error| error.to_string())?;
     let worst = match &isolation.verdict {
         Verdict::Broken(anomalies) => anomalies.iter().min_by_key(|anomaly| anomaly.kind.forbidden_by()),
@@ -118,14 +118,14 @@ fn judge_transactions(history: &History, model: ModelName) -> Result<Judged, Str
 }
 
 /// Creates the result. `proof` are the operations that contradict each other.
-fn judged(history: &History, holds: Option<bool>, what: String, proof: &[u32]) -> Judged {
+fn judged(history: &ForeignHistory, holds: Option<bool>, what: String, proof: &[u32]) -> Judged {
     let bars = bars(history, proof);
     let left_out = u32::try_from(history.operations().len() - bars.len()).unwrap_or(u32::MAX);
     Judged { holds, what, bars, left_out }
 }
 
 /// Selects the operations around the counterexample, or the first ones if there is none.
-fn bars(history: &History, proof: &[u32]) -> Vec<Bar> {
+fn bars(history: &ForeignHistory, proof: &[u32]) -> Vec<HistoryBar> {
     let mut places: Vec<(usize, Option<usize>)> = vec![(0, None); history.operations().len()];
     for (place, event) in history.events().iter().enumerate() {
         let operation = &mut places[event.operation as usize];
@@ -154,7 +154,7 @@ fn bars(history: &History, proof: &[u32]) -> Vec<Bar> {
     let bar = |number: usize| {
         let operation = &history.operations()[number];
         let (from, to) = places[number];
-        Bar {
+        HistoryBar {
             process: history.process(operation).to_string(),
             label: history.describe(operation),
             from: step(from),
@@ -167,7 +167,7 @@ fn bars(history: &History, proof: &[u32]) -> Vec<Bar> {
     shown.into_iter().map(bar).collect()
 }
 
-fn lines(operation: &Operation) -> String {
+fn lines(operation: &ForeignOperation) -> String {
     match operation.returned {
         Some(returned) => format!("lines {} to {returned}", operation.called),
         None => format!("line {}, no return", operation.called),

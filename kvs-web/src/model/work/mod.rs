@@ -16,17 +16,17 @@ use serde::{Deserialize, Serialize};
 
 use crate::model::anomaly::Explained;
 
-pub use after_ok::Answer;
-pub use check::{Beginning, Check, Checked, Checker, Judgement, Standing};
+pub use after_ok::CrashAnswer;
+pub use check::{Beginning, Check, Checked, Checker, GuaranteeResult, Verdicts};
 pub use explain::Explain;
-pub use foreign::{Judge, Judged};
+pub use foreign::{HistoryJob, Judged};
 pub use load::LoadCurve;
-pub use search::{Found, Search};
+pub use search::{FoundRun, Search};
 pub use survey::{Measured, Survey};
 
 /// A job for the worker.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Order {
+pub enum Job {
     /// Search for a run that breaks a guarantee.
     Search(Search),
     /// Judge the guarantees of a run up to a moment. The worker keeps its state, because another check of the same run may follow.
@@ -34,7 +34,7 @@ pub enum Order {
     /// Explain an anomaly of a run.
     Explain(Explain),
     /// Judge a history from another tool. The text is sent along as a blob.
-    Judge(Judge),
+    Judge(HistoryJob),
     /// Run every store under every fault scenario.
     Survey(Survey),
     /// Measure whether the store of this run, given as a link, keeps a write if the server crashes right after its OK.
@@ -43,7 +43,7 @@ pub enum Order {
     Load(Vec<String>),
 }
 
-impl Order {
+impl Job {
     /// Whether the job runs a program of the user's own. Such a job needs a worker that has loaded the engine for programs.
     pub fn needs_engine(&self) -> bool {
         match self {
@@ -70,7 +70,7 @@ pub enum Report {
         inputs: u32,
     },
     /// The smallest run found.
-    Found(Found),
+    Found(FoundRun),
     /// No violation found. The number of runs tried.
     Nothing(u32),
     /// Number of bytes of a history read so far.
@@ -84,7 +84,7 @@ pub enum Report {
     /// The result of one store under one fault scenario.
     Surveyed(Measured),
     /// Whether a store keeps a write if the server crashes right after its OK. None if clients got no reply.
-    AfterOk(Option<Answer>),
+    AfterOk(Option<CrashAnswer>),
     /// The load curve of a store.
     Load(LoadCurve),
     /// The job is invalid or failed; the reason.

@@ -39,7 +39,7 @@ impl Search {
 
 /// A run that breaks a guarantee or an invariant.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Found {
+pub struct FoundRun {
     /// The shrunk run, as a link to the moment of the violation.
     pub run: String,
     /// The name of the guarantee or invariant.
@@ -59,7 +59,7 @@ pub struct Found {
 /// How long before the guarantee breaks the replay starts.
 const WATCHED: Span = Span::from_ms(150);
 
-impl Found {
+impl FoundRun {
     /// Returns the run, and where its replay starts: shortly before the guarantee breaks, but after all other violations, because the replay would
     /// pause there. If a client gets no reply, the replay starts with the client's request.
     pub fn replay(&self) -> Result<(Recording, Time), ShareError> {
@@ -98,7 +98,7 @@ pub fn search(order: &Search, report: &mut impl FnMut(Report)) {
     report(Report::Nothing(order.worlds));
 }
 
-fn smallest(finding: Finding, worlds: u32, report: &mut impl FnMut(Report)) -> Found {
+fn smallest(finding: Finding, worlds: u32, report: &mut impl FnMut(Report)) -> FoundRun {
     let inputs_before = inputs(&finding);
     let mut shrink = Shrink::new(finding);
     let mut tried = 0;
@@ -111,7 +111,7 @@ fn smallest(finding: Finding, worlds: u32, report: &mut impl FnMut(Report)) -> F
     let name = best.breach.name();
     // The names of a program's failures, such as "No reply", say what is wrong. Those of guarantees and invariants don't.
     let is_failure = best.recording.architecture.program.is_some() && matches!(best.breach, Breach::Invariant(_));
-    Found {
+    FoundRun {
         run: share::encode(&best.recording, best.at),
         name: name.into(),
         title: if is_failure { name.into() } else { format!("{name}: broken") },

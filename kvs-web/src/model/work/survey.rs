@@ -7,7 +7,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use kvs_core::explore::FaultScenario;
-use kvs_core::explore::survey::{Level, SURVEYED, Share, worst};
+use kvs_core::explore::survey::{ConsistencyLevel, SURVEYED, Share, worst};
 use kvs_core::time::Span;
 use kvs_core::zoo::StoreKind;
 use kvs_core::zoo::catalog::{self, EXHIBITS};
@@ -35,7 +35,7 @@ pub struct Measured {
     pub store: String,
     /// The index of the fault scenario in [`SURVEYED`].
     pub scenario: u32,
-    /// The index of the consistency level in [`Level::ALL`].
+    /// The index of the consistency level in [`ConsistencyLevel::ALL`].
     pub level: u32,
     /// Whether all stronger levels are known to be violated.
     pub is_sure: bool,
@@ -64,8 +64,8 @@ impl Measured {
     }
 
     /// The consistency level.
-    pub fn level(&self) -> Level {
-        Level::ALL.get(self.level as usize).copied().unwrap_or(Level::Nothing)
+    pub fn level(&self) -> ConsistencyLevel {
+        ConsistencyLevel::ALL.get(self.level as usize).copied().unwrap_or(ConsistencyLevel::Nothing)
     }
 
     /// The availability, for all clients or for each side of a partition.
@@ -136,7 +136,7 @@ pub fn survey(order: Survey, report: &mut impl FnMut(Report)) {
             report(Report::Surveyed(Measured {
                 store: exhibit.name.into(),
                 scenario: place(SURVEYED.iter().position(|known| *known == scenario)),
-                level: place(Level::ALL.iter().position(|known| *known == trial.level)),
+                level: place(ConsistencyLevel::ALL.iter().position(|known| *known == trial.level)),
                 is_sure: trial.is_sure,
                 served: trial.served.iter().map(|share| (ms(share.served), ms(share.of))).collect(),
                 durable: trial.durable,

@@ -1,6 +1,6 @@
 //! A search that several workers share: each tries its part of the seeds, and the first that finds something shrinks it.
 
-use super::{Found, Report, Search};
+use super::{FoundRun, Report, Search};
 
 impl Search {
     /// Divides the job into this many parts of about the same size.
@@ -54,7 +54,7 @@ impl Merger {
         Some(match report {
             Report::Nothing(_) if self.done == self.tried.len() => Report::Nothing(worlds),
             Report::Searching(_) | Report::Nothing(_) => Report::Searching(worlds),
-            Report::Found(found) => Report::Found(Found { worlds, ..found }),
+            Report::Found(found) => Report::Found(FoundRun { worlds, ..found }),
             other => other,
         })
     }

@@ -5,7 +5,7 @@ use kvs_core::zoo::catalog;
 use yew::prelude::*;
 
 use super::Embedded;
-use super::turns::Group;
+use super::turns::PanelGroup;
 use super::{App, Msg};
 use crate::model::Selection;
 use crate::model::command::Command;
@@ -31,7 +31,7 @@ impl App {
         html! {
             <div class="page compact" data-testid="embedded">
                 <notice::Notice message={self.notice.clone()} on_dismiss={ctx.link().callback(|()| Msg::Notice(None))} />
-                if has_program { { self.turns.show(Group::Program, || html! {
+                if has_program { { self.turns.show(PanelGroup::Program, || html! {
                     <program::ProgramPanel store={store.clone()} send={send.clone()} />
                 }) } }
                 { self.stage(ctx, &send, close) }
@@ -45,7 +45,7 @@ impl App {
                     <guarantees::Guarantees store={store.clone()} {on_point}>{ self.stops_switch(ctx) }</guarantees::Guarantees>
                 </More>
                 </> }
-                { self.turns.show(Group::Share, || {
+                { self.turns.show(PanelGroup::Share, || {
                     let link = store.read(|player| format!("{}#{}", embedded.page, share::link(player)));
                     html! { <p class="origin">{ title }{ " in the " }<a href={link} target="_blank" rel="noopener" data-testid="open-page">{ "KVS Zoo Playground" }</a></p> }
                 }) }

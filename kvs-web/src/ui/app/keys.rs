@@ -8,9 +8,9 @@ use yew::prelude::*;
 use super::{App, Open};
 use crate::model::Selection;
 use crate::model::command::Command;
-use crate::model::guide::Step;
+use crate::model::guide::GuideStep;
 use crate::model::keymap::{self, KeyAction};
-use crate::model::open_lesson;
+use crate::model::open_lesson::LessonStep;
 use crate::ui::focus::focus_on;
 use crate::ui::panels::popover;
 
@@ -40,7 +40,7 @@ impl App {
                 true
             }
             KeyAction::WatchAgain => {
-                self.is_reading() && self.change(ctx, |run| run.step(Step::Lesson(open_lesson::Step::Again)))
+                self.is_reading() && self.change(ctx, |run| run.step(GuideStep::Lesson(LessonStep::Again)))
             }
             KeyAction::Crash | KeyAction::Isolate => {
                 let Selection::Node(node) = self.selection else { return false };

@@ -8,18 +8,18 @@ const ENOUGH_MB: usize = 128;
 const MORE_MB: usize = 8;
 
 /// Watches the program's memory.
-pub(super) struct Memory {
+pub(super) struct MemoryMonitor {
     most_mb: usize,
     has_said_so: bool,
 }
 
-impl Default for Memory {
+impl Default for MemoryMonitor {
     fn default() -> Self {
         Self { most_mb: ENOUGH_MB, has_said_so: false }
     }
 }
 
-impl Memory {
+impl MemoryMonitor {
     /// Drops half of the player's past states if memory is above the threshold. Returns a notice for the user once there is nothing left
     /// to drop, and only the first time.
     pub(super) fn check(&mut self, player: &mut Player) -> Option<String> {

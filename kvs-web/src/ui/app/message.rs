@@ -7,7 +7,7 @@ use yew::AttrValue;
 
 use crate::model::Selection;
 use crate::model::command::Command;
-use crate::model::guide::Step;
+use crate::model::guide::GuideStep;
 use crate::model::open_lesson::Lesson;
 use crate::model::player::Changes;
 use crate::model::player::script::Lit;
@@ -18,7 +18,7 @@ pub enum Msg {
     /// Apply a command.
     Command(Command),
     /// Another action of the user, or what a worker has found out.
-    Step(Step),
+    Step(GuideStep),
     /// A frame of the animation, at the page's time in milliseconds.
     Frame(f64),
     /// Select a node, link or message.

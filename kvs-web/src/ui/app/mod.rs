@@ -34,19 +34,19 @@ pub use message::{Msg, Open, Touched};
 use crate::model::Selection;
 use crate::model::command::Command;
 use crate::model::compare::{AlternateFate, ChangedMessage};
-use crate::model::guide::{Guide, GuidedPlayer, Step};
+use crate::model::guide::{Guide, GuideStep, GuidedPlayer};
 use crate::model::player::{Changes, CommandError, Player};
 use crate::model::sentence;
 use crate::ui::focus::{self, By};
 use crate::ui::frame::{self, FrameLoop, prefers_reduced_motion};
 use crate::ui::panels::anomaly::recall_stops;
 use crate::ui::real;
-use crate::ui::store::Store;
+use crate::ui::store::SharedPlayer;
 use address::Elsewhere;
 use listeners::listeners;
-use memory::Memory;
+use memory::MemoryMonitor;
 use picture::Picture;
-use turns::{Group, TURNS, Turns};
+use turns::{PanelGroup, TURNS, Turns};
 
 /// Minimum time between two updates of a panel while the run plays. The picture is redrawn in every frame.
 const PANELS_EVERY_MS: f64 = 120.0;
@@ -73,7 +73,7 @@ pub enum Place {
 #[derive(Clone, PartialEq)]
 pub struct Embedded {
     /// The player, shared with the script that created it.
-    pub store: Store,
+    pub store: SharedPlayer,
     /// The address of the playground's own page.
     pub page: AttrValue,
     /// The element that contains the app. Key events are handled there only.
@@ -107,7 +107,7 @@ impl AppProps {
 
 /// The root component of a run.
 pub struct App {
-    store: Store,
+    store: SharedPlayer,
     selection: Selection,
     pointed: Vec<usize>,
     open: Option<Open>,
@@ -122,7 +122,7 @@ pub struct App {
     is_in_sight: bool,
     /// The element to show and focus after the next render, as a selector.
     next_focus: Option<&'static str>,
-    memory: Memory,
+    memory: MemoryMonitor,
     /// Whether the user has done anything yet. Until then, the page hides panels that a newcomer doesn't need.
     has_begun: bool,
     _listeners: Vec<EventListener>,
@@ -137,9 +137,9 @@ impl Component for App {
         let store = match place {
             Place::Chapter(embedded) => embedded.store.clone(),
             Place::Page(arrival) => {
-                Store::new(GuidedPlayer::new(Player::new(arrival.start.recording.clone()), Guide::None))
+                SharedPlayer::new(GuidedPlayer::new(Player::new(arrival.start.recording.clone()), Guide::None))
             }
-            Place::Front => Store::new(GuidedPlayer::dare()),
+            Place::Front => SharedPlayer::new(GuidedPlayer::dare()),
         };
         store.guided_mut(|run| {
             run.is_still = prefers_reduced_motion();
@@ -174,7 +174,7 @@ impl Component for App {
             address_timer: None,
             is_in_sight: true,
             next_focus: None,
-            memory: Memory::default(),
+            memory: MemoryMonitor::default(),
             has_begun,
             _listeners: listeners(ctx),
         }
@@ -223,7 +223,7 @@ impl Component for App {
 
 /// Returns the callback that asks what would happen if a message had another fate.
 fn what_if(ctx: &Context<App>) -> Callback<(ChangedMessage, AlternateFate)> {
-    ctx.link().callback(|(changed, fate)| Msg::Step(Step::WhatIf(changed, fate)))
+    ctx.link().callback(|(changed, fate)| Msg::Step(GuideStep::WhatIf(changed, fate)))
 }
 
 impl App {
@@ -382,7 +382,7 @@ impl App {
         if draws_panels {
             self.turns.next();
             // At the beginning of a frame, when the browser need not compute the layout again.
-            if self.turns.is_due(Group::Below) && self.find(".below").is_some_and(|below| !is_in_view(&below)) {
+            if self.turns.is_due(PanelGroup::Below) && self.find(".below").is_some_and(|below| !is_in_view(&below)) {
                 self.turns.next();
             }
         }
@@ -417,7 +417,7 @@ impl App {
         let is_time = draws_panels || has_paused;
         if is_time {
             self.panels_drawn_ms = now_ms;
-            if self.turns.is_due(Group::Time) {
+            if self.turns.is_due(PanelGroup::Time) {
                 if let Some(words) = self.store.write(|player| self.memory.check(player)) {
                     self.notice = Some(words.into());
                 }

@@ -5,11 +5,11 @@ use wasm_bindgen::JsCast;
 use web_sys::{Element, EventTarget, HtmlElement};
 use yew::prelude::*;
 
-use super::turns::Group;
+use super::turns::PanelGroup;
 use super::{App, Msg, Open, what_if};
 use crate::model::Selection;
 use crate::model::compare::ComparisonLink;
-use crate::model::guide::{Guide, Step};
+use crate::model::guide::{Guide, GuideStep};
 use crate::model::player::Player;
 use crate::ui::compare::what_if_dialog::WhatIfDialog;
 use crate::ui::panels::anomaly;
@@ -56,7 +56,7 @@ impl App {
                     if has_menus { <>
                     <button popovertarget="more">{ "More" }<span aria-hidden="true">{ " ▾" }</span></button>
                     <div id="more" class="menu" popover="auto" onfocusout={close_when_left}>
-                        { self.turns.show(Group::Comparison, || {
+                        { self.turns.show(PanelGroup::Comparison, || {
                             let link = self.store.read(|player| ComparisonLink::with(player.architecture()).encode());
                             html! { <a class="button" href={format!("#{link}")} data-testid="open-comparison">{ "Compare stores side by side" }</a> }
                         }) }
@@ -76,7 +76,7 @@ impl App {
                 if is_open(Open::History) { <history::HistoryDialog on_close={shut(Open::History)} /> }
                 if is_open(Open::Help) { <help::Help on_close={shut(Open::Help)} /> }
                 if let Some(what_if) = self.store.guided(|run| run.what_if.clone()) {
-                    <WhatIfDialog {what_if} on_decide={on_step.reform(Step::Decide)} />
+                    <WhatIfDialog {what_if} on_decide={on_step.reform(GuideStep::Decide)} />
                 }
                 <RealProcesses store={self.store.clone()} on_change={ctx.link().callback(Msg::Changed)} on_notice={ctx.link().callback(|notice| Msg::Notice(Some(notice)))} />
                 <main>
@@ -88,32 +88,32 @@ impl App {
                         if is_in_level { <level::ChallengeBanner store={self.store.clone()} on_step={on_step.clone()} /> }
                         { self.stage(ctx, &send, close) }
                         if !is_free { { self.words(ctx) } }
-                        if is_free { { self.turns.show(Group::Time, || html! {
+                        if is_free { { self.turns.show(PanelGroup::Time, || html! {
                             <transport::Transport store={self.store.clone()} send={send.clone()} has_begun={shows_all} />
                         }) } }
                     </div>
-                    if has_program { { self.turns.show(Group::Program, || html! {
+                    if has_program { { self.turns.show(PanelGroup::Program, || html! {
                         <program::ProgramPanel store={self.store.clone()} send={send.clone()} />
                     }) } }
                     if is_free { <div class="right">
                         { self.words(ctx) }
-                        { self.turns.show(Group::Requests, || html! { <>
+                        { self.turns.show(PanelGroup::Requests, || html! { <>
                         if is_open(Open::Options) { <options::Options store={self.store.clone()} send={send.clone()} on_search={(!has_program && !is_in_level).then(|| show("[data-testid=search]"))} /> }
                         <operations::Operations store={self.store.clone()} send={send.clone()} />
                         if self.store.read(|player| player.architecture().sharding.is_some()) {
                             <shards::Shards store={self.store.clone()} send={send.clone()} />
                         }
-                        <guarantees::Guarantees store={self.store.clone()} on_point={on_point.clone()} on_judged={if is_in_level { on_step.reform(Step::Judged) } else { Callback::default() }}
+                        <guarantees::Guarantees store={self.store.clone()} on_point={on_point.clone()} on_judged={if is_in_level { on_step.reform(GuideStep::Judged) } else { Callback::default() }}
                             search={(shows_all && !has_program && !is_in_level).then(|| send.clone())}
                             intro={self.store.read(guarantees_text)} says_after_ok={!is_in_level && !is_trying}>
                             if shows_all { { self.stops_switch(ctx) } }
                         </guarantees::Guarantees>
                         </> }) }
-                        if shows_all { { self.turns.show(Group::Servers, || html! { <>
+                        if shows_all { { self.turns.show(PanelGroup::Servers, || html! { <>
                         <disk::Disks store={self.store.clone()} send={send.clone()} selected={self.selection} />
                         <inspector::Inspector store={self.store.clone()} send={send.clone()} selected={self.selection} on_select={on_select.clone()} on_what_if={what_if(ctx)} />
                         </> }) } }
-                        if shows_all { { self.turns.show(Group::Share, || html! {
+                        if shows_all { { self.turns.show(PanelGroup::Share, || html! {
                             <share_panel::SharePanel store={self.store.clone()} lesson={lesson_file} />
                         }) } }
                     </div> }
@@ -138,7 +138,7 @@ impl App {
     pub(super) fn words(&self, ctx: &Context<Self>) -> Html {
         let (lesson, is_playing) = self.store.guided(|run| (run.guide.lesson().cloned(), run.player.is_playing()));
         let Some(lesson) = lesson else { return Html::default() };
-        let on_step = ctx.link().callback(|step| Msg::Step(Step::Lesson(step)));
+        let on_step = ctx.link().callback(|step| Msg::Step(GuideStep::Lesson(step)));
         html! { <>
             <Caption {lesson} {is_playing} {on_step} />
             if self.is_reading() { { self.anomaly_card(ctx) } }
@@ -155,7 +155,7 @@ impl App {
 
     /// Returns the timeline and the event log.
     fn below(&self, ctx: &Context<Self>) -> Html {
-        self.turns.show(Group::Below, || {
+        self.turns.show(PanelGroup::Below, || {
             let send = ctx.link().callback(Msg::Command);
             html! {
                 <div class="below">

@@ -10,13 +10,13 @@ use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{Element, Event, HtmlElement};
 use yew::prelude::*;
 
-use super::turns::Group;
+use super::turns::PanelGroup;
 use super::{App, Msg, Place, Touched, what_if};
 use crate::model::Selection;
 use crate::model::command::Command;
 use crate::model::guide::GuidedPlayer;
 use crate::model::picture::layout::Layout;
-use crate::model::picture::scene::{View, message_place, messages_max, scene};
+use crate::model::picture::scene::{SceneState, message_place, messages_max, scene};
 use crate::model::player::Player;
 use crate::model::player::script::Lit;
 use crate::ui::focus::{By, focus_on};
@@ -63,8 +63,8 @@ impl Picture {
         }
     }
 
-    fn view(&self, run: &GuidedPlayer, selection: Selection) -> View {
-        View {
+    fn view(&self, run: &GuidedPlayer, selection: Selection) -> SceneState {
+        SceneState {
             selection,
             lit: self.lit.clone(),
             still: run.is_still,
@@ -142,7 +142,7 @@ impl App {
             if !is_reading { { self.anomaly_card(ctx) } }
             if !is_reading && !is_dare { <div class="start">
                 if is_fresh { { self.first_steps(ctx) } }
-                if !is_fresh || has_messages { { self.turns.show(Group::Messages, || html! {
+                if !is_fresh || has_messages { { self.turns.show(PanelGroup::Messages, || html! {
                     <Strip store={self.store.clone()} selected={self.selection} {on_pick} {drawn_max} />
                 }) } }
             </div> }
@@ -158,7 +158,7 @@ impl App {
 
     /// Suggests what to do in a new run, where later the messages in flight are listed.
     fn first_steps(&self, ctx: &Context<Self>) -> Html {
-        let step = |(number, (words, control)): (u32, Step)| {
+        let step = |(number, (words, control)): (u32, Suggestion)| {
             let onclick = ctx.link().callback(move |_: MouseEvent| Msg::Press(control));
             html! { <li data-number={number.to_string()}><button {onclick}>{ words }</button></li> }
         };
@@ -192,10 +192,10 @@ impl App {
 }
 
 /// A suggestion, and the control that does it, as a selector.
-type Step = (&'static str, &'static str);
+type Suggestion = (&'static str, &'static str);
 
 /// Returns the first steps to suggest. In a gossip store, they show a stale read.
-fn first_steps(player: &Player) -> Vec<Step> {
+fn first_steps(player: &Player) -> Vec<Suggestion> {
     let architecture = player.architecture();
     let send = if architecture.program.is_some() { "Send a request" } else { "Put a value" };
     let is_gossip = architecture.gossip().is_some() && architecture.sharding.is_none();

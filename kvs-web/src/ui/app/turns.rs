@@ -6,7 +6,7 @@ use yew::Html;
 
 /// Panels that render together.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Group {
+pub(super) enum PanelGroup {
     /// The time controls.
     Time,
     /// The messages in flight.
@@ -47,13 +47,15 @@ impl Turns {
     }
 
     /// Whether the next rendering changes this group.
-    pub(super) fn is_due(&self, group: Group) -> bool {
+    pub(super) fn is_due(&self, group: PanelGroup) -> bool {
         let turn = match group {
-            Group::Time | Group::Messages => 0,
-            Group::Requests => 1,
-            Group::Servers | Group::Program => 2,
-            Group::Below => 3,
-            Group::Share | Group::Comparison => return !self.are_in_turn || self.number.is_multiple_of(LINK_EVERY),
+            PanelGroup::Time | PanelGroup::Messages => 0,
+            PanelGroup::Requests => 1,
+            PanelGroup::Servers | PanelGroup::Program => 2,
+            PanelGroup::Below => 3,
+            PanelGroup::Share | PanelGroup::Comparison => {
+                return !self.are_in_turn || self.number.is_multiple_of(LINK_EVERY);
+            }
         };
         !self.are_in_turn || self.number % TURNS == turn
     }
@@ -69,7 +71,7 @@ impl Turns {
     }
 
     /// Renders a group if it is due. Otherwise, returns what was shown last.
-    pub(super) fn show(&self, group: Group, render: impl FnOnce() -> Html) -> Html {
+    pub(super) fn show(&self, group: PanelGroup, render: impl FnOnce() -> Html) -> Html {
         let mut shown = self.shown[group as usize].borrow_mut();
         if self.is_due(group) {
             *shown = render();

@@ -1,6 +1,6 @@
 //! Charts that show a measure over time, with one strip per run.
 
-use kvs_core::explore::{Measure, Point};
+use kvs_core::explore::{Measure, Sample};
 use kvs_core::time::{Span, Time};
 use yew::prelude::*;
 
@@ -31,11 +31,11 @@ pub fn name(measure: Measure) -> &'static str {
 }
 
 /// Formats a value.
-pub fn words(measure: Measure, point: Option<Point>) -> String {
+pub fn words(measure: Measure, point: Option<Sample>) -> String {
     match (measure, point) {
         (_, None) => "nothing".into(),
         (Measure::Availability, Some(point)) => format!("{} %", point.value),
-        (Measure::Staleness, Some(Point { value: 0, .. })) => "fresh".into(),
+        (Measure::Staleness, Some(Sample { value: 0, .. })) => "fresh".into(),
         (Measure::Latency | Measure::Staleness, Some(point)) => span_words(Span::from_us(point.value)),
         (Measure::Convergence, Some(point)) => point.value.to_string(),
     }
@@ -60,7 +60,7 @@ fn filled(measure: Measure, value: u64, scale: u64) -> f64 {
 }
 
 /// Returns a series as an SVG path. Each interval is one unit wide. Intervals without a value are gaps.
-pub fn outline(measure: Measure, points: &[Option<Point>], scale: u64) -> String {
+pub fn outline(measure: Measure, points: &[Option<Sample>], scale: u64) -> String {
     let mut path = String::new();
     for (place, point) in points.iter().enumerate() {
         let Some(point) = point else { continue };

@@ -8,20 +8,20 @@ use yew::prelude::*;
 use crate::model::compare::Lane;
 use crate::model::compare::figures::{Tone, rows};
 use crate::model::picture::layout::Layout;
-use crate::model::picture::scene::{View, scene};
+use crate::model::picture::scene::{SceneState, scene};
 use crate::ui::painter::Painter;
 use crate::ui::panels::term::term;
 
 /// The small picture of a run. The painter owns the contents of its canvas; Yew never changes them.
 #[derive(Default)]
-pub struct Picture {
+pub struct LanePicture {
     /// The canvas.
     pub canvas: NodeRef,
     painter: Option<Painter>,
     layout: Option<Layout>,
 }
 
-impl Picture {
+impl LanePicture {
     /// Paints the run at its current time.
     pub fn paint(&mut self, lane: &Lane, still: bool) -> Result<(), JsValue> {
         let Some(canvas) = self.canvas.cast::<HtmlElement>() else { return Ok(()) };
@@ -31,7 +31,7 @@ impl Picture {
             Some(layout) => layout,
             None => Layout::new(player.architecture(), width, height),
         };
-        let picture = scene(player, &layout, View { still, ..View::default() });
+        let picture = scene(player, &layout, SceneState { still, ..SceneState::default() });
         self.layout = Some(layout);
         let painter = self.painter.get_or_insert_with(|| Painter::new(Element::from(canvas)));
         painter.paint(picture)
@@ -47,7 +47,7 @@ pub struct LaneActions {
 }
 
 /// Shows a run's title, picture and figures.
-pub fn card(lane: &Lane, picture: &Picture, now: Time, actions: LaneActions) -> Html {
+pub fn card(lane: &Lane, picture: &LanePicture, now: Time, actions: LaneActions) -> Html {
     let title = lane.title().to_owned();
     html! {
         <article class="lane" aria-label={title.clone()} data-lane={title.clone()}>

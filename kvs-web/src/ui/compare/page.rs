@@ -9,7 +9,7 @@ use wasm_bindgen::JsValue;
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
-use super::view::{Compare, Shared};
+use super::view::{Compare, SharedComparison};
 use crate::model::command::Speed;
 use crate::model::compare::{Comparison, ComparisonLink};
 use crate::ui::panels::load::LoadCurves;
@@ -55,7 +55,7 @@ pub enum Msg {
 /// The page that compares stores.
 pub struct ComparisonPage {
     link: ComparisonLink,
-    comparison: Shared,
+    comparison: SharedComparison,
     /// The number of the current comparison, used as its key.
     number: u32,
     notice: Option<AttrValue>,
@@ -154,8 +154,8 @@ impl Component for ComparisonPage {
     }
 }
 
-fn compared(link: &ComparisonLink) -> Shared {
-    Shared::new(Comparison::new(link.runs(), link.at, ComparisonLink::horizon()))
+fn compared(link: &ComparisonLink) -> SharedComparison {
+    SharedComparison::new(Comparison::new(link.runs(), link.at, ComparisonLink::horizon()))
 }
 
 impl ComparisonPage {

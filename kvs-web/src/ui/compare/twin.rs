@@ -6,7 +6,7 @@ use kvs_core::time::Span;
 use yew::prelude::*;
 
 use super::modal::Modal;
-use super::view::{Compare, Shared, moment};
+use super::view::{Compare, SharedComparison, moment};
 use crate::model::anomaly::{Explained, Twin};
 use crate::model::compare::Comparison;
 use crate::model::share;
@@ -35,7 +35,7 @@ pub fn TwinDialog(props: &TwinProps) -> Html {
         let (actual, _) = share::decode(&twin.actual).ok()?;
         let (fixed, _) = share::decode(&twin.fixed).ok()?;
         let runs = [("This store".into(), actual), (twin.title.clone(), fixed)];
-        Some(Shared::new(Comparison::new(runs, at, at.max(twin.at) + AHEAD)))
+        Some(SharedComparison::new(Comparison::new(runs, at, at.max(twin.at) + AHEAD)))
     });
     let revision = use_state(|| 0_u32);
     let on_change = Callback::from(move |()| revision.set(revision.wrapping_add(1)));

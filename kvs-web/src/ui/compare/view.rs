@@ -12,7 +12,7 @@ use web_sys::Element;
 use yew::prelude::*;
 
 use super::chart::Chart;
-use super::lane::{LaneActions, Picture, card};
+use super::lane::{LaneActions, LanePicture, card};
 use crate::model::command::Speed;
 use crate::model::compare::Comparison;
 use crate::model::keymap::{self, KeyAction};
@@ -27,15 +27,15 @@ const PANELS_EVERY_MS: f64 = 120.0;
 
 /// A comparison that is shared by its page and the component. Two are equal if they are the same object.
 #[derive(Clone)]
-pub struct Shared(Rc<RefCell<Comparison>>);
+pub struct SharedComparison(Rc<RefCell<Comparison>>);
 
-impl PartialEq for Shared {
+impl PartialEq for SharedComparison {
     fn eq(&self, other: &Self) -> bool {
         Rc::ptr_eq(&self.0, &other.0)
     }
 }
 
-impl Shared {
+impl SharedComparison {
     /// Wraps a comparison to share it.
     pub fn new(comparison: Comparison) -> Self {
         Self(Rc::new(RefCell::new(comparison)))
@@ -56,7 +56,7 @@ impl Shared {
 #[derive(Clone, PartialEq, Properties)]
 pub struct CompareProps {
     /// The runs.
-    pub comparison: Shared,
+    pub comparison: SharedComparison,
     /// The faults in all runs, with their times.
     #[prop_or_default]
     pub periods: Vec<FaultPeriod>,
@@ -100,7 +100,7 @@ pub enum Msg {
 
 /// Shows a comparison.
 pub struct Compare {
-    pictures: Vec<Picture>,
+    pictures: Vec<LanePicture>,
     root: NodeRef,
     frames: FrameLoop,
     drawn_ms: f64,
@@ -119,7 +119,7 @@ impl Component for Compare {
         let lanes = ctx.props().comparison.read(|comparison| comparison.lanes().len());
         let listeners = web_sys::window().map_or_else(Vec::new, |window| listeners(ctx, &window));
         Self {
-            pictures: (0..lanes).map(|_| Picture::default()).collect(),
+            pictures: (0..lanes).map(|_| LanePicture::default()).collect(),
             root: NodeRef::default(),
             frames: FrameLoop::default(),
             drawn_ms: 0.0,
@@ -294,7 +294,12 @@ fn listeners(ctx: &Context<Compare>, window: &web_sys::Window) -> Vec<EventListe
 }
 
 /// Returns a button that shows a time and seeks to it in all runs.
-pub(super) fn moment(time: Time, testid: &'static str, comparison: &Shared, on_change: &Callback<()>) -> Html {
+pub(super) fn moment(
+    time: Time,
+    testid: &'static str,
+    comparison: &SharedComparison,
+    on_change: &Callback<()>,
+) -> Html {
     let (comparison, on_change) = (comparison.clone(), on_change.clone());
     let onclick = Callback::from(move |_: MouseEvent| {
         comparison.write(|comparison| comparison.seek(time));
@@ -304,7 +309,7 @@ pub(super) fn moment(time: Time, testid: &'static str, comparison: &Shared, on_c
 }
 
 /// Opens a run on its own page, at the current time.
-fn open(comparison: &Shared, lane: usize) {
+fn open(comparison: &SharedComparison, lane: usize) {
     let fragment = comparison.read(|comparison| {
         let player = comparison.lanes().get(lane)?.player();
         Some(share::encode(player.recording(), player.now()))

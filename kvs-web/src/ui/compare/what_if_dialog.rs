@@ -2,12 +2,12 @@
 
 use std::rc::Rc;
 
-use kvs_core::sim::{Entry, describe};
+use kvs_core::sim::{TraceEntry, describe};
 use kvs_core::time::Time;
 use yew::prelude::*;
 
 use super::modal::Modal;
-use super::view::{Compare, Shared, moment};
+use super::view::{Compare, SharedComparison, moment};
 use crate::model::compare::{Comparison, Lane, WhatIf};
 use crate::model::sentence;
 use crate::ui::panels::transport::clock;
@@ -36,7 +36,7 @@ pub struct Parting {
 pub fn parting(what_if: &WhatIf, comparison: &Comparison) -> Option<Parting> {
     let [one, other] = comparison.lanes() else { return None };
     let difference = what_if.difference(one.player(), other.player())?;
-    let words = |lane: &Lane, entry: Option<&Entry>| match entry {
+    let words = |lane: &Lane, entry: Option<&TraceEntry>| match entry {
         Some(entry) => {
             describe(entry, lane.player().names()).map_or("something else happens".into(), |it| sentence(&it))
         }
@@ -53,8 +53,9 @@ pub fn parting(what_if: &WhatIf, comparison: &Comparison) -> Option<Parting> {
 #[component]
 pub fn WhatIfDialog(props: &WhatIfProps) -> Html {
     let what_if = props.what_if.clone();
-    let comparison =
-        use_memo(what_if.clone(), |what_if| Shared::new(Comparison::new(what_if.runs(), what_if.at, what_if.horizon)));
+    let comparison = use_memo(what_if.clone(), |what_if| {
+        SharedComparison::new(Comparison::new(what_if.runs(), what_if.at, what_if.horizon))
+    });
     let revision = use_state(|| 0_u32);
     let on_change = {
         let revision = revision.clone();
@@ -82,7 +83,7 @@ fn said(
     what_if: &WhatIf,
     is_ready: bool,
     parting: Option<&Parting>,
-    comparison: &Shared,
+    comparison: &SharedComparison,
     on_change: &Callback<()>,
 ) -> Html {
     let Some(parting) = parting else {

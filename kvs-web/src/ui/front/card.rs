@@ -5,9 +5,9 @@ use kvs_core::zoo::catalog;
 use kvs_core::zoo::{Architecture, Fault, StoreKind};
 use yew::prelude::*;
 
-use super::picture::Picture;
+use super::picture::CardPicture;
 use super::words::{duration, tenths};
-use crate::model::work::{Answer, Measured};
+use crate::model::work::{CrashAnswer, Measured};
 use crate::ui::panels::caption::with_terms;
 use crate::ui::panels::term::term;
 
@@ -20,7 +20,7 @@ pub struct CardProps {
     /// Figures from a run without faults. None until they are measured.
     pub calm: Option<Measured>,
     /// Whether a write is safe if the server crashes right after its OK. None until it is measured.
-    pub after_ok: Option<Answer>,
+    pub after_ok: Option<CrashAnswer>,
     /// Whether the user prefers reduced motion.
     pub is_still: bool,
     /// The still picture as SVG, shown until the user points at the card.
@@ -41,7 +41,7 @@ pub fn Card(props: &CardProps) -> Html {
     html! {
         <li class="store-card" data-testid={format!("card-{}", exhibit.name)} onmouseenter={move |_: MouseEvent| begin()} onmouseleave={move |_: MouseEvent| end()}
             onfocusin={move |_: FocusEvent| focus()} onfocusout={move |_: FocusEvent| blur()}>
-            <Picture name={exhibit.name} moves={*moves} is_still={props.is_still} still={props.still} />
+            <CardPicture name={exhibit.name} moves={*moves} is_still={props.is_still} still={props.still} />
             <h3><a href={format!("#{}", exhibit.name)}>{ exhibit.title }</a></h3>
             <p>{ exhibit.summary }</p>
             <p class="uses">{ with_terms(props.uses) }</p>

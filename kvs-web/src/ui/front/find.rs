@@ -11,7 +11,7 @@ use crate::ui::panels::value_of;
 const FOUND_MAX: usize = 9;
 
 /// Something that can be found.
-struct Entry {
+struct Findable {
     kind: &'static str,
     title: String,
     about: String,
@@ -22,22 +22,22 @@ struct Entry {
 }
 
 /// Returns everything that can be found.
-fn entries() -> Vec<Entry> {
-    let stores = EXHIBITS.iter().zip(texts::text("uses").lines()).map(|(exhibit, text)| Entry {
+fn entries() -> Vec<Findable> {
+    let stores = EXHIBITS.iter().zip(texts::text("uses").lines()).map(|(exhibit, text)| Findable {
         kind: "Store",
         title: exhibit.title.into(),
         about: exhibit.summary.into(),
         text,
         address: Some(format!("#{}", exhibit.name)),
     });
-    let guarantees = Guarantee::ALL.iter().map(|guarantee| Entry {
+    let guarantees = Guarantee::ALL.iter().map(|guarantee| Findable {
         kind: "Guarantee",
         title: guarantee.title().into(),
         about: guarantee.meaning().into(),
         text: "",
         address: None,
     });
-    let lesson = |(kind, folder): (&'static str, &'static str), lesson: &lessons::LessonText, text| Entry {
+    let lesson = |(kind, folder): (&'static str, &'static str), lesson: &lessons::LessonText, text| Findable {
         kind,
         title: lesson.title.clone(),
         about: lesson.about.clone(),
@@ -56,9 +56,9 @@ fn has(text: &str, beginning: &str) -> bool {
 }
 
 /// Returns the entries with all words of the query: first those with the words in the title, then those with them in the description.
-fn find<'a>(entries: &'a [Entry], query: &str) -> Vec<&'a Entry> {
+fn find<'a>(entries: &'a [Findable], query: &str) -> Vec<&'a Findable> {
     let query = query.to_lowercase();
-    let rank = |entry: &Entry| {
+    let rank = |entry: &Findable| {
         let fields = [entry.title.to_lowercase(), entry.about.to_lowercase(), entry.text.to_lowercase()];
         let last_field = |word| fields.iter().position(|field| has(field, word));
         query.split_whitespace().map(last_field).try_fold(0, |most, place| Some(most.max(place?)))
@@ -72,7 +72,7 @@ fn find<'a>(entries: &'a [Entry], query: &str) -> Vec<&'a Entry> {
 #[component]
 pub fn Find() -> Html {
     let query = use_state(String::new);
-    let all = use_state(|| None::<std::rc::Rc<Vec<Entry>>>);
+    let all = use_state(|| None::<std::rc::Rc<Vec<Findable>>>);
     let oninput = {
         let (query, all) = (query.clone(), all.clone());
         Callback::from(move |event: InputEvent| {

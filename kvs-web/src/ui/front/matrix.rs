@@ -1,7 +1,7 @@
 //! The survey's results: the consistency level of each store, and each store under each fault scenario.
 
 use kvs_core::explore::FaultScenario;
-use kvs_core::explore::survey::{Level, SURVEYED, meaning};
+use kvs_core::explore::survey::{ConsistencyLevel, SURVEYED, meaning};
 use kvs_core::zoo::catalog::{EXHIBITS, Exhibit};
 use yew::prelude::*;
 
@@ -9,7 +9,7 @@ use super::words::{duration, tenths};
 use crate::model::embed::REPLAY;
 use crate::model::work::after_ok::{MEANING, QUESTION};
 use crate::model::work::load::{self, known_limit};
-use crate::model::work::{Answer, Measured};
+use crate::model::work::{CrashAnswer, Measured};
 use crate::ui::panels::term::term;
 
 #[derive(Properties, PartialEq)]
@@ -20,17 +20,17 @@ pub struct SurveyedProps {
 
 /// A store's consistency level: the weakest one in its runs without crashes, and in those with crashes.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Standing {
+pub struct StoreLevel {
     /// The weakest level in runs without crashes.
-    pub level: Level,
+    pub level: ConsistencyLevel,
     /// The weakest level in runs with crashes. None if crashes don't lower it.
-    pub after_crashes: Option<Level>,
+    pub after_crashes: Option<ConsistencyLevel>,
     /// The run with the weakest level, as the fragment of a link.
     pub run: String,
 }
 
 /// Returns a store's consistency level. None until all of its runs are measured.
-pub fn standing(measured: &[Measured], store: &str) -> Option<Standing> {
+pub fn standing(measured: &[Measured], store: &str) -> Option<StoreLevel> {
     let of = |scenario: FaultScenario| {
         let is_it = |known: &&Measured| known.store == store && known.scenario() == Some(scenario);
         measured.iter().find(is_it)
@@ -44,7 +44,7 @@ pub fn standing(measured: &[Measured], store: &str) -> Option<Standing> {
     let lowest = others.into_iter().rev().min_by_key(|known| known.level())?;
     let fallen = crashes.into_iter().min_by_key(|known| known.level())?;
     let is_lower = fallen.level() < lowest.level();
-    Some(Standing {
+    Some(StoreLevel {
         level: lowest.level(),
         after_crashes: is_lower.then(|| fallen.level()),
         run: if is_lower { fallen.run.clone() } else { lowest.run.clone() },
@@ -54,10 +54,10 @@ pub fn standing(measured: &[Measured], store: &str) -> Option<Standing> {
 /// Lists the consistency levels, strongest first, with the stores that reach each of them.
 #[component]
 pub fn Ladder(props: &SurveyedProps) -> Html {
-    let standing: Vec<(&Exhibit, Standing)> =
+    let standing: Vec<(&Exhibit, StoreLevel)> =
         EXHIBITS.iter().filter_map(|exhibit| Some((exhibit, standing(&props.measured, exhibit.name)?))).collect();
     html! {
-        <ol class="ladder" data-testid="ladder">{ for Level::ALL.iter().map(|level| {
+        <ol class="ladder" data-testid="ladder">{ for ConsistencyLevel::ALL.iter().map(|level| {
             let here = standing.iter().filter(|(_, standing)| standing.level == *level);
             html! {
                 <li data-level={level.title()}>
@@ -82,7 +82,7 @@ pub struct MatrixProps {
     /// The results so far.
     pub measured: Vec<Measured>,
     /// For each store, whether a write is safe if the server crashes right after its OK.
-    pub after_ok: Vec<Answer>,
+    pub after_ok: Vec<CrashAnswer>,
 }
 
 /// Shows one row per store, one column for the question whether writes survive a crash, and one per fault scenario.
@@ -120,7 +120,7 @@ pub fn Matrix(props: &MatrixProps) -> Html {
     }
 }
 
-fn after_ok(answer: Option<&Answer>) -> Html {
+fn after_ok(answer: Option<&CrashAnswer>) -> Html {
     let Some(answer) = answer else {
         return html! { <td class="yet"><span aria-label="not measured yet">{ "…" }</span></td> };
     };
@@ -186,11 +186,11 @@ mod tests {
         assert_eq!(standing(&all, "raft"), None, "one run is missing");
         all.push(measured(5, 0));
         let of = |all: &[Measured]| standing(all, "raft").expect("all are known");
-        assert_eq!((of(&all).level, of(&all).after_crashes), (Level::Linearizable, None));
+        assert_eq!((of(&all).level, of(&all).after_crashes), (ConsistencyLevel::Linearizable, None));
         all[2].level = 3;
-        assert_eq!((of(&all).level, of(&all).run.as_str()), (Level::Sessions, "raft?seed=2"));
+        assert_eq!((of(&all).level, of(&all).run.as_str()), (ConsistencyLevel::Sessions, "raft?seed=2"));
         all[5].level = 5;
-        assert_eq!((of(&all).after_crashes, of(&all).run.as_str()), (Some(Level::Nothing), "raft?seed=5"));
+        assert_eq!((of(&all).after_crashes, of(&all).run.as_str()), (Some(ConsistencyLevel::Nothing), "raft?seed=5"));
         assert_eq!(standing(&all, "local"), None);
     }
 }

@@ -19,7 +19,7 @@ use kvs_core::zoo::catalog::EXHIBITS;
 use yew::prelude::*;
 
 use crate::model::work::survey::{FIELDS, RUNS_A_FIELD};
-use crate::model::work::{Answer, Measured, Order, Report, Survey, after_ok};
+use crate::model::work::{CrashAnswer, Job, Measured, Report, Survey, after_ok};
 use crate::model::{lessons, sentence, texts};
 use crate::ui::app::{App, Place};
 use crate::ui::frame::prefers_reduced_motion;
@@ -39,7 +39,7 @@ const SEED: u32 = 1;
 struct Surveyed {
     measured: Vec<Measured>,
     /// For each store, whether a write is safe if the server crashes right after its OK.
-    after_ok: Vec<Answer>,
+    after_ok: Vec<CrashAnswer>,
     /// The first seed of each cell's runs.
     seed: u32,
     /// Whether the user has measured them in this browser.
@@ -48,7 +48,7 @@ struct Surveyed {
 }
 
 /// A change of the survey's results.
-enum Event {
+enum SurveyUpdate {
     /// The user starts another survey, with new seeds.
     Again,
     /// The worker reports something.
@@ -56,28 +56,28 @@ enum Event {
 }
 
 impl Reducible for Surveyed {
-    type Action = Event;
+    type Action = SurveyUpdate;
 
-    fn reduce(self: Rc<Self>, event: Event) -> Rc<Self> {
+    fn reduce(self: Rc<Self>, event: SurveyUpdate) -> Rc<Self> {
         match event {
-            Event::Again => {
+            SurveyUpdate::Again => {
                 let seed = self.seed.wrapping_add(RUNS_A_FIELD);
                 Self { measured: Vec::new(), after_ok: Vec::new(), seed, is_own: true, trouble: None }.into()
             }
-            Event::Said(Report::Surveyed(measured)) => {
+            SurveyUpdate::Said(Report::Surveyed(measured)) => {
                 let mut next = (*self).clone();
                 next.measured.push(measured);
                 next.into()
             }
-            Event::Said(Report::AfterOk(answer)) => {
+            SurveyUpdate::Said(Report::AfterOk(answer)) => {
                 let mut next = (*self).clone();
                 next.after_ok.extend(answer);
                 next.into()
             }
-            Event::Said(Report::Refused(why)) => {
+            SurveyUpdate::Said(Report::Refused(why)) => {
                 Self { trouble: Some(format!("the runs failed: {why}")), ..(*self).clone() }.into()
             }
-            Event::Said(_) => self,
+            SurveyUpdate::Said(_) => self,
         }
     }
 }
@@ -132,15 +132,15 @@ fn Overview() -> Html {
     let again = {
         let (surveyed, worker, seed) = (surveyed.dispatcher(), worker.clone(), surveyed.seed);
         Callback::from(move |_: MouseEvent| {
-            surveyed.dispatch(Event::Again);
+            surveyed.dispatch(SurveyUpdate::Again);
             let report = {
                 let surveyed = surveyed.clone();
-                move |report| surveyed.dispatch(Event::Said(report))
+                move |report| surveyed.dispatch(SurveyUpdate::Said(report))
             };
-            let order = Order::Survey(Survey { seed: seed.wrapping_add(RUNS_A_FIELD) });
+            let order = Job::Survey(Survey { seed: seed.wrapping_add(RUNS_A_FIELD) });
             match Worker::start(order, None, report) {
                 Ok(started) => *worker.borrow_mut() = Some(started),
-                Err(why) => surveyed.dispatch(Event::Said(Report::Refused(why))),
+                Err(why) => surveyed.dispatch(SurveyUpdate::Said(Report::Refused(why))),
             }
         })
     };

@@ -6,7 +6,7 @@ use yew::prelude::*;
 use super::moments::moment;
 use crate::model::command::{Command, Speed};
 use crate::model::picture::layout::Layout;
-use crate::model::picture::scene::{View, scene};
+use crate::model::picture::scene::{SceneState, scene};
 use crate::model::player::Player;
 use crate::ui::frame::FrameLoop;
 use crate::ui::painter::Painter;
@@ -28,7 +28,7 @@ pub struct PictureProps {
 
 /// The picture of a store. The painter owns the contents of its element.
 #[derive(Default)]
-pub struct Picture {
+pub struct CardPicture {
     /// The run and its layout. None until the user first points at the picture.
     living: Option<(Player, Layout)>,
     canvas: NodeRef,
@@ -39,7 +39,7 @@ pub struct Picture {
 /// An animation frame, at the page's time in milliseconds.
 pub struct Frame(f64);
 
-impl Component for Picture {
+impl Component for CardPicture {
     type Message = Frame;
     type Properties = PictureProps;
 
@@ -74,7 +74,7 @@ impl Component for Picture {
     }
 }
 
-impl Picture {
+impl CardPicture {
     /// Replaces the still picture with a run that starts at the same moment.
     fn wake(&mut self, ctx: &Context<Self>) {
         let (Some(canvas), Some(player)) = (self.canvas.cast::<Element>(), moment(ctx.props().name)) else { return };
@@ -105,6 +105,7 @@ impl Picture {
     fn paint(&mut self, ctx: &Context<Self>) {
         let (Some((player, layout)), Some(painter)) = (&self.living, &mut self.painter) else { return };
         // If the painter fails, the card still has its text.
-        let _refused = painter.paint(scene(player, layout, View { still: ctx.props().is_still, ..View::default() }));
+        let _refused =
+            painter.paint(scene(player, layout, SceneState { still: ctx.props().is_still, ..SceneState::default() }));
     }
 }

@@ -6,7 +6,7 @@ use yew::prelude::*;
 use super::term::term;
 use crate::model::share;
 use crate::model::work::after_ok::{MEANING, QUESTION};
-use crate::model::work::{Answer, Order, Report};
+use crate::model::work::{CrashAnswer, Job, Report};
 use crate::ui::worker::Worker;
 
 #[derive(Properties, PartialEq)]
@@ -17,12 +17,12 @@ pub struct AfterOkProps {
 /// Says whether a write is safe if the server crashes right after its OK. The answer for default options is known; a worker measures others.
 #[component]
 pub fn AfterOk(props: &AfterOkProps) -> Html {
-    let measured = use_state(|| None::<(Architecture, Option<Answer>)>);
+    let measured = use_state(|| None::<(Architecture, Option<CrashAnswer>)>);
     let worker = use_mut_ref(|| None::<Worker>);
     {
         let (measured, worker) = (measured.clone(), worker.clone());
         use_effect_with(props.architecture.clone(), move |architecture| {
-            let needs_runs = architecture.program.is_none() && Answer::known(architecture).is_none();
+            let needs_runs = architecture.program.is_none() && CrashAnswer::known(architecture).is_none();
             *worker.borrow_mut() = needs_runs.then(|| measure(architecture, measured)).flatten();
         });
     }
@@ -35,7 +35,7 @@ pub fn AfterOk(props: &AfterOkProps) -> Html {
         // The worker has finished.
         *worker.borrow_mut() = None;
     }
-    let answer = match (Answer::known(architecture), of_these_options) {
+    let answer = match (CrashAnswer::known(architecture), of_these_options) {
         (Some(known), _) => view(&known),
         (None, None) => html! { "measuring…" },
         (None, Some((_, Some(answer)))) => view(answer),
@@ -46,7 +46,7 @@ pub fn AfterOk(props: &AfterOkProps) -> Html {
 
 fn measure(
     architecture: &Architecture,
-    measured: UseStateHandle<Option<(Architecture, Option<Answer>)>>,
+    measured: UseStateHandle<Option<(Architecture, Option<CrashAnswer>)>>,
 ) -> Option<Worker> {
     let run = share::encode(&Recording::new(architecture.clone(), 1), Time::ZERO);
     let architecture = architecture.clone();
@@ -54,11 +54,11 @@ fn measure(
         let answer = if let Report::AfterOk(answer) = report { answer } else { None };
         measured.set(Some((architecture.clone(), answer)));
     };
-    Worker::start(Order::AfterOk(run), None, on_report).ok()
+    Worker::start(Job::AfterOk(run), None, on_report).ok()
 }
 
 /// Returns the answer, with links to the runs that show it.
-fn view(answer: &Answer) -> Html {
+fn view(answer: &CrashAnswer) -> Html {
     html! { <>
         <a href={format!("#{}", answer.run)}><b>{ answer.words() }</b></a>
         if let Some((later, when)) = answer.later.as_ref().zip(answer.when()) {

@@ -6,14 +6,14 @@ use yew::prelude::*;
 
 use crate::model::anomaly::Explained;
 use crate::model::command::Command;
-use crate::model::guide::{Guide, GuidedPlayer, Step};
-use crate::model::picture::scene::Tone;
+use crate::model::guide::{Guide, GuideStep, GuidedPlayer};
+use crate::model::picture::scene::LegRole;
 use crate::model::progress::Remembered;
-use crate::model::work::{Explain, Order, Report};
+use crate::model::work::{Explain, Job, Report};
 use crate::ui::compare::twin::TwinDialog;
 use crate::ui::focus::{focus_near, scroll_to};
 use crate::ui::saved::{recall, remember};
-use crate::ui::store::Store;
+use crate::ui::store::SharedPlayer;
 use crate::ui::worker::Worker;
 
 /// The user's setting whether runs stop when a guarantee breaks, as the browser stores it.
@@ -41,9 +41,9 @@ pub fn recall_stops() -> bool {
 
 #[derive(Properties, PartialEq)]
 pub struct AnomalyCardProps {
-    pub store: Store,
+    pub store: SharedPlayer,
     pub send: Callback<Command>,
-    pub on_step: Callback<Step>,
+    pub on_step: Callback<GuideStep>,
     /// Whether the run is in a chapter. There the card doesn't scroll before the reader has done anything, and has no links to other runs.
     pub is_embedded: bool,
 }
@@ -94,14 +94,14 @@ pub fn AnomalyCard(props: &AnomalyCardProps) -> Html {
 
 /// Has a worker complete a partial explanation.
 #[hook]
-fn use_worker(store: &Store, explained: Option<Rc<Explained>>, on_step: &Callback<Step>) {
+fn use_worker(store: &SharedPlayer, explained: Option<Rc<Explained>>, on_step: &Callback<GuideStep>) {
     let worker = use_mut_ref(|| None::<Worker>);
     let (store, on_step) = (store.clone(), on_step.clone());
     use_effect_with(explained, move |explained| {
         // Dropping the worker of the last explanation ends it.
         *worker.borrow_mut() = explained.as_ref().filter(|explained| explained.is_partial).and_then(|explained| {
-            let order = Order::Explain(store.read(|player| Explain::new(player, &explained.anomaly)));
-            let on_report = on_step.reform(Step::Explained);
+            let order = Job::Explain(store.read(|player| Explain::new(player, &explained.anomaly)));
+            let on_report = on_step.reform(GuideStep::Explained);
             let report = on_report.clone();
             let worker = Worker::start(order, None, move |said| report.emit(said));
             worker.map_err(|why| on_report.emit(Report::Refused(why))).ok()
@@ -135,7 +135,7 @@ fn scrolls(run: &GuidedPlayer, is_embedded: bool) -> bool {
 }
 
 /// Returns a message that explains the anomaly.
-fn leg((number, (tone, words)): (u32, &(Tone, String))) -> Html {
+fn leg((number, (tone, words)): (u32, &(LegRole, String))) -> Html {
     html! { <li class={tone.word()} data-number={number.to_string()}>{ words }</li> }
 }
 
@@ -194,10 +194,10 @@ fn go_on(send: &Callback<Command>, command: Command) -> Callback<MouseEvent> {
 }
 
 /// Returns the switch that sets whether runs stop when a guarantee breaks.
-pub fn switch(stops: bool, on_step: &Callback<Step>) -> Html {
+pub fn switch(stops: bool, on_step: &Callback<GuideStep>) -> Html {
     let onclick = on_step.reform(move |_: MouseEvent| {
         remember(STOPS, Stops(!stops));
-        Step::Stop(!stops)
+        GuideStep::Stop(!stops)
     });
     html! {
         <button class="switch" role="switch" aria-checked={stops.to_string()} data-testid="stops" {onclick}>

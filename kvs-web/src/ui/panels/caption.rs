@@ -1,10 +1,10 @@
-use kvs_core::sim::schedule::Answer;
+use kvs_core::sim::schedule::QuizAnswer;
 use yew::prelude::*;
 
 use super::clipboard::use_copied;
 use super::share::address;
 use crate::model::lessons;
-use crate::model::open_lesson::{AskedQuestion, Lesson, Shows, Step, Verdict};
+use crate::model::open_lesson::{AskedQuestion, Lesson, LessonStep, LessonVerdict, Shows};
 use crate::model::progress::LessonMark;
 use crate::model::share;
 use crate::ui::focus::focus_near;
@@ -14,7 +14,7 @@ use crate::ui::saved::{recall, remember};
 pub struct CaptionProps {
     pub lesson: Lesson,
     pub is_playing: bool,
-    pub on_step: Callback<Step>,
+    pub on_step: Callback<LessonStep>,
 }
 
 /// Shows the text of a lesson at its current stop, and its buttons. Saves the progress in the playground's own lessons.
@@ -27,7 +27,7 @@ pub fn Caption(props: &CaptionProps) -> Html {
             remember(file, recall::<LessonMark>(file).unwrap_or_default().or_further(*mark));
         }
     });
-    let step = |step: Step| props.on_step.reform(move |_: MouseEvent| step);
+    let step = |step: LessonStep| props.on_step.reform(move |_: MouseEvent| step);
     let (body, turn) = if lesson.is_away() {
         (
             match &lesson.try_next {
@@ -40,8 +40,8 @@ pub fn Caption(props: &CaptionProps) -> Html {
                 </> },
             },
             html! { <>
-                <button class="primary" data-testid="lesson-return" onclick={step(Step::Return)}>{ "Back to the lesson" }</button>
-                <button class="quiet" onclick={step(Step::Leave)}>{ "Close the lesson" }</button>
+                <button class="primary" data-testid="lesson-return" onclick={step(LessonStep::Return)}>{ "Back to the lesson" }</button>
+                <button class="quiet" onclick={step(LessonStep::Leave)}>{ "Close the lesson" }</button>
             </> },
         )
     } else {
@@ -53,7 +53,7 @@ pub fn Caption(props: &CaptionProps) -> Html {
             <header>
                 if let Some(title) = &lesson.title { <h2>{ title }</h2> }
                 if may_explore {
-                    <button class="quiet" data-testid="lesson-own" onclick={step(Step::OnMyOwn)}>{ "Explore" }</button>
+                    <button class="quiet" data-testid="lesson-own" onclick={step(LessonStep::OnMyOwn)}>{ "Explore" }</button>
                 } else if !lesson.is_away() {
                     // Keeps its place, so that nothing below moves when it appears.
                     <span class="unseen" aria-hidden="true">{ "Explore" }</span>
@@ -66,7 +66,7 @@ pub fn Caption(props: &CaptionProps) -> Html {
     }
 }
 
-fn body(lesson: &Lesson, on_step: &Callback<Step>) -> Html {
+fn body(lesson: &Lesson, on_step: &Callback<LessonStep>) -> Html {
     match (lesson.shows(), lesson.question()) {
         (Shows::Caption(text), _) => html! { <p>{ with_terms(text) }</p> },
         (Shows::End, _) => end(lesson, on_step),
@@ -77,7 +77,7 @@ fn body(lesson: &Lesson, on_step: &Callback<Step>) -> Html {
 }
 
 /// Returns the buttons that move between stops. The first stop has only one.
-fn turn(lesson: &Lesson, is_playing: bool, step: impl Fn(Step) -> Callback<MouseEvent>) -> Html {
+fn turn(lesson: &Lesson, is_playing: bool, step: impl Fn(LessonStep) -> Callback<MouseEvent>) -> Html {
     let (place, last) = (lesson.place(), lesson.count() - 1);
     let next = match lesson.shows() {
         _ if is_playing => "Skip ▶▶",
@@ -91,7 +91,7 @@ fn turn(lesson: &Lesson, is_playing: bool, step: impl Fn(Step) -> Callback<Mouse
     let class = (lesson.open_question().is_none()).then_some("primary");
     html! { <>
         if place < last {
-            <button {class} data-testid="lesson-next" onclick={step(Step::Next)}>{ next }</button>
+            <button {class} data-testid="lesson-next" onclick={step(LessonStep::Next)}>{ next }</button>
         } else if let Some(next) = lesson.file.and_then(lessons::after) {
             <a class="button primary" data-testid="next-lesson" title={next.title.clone()} href={format!("#lesson/{}", next.file)}>{ "Next lesson ▶" }</a>
         } else {
@@ -99,21 +99,21 @@ fn turn(lesson: &Lesson, is_playing: bool, step: impl Fn(Step) -> Callback<Mouse
             <button data-testid="lesson-next" disabled={true}>{ "Next ▶" }</button>
         }
         if place > 0 { <>
-            <button data-testid="lesson-back" onclick={step(Step::Back)}>{ "◀ Back" }</button>
+            <button data-testid="lesson-back" onclick={step(LessonStep::Back)}>{ "◀ Back" }</button>
             if lesson.again_from().is_some() {
-                <button class="again" data-testid="lesson-again" title={again} aria-label={again} disabled={is_playing} onclick={step(Step::Again)}>{ "↻" }</button>
+                <button class="again" data-testid="lesson-again" title={again} aria-label={again} disabled={is_playing} onclick={step(LessonStep::Again)}>{ "↻" }</button>
             }
             <span class="hint">{ format!("{} of {}", place + 1, last + 1) }</span>
         </> }
     </> }
 }
 
-fn question(asked: AskedQuestion<'_>, on_step: &Callback<Step>) -> Html {
-    let answer = |(place, answer): (usize, &Answer)| {
+fn question(asked: AskedQuestion<'_>, on_step: &Callback<LessonStep>) -> Html {
+    let answer = |(place, answer): (usize, &QuizAnswer)| {
         let is_chosen = asked.chosen == Some(place);
         let onclick = on_step.reform(move |click: MouseEvent| {
             focus_near(&click, "[data-testid=lesson-next]");
-            Step::Answer(place)
+            LessonStep::Answer(place)
         });
         html! {
             <button class={classes!(is_chosen.then_some("chosen"))} disabled={asked.chosen.is_some()} aria-pressed={is_chosen.to_string()}
@@ -132,7 +132,7 @@ fn explanation(asked: AskedQuestion<'_>) -> Html {
     let chosen = chosen.and_then(|place| answers.get(place));
     let wrong = chosen.filter(|answer| !answer.is_right);
     let right = answers.iter().find(|answer| answer.is_right);
-    let line = |(class, sign, answer): (&'static str, &'static str, &Answer)| {
+    let line = |(class, sign, answer): (&'static str, &'static str, &QuizAnswer)| {
         html! {
             <p {class}><b><span aria-hidden="true">{ sign }</span>{ with_terms(&answer.text) }</b><br />{ with_terms(&answer.why) }</p>
         }
@@ -153,8 +153,8 @@ fn explanation(asked: AskedQuestion<'_>) -> Html {
 }
 
 /// Shows the end of a lesson: the rule, the guarantees, something to try, and links to more lessons.
-fn end(lesson: &Lesson, on_step: &Callback<Step>) -> Html {
-    let try_it = on_step.reform(|_: MouseEvent| Step::OnMyOwn);
+fn end(lesson: &Lesson, on_step: &Callback<LessonStep>) -> Html {
+    let try_it = on_step.reform(|_: MouseEvent| LessonStep::OnMyOwn);
     let level = lesson.file.and_then(lessons::level_about);
     html! { <>
         if let Some(rule) = &lesson.rule { <p class="rule" data-testid="rule"><b>{ "Remember: " }</b>{ with_terms(rule) }</p> }
@@ -196,7 +196,7 @@ fn HandIn(props: &HandInProps) -> Html {
     html! { <><button class="quiet" data-testid="hand-in" {onclick}>{ "Copy a link with your answers" }</button>{ copied }</> }
 }
 
-fn guarantee(Verdict { guarantee, holds, holds_with_fix }: Verdict) -> Html {
+fn guarantee(LessonVerdict { guarantee, holds, holds_with_fix }: LessonVerdict) -> Html {
     let words = match (holds, holds_with_fix) {
         (true, _) => "held in this run.",
         (false, Some(true)) => "broke, and held with the fix.",

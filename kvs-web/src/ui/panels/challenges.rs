@@ -4,11 +4,11 @@ use yew::prelude::*;
 
 use super::value_of;
 use crate::model::command::Command;
-use crate::ui::program::Challenge;
+use crate::ui::program::ProgramChallenge;
 
 #[derive(Properties, PartialEq)]
 pub struct ChallengesProps {
-    pub challenges: Rc<Vec<Challenge>>,
+    pub challenges: Rc<Vec<ProgramChallenge>>,
     /// The challenge that the user works on, by its place in the list.
     pub present: Option<usize>,
     /// The challenge that the user has solved last since the page was loaded.
@@ -24,13 +24,13 @@ pub fn Challenges(props: &ChallengesProps) -> Html {
         Callback::from(move |event: Event| match value_of(&event).parse() {
             Ok(place) => begin(&challenges, Some(place), &send),
             Err(_) => {
-                let task = Challenge::saved_task();
+                let task = ProgramChallenge::saved_task();
                 task.into_iter().for_each(|task| send.emit(Command::Compose(Box::new(task.begin()))));
             }
         })
     };
     let present = props.present.and_then(|place| props.challenges.get(place));
-    let option = |(place, challenge): (usize, &Challenge)| {
+    let option = |(place, challenge): (usize, &ProgramChallenge)| {
         let solved = if challenge.is_solved() { " ✓" } else { "" };
         html! {
             <option value={place.to_string()} selected={props.present == Some(place)}>
@@ -42,7 +42,7 @@ pub fn Challenges(props: &ChallengesProps) -> Html {
         <div class="challenge">
             <label>{ "Challenge " }
                 <select data-testid="challenge" {onchange}>
-                    if present.is_none() || Challenge::saved_task().is_some() {
+                    if present.is_none() || ProgramChallenge::saved_task().is_some() {
                         <option value="own" selected={present.is_none()}>{ "Your own task" }</option>
                     }
                     { for props.challenges.iter().enumerate().map(option) }
@@ -57,7 +57,7 @@ pub fn Challenges(props: &ChallengesProps) -> Html {
 }
 
 /// Starts a challenge, with the program that the user last wrote for it.
-pub fn begin(challenges: &[Challenge], place: Option<usize>, send: &Callback<Command>) {
+pub fn begin(challenges: &[ProgramChallenge], place: Option<usize>, send: &Callback<Command>) {
     if let Some(challenge) = place.and_then(|place| challenges.get(place)) {
         send.emit(Command::Compose(Box::new(challenge.begin())));
     }

@@ -9,8 +9,8 @@ use yew::prelude::*;
 
 use crate::model::player::Player;
 use crate::model::share;
-use crate::model::work::{Check, Checked, Judgement, Order, Report};
-use crate::ui::store::Store;
+use crate::model::work::{Check, Checked, Job, Report, Verdicts};
+use crate::ui::store::SharedPlayer;
 use crate::ui::worker::Worker;
 
 /// Minimum pause between two judgements by the worker while the run plays.
@@ -23,17 +23,17 @@ struct Checking {
     judge: Option<(Architecture, Judge)>,
     worker: Option<Worker>,
     /// The judgement that the worker is computing.
-    asked: Option<Judgement>,
+    asked: Option<Verdicts>,
     /// When the worker last answered, in milliseconds since the page was loaded.
     answered_ms: Option<f64>,
     looks: u32,
     /// The judgement that the worker could not compute, for example because the run is too long for a link.
-    refused: Option<Judgement>,
+    refused: Option<Verdicts>,
 }
 
 /// Returns the latest judgement of the store's run.
 #[hook]
-pub fn use_judgement(store: &Store) -> Option<Rc<Judgement>> {
+pub fn use_judgement(store: &SharedPlayer) -> Option<Rc<Verdicts>> {
     // Judged before the first render. Otherwise the panel would grow later, and move everything below it.
     let last = use_state(|| store.read(judge_at_once).map(Rc::new));
     let checking = use_mut_ref(Checking::default);
@@ -45,12 +45,12 @@ pub fn use_judgement(store: &Store) -> Option<Rc<Judgement>> {
     (*last).clone()
 }
 
-fn judge_at_once(player: &Player) -> Option<Judgement> {
+fn judge_at_once(player: &Player) -> Option<Verdicts> {
     let checked = Checked::at_once(player, &mut Judge::new(player.architecture()))?;
-    Some(Judgement::new(player, checked))
+    Some(Verdicts::new(player, checked))
 }
 
-fn look(player: &Player, last: &UseStateHandle<Option<Rc<Judgement>>>, checking: &Rc<RefCell<Checking>>) {
+fn look(player: &Player, last: &UseStateHandle<Option<Rc<Verdicts>>>, checking: &Rc<RefCell<Checking>>) {
     let mut state = checking.borrow_mut();
     if state.asked.is_some() || player.is_seeking() {
         return;
@@ -70,7 +70,7 @@ fn look(player: &Player, last: &UseStateHandle<Option<Rc<Judgement>>>, checking:
     }
     let at_once = state.judge.as_mut().and_then(|(_, judge)| Checked::at_once(player, judge));
     if let Some(checked) = at_once {
-        last.set(Some(Rc::new(Judgement::new(player, checked))));
+        last.set(Some(Rc::new(Verdicts::new(player, checked))));
         return;
     }
     let has_just_answered =
@@ -79,10 +79,10 @@ fn look(player: &Player, last: &UseStateHandle<Option<Rc<Judgement>>>, checking:
     if state.refused.as_ref().is_some_and(|refused| refused.is_about(player)) || is_resting {
         return;
     }
-    let asked = Judgement::new(player, Checked::default());
+    let asked = Verdicts::new(player, Checked::default());
     let moment = player.world().moment();
     let run = share::encode(asked.recording(), moment.time);
-    let order = Order::Check(Check { run, events: moment.events, looks: state.looks });
+    let order = Job::Check(Check { run, events: moment.events, looks: state.looks });
     // A worker that refused the last order may not have started.
     let worker = state.worker.take().filter(|worker| state.refused.is_none() && worker.can_execute(&order));
     let is_sent = match worker {

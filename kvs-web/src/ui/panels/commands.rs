@@ -12,11 +12,11 @@ use super::value_of;
 use crate::model::command::Command;
 use crate::model::player::Player;
 use crate::model::sentence;
-use crate::ui::store::Store;
+use crate::ui::store::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
 pub struct CommandsProps {
-    pub store: Store,
+    pub store: SharedPlayer,
     pub send: Callback<Command>,
     /// The client that sends the requests.
     pub client: NodeId,

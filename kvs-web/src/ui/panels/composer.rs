@@ -1,18 +1,18 @@
 //! The composer: swaps one component of a store, and shows beforehand how its guarantees would change.
 
-use kvs_core::zoo::{Architecture, Change, OptionValue, Part, StoreComponent, catalog};
+use kvs_core::zoo::{Architecture, ClaimChange, OptionValue, Part, StoreComponent, catalog};
 use yew::prelude::*;
 
 use crate::model::command::Command;
 use crate::model::sentence;
-use crate::ui::store::Store;
+use crate::ui::store::SharedPlayer;
 
 /// The options that set the size of a store.
 const SIZES: [&str; 4] = ["shards", "replicas", "f", "clients"];
 
 #[derive(Properties, PartialEq)]
 pub struct ComposerProps {
-    pub store: Store,
+    pub store: SharedPlayer,
     pub send: Callback<Command>,
 }
 
@@ -20,19 +20,19 @@ pub struct ComposerProps {
 #[derive(Clone, PartialEq)]
 struct PreviewedChoice {
     at: AttrValue,
-    words: Words,
+    words: ChoiceEffects,
 }
 
 /// The effects of a choice.
 #[derive(Clone, PartialEq)]
-enum Words {
+enum ChoiceEffects {
     /// The choice is invalid. Contains the reason.
     No(String),
     /// The choice is valid. It may lead to another store (`becomes`), and change other components (`along`) and guarantees.
-    Would { becomes: Option<&'static str>, along: Vec<String>, changes: Vec<Change>, limit: &'static str },
+    Would { becomes: Option<&'static str>, along: Vec<String>, changes: Vec<ClaimChange>, limit: &'static str },
 }
 
-impl Words {
+impl ChoiceEffects {
     fn of(before: &Architecture, instead: Result<&Architecture, &String>, component: Option<StoreComponent>) -> Self {
         match instead {
             Err(why) => Self::No(sentence(why)),
@@ -143,10 +143,10 @@ fn choice(
     choose: &Callback<(Architecture, PreviewedChoice)>,
 ) -> Html {
     let instead = architecture.with_part(component, part);
-    let words = Words::of(architecture, instead.as_ref(), Some(component));
+    let words = ChoiceEffects::of(architecture, instead.as_ref(), Some(component));
     let title = match &words {
-        Words::No(why) => Some(why.clone()),
-        Words::Would { .. } => None,
+        ChoiceEffects::No(why) => Some(why.clone()),
+        ChoiceEffects::Would { .. } => None,
     };
     let seen = PreviewedChoice { at: component.title().into(), words };
     let (on_hover, on_focus) = (look.clone(), look.clone());
@@ -181,10 +181,10 @@ fn size(
             let set = instead.set(name, &to.to_string()).and_then(|()| instead.validate());
             set.map(|()| instead).map_err(|error| error.to_string())
         });
-        let words = Words::of(architecture, instead.as_ref(), None);
+        let words = ChoiceEffects::of(architecture, instead.as_ref(), None);
         let title = match &words {
-            Words::No(why) => Some(why.clone()),
-            Words::Would { .. } => None,
+            ChoiceEffects::No(why) => Some(why.clone()),
+            ChoiceEffects::Would { .. } => None,
         };
         let seen = PreviewedChoice { at: "Sizes".into(), words };
         let is_refused = instead.is_err();

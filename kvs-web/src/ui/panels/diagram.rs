@@ -6,13 +6,15 @@ use yew::prelude::*;
 
 use crate::model::Selection;
 use crate::model::command::Command;
-use crate::model::diagram::{ARROWS_MAX, Arrow, Bar, Bracket, Crowd, Cut, Diagram, Fate, Idle, Mode, Row, Window};
+use crate::model::diagram::{
+    ARROWS_MAX, Arrow, ArrowEnd, Bar, Bracket, Crowd, Cut, Diagram, DiagramMode, Idle, NodeRow, Window,
+};
 use crate::model::player::Player;
-use crate::ui::store::Store;
+use crate::ui::store::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
 pub struct DiagramPanelProps {
-    pub store: Store,
+    pub store: SharedPlayer,
     pub send: Callback<Command>,
     pub on_select: Callback<Selection>,
     /// The highlighted operations, by their positions in the history.
@@ -40,7 +42,7 @@ struct Drag {
 /// A timeline of client operations, or of all nodes and messages. Dragging and clicking seek in the run.
 #[component]
 pub fn DiagramPanel(props: &DiagramPanelProps) -> Html {
-    let mode = use_state(|| Mode::Calls);
+    let mode = use_state(|| DiagramMode::Calls);
     // None shows the whole run.
     let zoom = use_state(|| None::<Window>);
     let area = use_node_ref();
@@ -51,7 +53,7 @@ pub fn DiagramPanel(props: &DiagramPanelProps) -> Html {
         use_effect_with(props.pointed.clone(), move |pointed| {
             if let Some(window) = store.read(|player| around(player, pointed)) {
                 zoom.set(Some(window));
-                mode.set(Mode::Calls);
+                mode.set(DiagramMode::Calls);
             }
         });
     }
@@ -66,7 +68,7 @@ pub fn DiagramPanel(props: &DiagramPanelProps) -> Html {
         None => Window::whole(player.horizon()),
     });
     let diagram = props.store.read(|player| Diagram::new(player, *mode, window, &props.pointed));
-    let show = |each: Mode| {
+    let show = |each: DiagramMode| {
         let mode = mode.clone();
         Callback::from(move |_: MouseEvent| mode.set(each))
     };
@@ -155,7 +157,7 @@ pub fn DiagramPanel(props: &DiagramPanelProps) -> Html {
     let height = diagram.rows.len() * ROW + AXIS;
     // Width of a character in percent of the diagram. Before the first render, assumes a wide screen.
     let letter = 740.0 / area.cast::<Element>().map_or(780, |area| area.client_width()).max(1) as f64;
-    let tab = |each: Mode, id: &'static str, name: &'static str| {
+    let tab = |each: DiagramMode, id: &'static str, name: &'static str| {
         html! { <button data-testid={id} aria-pressed={(*mode == each).to_string()} onclick={show(each)}>{ name }</button> }
     };
     html! {
@@ -163,8 +165,8 @@ pub fn DiagramPanel(props: &DiagramPanelProps) -> Html {
             <header>
                 <h2 id="diagram-title">{ "Timeline" }</h2>
                 <div class="choice" role="group" aria-label="What is shown">
-                    { tab(Mode::Calls, "show-calls", "Calls") }
-                    { tab(Mode::Messages, "show-messages", "Space and time") }
+                    { tab(DiagramMode::Calls, "show-calls", "Calls") }
+                    { tab(DiagramMode::Messages, "show-messages", "Space and time") }
                 </div>
                 <span class="grow"></span>
                 if !pointed.is_empty() {
@@ -249,7 +251,7 @@ fn middle_of(row: usize) -> usize {
     row * ROW + ROW / 2
 }
 
-fn line(place: usize, row: &Row) -> Html {
+fn line(place: usize, row: &NodeRow) -> Html {
     let y = middle_of(place).to_string();
     html! { <line class={classes!("row", row.is_client.then_some("client"))} x1="0" x2="100%" y1={y.clone()} y2={y} /> }
 }
@@ -270,7 +272,7 @@ fn tick(window: Window, time: Time, height: usize) -> Html {
 }
 
 /// Draws a band between two nodes while their link is cut.
-fn cut(window: Window, cut: &Cut, rows: &[Row]) -> Html {
+fn cut(window: Window, cut: &Cut, rows: &[NodeRow]) -> Html {
     let (top, bottom) = (middle_of(cut.from_row.min(cut.to_row)), middle_of(cut.from_row.max(cut.to_row)));
     let name = |row: usize| rows.get(row).map_or("", |row| row.name.as_str());
     let between = if cut.is_one_way { "→" } else { "–" };
@@ -359,7 +361,7 @@ fn crowd(window: Window, crowd: &Crowd) -> Html {
 fn arrow(window: Window, arrow: &Arrow) -> Html {
     let (from, mut to) = (middle_of(arrow.from_row) as f64, middle_of(arrow.to_row) as f64);
     let mut end = window.percent(arrow.end);
-    if arrow.fate == Fate::Lost {
+    if arrow.fate == ArrowEnd::Lost {
         // A lost message ends before it reaches the receiver's row.
         to = from + (to - from) * 0.6;
         if arrow.end == arrow.sent {
@@ -371,9 +373,9 @@ fn arrow(window: Window, arrow: &Arrow) -> Html {
         "arrow",
         arrow.class,
         match arrow.fate {
-            Fate::Arrived => "arrived",
-            Fate::Lost => "lost",
-            Fate::Travelling => "travelling",
+            ArrowEnd::Arrived => "arrived",
+            ArrowEnd::Lost => "lost",
+            ArrowEnd::Travelling => "travelling",
         }
     );
     html! {
@@ -381,7 +383,7 @@ fn arrow(window: Window, arrow: &Arrow) -> Html {
             <title>{ format!("{} (sent at {})", arrow.label, arrow.sent) }</title>
             <line class="reach" x1={percent(window, arrow.sent)} y1={format!("{from:.1}")} x2={x.clone()} y2={y.clone()} />
             <line x1={percent(window, arrow.sent)} y1={format!("{from:.1}")} x2={x.clone()} y2={y.clone()} />
-            if arrow.fate == Fate::Lost {
+            if arrow.fate == ArrowEnd::Lost {
                 <text class="gone" {x} y={format!("{:.1}", to + 4.0)}>{ "✕" }</text>
             } else {
                 <circle cx={x} cy={y} r="3" />

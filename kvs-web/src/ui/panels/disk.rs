@@ -7,14 +7,14 @@ use super::more::More;
 use crate::model::Selection;
 use crate::model::command::Command;
 use crate::model::compare::ComparisonLink;
-use crate::model::disk_view::{self, File, Part, Platter, Row};
+use crate::model::disk_view::{self, File, FilePart, FileRow, Platter};
 use crate::model::player::Player;
 use crate::model::power_loss::{aftermath, fate_words};
-use crate::ui::store::Store;
+use crate::ui::store::SharedPlayer;
 
 #[derive(Clone, Properties, PartialEq)]
 pub struct DisksProps {
-    pub store: Store,
+    pub store: SharedPlayer,
     pub send: Callback<Command>,
     pub selected: Selection,
     /// Whether to link to the comparison of storage engines.
@@ -75,7 +75,7 @@ fn writers(player: &Player) -> Vec<NodeId> {
 
 #[derive(Properties, PartialEq)]
 struct DiskCardProps {
-    store: Store,
+    store: SharedPlayer,
     send: Callback<Command>,
     node: NodeId,
     is_open: bool,
@@ -134,13 +134,13 @@ fn file(file: &File) -> Html {
     }
 }
 
-fn part(part: &Part) -> Html {
-    use disk_view::Place;
+fn part(part: &FilePart) -> Html {
+    use disk_view::Location;
     let (sign, words) = part.place.words();
     let class = match part.place {
-        Place::Synced => "synced",
-        Place::Unsynced => "unsynced",
-        Place::Old => "old",
+        Location::Synced => "synced",
+        Location::Unsynced => "unsynced",
+        Location::Old => "old",
     };
     html! {
         <div class={classes!("part", class)}>
@@ -151,7 +151,7 @@ fn part(part: &Part) -> Html {
     }
 }
 
-fn row(row: &Row) -> Html {
+fn row(row: &FileRow) -> Html {
     html! {
         <li>
             if !row.head.is_empty() { <i>{ &row.head }</i> }

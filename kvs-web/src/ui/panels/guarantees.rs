@@ -12,17 +12,17 @@ use super::transport::clock;
 use crate::model::command::Command;
 use crate::model::player::Player;
 use crate::model::sentence;
-use crate::model::work::{Beginning, Checked, Judgement, Standing};
-use crate::ui::store::Store;
+use crate::model::work::{Beginning, Checked, GuaranteeResult, Verdicts};
+use crate::ui::store::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
 pub struct GuaranteesProps {
-    pub store: Store,
+    pub store: SharedPlayer,
     /// Highlights operations, by their positions in the history.
     pub on_point: Callback<Vec<usize>>,
     /// Called with each new judgement.
     #[prop_or_default]
-    pub on_judged: Callback<Rc<Judgement>>,
+    pub on_judged: Callback<Rc<Verdicts>>,
     /// The store's guarantees in one sentence.
     #[prop_or_default]
     pub intro: String,
@@ -56,7 +56,7 @@ pub fn Guarantees(props: &GuaranteesProps) -> Html {
     let (claimed, others): (Vec<_>, Vec<_>) = checked.guarantees.iter().partition(|standing| standing.is_claimed);
     let trouble = trouble(checked);
     let hold = others.iter().filter(|standing| standing.holds == Some(true)).count();
-    let row = |standing: &&Standing| row(standing, &props.on_point);
+    let row = |standing: &&GuaranteeResult| row(standing, &props.on_point);
     let note = match (&current, checked.only) {
         (None, _) => Some("Checking this run…".to_owned()),
         (Some(_), Some(Beginning { operations, seconds })) => Some(format!(
@@ -105,8 +105,8 @@ fn trouble(checked: &Checked) -> Option<(Guarantee, String)> {
     }
 }
 
-fn row(standing: &Standing, on_point: &Callback<Vec<usize>>) -> Html {
-    let Standing { guarantee, title, ended_by, holds, why, operations, .. } = standing;
+fn row(standing: &GuaranteeResult, on_point: &Callback<Vec<usize>>) -> Html {
+    let GuaranteeResult { guarantee, title, ended_by, holds, why, operations, .. } = standing;
     let (class, sign, word) = match holds {
         Some(true) => ("holds", "✓", "holds so far"),
         Some(false) if standing.is_breach() => ("breach", "✕", "broken"),

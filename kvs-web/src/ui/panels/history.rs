@@ -1,5 +1,5 @@
 use js_sys::Array;
-use kvs_core::check::foreign::{Keys, ModelName};
+use kvs_core::check::foreign::{KeySource, ModelName};
 use kvs_core::sorted::{self, SortedMap};
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::Blob;
@@ -9,8 +9,8 @@ use super::dialog::Dialog;
 use super::file::{FileInput, read_text};
 use super::value_of;
 use crate::model::sentence;
-use crate::model::work::foreign::Bar;
-use crate::model::work::{Judge, Judged, Order, Report};
+use crate::model::work::foreign::HistoryBar;
+use crate::model::work::{HistoryJob, Job, Judged, Report};
 use crate::ui::saved::use_draft;
 use crate::ui::worker::Worker;
 
@@ -34,7 +34,7 @@ const SHOWN_MAX: f64 = 200_000.0;
 
 /// The state of the check.
 #[derive(Clone, PartialEq)]
-enum Stage {
+enum CheckStage {
     Idle,
     Running(String),
     Judged(Judged),
@@ -49,7 +49,7 @@ pub fn HistoryDialog(props: &HistoryDialogProps) -> Html {
     let model = use_state(String::new);
     let keys = use_state(String::new);
     let initial = use_state(String::new);
-    let stage = use_state(|| Stage::Idle);
+    let stage = use_state(|| CheckStage::Idle);
     let worker = use_mut_ref(|| None::<Worker>);
     let set = |state: &UseStateHandle<String>| {
         let state = state.clone();
@@ -66,7 +66,7 @@ pub fn HistoryDialog(props: &HistoryDialogProps) -> Html {
     let file_input = {
         let (file, text, stage) = (file.clone(), text.clone(), stage.clone());
         FileInput::new(move |chosen| {
-            stage.set(Stage::Idle);
+            stage.set(CheckStage::Idle);
             if chosen.size() > SHOWN_MAX {
                 file.set(Some(chosen));
                 return;
@@ -87,7 +87,7 @@ pub fn HistoryDialog(props: &HistoryDialogProps) -> Html {
         let (model, keys, initial) = (model.clone(), keys.clone(), initial.clone());
         let (stage, worker) = (stage.clone(), worker.clone());
         Callback::from(move |_: MouseEvent| {
-            let order = Order::Judge(Judge {
+            let order = Job::Judge(HistoryJob {
                 model: Some((*model).clone()),
                 keys: Some((*keys).clone()),
                 initial: Some((*initial).clone()),
@@ -96,9 +96,9 @@ pub fn HistoryDialog(props: &HistoryDialogProps) -> Html {
                 let stage = stage.clone();
                 move |report| {
                     stage.set(match report {
-                        Report::Judged(judged) => Stage::Judged(judged),
-                        Report::Refused(why) => Stage::Failed(why),
-                        Report::Reading(bytes) => Stage::Running(format!("{} KB read…", bytes / 1_024)),
+                        Report::Judged(judged) => CheckStage::Judged(judged),
+                        Report::Refused(why) => CheckStage::Failed(why),
+                        Report::Reading(bytes) => CheckStage::Running(format!("{} KB read…", bytes / 1_024)),
                         _ => return,
                     });
                 }
@@ -113,9 +113,9 @@ pub fn HistoryDialog(props: &HistoryDialogProps) -> Html {
             match started {
                 Ok(started) => {
                     *worker.borrow_mut() = Some(started);
-                    stage.set(Stage::Running("Judging…".into()));
+                    stage.set(CheckStage::Running("Judging…".into()));
                 }
-                Err(why) => stage.set(Stage::Failed(why)),
+                Err(why) => stage.set(CheckStage::Failed(why)),
             }
         })
     };
@@ -123,10 +123,10 @@ pub fn HistoryDialog(props: &HistoryDialogProps) -> Html {
         let (stage, worker) = (stage.clone(), worker.clone());
         Callback::from(move |_: MouseEvent| {
             *worker.borrow_mut() = None;
-            stage.set(Stage::Idle);
+            stage.set(CheckStage::Idle);
         })
     };
-    if !matches!(*stage, Stage::Running(_)) {
+    if !matches!(*stage, CheckStage::Running(_)) {
         // The worker has finished.
         *worker.borrow_mut() = None;
     }
@@ -150,10 +150,10 @@ pub fn HistoryDialog(props: &HistoryDialogProps) -> Html {
                 <label>{ "Keys " }
                     <select data-testid="history-keys" onchange={Callback::from(move |event: Event| set_keys(&event))}>
                         <option value="" selected={keys.is_empty()}>{ "detect from the operations" }</option>
-                        { for Keys::ALL.iter().map(|each| html! {
+                        { for KeySource::ALL.iter().map(|each| html! {
                             <option value={each.name()} selected={keys.as_str() == each.name()}>{ match each {
-                                Keys::InValues => "in values: [key value]",
-                                Keys::Apart => "in a field of their own, or no keys",
+                                KeySource::InValues => "in values: [key value]",
+                                KeySource::Apart => "in a field of their own, or no keys",
                             } }</option>
                         }) }
                     </select>
@@ -166,14 +166,14 @@ pub fn HistoryDialog(props: &HistoryDialogProps) -> Html {
             </div>
             <div class="verbs">
                 <button class="primary" data-testid="judge" onclick={judge}>{ "Check it" }</button>
-                if let Stage::Running(said) = &*stage {
+                if let CheckStage::Running(said) = &*stage {
                     <span class="hint">{ said.clone() }</span><button class="quiet" onclick={cancel}>{ "Cancel" }</button>
                 }
             </div>
             { match &*stage {
-                Stage::Judged(judged) => verdict(judged),
-                Stage::Failed(why) => html! { <p class="trouble" role="status" data-testid="history-verdict">{ sentence(why) }</p> },
-                Stage::Idle | Stage::Running(_) => html! {},
+                CheckStage::Judged(judged) => verdict(judged),
+                CheckStage::Failed(why) => html! { <p class="trouble" role="status" data-testid="history-verdict">{ sentence(why) }</p> },
+                CheckStage::Idle | CheckStage::Running(_) => html! {},
             } }
         </Dialog>
     }
@@ -214,7 +214,7 @@ fn verdict(judged: &Judged) -> Html {
 /// Height of a row in pixels.
 const ROW: usize = 34;
 
-fn bar(bar: &Bar, row: usize, steps: u32) -> Html {
+fn bar(bar: &HistoryBar, row: usize, steps: u32) -> Html {
     let percent = |step: u32| format!("{:.3}%", f64::from(step) / f64::from(steps) * 100.0);
     let end = bar.to.unwrap_or(steps);
     let outcome = if bar.is_sure { "write" } else { "unknown" };

@@ -3,7 +3,7 @@ use kvs_core::process::NodeId;
 use kvs_core::server::{Node, Server};
 use kvs_core::sim::{Fate, Input, Links};
 use kvs_core::sorted::{SortedMap, SortedSet};
-use kvs_core::storage::Storage;
+use kvs_core::storage::StorageRef;
 use kvs_core::world::{MessageStatus, Sequence};
 use kvs_core::zoo::OptionValue;
 use yew::prelude::*;
@@ -14,13 +14,13 @@ use super::popover::what_if_buttons;
 use crate::model::Selection;
 use crate::model::command::Command;
 use crate::model::compare::{AlternateFate, ChangedMessage};
-use crate::model::inspect::{self, Change, Tree};
+use crate::model::inspect::{self, FieldChange, Tree};
 use crate::model::player::Player;
-use crate::ui::store::Store;
+use crate::ui::store::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
 pub struct InspectorProps {
-    pub store: Store,
+    pub store: SharedPlayer,
     pub send: Callback<Command>,
     pub selected: Selection,
     pub on_select: Callback<Selection>,
@@ -147,11 +147,11 @@ fn is_agreed(row: &[Cell]) -> bool {
 
 fn keys_of(server: &Server) -> Vec<&Key> {
     match server.storage() {
-        Storage::Core(core) => core.iter().map(|(key, _)| key).collect(),
-        Storage::Lattice(store) => store.iter().map(|(key, _)| key).collect(),
-        Storage::Smr(store) => store.state().data.keys().collect(),
-        Storage::Versioned(store) => store.iter().map(|(key, _)| key).collect(),
-        Storage::Transactions(records) => records.iter().map(|(key, _)| key).collect(),
+        StorageRef::Core(core) => core.iter().map(|(key, _)| key).collect(),
+        StorageRef::Lattice(store) => store.iter().map(|(key, _)| key).collect(),
+        StorageRef::Smr(store) => store.state().data.keys().collect(),
+        StorageRef::Versioned(store) => store.iter().map(|(key, _)| key).collect(),
+        StorageRef::Transactions(records) => records.iter().map(|(key, _)| key).collect(),
     }
 }
 
@@ -194,16 +194,17 @@ fn node_inside(player: &Player, node: NodeId) -> Html {
 fn branch(tree: &Tree, before: Option<&Tree>, is_root: bool) -> Html {
     let change = inspect::change(tree, before);
     let class = match change {
-        Change::Same => "same",
-        Change::Changed => "changed",
-        Change::Added => "added",
+        FieldChange::Same => "same",
+        FieldChange::Changed => "changed",
+        FieldChange::Added => "added",
     };
-    let mark = html! { if change != Change::Same { <i class="mark" title="changed by the last step">{ "●" }</i> } };
+    let mark =
+        html! { if change != FieldChange::Same { <i class="mark" title="changed by the last step">{ "●" }</i> } };
     if tree.children.is_empty() {
         return html! { <div class={classes!("leaf", class)}>{ mark }<span>{ &tree.label }</span><bdi title={tree.value.clone()}>{ &tree.value }</bdi></div> };
     }
     html! {
-        <details class={class} open={is_root || change != Change::Same}>
+        <details class={class} open={is_root || change != FieldChange::Same}>
             <summary>{ mark }<span>{ &tree.label }</span><bdi>{ &tree.value }</bdi></summary>
             { for tree.children.iter().map(|child| branch(child, before.and_then(|before| before.part(&child.label)), false)) }
         </details>

@@ -1,22 +1,22 @@
 use kvs_core::check::Standing;
 use kvs_core::sim::FaultKind;
-use kvs_core::sim::schedule::Answer;
+use kvs_core::sim::schedule::QuizAnswer;
 use web_sys::{Element, ScrollLogicalPosition};
 use yew::prelude::*;
 
 use super::caption::with_terms;
-use crate::model::challenge::{Challenge, Scene, Step, Won};
+use crate::model::challenge::{Challenge, ChallengeStep, Scene, Won};
 use crate::model::guide::{self, GuidedPlayer};
 use crate::model::player::Player;
 use crate::model::{lessons, sentence};
 use crate::ui::focus::scroll_to;
 use crate::ui::saved::{recall, remember};
-use crate::ui::store::Store;
+use crate::ui::store::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
 pub struct ChallengeBannerProps {
-    pub store: Store,
-    pub on_step: Callback<guide::Step>,
+    pub store: SharedPlayer,
+    pub on_step: Callback<guide::GuideStep>,
 }
 
 /// Shows the challenge that the user plays: the guarantee to break, the faults used so far, and the result. Saves the best result.
@@ -33,19 +33,19 @@ pub fn ChallengeBanner(props: &ChallengeBannerProps) -> Html {
             question.iter().for_each(|question| scroll_to(question, ScrollLogicalPosition::Nearest));
         });
     }
-    let on_step = props.on_step.reform(guide::Step::Level);
+    let on_step = props.on_step.reform(guide::GuideStep::Level);
     let banner = |run: &GuidedPlayer| Some(banner(run.guide.challenge()?, &run.player, &on_step, place));
     props.store.guided(banner).unwrap_or_default()
 }
 
-fn banner(challenge: &Challenge, player: &Player, on_step: &Callback<Step>, place: NodeRef) -> Html {
+fn banner(challenge: &Challenge, player: &Player, on_step: &Callback<ChallengeStep>, place: NodeRef) -> Html {
     let level = &challenge.level;
-    let step = |step: Step| on_step.reform(move |_: MouseEvent| step);
+    let step = |step: ChallengeStep| on_step.reform(move |_: MouseEvent| step);
     let file = challenge.text.file;
     let body = match (challenge.scene(player), challenge.won()) {
         (Scene::Elsewhere, _) => html! { <>
             <p>{ "You changed an option. The challenge waits here." }</p>
-            <div class="verbs"><button class="primary" onclick={step(Step::Again)}>{ "Back to the challenge" }</button></div>
+            <div class="verbs"><button class="primary" onclick={step(ChallengeStep::Again)}>{ "Back to the challenge" }</button></div>
         </> },
         (Scene::Whole, _) => whole(challenge, on_step),
         (Scene::Broken, Some(won)) => won_it(challenge, won, on_step),
@@ -53,7 +53,7 @@ fn banner(challenge: &Challenge, player: &Player, on_step: &Callback<Step>, plac
             { standing(&challenge.attempt().standing) }
             <div class="verbs">
                 if !challenge.attempt().faults.is_empty() {
-                    <button onclick={step(Step::Again)}>{ "Start again" }</button>
+                    <button onclick={step(ChallengeStep::Again)}>{ "Start again" }</button>
                 }
                 <a class="button quiet" data-testid="one-way" href={format!("#lesson/{file}")}>{ "Show a solution" }</a>
             </div>
@@ -65,7 +65,7 @@ fn banner(challenge: &Challenge, player: &Player, on_step: &Callback<Step>, plac
             <header>
                 <h2 id="level-title">{ &challenge.text.title }</h2>
                 <a class="quiet" href="#levels">{ "All challenges" }</a>
-                <button class="quiet" onclick={step(Step::Leave)}>{ "Close the challenge" }</button>
+                <button class="quiet" onclick={step(ChallengeStep::Leave)}>{ "Close the challenge" }</button>
             </header>
             <p>{ &challenge.text.about }</p>
             <p class="goal"><b>{ "Break this guarantee: " }</b><b class="promised">{ level.goal.title() }</b>{ ". " }{ level.goal.meaning() }</p>
@@ -100,8 +100,8 @@ fn standing(standing: &Standing) -> Html {
 }
 
 /// Shows with how many faults the guarantee was broken, and asks which rule is missing.
-fn won_it(challenge: &Challenge, won: &Won, on_step: &Callback<Step>) -> Html {
-    let step = |step: Step| on_step.reform(move |_: MouseEvent| step);
+fn won_it(challenge: &Challenge, won: &Won, on_step: &Callback<ChallengeStep>) -> Html {
+    let step = |step: ChallengeStep| on_step.reform(move |_: MouseEvent| step);
     let par = challenge.level.par as usize;
     let verdict = match won.faults.len() {
         faults if faults < par => format!("Broken with {}. That is fewer than in our solution.", counted(faults)),
@@ -119,21 +119,21 @@ fn won_it(challenge: &Challenge, won: &Won, on_step: &Callback<Step>) -> Html {
             </p>
         }
         <div class="verbs">
-            if is_named { <button class="primary" data-testid="with-rule" onclick={step(Step::Whole)}>{ "Replay with this rule on" }</button> }
-            <button data-testid="again" onclick={step(Step::Again)}>{ if won.faults.len() > par { "Try again with fewer" } else { "Try again" } }</button>
+            if is_named { <button class="primary" data-testid="with-rule" onclick={step(ChallengeStep::Whole)}>{ "Replay with this rule on" }</button> }
+            <button data-testid="again" onclick={step(ChallengeStep::Again)}>{ if won.faults.len() > par { "Try again with fewer" } else { "Try again" } }</button>
         </div>
     </> }
 }
 
-fn guess(challenge: &Challenge, rule: usize, on_step: &Callback<Step>) -> Html {
+fn guess(challenge: &Challenge, rule: usize, on_step: &Callback<ChallengeStep>) -> Html {
     let is_tried = challenge.guesses().contains(&rule);
-    let Answer { text, is_right, .. } = &challenge.level.rules[rule];
+    let QuizAnswer { text, is_right, .. } = &challenge.level.rules[rule];
     let (class, sign) = match (is_tried, is_right) {
         (true, true) => ("yes", "✓ "),
         (true, false) => ("no", "✕ "),
         (false, _) => ("", ""),
     };
-    let onclick = on_step.reform(move |_: MouseEvent| Step::Guess(rule));
+    let onclick = on_step.reform(move |_: MouseEvent| ChallengeStep::Guess(rule));
     html! {
         <button {class} disabled={is_tried || challenge.is_named()} data-testid="rule" data-right={is_right.to_string()} {onclick}>
             { sign }{ text }
@@ -142,8 +142,8 @@ fn guess(challenge: &Challenge, rule: usize, on_step: &Callback<Step>) -> Html {
 }
 
 /// Shows the result of the same run in the store that has the rule.
-fn whole(challenge: &Challenge, on_step: &Callback<Step>) -> Html {
-    let step = |step: Step| on_step.reform(move |_: MouseEvent| step);
+fn whole(challenge: &Challenge, on_step: &Callback<ChallengeStep>) -> Html {
+    let step = |step: ChallengeStep| on_step.reform(move |_: MouseEvent| step);
     let rule = challenge.level.rules.iter().find(|rule| rule.is_right).map_or("", |rule| &rule.text);
     let words = match &challenge.attempt().standing {
         Standing::Kept => "the guarantee holds.".into(),
@@ -161,7 +161,7 @@ fn whole(challenge: &Challenge, on_step: &Callback<Step>) -> Html {
             if let Some(next) = lessons::after_level(challenge.text.file) {
                 <a class="button primary" href={format!("#level/{}", next.file)}>{ "Next: " }{ &next.title }</a>
             }
-            <button onclick={step(Step::Broken)}>{ "Back to the broken run" }</button>
+            <button onclick={step(ChallengeStep::Broken)}>{ "Back to the broken run" }</button>
             <a class="button" href="#levels">{ "All challenges" }</a>
         </div>
     </> }

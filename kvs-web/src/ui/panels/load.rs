@@ -14,8 +14,8 @@ use crate::model::load::last_seconds;
 use crate::model::player::Player;
 use crate::model::share;
 use crate::model::work::load::{CurvePoint, LoadCurve, MEANING};
-use crate::model::work::{Order, Report};
-use crate::ui::store::Store;
+use crate::model::work::{Job, Report};
+use crate::ui::store::SharedPlayer;
 use crate::ui::worker::Worker;
 
 /// The size of a chart in SVG units.
@@ -29,7 +29,7 @@ const SECONDS: u64 = 30;
 
 #[derive(Properties, PartialEq)]
 pub struct LoadProps {
-    pub store: Store,
+    pub store: SharedPlayer,
 }
 
 /// Shows how many requests were sent, answered and failed in each second, and the load curve.
@@ -118,7 +118,7 @@ pub fn LoadCurves(props: &LoadCurvesProps) -> Html {
         let (stores, measured, worker) = (props.stores.clone(), measured.clone(), worker.clone());
         Callback::from(move |_: MouseEvent| {
             let link = |store: &Architecture| share::encode(&Recording::new(store.clone(), 1), Time::ZERO);
-            let order = Order::Load(stores.iter().map(link).collect());
+            let order = Job::Load(stores.iter().map(link).collect());
             *measured.borrow_mut() = (stores.clone(), Vec::new(), None);
             let on_report = {
                 let (measured, changed) = (measured.clone(), changed.clone());

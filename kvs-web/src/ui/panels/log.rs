@@ -7,12 +7,12 @@ use super::popover::what_if_buttons;
 use super::value_of;
 use crate::model::command::Command;
 use crate::model::compare::{AlternateFate, ChangedMessage};
-use crate::model::transcript::{self, FILTERS, Filter, Kind};
-use crate::ui::store::Store;
+use crate::model::transcript::{self, FILTERS, Filter, LineKind};
+use crate::ui::store::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
 pub struct LogProps {
-    pub store: Store,
+    pub store: SharedPlayer,
     pub send: Callback<Command>,
     /// Asks what would have happened if a message had been lost, late or duplicated, or if its receiver had crashed.
     pub on_what_if: Callback<(ChangedMessage, AlternateFate)>,
@@ -159,12 +159,12 @@ pub fn Log(props: &LogProps) -> Html {
     })
 }
 
-fn class(kind: Kind) -> &'static str {
+fn class(kind: LineKind) -> &'static str {
     match kind {
-        Kind::Fault => "fault",
-        Kind::Did => "did",
-        Kind::Told => "told",
-        Kind::Mark => "mark",
-        Kind::Other => "",
+        LineKind::Fault => "fault",
+        LineKind::Did => "did",
+        LineKind::Told => "told",
+        LineKind::Mark => "mark",
+        LineKind::Other => "",
     }
 }

@@ -6,11 +6,11 @@ use yew::prelude::*;
 
 use super::value_of;
 use crate::model::command::Command;
-use crate::ui::store::Store;
+use crate::ui::store::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
 pub struct LossProps {
-    pub store: Store,
+    pub store: SharedPlayer,
     pub send: Callback<Command>,
 }
 

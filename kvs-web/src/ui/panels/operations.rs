@@ -18,11 +18,11 @@ use crate::model::clerk_thoughts;
 use crate::model::command::Command;
 use crate::model::player::Player;
 use crate::model::sentence;
-use crate::ui::store::Store;
+use crate::ui::store::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
 pub struct OperationsProps {
-    pub store: Store,
+    pub store: SharedPlayer,
     pub send: Callback<Command>,
 }
 

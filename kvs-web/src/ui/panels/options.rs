@@ -4,11 +4,11 @@ use yew::prelude::*;
 use super::composer::Composer;
 use super::{open_list, value_of};
 use crate::model::command::Command;
-use crate::ui::store::Store;
+use crate::ui::store::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
 pub struct OptionsProps {
-    pub store: Store,
+    pub store: SharedPlayer,
     pub send: Callback<Command>,
     /// Goes to the search for a counterexample.
     #[prop_or_default]

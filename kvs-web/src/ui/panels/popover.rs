@@ -13,11 +13,11 @@ use crate::model::disk_view;
 use crate::model::picture::layout::Point;
 use crate::model::player::Player;
 use crate::model::power_loss::aftermath;
-use crate::ui::store::Store;
+use crate::ui::store::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
 pub struct PopoverProps {
-    pub store: Store,
+    pub store: SharedPlayer,
     pub send: Callback<Command>,
     pub selected: Selection,
     pub on_close: Callback<()>,

@@ -15,12 +15,12 @@ use crate::model::command::Command;
 use crate::model::embed::EmbedError;
 use crate::model::player::Player;
 use crate::model::sentence;
-use crate::ui::program::{Challenge, Editor, OnChange, open_editor};
-use crate::ui::store::Store;
+use crate::ui::program::{Editor, OnChange, ProgramChallenge, open_editor};
+use crate::ui::store::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
 pub struct ProgramPanelProps {
-    pub store: Store,
+    pub store: SharedPlayer,
     pub send: Callback<Command>,
 }
 
@@ -28,18 +28,18 @@ pub struct ProgramPanelProps {
 const AFTER_MS: u32 = 250;
 
 /// An open editor, and the function that it calls after an edit.
-struct Open {
+struct OpenEditor {
     editor: Editor,
     _on_change: Closure<OnChange>,
 }
 
 /// A program, and the place of its challenge.
-type Shown = (Rc<str>, Option<usize>);
+type ShownProgram = (Rc<str>, Option<usize>);
 
 /// The task that a cluster belongs to, and which other versions of its program there are.
 #[derive(Clone, PartialEq)]
-struct Versions {
-    task: Option<Challenge>,
+struct ProgramVersions {
+    task: Option<ProgramChallenge>,
     /// The place of the challenge. None for the user's own task.
     present: Option<usize>,
     /// Whether the user has written another program for this task.
@@ -48,10 +48,10 @@ struct Versions {
     has_changed: bool,
 }
 
-impl Versions {
-    fn new(challenges: &[Challenge], now: &Architecture) -> Self {
+impl ProgramVersions {
+    fn new(challenges: &[ProgramChallenge], now: &Architecture) -> Self {
         let present = challenges.iter().position(|challenge| challenge.is_of(now));
-        let task = Challenge::of(challenges, now);
+        let task = ProgramChallenge::of(challenges, now);
         let shown = now.program.as_ref().map_or("", Program::as_str);
         let has_other = task.as_ref().is_some_and(|task| task.has_other(shown));
         let has_changed = present.is_some_and(|place| challenges[place].start() != now);
@@ -63,7 +63,7 @@ impl Versions {
 #[derive(Default)]
 struct Edits {
     /// The program that the editor sent to the run last. The user may have typed more since.
-    sent: Option<Shown>,
+    sent: Option<ShownProgram>,
     /// The newest program, if the run doesn't have it yet, and the place of its challenge.
     pending: Option<(Program, Option<usize>)>,
     /// Sends the newest program.
@@ -78,7 +78,7 @@ fn send_pending(edits: &RefCell<Edits>, send: &Callback<Command>) -> Option<Prog
     Some(program)
 }
 
-impl Drop for Open {
+impl Drop for OpenEditor {
     fn drop(&mut self) {
         self.editor.close();
     }
@@ -88,14 +88,14 @@ impl Drop for Open {
 #[component]
 pub fn ProgramPanel(props: &ProgramPanelProps) -> Html {
     let place = use_node_ref();
-    let open = use_mut_ref(|| None::<Open>);
+    let open = use_mut_ref(|| None::<OpenEditor>);
     let is_too_long = use_state(|| false);
-    let challenges = use_memo((), |()| Challenge::all());
+    let challenges = use_memo((), |()| ProgramChallenge::all());
     let (text, stopped) = props.store.read(|player| (text(player), stopped(player)));
     let architecture = props.store.read(|player| player.architecture().clone());
     let workload = architecture.workload();
     // Not in each frame of a run that plays.
-    let task = use_memo(architecture, |now| Versions::new(&challenges, now));
+    let task = use_memo(architecture, |now| ProgramVersions::new(&challenges, now));
     let present = task.present;
     let passed = use_state(|| None::<usize>);
     let edits = use_mut_ref(Edits::default);
@@ -108,7 +108,7 @@ pub fn ProgramPanel(props: &ProgramPanelProps) -> Html {
                 let program = Program::new(&text);
                 is_too_long.set(program.is_none());
                 let now = store.read(|player| player.architecture().clone());
-                if let (Some(_), Some(task)) = (&program, Challenge::of(&challenges, &now)) {
+                if let (Some(_), Some(task)) = (&program, ProgramChallenge::of(&challenges, &now)) {
                     task.remember(&text, &before);
                 }
                 let present = challenges.iter().position(|each| each.is_of(&now));
@@ -121,7 +121,7 @@ pub fn ProgramPanel(props: &ProgramPanelProps) -> Html {
             });
             if let Some(element) = place.cast::<Element>() {
                 let editor = open_editor(&element, &text, &on_change);
-                *open.borrow_mut() = editor.map(|editor| Open { editor, _on_change: on_change });
+                *open.borrow_mut() = editor.map(|editor| OpenEditor { editor, _on_change: on_change });
             }
             move || drop((open.borrow_mut().take(), left.take()))
         });
@@ -134,7 +134,7 @@ pub fn ProgramPanel(props: &ProgramPanelProps) -> Html {
             }
             // Another run is open, for example by a link, by Undo or by the next challenge.
             edits.take();
-            if let Some(Open { editor, .. }) = &*open.borrow() {
+            if let Some(OpenEditor { editor, .. }) = &*open.borrow() {
                 editor.set_text(&shown.0);
             }
         });
@@ -142,7 +142,7 @@ pub fn ProgramPanel(props: &ProgramPanelProps) -> Html {
     {
         let stopped = stopped.clone();
         use_effect_with(stopped, move |stopped| {
-            if let Some(Open { editor, .. }) = &*open.borrow() {
+            if let Some(OpenEditor { editor, .. }) = &*open.borrow() {
                 let (line, why) = stopped.as_deref().map_or((None, ""), |(_, why)| place_of(why));
                 editor.mark(line, why);
             }
@@ -185,12 +185,12 @@ pub fn ProgramPanel(props: &ProgramPanelProps) -> Html {
 
 /// Buttons that replace the program by another version.
 fn versions(
-    task: &Versions,
+    task: &ProgramVersions,
     shown: &Rc<str>,
     newest: &Callback<(), Option<Program>>,
     send: &Callback<Command>,
 ) -> Html {
-    let compose = |begin: fn(&Challenge, &str) -> Architecture| {
+    let compose = |begin: fn(&ProgramChallenge, &str) -> Architecture| {
         let (task, shown, newest, send) = (task.clone(), shown.clone(), newest.clone(), send.clone());
         move |_: MouseEvent| {
             let newest = newest.emit(());
@@ -204,7 +204,7 @@ fn versions(
         if task.has_other || task.has_changed {
             <div class="verbs small">
                 if task.has_other {
-                    <button class="quiet" data-testid="own-program" onclick={compose(Challenge::go_back)}
+                    <button class="quiet" data-testid="own-program" onclick={compose(ProgramChallenge::go_back)}
                         title="Shows the program that you had here before. The present one is kept: click again to return to it.">{ "Back to my program" }</button>
                 }
                 if task.has_changed {

@@ -1,6 +1,6 @@
 use kvs_core::check::play_within;
 use kvs_core::server::Program;
-use kvs_core::sim::schedule::{Limits, Schedule};
+use kvs_core::sim::schedule::{RunLimits, Schedule};
 use yew::platform::spawn_local;
 use yew::prelude::*;
 
@@ -142,7 +142,7 @@ async fn run(
         }
         *default = program.unwrap_or_default();
     }
-    let outcome = play_within(Limits::PAGE, &schedule, &mut ());
+    let outcome = play_within(RunLimits::PAGE, &schedule, &mut ());
     if let Some(refused) = outcome.failure.as_ref().filter(|failure| failure.problem.is_limit()) {
         return (false, refused.to_string());
     }

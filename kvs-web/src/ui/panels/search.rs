@@ -9,13 +9,13 @@ use super::{open_list, value_of};
 use crate::model::command::Command;
 use crate::model::sentence;
 use crate::model::share;
-use crate::model::work::{Found, Report, Search};
-use crate::ui::store::Store;
+use crate::model::work::{FoundRun, Report, Search};
+use crate::ui::store::SharedPlayer;
 use crate::ui::worker::Team;
 
 #[derive(Properties, PartialEq)]
 pub struct SearchProps {
-    pub store: Store,
+    pub store: SharedPlayer,
     pub send: Callback<Command>,
     /// The guarantee that the present run breaks. The search looks for it unless the user chooses another one.
     #[prop_or_default]
@@ -39,10 +39,10 @@ const PROGRAM_WORLDS_MAX: u32 = 1_000;
 
 /// The state of the search.
 #[derive(Clone, PartialEq)]
-enum Stage {
+enum SearchStage {
     Idle,
     Running(Report),
-    Found(Found),
+    Found(FoundRun),
     /// No violation was found. Says what the search has looked for.
     Nothing(String),
     Failed(String),
@@ -51,7 +51,7 @@ enum Stage {
 /// Searches for a run that breaks a guarantee, and shows the smallest one found.
 #[component]
 pub fn SearchPanel(props: &SearchProps) -> Html {
-    let stage = use_state(|| Stage::Idle);
+    let stage = use_state(|| SearchStage::Idle);
     // The workers, and the store that they search.
     let team = use_mut_ref(|| None::<(Architecture, Team)>);
     let inside = use_state(|| false);
@@ -62,9 +62,9 @@ pub fn SearchPanel(props: &SearchProps) -> Html {
         let (stage, team) = (stage.clone(), team.clone());
         use_effect_with(architecture.clone(), move |now| {
             let is_searched = team.borrow().as_ref().is_some_and(|(searched, _)| searched == now);
-            if !is_searched && !matches!(*stage, Stage::Found(_)) {
+            if !is_searched && !matches!(*stage, SearchStage::Found(_)) {
                 *team.borrow_mut() = None;
-                stage.set(Stage::Idle);
+                stage.set(SearchStage::Idle);
             }
         });
     }
@@ -75,7 +75,7 @@ pub fn SearchPanel(props: &SearchProps) -> Html {
         use_effect_with(task, move |task| {
             if task.is_some() {
                 *team.borrow_mut() = None;
-                stage.set(Stage::Idle);
+                stage.set(SearchStage::Idle);
             }
         });
     }
@@ -100,19 +100,19 @@ pub fn SearchPanel(props: &SearchProps) -> Html {
                         on_passed.emit(());
                     }
                     stage.set(match report {
-                        Report::Found(found) => Stage::Found(found),
-                        Report::Nothing(worlds) => Stage::Nothing(without_result(&order, &searched, worlds)),
-                        Report::Refused(why) => Stage::Failed(why),
-                        running => Stage::Running(running),
+                        Report::Found(found) => SearchStage::Found(found),
+                        Report::Nothing(worlds) => SearchStage::Nothing(without_result(&order, &searched, worlds)),
+                        Report::Refused(why) => SearchStage::Failed(why),
+                        running => SearchStage::Running(running),
                     });
                 }
             };
             match Team::search(&order, on_report) {
                 Ok(started) => {
                     *team.borrow_mut() = Some((architecture, started));
-                    stage.set(Stage::Running(Report::Searching(0)));
+                    stage.set(SearchStage::Running(Report::Searching(0)));
                 }
-                Err(why) => stage.set(Stage::Failed(why)),
+                Err(why) => stage.set(SearchStage::Failed(why)),
             }
         })
     };
@@ -120,10 +120,10 @@ pub fn SearchPanel(props: &SearchProps) -> Html {
         let (stage, team) = (stage.clone(), team.clone());
         Callback::from(move |_: MouseEvent| {
             *team.borrow_mut() = None;
-            stage.set(Stage::Idle);
+            stage.set(SearchStage::Idle);
         })
     };
-    if !matches!(*stage, Stage::Running(_)) {
+    if !matches!(*stage, SearchStage::Running(_)) {
         // The workers have finished.
         *team.borrow_mut() = None;
     }
@@ -146,9 +146,9 @@ pub fn SearchPanel(props: &SearchProps) -> Html {
     };
     html! {
         <div class="search" role="group" aria-label="Search" data-testid="search-panel">
-            if !has_program && !matches!(*stage, Stage::Running(_)) { { goal_choice } }
+            if !has_program && !matches!(*stage, SearchStage::Running(_)) { { goal_choice } }
             { match &*stage {
-                Stage::Idle => html! { <>
+                SearchStage::Idle => html! { <>
                     { start_button(if props.on_passed.is_some() { "Test it" } else { "Find a counterexample" }) }
                     <p class="hint">{ if has_program {
                         "Runs your program 1,000 times, each time with other requests and faults, until one run fails."
@@ -157,19 +157,19 @@ pub fn SearchPanel(props: &SearchProps) -> Html {
                         "Runs this store thousands of times with crashes, partitions and lost messages until a guarantee breaks. With all safety options on, it should find nothing. With one off, it mostly takes less than 1,000 runs if you also check internal invariants. Clients notice only about half of the mistakes that soon."
                     } }</p>
                 </> },
-                Stage::Running(report) => running(report, worlds_max, since_ms, cancel),
-                Stage::Found(found) => html! { <>{ show(found, &props.store, &props.send) }{ start_button("Search again") }</> },
-                Stage::Nothing(words) if props.on_passed.is_some() => html! { <>
+                SearchStage::Running(report) => running(report, worlds_max, since_ms, cancel),
+                SearchStage::Found(found) => html! { <>{ show(found, &props.store, &props.send) }{ start_button("Search again") }</> },
+                SearchStage::Nothing(words) if props.on_passed.is_some() => html! { <>
                     <p class="fine" role="status" data-testid="passed">{ words }</p>
                     if let Some(onclick) = props.on_next.clone() {
                         <div class="verbs"><button class="primary" data-testid="next-challenge" {onclick}>{ "Next challenge" }</button></div>
                     }
                 </> },
-                Stage::Nothing(words) => html! { <>
+                SearchStage::Nothing(words) => html! { <>
                     <p role="status" data-testid="found-nothing">{ format!("{words} A longer search can still find a failure.") }</p>
                     { start_button("Keep searching") }
                 </> },
-                Stage::Failed(why) => html! { <>
+                SearchStage::Failed(why) => html! { <>
                     <p class="trouble" role="status">{ sentence(why) }</p>
                     { start_button("Search again") }
                 </> },
@@ -250,7 +250,7 @@ fn running(report: &Report, worlds_max: u32, since_ms: Option<f64>, cancel: Call
     }
 }
 
-fn show(found: &Found, store: &Store, send: &Callback<Command>) -> Html {
+fn show(found: &FoundRun, store: &SharedPlayer, send: &Callback<Command>) -> Html {
     let watch = {
         let (found, store, send) = (found.clone(), store.clone(), send.clone());
         Callback::from(move |_: MouseEvent| {

@@ -5,12 +5,12 @@ use kvs_core::sim::Input;
 use yew::prelude::*;
 
 use crate::model::command::Command;
-use crate::model::keyspace::{Dot, Keyspace, Share, Stretch, standing_by};
-use crate::ui::store::Store;
+use crate::model::keyspace::{Keyspace, RingKey, ShardShare, Stretch, standing_by};
+use crate::ui::store::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
 pub struct ShardsProps {
-    pub store: Store,
+    pub store: SharedPlayer,
     pub send: Callback<Command>,
 }
 
@@ -67,7 +67,7 @@ fn joins(player: &crate::model::player::Player) -> Vec<Option<Input>> {
     standing_by(player).values().map(|nodes| player.sim().change_of_members(nodes, true).ok()).collect()
 }
 
-fn row(place: usize, share: &Share, chosen: Option<usize>, onclick: impl Fn(MouseEvent) + 'static) -> Html {
+fn row(place: usize, share: &ShardShare, chosen: Option<usize>, onclick: impl Fn(MouseEvent) + 'static) -> Html {
     let part = share.part.map(|part| format!("{:.0} % of ring", part * 100.0));
     let gained = if share.gained > 0 { format!(" (+{})", share.gained) } else { String::new() };
     html! {
@@ -89,7 +89,7 @@ fn ring(keyspace: &Keyspace, chosen: Option<usize>) -> Html {
         let class = classes!("arc", format!("shard-{}", stretch.shard % 8), fades(stretch.shard));
         html! { <path {class} d={path(stretch)}><title>{ keyspace.shards[stretch.shard].name.to_string() }</title></path> }
     };
-    let dot = |dot: &Dot| {
+    let dot = |dot: &RingKey| {
         let (x, y) = point(dot.at, KEYS);
         let class =
             classes!("key", format!("shard-{}", dot.shard % 8), fades(dot.shard), dot.has_moved.then_some("moved"));

@@ -9,11 +9,11 @@ use crate::model::guide::GuidedPlayer;
 use crate::model::lesson_draft;
 use crate::model::player::Player;
 use crate::model::share::{lines_to_paste, link};
-use crate::ui::store::Store;
+use crate::ui::store::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
 pub struct SharePanelProps {
-    pub store: Store,
+    pub store: SharedPlayer,
     /// The file of the lesson that the user has left to explore.
     pub lesson: Option<&'static str>,
 }
@@ -73,7 +73,7 @@ pub fn SharePanel(props: &SharePanelProps) -> Html {
 
 #[derive(Properties, PartialEq)]
 struct SaveLessonProps {
-    store: Store,
+    store: SharedPlayer,
 }
 
 /// Saves the run as a lesson that the user can edit.

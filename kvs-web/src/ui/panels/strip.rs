@@ -11,7 +11,7 @@ use crate::model::Selection;
 use crate::model::picture::kinds::{LOOKS, Look, look_of};
 use crate::model::player::{Player, is_on_a_link};
 use crate::ui::focus::By;
-use crate::ui::store::Store;
+use crate::ui::store::SharedPlayer;
 
 /// The most messages in the list.
 const LISTED_MAX: usize = 24;
@@ -24,7 +24,7 @@ const LEGEND_ENTRIES: usize = 1_500;
 #[derive(Properties, PartialEq)]
 pub struct StripProps {
     /// The player.
-    pub store: Store,
+    pub store: SharedPlayer,
     /// The current selection.
     pub selected: Selection,
     /// If there are more messages than this, the picture draws only a sample of about this size.

@@ -7,11 +7,11 @@ use crate::model::command::{Command, Speed};
 use crate::model::player::Player;
 use crate::model::transcript::Announcer;
 use crate::ui::frame;
-use crate::ui::store::Store;
+use crate::ui::store::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
 pub struct TransportProps {
-    pub store: Store,
+    pub store: SharedPlayer,
     pub send: Callback<Command>,
     /// Whether to show the buttons that undo, redo and restart.
     #[prop_or(true)]

@@ -19,18 +19,18 @@ pub struct WithTextsProps {
 #[component]
 pub fn WithTexts(props: &WithTextsProps) -> Html {
     let is_waiting = props.needed && !texts::are_here();
-    html! { <Loaded {is_waiting} words="Loading the lessons …" load={load_texts as Load}>{ props.children.clone() }</Loaded> }
+    html! { <Loaded {is_waiting} words="Loading the lessons …" load={load_texts as TextsState}>{ props.children.clone() }</Loaded> }
 }
 
 /// Shows its content once [programs](crate::ui::program) of users can run.
 #[component]
 pub fn WithEngine(props: &WithTextsProps) -> Html {
     let is_waiting = props.needed && !program::is_here();
-    html! { <Loaded {is_waiting} words="Loading the editor …" load={load_engine as Load}>{ props.children.clone() }</Loaded> }
+    html! { <Loaded {is_waiting} words="Loading the editor …" load={load_engine as TextsState}>{ props.children.clone() }</Loaded> }
 }
 
 type Loading = Pin<Box<dyn Future<Output = Result<(), &'static str>>>>;
-type Load = fn() -> Loading;
+type TextsState = fn() -> Loading;
 
 fn load_texts() -> Loading {
     Box::pin(fetch::texts())
@@ -45,7 +45,7 @@ struct LoadedProps {
     is_waiting: bool,
     /// Says what is being loaded.
     words: &'static str,
-    load: Load,
+    load: TextsState,
     children: Html,
 }
 

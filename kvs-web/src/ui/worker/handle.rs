@@ -7,7 +7,7 @@ use wasm_bindgen::prelude::*;
 use web_sys::{Blob, ErrorEvent, Event, MessageEvent, WorkerOptions, WorkerType};
 
 use super::{decode, encode};
-use crate::model::work::{Order, Report};
+use crate::model::work::{Job, Report};
 use crate::ui::fetch::PROGRAM;
 
 /// A web worker. It is terminated when this is dropped.
@@ -25,7 +25,7 @@ impl Drop for Worker {
 
 impl Worker {
     /// Starts a worker, sends it the order once it is ready, and passes its reports to `report`.
-    pub fn start(order: Order, text: Option<Blob>, report: impl Fn(Report) + 'static) -> Result<Self, String> {
+    pub fn start(order: Job, text: Option<Blob>, report: impl Fn(Report) + 'static) -> Result<Self, String> {
         let options = WorkerOptions::new();
         options.set_type(WorkerType::Module);
         let refused = |_| String::from("this browser can't start a background worker");
@@ -65,17 +65,17 @@ impl Worker {
     }
 
     /// Whether the worker has what the order needs.
-    pub fn can_execute(&self, order: &Order) -> bool {
+    pub fn can_execute(&self, order: &Job) -> bool {
         self.has_engine || !order.needs_engine()
     }
 
     /// Sends another order, which runs after the one before. Returns false if it can't be sent.
-    pub fn send(&self, order: &Order) -> bool {
+    pub fn send(&self, order: &Job) -> bool {
         send(&self.worker, order, None)
     }
 }
 
-fn send(worker: &web_sys::Worker, order: &Order, text: Option<Blob>) -> bool {
+fn send(worker: &web_sys::Worker, order: &Job, text: Option<Blob>) -> bool {
     let text = text.map_or(JsValue::UNDEFINED, JsValue::from);
     worker.post_message(&Array::of2(&encode(order), &text)).is_ok()
 }

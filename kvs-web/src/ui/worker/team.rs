@@ -3,7 +3,7 @@ use std::rc::Rc;
 
 use super::Worker;
 use crate::model::work::team::Merger;
-use crate::model::work::{Order, Report, Search};
+use crate::model::work::{Job, Report, Search};
 
 /// The maximum number of workers. Each needs some 50 MB.
 const WORKERS_MAX: f64 = 8.0;
@@ -25,7 +25,7 @@ impl Team {
         let report = Rc::new(report);
         for (number, part) in parts.into_iter().enumerate() {
             let (merger, report, team) = (merger.clone(), report.clone(), Rc::downgrade(&workers));
-            let worker = Worker::start(Order::Search(part), None, move |said| {
+            let worker = Worker::start(Job::Search(part), None, move |said| {
                 let merged = merger.borrow_mut().merge(number, said);
                 let (chosen, team) = (merger.borrow().chosen(), team.upgrade());
                 if let Some((chosen, team)) = chosen.zip(team) {

@@ -2,7 +2,7 @@
 
 use super::super::*;
 use super::{Bench, at, entries};
-use crate::consensus::Command;
+use crate::consensus::LogCommand;
 use crate::consensus::test_host::{ME, SHE, YOU, put};
 use crate::disk::{Disk, Honesty};
 use crate::process::Event;
@@ -25,7 +25,7 @@ impl Bench {
 
     /// A follower answers the latest round: it stores the log up to `upto`.
     fn acknowledge(&mut self, from: NodeId, upto: u64) -> Vec<(NodeId, Message)> {
-        let round = if let Role::Leader(leadership) = &self.raft.role { leadership.round } else { 1 };
+        let round = if let RaftRole::Leader(leadership) = &self.raft.role { leadership.round } else { 1 };
         self.receive(from, Message::AppendReply { term: self.raft.term, round, result: Appended::UpTo(upto) })
     }
 }
@@ -121,7 +121,7 @@ fn removed_leader_does_not_count_itself_and_steps_down() {
 #[test]
 fn uncommitted_membership_applies_until_it_is_deleted() {
     let mut bench = Bench::new(|_| {});
-    let change = Entry { term: 1, command: Command::Members(Members::new(2, [YOU, SHE])) };
+    let change = Entry { term: 1, command: LogCommand::Members(Members::new(2, [YOU, SHE])) };
     bench.receive(
         YOU,
         Message::AppendEntries { term: 1, prev: at(0, 0), entries: [change].into(), commit: 0, round: 1 },

@@ -7,7 +7,7 @@ use alloc::vec::Vec;
 
 use super::*;
 use crate::consensus::test_host::{ME, SHE, TestHost, YOU, get, put, request};
-use crate::consensus::{Command, ReadMode, Reply};
+use crate::consensus::{LogCommand, ReadMode, Reply};
 use crate::op::KVSOperation;
 use crate::time::Span;
 
@@ -69,7 +69,7 @@ fn at(term: u64, index: u64) -> Position {
 }
 
 fn noops(terms: &[u64]) -> Arc<[Entry]> {
-    terms.iter().map(|&term| Entry { term, command: Command::Noop }).collect()
+    terms.iter().map(|&term| Entry { term, command: LogCommand::Noop }).collect()
 }
 
 fn entries(term: u64, prev: Position, terms: &[u64], commit: u64) -> Message {

@@ -3,14 +3,14 @@
 use alloc::string::ToString;
 use alloc::vec::Vec;
 
-use super::super::{Answer, Front, Level};
+use super::super::{ChallengeSpec, Front, QuizAnswer};
 use super::ParseProblem;
 use super::cursor::{Cursor, Parsed};
 use crate::zoo::Guarantee;
 
 impl Cursor<'_> {
     /// Parses `linearizable par 1 missing dedupe=on`. The answers to choose from are on the lines below.
-    pub(super) fn level(&mut self) -> Parsed<Level> {
+    pub(super) fn level(&mut self) -> Parsed<ChallengeSpec> {
         let goal = self.meaning("the guarantee to break, such as linearizable", Guarantee::named)?;
         let claims = self.schedule.architecture.claims();
         if claims.iter().all(|claim| claim.guarantee != goal) {
@@ -18,8 +18,8 @@ impl Cursor<'_> {
             return self.expected("a guarantee of this store");
         }
         self.keyword("par")?;
-        let par = self.meaning(&format!("a number of faults up to {}", Level::PAR_MAX), |word| {
-            word.parse().ok().filter(|par| *par <= Level::PAR_MAX)
+        let par = self.meaning(&format!("a number of faults up to {}", ChallengeSpec::PAR_MAX), |word| {
+            word.parse().ok().filter(|par| *par <= ChallengeSpec::PAR_MAX)
         })?;
         self.keyword("missing")?;
         let before = self.index;
@@ -33,7 +33,7 @@ impl Cursor<'_> {
             self.index = before;
             return self.expected("an option with a value that this store doesn't have");
         }
-        Ok(Level { goal, par, option, rules: Vec::new() })
+        Ok(ChallengeSpec { goal, par, option, rules: Vec::new() })
     }
 
     fn keyword(&mut self, word: &str) -> Parsed<()> {
@@ -41,7 +41,7 @@ impl Cursor<'_> {
     }
 
     /// Parses `right "Nothing": "The write has not arrived."`; None if the line is something else.
-    pub(super) fn answer(&mut self) -> Parsed<Option<Answer>> {
+    pub(super) fn answer(&mut self) -> Parsed<Option<QuizAnswer>> {
         let is_right = self.take_word("right");
         if !is_right && !self.take_word("wrong") {
             return Ok(None);
@@ -50,7 +50,7 @@ impl Cursor<'_> {
         self.sign(":")?;
         let why = self.words("an explanation")?;
         self.end_of_line()?;
-        Ok(Some(Answer { text, why, is_right }))
+        Ok(Some(QuizAnswer { text, why, is_right }))
     }
 
     /// Parses a header line. Returns None if the line is something else.

@@ -12,7 +12,7 @@ use alloc::string::String;
 
 use self::cursor::Cursor;
 use super::tokens::{Token, tokens};
-use super::{Answer, Front, Line, ParseError, ParseProblem, Schedule, Statement};
+use super::{Front, Line, ParseError, ParseProblem, QuizAnswer, Schedule, Statement};
 use crate::zoo::{Architecture, Names, OptionError, catalog};
 
 /// Parses a schedule. With `store`, names belong to that one, and the `zoo` line changes nothing.
@@ -108,7 +108,7 @@ pub(super) fn parse(text: &str, store: Option<Architecture>) -> Result<Schedule,
 }
 
 /// Checks that there are several answers and exactly one is right.
-fn check_answers(answers: &[Answer], line: u32) -> Result<(), ParseError> {
+fn check_answers(answers: &[QuizAnswer], line: u32) -> Result<(), ParseError> {
     let right = answers.iter().filter(|answer| answer.is_right).count();
     let makes_sense = right == 1 && answers.len() > 1;
     makes_sense.then_some(()).ok_or(ParseError { line, column: 1, problem: ParseProblem::Answers })

@@ -12,7 +12,7 @@ use crate::routing::view::ShardName;
 use crate::server::{Node, ReplicatedLog};
 use crate::sim::Operation;
 use crate::sorted::{SortedMap, SortedSet};
-use crate::storage::{Group, Storage};
+use crate::storage::{Group, StorageRef};
 use crate::world::World;
 
 impl Interpreter<'_> {
@@ -123,7 +123,7 @@ pub(super) fn is_idle(world: &World<Node>) -> bool {
 pub(super) fn agrees(world: &World<Node>) -> bool {
     let up = world.node_ids().filter(|node| world.is_up(*node));
     let servers = up.filter_map(|node| Some((node, world.node(node).as_server()?)));
-    let mut first_of: SortedMap<Option<&ShardName>, Storage<'_>> = SortedMap::new();
+    let mut first_of: SortedMap<Option<&ShardName>, StorageRef<'_>> = SortedMap::new();
     let (mut epochs, mut view_numbers) = (SortedSet::new(), SortedMap::new());
     for (node, server) in servers.filter(|(_, server)| !server.is_idle()) {
         let view = server.shard_map().map(|map| map.view());
@@ -146,11 +146,11 @@ pub(super) fn agrees(world: &World<Node>) -> bool {
         }
         let first = first_of.entry(shard).or_insert(server.storage());
         let is_same = match (*first, server.storage()) {
-            (Storage::Core(first), Storage::Core(store)) => first == store,
-            (Storage::Lattice(first), Storage::Lattice(store)) => first.iter().eq(store.iter()),
-            (Storage::Smr(first), Storage::Smr(store)) => first.state() == store.state(),
-            (Storage::Versioned(first), Storage::Versioned(store)) => first.iter().eq(store.iter()),
-            (Storage::Transactions(first), Storage::Transactions(store)) => first == store,
+            (StorageRef::Core(first), StorageRef::Core(store)) => first == store,
+            (StorageRef::Lattice(first), StorageRef::Lattice(store)) => first.iter().eq(store.iter()),
+            (StorageRef::Smr(first), StorageRef::Smr(store)) => first.state() == store.state(),
+            (StorageRef::Versioned(first), StorageRef::Versioned(store)) => first.iter().eq(store.iter()),
+            (StorageRef::Transactions(first), StorageRef::Transactions(store)) => first == store,
             _ => false,
         };
         if !is_same {

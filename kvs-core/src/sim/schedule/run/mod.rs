@@ -19,7 +19,7 @@ use crate::world::{LinkOptions, MessageStatus, Moment, Observer, Sequence, World
 use crate::zoo::{Architecture, Names};
 use assertions::{agrees, ended, expect, is_idle};
 
-pub use outcome::{ExpectedVerdict, Failure, Outcome, Problem, Shown, Words};
+pub use outcome::{ExpectedVerdict, Failure, Problem, ScheduleOutcome, Shown, Words};
 
 /// The maximum time that `settle` waits.
 const SETTLE_MAX: Span = Span::from_secs(120);
@@ -29,14 +29,14 @@ const QUESTION: Span = Span::from_ms(1);
 
 /// The limits of a run. A line that exceeds them fails, because it is a mistake or an attempt to freeze the page.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Limits {
+pub struct RunLimits {
     /// The latest simulated time.
     pub time: Time,
     /// The maximum number of events.
     pub events: u64,
 }
 
-impl Limits {
+impl RunLimits {
     /// For tools: a few seconds of computation, and no limit on simulated time.
     pub const TOOL: Self = Self { time: Time::MAX, events: 10_000_000 };
     /// For an interactive page: less than a second of computation.
@@ -45,13 +45,13 @@ impl Limits {
 
 /// The observed events that expectations refer to.
 #[derive(Default)]
-struct Story {
+struct Observations {
     marks: SortedSet<(NodeId, Mark)>,
     /// The notifications that each client has received.
     notices: SortedMap<NodeId, Vec<String>>,
 }
 
-impl Observer<Node> for Story {
+impl Observer<Node> for Observations {
     fn saw(&mut self, _now: Time, event: WorldEvent<'_, Node>) {
         match event {
             WorldEvent::Marked { node, mark, .. } => {
@@ -70,7 +70,7 @@ pub struct Interpreter<'a> {
     schedule: &'a Schedule,
     names: Names,
     runner: Runner,
-    story: Story,
+    story: Observations,
     next: usize,
     /// The store's architecture. Its `links` are the options that were last set for all links.
     links_everywhere: Architecture,
@@ -79,14 +79,14 @@ pub struct Interpreter<'a> {
     /// The question that no expectation has answered yet: its index in `words`, and its line.
     open: Option<(usize, u32)>,
     failure: Option<Failure>,
-    limits: Limits,
+    limits: RunLimits,
 }
 
 impl<'a> Interpreter<'a> {
     /// Prepares a run of a schedule. Boots the nodes, but executes no line.
     pub fn new(schedule: &'a Schedule, observer: &mut dyn Observer<Node>) -> Self {
         let recording = Recording::new(schedule.architecture.clone(), schedule.seed);
-        let mut story = Story::default();
+        let mut story = Observations::default();
         let runner = Runner::new(recording, &mut (&mut *observer, &mut story));
         Self {
             schedule,
@@ -99,13 +99,13 @@ impl<'a> Interpreter<'a> {
             words: Vec::new(),
             open: None,
             failure: None,
-            limits: Limits::TOOL,
+            limits: RunLimits::TOOL,
         }
     }
 
-    /// Sets the limits. The default is [`Limits::TOOL`].
+    /// Sets the limits. The default is [`RunLimits::TOOL`].
     #[must_use]
-    pub fn within(self, limits: Limits) -> Self {
+    pub fn within(self, limits: RunLimits) -> Self {
         Self { limits, ..self }
     }
 
@@ -152,17 +152,17 @@ impl<'a> Interpreter<'a> {
         }
     }
 
-    /// The expected verdicts so far. See [`Outcome::verdicts`].
+    /// The expected verdicts so far. See [`ScheduleOutcome::verdicts`].
     pub fn verdicts(&self) -> &[ExpectedVerdict] {
         &self.verdicts
     }
 
     /// Ends the run and returns its outcome.
-    pub fn finish(mut self) -> Outcome {
+    pub fn finish(mut self) -> ScheduleOutcome {
         self.close_question();
         let end = self.runner.now();
         let (recording, history) = self.runner.finish();
-        Outcome { end, recording, history, verdicts: self.verdicts, words: self.words, failure: self.failure }
+        ScheduleOutcome { end, recording, history, verdicts: self.verdicts, words: self.words, failure: self.failure }
     }
 
     fn world(&self) -> &World<Node> {

@@ -3,14 +3,14 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use super::super::Answer;
+use super::super::QuizAnswer;
 use crate::sim::{History, Recording, Refusal};
 use crate::time::{Span, Time};
 use crate::zoo::{Guarantee, OptionError};
 
 /// The outcome of a schedule.
 #[derive(Clone, Debug)]
-pub struct Outcome {
+pub struct ScheduleOutcome {
     /// The recorded run, up to the end or the failure.
     pub recording: Recording,
     /// The time at which it ended.
@@ -35,7 +35,7 @@ pub enum Words {
         /// The question.
         question: String,
         /// The possible answers, in display order.
-        answers: Vec<Answer>,
+        answers: Vec<QuizAnswer>,
         /// The expectation that shows the right answer.
         shown: Option<Shown>,
     },

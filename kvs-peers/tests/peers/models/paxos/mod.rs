@@ -10,8 +10,8 @@ mod seen;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use kvs_core::consensus::Command;
-use kvs_core::consensus::paxos::{Adopts, Message, PaxosConfig, Safety};
+use kvs_core::consensus::LogCommand;
+use kvs_core::consensus::paxos::{Adopts, Message, PaxosConfig, Rules};
 use kvs_core::explore::exhaustive::{Space, fingerprint_of};
 use kvs_core::process::NodeId;
 
@@ -62,12 +62,12 @@ pub(crate) enum Choice {
 
 impl Agreeing {
     /// Returns the state in which L1 leads, and its proposal for slot 1 is in flight to all three acceptors.
-    pub(crate) fn while_l1_leads(safety: Safety, left: Left) -> Self {
+    pub(crate) fn while_l1_leads(safety: Rules, left: Left) -> Self {
         Self::while_l1_leads_many(1, safety, left)
     }
 
     /// Does the same with `2f + 1` acceptors.
-    pub(crate) fn while_l1_leads_many(f: u32, safety: Safety, left: Left) -> Self {
+    pub(crate) fn while_l1_leads_many(f: u32, safety: Rules, left: Left) -> Self {
         // With `Adopts::Any`, a new leader adopts the command of the acceptor with the lowest number, so names matter.
         let names_matter = safety.adopts == Adopts::Any;
         let steps =
@@ -96,14 +96,14 @@ impl Agreeing {
             all.hear(&all.steps.envelope(*replica, l1, Message::Applied { slot_out: 1, snapshot: 1 }));
         }
         all.deliver_all();
-        let Command::Op(request) = super::rabia::command(9) else { unreachable!("one request") };
+        let LogCommand::Op(request) = super::rabia::command(9) else { unreachable!("one request") };
         all.hear(&all.steps.envelope(cluster.proxies[0], l1, Message::Propose { request }));
         all.seal()
     }
 
     /// Returns the state in which only A1 has received L1's proposal, and L1 has crashed and restarted. A1's vote is in flight; without
     /// `votes_come_back`, this vote and all later ones are lost.
-    pub(crate) fn after_l1_has_crashed(safety: Safety, left: Left, votes_come_back: bool) -> Self {
+    pub(crate) fn after_l1_has_crashed(safety: Rules, left: Left, votes_come_back: bool) -> Self {
         let mut all = Self { votes_come_back, ..Self::while_l1_leads(safety, left) };
         let (l1, a1) = (all.steps.cluster.proposers[0], all.steps.cluster.acceptors[0]);
         let proposals = std::mem::take(&mut all.envelopes);

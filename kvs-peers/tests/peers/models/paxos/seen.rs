@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use kvs_core::consensus::Command;
+use kvs_core::consensus::LogCommand;
 use kvs_core::consensus::paxos::{Ballot, Message, P2a};
 use kvs_core::explore::exhaustive::fingerprint_of;
 use kvs_core::process::NodeId;
@@ -13,9 +13,9 @@ use kvs_core::process::NodeId;
 pub(super) struct Seen {
     /// The number of acceptors that may fail.
     f: u32,
-    proposed: BTreeMap<(u64, Ballot), Command>,
+    proposed: BTreeMap<(u64, Ballot), LogCommand>,
     accepted: BTreeMap<(u64, Ballot), BTreeSet<NodeId>>,
-    decided: BTreeMap<u64, Command>,
+    decided: BTreeMap<u64, LogCommand>,
     /// The fingerprint of everything that refers to no acceptor.
     pub(super) fingerprint: u128,
     /// A fingerprint of each acceptor's votes.
@@ -79,7 +79,7 @@ impl Seen {
     }
 
     /// Returns the commands that a majority of acceptors has accepted with one ballot.
-    fn chosen(&self) -> impl Iterator<Item = (u64, Ballot, &Command)> {
+    fn chosen(&self) -> impl Iterator<Item = (u64, Ballot, &LogCommand)> {
         let by_majority = self.accepted.iter().filter(|(_, voters)| voters.len() > self.f as usize);
         by_majority.map(|((slot, ballot), _)| (*slot, *ballot, &self.proposed[&(*slot, *ballot)]))
     }

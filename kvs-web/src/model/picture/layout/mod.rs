@@ -112,7 +112,7 @@ pub struct Layout {
     /// A client's width and height.
     pub client: (f64, f64),
     /// The shards, if each is replicated.
-    pub groups: Vec<Group>,
+    pub groups: Vec<ShardBox>,
     servers: usize,
     clients: usize,
     places: Vec<Point>,
@@ -122,7 +122,7 @@ pub struct Layout {
 
 /// The servers of one shard.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Group {
+pub struct ShardBox {
     /// The shard's name.
     pub name: String,
     /// The area of its box.
@@ -308,7 +308,7 @@ impl Layout {
         (self.detail, self.server) = (detail, server);
         for (number, name) in names.into_iter().enumerate() {
             let middle = middle(number);
-            self.groups.push(Group { name, area: Area::around(middle, cell) });
+            self.groups.push(ShardBox { name, area: Area::around(middle, cell) });
             self.places.extend(seats.iter().map(|seat| {
                 let (x, y) = place(server, seat);
                 Point { x: middle.x + x, y: middle.y + y }

@@ -2,13 +2,13 @@
 
 use kvs_core::process::NodeId;
 use kvs_core::server::Message;
-use kvs_core::sim::{Entry, What, summarize};
+use kvs_core::sim::{TraceEntry, What, summarize};
 use kvs_core::sorted::SortedMap;
 use kvs_core::time::Span;
 use kvs_core::world::{Envelope, Loss, MessageStatus, Sequence};
 
 use super::text::breadth;
-use super::{Artist, Lane, line, shape, translate};
+use super::{Artist, MessagePath, line, shape, translate};
 use crate::model::Selection;
 use crate::model::picture::kinds::look_of;
 use crate::model::picture::layout::{Area, Layout, Point};
@@ -61,7 +61,7 @@ pub(super) struct Flight<'a> {
     pub(super) place: Point,
     /// The fraction of the way it has covered.
     part: f64,
-    lane: Lane,
+    lane: MessagePath,
 }
 
 /// The label of a message: its kind and content if they fit, else only one of them. Never cut off.
@@ -270,7 +270,7 @@ impl Artist<'_> {
         recent.take(400).filter_map(|entry| self.flash(entry)).take(40).collect()
     }
 
-    fn flash(&self, entry: &Entry) -> Option<Element> {
+    fn flash(&self, entry: &TraceEntry) -> Option<Element> {
         let What::Lost { id, from, to, message, .. } = &entry.what else { return None };
         let lane = self.lane(*from, *to, ASIDE, INSET);
         // A message that was lost at once is marked in the middle, where no server covers the mark.
@@ -291,7 +291,7 @@ impl Artist<'_> {
     }
 
     /// The fraction of the way that a message had covered when it was lost. None if it was never sent, or more than 2,000 trace entries ago.
-    fn part_when_lost(&self, lost: Sequence, entry: &Entry) -> Option<f64> {
+    fn part_when_lost(&self, lost: Sequence, entry: &TraceEntry) -> Option<f64> {
         self.player.trace().iter().rev().take(2_000).find_map(|earlier| match earlier.what {
             What::Sent { id, due, .. } if id == lost => {
                 let (gone, whole) = (entry.time.since(earlier.time).as_us(), due.since(earlier.time).as_us());
@@ -303,7 +303,7 @@ impl Artist<'_> {
 }
 
 /// Whether the entry is about a message that the user or a lesson has dropped.
-fn is_dropped(entry: &Entry) -> bool {
+fn is_dropped(entry: &TraceEntry) -> bool {
     matches!(entry.what, What::Lost { why: Loss::Dropped, .. })
 }
 
@@ -348,7 +348,7 @@ fn label(flight: &Flight<'_>, area: Area, says: &str) -> Element {
 mod tests {
     use super::*;
     use crate::model::command::Command;
-    use crate::model::picture::scene::{View, scene};
+    use crate::model::picture::scene::{SceneState, scene};
     use crate::model::player::Player;
     use kvs_core::server::Traffic;
     use kvs_core::sim::{Input, Recording};
@@ -368,7 +368,7 @@ mod tests {
         let layout = Layout::new(player.architecture(), 850.0, 500.0);
         let drawn = |selection: Selection| {
             let mut text = String::new();
-            scene(&player, &layout, View { selection, ..View::default() }).print(&mut text);
+            scene(&player, &layout, SceneState { selection, ..SceneState::default() }).print(&mut text);
             (text.matches("h0").count(), text.matches("data-message").count())
         };
         assert_eq!(drawn(Selection::Nothing), (envelopes.len(), 0));
@@ -389,7 +389,7 @@ mod tests {
         let layout = Layout::new(player.architecture(), 850.0, 500.0);
         let drawn = |player: &Player| {
             let mut text = String::new();
-            scene(player, &layout, View::default()).print(&mut text);
+            scene(player, &layout, SceneState::default()).print(&mut text);
             (text.matches("data-message").count() > DETAILED_MAX, text.contains("swarm"))
         };
         assert_eq!(drawn(&player), (true, false));

@@ -21,14 +21,14 @@ use crate::model::player::script::Lit;
 use messages::Flight;
 
 pub use messages::messages_max;
-pub use spotlight::{Leg, Spotlight, Tone};
+pub use spotlight::{Leg, LegRole, Spotlight};
 
 /// How long the traces of recent events stay visible, in milliseconds of real time.
 const AFTERGLOW_MS: f64 = 350.0;
 
 /// The state of the page that the picture depends on.
 #[derive(Clone, Debug, Default)]
-pub struct View {
+pub struct SceneState {
     /// The current selection.
     pub selection: Selection,
     /// The part that a caption highlights.
@@ -44,7 +44,7 @@ pub struct View {
 }
 
 /// Draws the present of a player.
-pub fn scene(player: &Player, layout: &Layout, view: View) -> Element {
+pub fn scene(player: &Player, layout: &Layout, view: SceneState) -> Element {
     let artist = Artist::new(player, layout, view);
     let flights = artist.flights();
     let labels = artist.labels(&flights);
@@ -66,7 +66,7 @@ pub fn scene(player: &Player, layout: &Layout, view: View) -> Element {
 }
 
 /// Returns the position of a message; None if it is not drawn.
-pub fn message_place(player: &Player, layout: &Layout, view: View, id: Sequence) -> Option<Point> {
+pub fn message_place(player: &Player, layout: &Layout, view: SceneState, id: Sequence) -> Option<Point> {
     let artist = Artist::new(player, layout, view);
     let flights = artist.flights();
     flights.iter().find(|flight| flight.id == id).map(|flight| flight.place)
@@ -76,14 +76,14 @@ pub fn message_place(player: &Player, layout: &Layout, view: View, id: Sequence)
 struct Artist<'a> {
     player: &'a Player,
     layout: &'a Layout,
-    view: View,
+    view: SceneState,
     /// The entries that most servers hold, if servers are drawn as dots.
     usual: Vec<String>,
 }
 
 /// The path of messages from one node to another.
 #[derive(Clone, Copy, Debug)]
-struct Lane {
+struct MessagePath {
     start: Point,
     end: Point,
     /// Its direction, of length 1.
@@ -91,7 +91,7 @@ struct Lane {
 }
 
 impl<'a> Artist<'a> {
-    fn new(player: &'a Player, layout: &'a Layout, view: View) -> Self {
+    fn new(player: &'a Player, layout: &'a Layout, view: SceneState) -> Self {
         let usual = if layout.detail == Detail::Dot { nodes::usual_contents(player) } else { Vec::new() };
         Self { player, layout, view, usual }
     }
@@ -126,7 +126,7 @@ impl<'a> Artist<'a> {
 
     /// Returns the lane from one node to another. It begins and ends `inset` pixels from the nodes' edges, so that no message is behind a
     /// node. It is `aside` pixels to the right of the center line, so that the two directions don't overlap.
-    fn lane(&self, from: NodeId, to: NodeId, aside: f64, inset: f64) -> Lane {
+    fn lane(&self, from: NodeId, to: NodeId, aside: f64, inset: f64) -> MessagePath {
         let (a, b) = (self.layout.place_of(from), self.layout.place_of(to));
         let length = a.distance(b).max(1.0);
         let direction = ((b.x - a.x) / length, (b.y - a.y) / length);
@@ -139,7 +139,7 @@ impl<'a> Artist<'a> {
         let inset = inset.min((length - leaves - arrives) / 2.0 - 6.0).max(0.0);
         let most = length / 2.0 - 4.0;
         let (leaves, arrives) = ((leaves + inset).min(most).max(0.0), (arrives + inset).min(most).max(0.0));
-        Lane { start: on_lane(a, leaves), end: on_lane(b, -arrives), direction }
+        MessagePath { start: on_lane(a, leaves), end: on_lane(b, -arrives), direction }
     }
 
     /// The simulated time that passes in [`AFTERGLOW_MS`] at the current speed.

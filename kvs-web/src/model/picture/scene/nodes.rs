@@ -7,7 +7,7 @@ use kvs_core::process::NodeId;
 use kvs_core::server::{Client, Server, Store};
 use kvs_core::sim::What;
 use kvs_core::sorted::SortedMap;
-use kvs_core::storage::{Storage, Stored};
+use kvs_core::storage::{StorageRef, Stored};
 
 use super::text::{beginning, breadth, clip, fit};
 use super::{Artist, rect, slots, translate};
@@ -31,7 +31,7 @@ const QUEUE: f64 = 50.0;
 const GONE_MIN: f64 = 125.0;
 
 /// The content of a server's card or tag.
-struct Lines<'a> {
+struct CardLines<'a> {
     /// Whether it is a server that stores values.
     keeps: bool,
     /// Its entries.
@@ -43,13 +43,13 @@ struct Lines<'a> {
 
 /// The state of a node.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum State {
+enum NodeState {
     Up,
     Paused,
     Down,
 }
 
-impl State {
+impl NodeState {
     fn word(self) -> &'static str {
         match self {
             Self::Up => "up",
@@ -62,12 +62,12 @@ impl State {
 impl Artist<'_> {
     pub(super) fn node(&self, node: NodeId) -> Element {
         let state = match (self.world().is_up(node), self.world().is_paused(node)) {
-            (false, _) => State::Down,
-            (true, true) => State::Paused,
-            (true, false) => State::Up,
+            (false, _) => NodeState::Down,
+            (true, true) => NodeState::Paused,
+            (true, false) => NodeState::Up,
         };
         let client = self.world().node(node).as_client();
-        let status = self.world().node(node).protocol_status().filter(|_| state != State::Down);
+        let status = self.world().node(node).protocol_status().filter(|_| state != NodeState::Down);
         let disk = self.disk(node);
         let (role, mut label, shape) = match client {
             Some(client) => self.client(node, client),
@@ -150,15 +150,15 @@ impl Artist<'_> {
     fn server(
         &self,
         node: NodeId,
-        state: State,
+        state: NodeState,
         status: Option<&ProtocolStatus>,
     ) -> (&'static str, String, Vec<Element>) {
         let server = self.world().node(node).as_server();
         let program = self.world().node(node).as_program();
         let held = || server.map(Server::held).or_else(|| Some(program?.entries().map(String::from).collect()));
-        let held = if state == State::Down { None } else { held() };
+        let held = if state == NodeState::Down { None } else { held() };
         let mut label = match (state, held.as_deref()) {
-            (State::Down, _) => String::from("Its memory is gone."),
+            (NodeState::Down, _) => String::from("Its memory is gone."),
             (_, None) => String::from("It keeps no values."),
             (_, Some([])) => "It stores nothing.".into(),
             (_, Some(held)) => format!("It stores {}.", held.join(", ")),
@@ -168,10 +168,10 @@ impl Artist<'_> {
             label.push_str(&slots::in_words(status));
         }
         // Only cards have room for them.
-        let has_clocks = state != State::Down && self.layout.detail == Detail::Card;
+        let has_clocks = state != NodeState::Down && self.layout.detail == Detail::Card;
         let clocks = server.filter(|_| has_clocks).map(|server| self.clocks(server)).unwrap_or_default();
         let keeps = server.is_some() || program.is_some();
-        let lines = Lines { keeps, held: held.unwrap_or_default(), clocks, status };
+        let lines = CardLines { keeps, held: held.unwrap_or_default(), clocks, status };
         let shape = match self.layout.detail {
             Detail::Card => self.card(node, state, &lines),
             Detail::Tag => self.tag(node, state, &lines),
@@ -183,7 +183,7 @@ impl Artist<'_> {
     /// Returns the vector clock of each entry, such as `R1:2 R2:1`, or its version, such as `@3 A1`. A replica that has lost its memory counts
     /// from 1 again, as `R1.2`.
     fn clocks(&self, server: &Server) -> Vec<String> {
-        let Storage::Lattice(store) = server.storage() else { return Vec::new() };
+        let StorageRef::Lattice(store) = server.storage() else { return Vec::new() };
         let clock = |stored: &Stored| {
             if let Some(version) = stored.version() {
                 return format!("@{} {}", version.lamport, self.name(version.replica.node));
@@ -205,11 +205,11 @@ impl Artist<'_> {
         self.player.architecture().role(node).title()
     }
 
-    fn card(&self, node: NodeId, state: State, lines: &Lines<'_>) -> Vec<Element> {
+    fn card(&self, node: NodeId, state: NodeState, lines: &CardLines<'_>) -> Vec<Element> {
         let (width, height) = self.layout.server;
         let (left, top) = (-width / 2.0 + 11.0, -height / 2.0);
         let name = self.name(node);
-        let badge = match lines.status.filter(|_| state == State::Up) {
+        let badge = match lines.status.filter(|_| state == NodeState::Up) {
             Some(status) => slots::badge(status, chars_in(width - 28.0 - breadth(name) as f64 * 10.5, SMALL)),
             None => self.badge(node, state),
         };
@@ -238,8 +238,8 @@ impl Artist<'_> {
         let (rows, room) = (rows_in(height - 32.0 - below), chars_in(width - 20.0, HELD));
         match (state, lines.held.as_slice()) {
             // The name already has the word "down".
-            (State::Down, _) if width < GONE_MIN => {}
-            (State::Down, _) => row(0, "held none", "memory gone"),
+            (NodeState::Down, _) if width < GONE_MIN => {}
+            (NodeState::Down, _) => row(0, "held none", "memory gone"),
             (_, []) if lines.keeps => row(0, "held none", "empty"),
             (_, held) => {
                 let shown = fit(held, rows);
@@ -281,8 +281,8 @@ impl Artist<'_> {
     }
 
     /// The current activity of a server, in a word or two.
-    fn badge(&self, node: NodeId, state: State) -> String {
-        if state != State::Up {
+    fn badge(&self, node: NodeId, state: NodeState) -> String {
+        if state != NodeState::Up {
             return state.word().into();
         }
         if self.world().node(node).as_program().is_some_and(|program| program.stopped().is_some()) {
@@ -319,11 +319,11 @@ impl Artist<'_> {
         }
     }
 
-    fn tag(&self, node: NodeId, state: State, lines: &Lines<'_>) -> Vec<Element> {
+    fn tag(&self, node: NodeId, state: NodeState, lines: &CardLines<'_>) -> Vec<Element> {
         let (width, height) = self.layout.server;
         let (class, line) = match (state, lines.held.as_slice()) {
-            (State::Down, _) => ("held none", String::from("down")),
-            (State::Paused, _) => ("held none", "paused".into()),
+            (NodeState::Down, _) => ("held none", String::from("down")),
+            (NodeState::Paused, _) => ("held none", "paused".into()),
             (_, held) if lines.status.is_some_and(|status| status.leads || !status.is_member() || held.is_empty()) => {
                 let badge = lines.status.map(|status| slots::badge(status, chars_in(width - 8.0, SMALL)));
                 ("held none", badge.unwrap_or_default())
@@ -339,10 +339,10 @@ impl Artist<'_> {
         vec![rect("body", (width, height), 11.0), middle("name", -3.0, self.name(node)), middle(class, 13.0, &line)]
     }
 
-    fn dot(&self, node: NodeId, state: State, held: &[String]) -> Vec<Element> {
+    fn dot(&self, node: NodeId, state: NodeState, held: &[String]) -> Vec<Element> {
         let (size, _) = self.layout.server;
         let fill = match (state, held) {
-            (State::Down, _) | (_, []) => "",
+            (NodeState::Down, _) | (_, []) => "",
             (_, held) if self.usual == held => " all",
             _ => " some",
         };

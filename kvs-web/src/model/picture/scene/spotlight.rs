@@ -6,7 +6,7 @@ use kvs_core::op::RequestId;
 use kvs_core::process::NodeId;
 use kvs_core::request::Write;
 use kvs_core::server::Message;
-use kvs_core::sim::{Entry, What};
+use kvs_core::sim::{TraceEntry, What};
 use serde::{Deserialize, Serialize};
 
 use super::{Artist, line, shape, translate};
@@ -31,12 +31,12 @@ pub struct Leg {
     /// Its receiver.
     pub to: NodeId,
     /// Its role in the explanation.
-    pub tone: Tone,
+    pub tone: LegRole,
 }
 
 /// The role of a message in an explanation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Tone {
+pub enum LegRole {
     /// It was correct.
     Fine,
     /// It was never sent or never arrived.
@@ -45,7 +45,7 @@ pub enum Tone {
     Wrong,
 }
 
-impl Tone {
+impl LegRole {
     /// The CSS class.
     pub fn word(self) -> &'static str {
         match self {
@@ -62,10 +62,10 @@ impl Spotlight {
     /// have, except for those that are missing.
     pub fn new(explanation: &Explanation, player: &Player) -> Self {
         let path = &explanation.path;
-        let evidence = Evidence::new(explanation, player);
+        let evidence = SentMessages::new(explanation, player);
         if let (AnomalyKind::Divergence, [client, server, ..]) = (explanation.anomaly.kind, &*path.nodes) {
-            let request = evidence.hops(*client, *server, Tone::Fine, |message| evidence.is_request(message));
-            let missing = explanation.lacking.iter().map(|to| Leg { from: *server, to: *to, tone: Tone::Missing });
+            let request = evidence.hops(*client, *server, LegRole::Fine, |message| evidence.is_request(message));
+            let missing = explanation.lacking.iter().map(|to| Leg { from: *server, to: *to, tone: LegRole::Missing });
             return Self { nodes: Vec::new(), legs: request.into_iter().chain(missing).collect() };
         }
         let is_unsent = matches!(explanation.gap, Some(Gap::Unsent { .. }));
@@ -73,11 +73,11 @@ impl Spotlight {
         let legs = path.nodes.windows(2).enumerate().flat_map(|(place, ends)| {
             let (from, to) = (ends[0], ends[1]);
             match path.gap {
-                _ if place == last => evidence.hops(from, to, Tone::Wrong, |message| evidence.is_response(message)),
-                Some(gap) if gap == (from, to) => [Leg { from, to, tone: Tone::Missing }].into(),
-                None if is_unsent && place > 0 => [Leg { from, to, tone: Tone::Missing }].into(),
-                _ if place == 0 => evidence.hops(from, to, Tone::Fine, |message| evidence.is_request(message)),
-                _ => evidence.hops(from, to, Tone::Fine, |message| evidence.carries_write(message)),
+                _ if place == last => evidence.hops(from, to, LegRole::Wrong, |message| evidence.is_response(message)),
+                Some(gap) if gap == (from, to) => [Leg { from, to, tone: LegRole::Missing }].into(),
+                None if is_unsent && place > 0 => [Leg { from, to, tone: LegRole::Missing }].into(),
+                _ if place == 0 => evidence.hops(from, to, LegRole::Fine, |message| evidence.is_request(message)),
+                _ => evidence.hops(from, to, LegRole::Fine, |message| evidence.carries_write(message)),
             }
         });
         Self { nodes: Vec::new(), legs: legs.collect() }
@@ -95,8 +95,8 @@ impl Spotlight {
 }
 
 /// The messages of a run up to an anomaly, and what they can have to do with it.
-struct Evidence<'a> {
-    trace: &'a [Entry],
+struct SentMessages<'a> {
+    trace: &'a [TraceEntry],
     /// The request whose answer is wrong, or whose write is lost.
     asked: Option<RequestId>,
     /// The request of the missing write. For an answer without one, the same as `asked`.
@@ -105,7 +105,7 @@ struct Evidence<'a> {
     write: Option<Write>,
 }
 
-impl<'a> Evidence<'a> {
+impl<'a> SentMessages<'a> {
     fn new(explanation: &Explanation, player: &'a Player) -> Self {
         let subject = explanation.anomaly.subject;
         let operation = |number: usize| player.history().operation(number);
@@ -139,7 +139,7 @@ impl<'a> Evidence<'a> {
     }
 
     /// Returns the messages that led from one node to another, in order, directly or through others. Empty if there were none.
-    fn hops(&self, from: NodeId, to: NodeId, tone: Tone, is_one: impl Fn(&Message) -> bool) -> Vec<Leg> {
+    fn hops(&self, from: NodeId, to: NodeId, tone: LegRole, is_one: impl Fn(&Message) -> bool) -> Vec<Leg> {
         let mut reached: Vec<Leg> = Vec::new();
         for entry in self.trace {
             let What::Delivered { from: sender, to: receiver, message, .. } = &entry.what else { continue };
@@ -199,9 +199,9 @@ impl Artist<'_> {
         let way = line("way", lane.start, lane.end).with("pathLength", "1");
         let end = match leg.tone {
             // A cut link already has a cross.
-            Tone::Missing if self.world().is_cut(leg.from, leg.to) => None,
-            Tone::Missing => Some(shape("sign", CROSS).with("transform", at(0.62))),
-            Tone::Fine | Tone::Wrong => {
+            LegRole::Missing if self.world().is_cut(leg.from, leg.to) => None,
+            LegRole::Missing => Some(shape("sign", CROSS).with("transform", at(0.62))),
+            LegRole::Fine | LegRole::Wrong => {
                 Some(shape("head", HEAD).with("transform", format!("{} rotate({angle})", at(1.0))))
             }
         };
