@@ -33,22 +33,22 @@ pub fn sort_by_key<T, K: Ord>(elements: &mut [T], key: impl Fn(&T) -> K) {
 /// The standard library's sort adds several kilobytes to the WebAssembly program for each element type. Use it only for numbers and node IDs,
 /// and where speed matters.
 fn rearrange<T>(elements: &mut [T], compare: impl Fn(&T, &T) -> Ordering) {
-    let mut places = sorted_places(elements.len(), &|one, other| compare(&elements[one], &elements[other]));
+    let mut indices = sorted_indices(elements.len(), &|one, other| compare(&elements[one], &elements[other]));
     for to in 0..elements.len() {
-        // An earlier swap may have moved the element. Then `places` has its new index.
-        let mut from = places[to];
+        // An earlier swap may have moved the element. Then `indices` has its new index.
+        let mut from = indices[to];
         while from < to {
-            from = places[from];
+            from = indices[from];
         }
-        places[to] = from;
+        indices[to] = from;
         elements.swap(to, from);
     }
 }
 
-fn sorted_places(length: usize, compare: &dyn Fn(usize, usize) -> Ordering) -> Vec<usize> {
-    let mut places: Vec<usize> = (0..length).collect();
-    places.sort_by(|one, other| compare(*one, *other));
-    places
+fn sorted_indices(length: usize, compare: &dyn Fn(usize, usize) -> Ordering) -> Vec<usize> {
+    let mut indices: Vec<usize> = (0..length).collect();
+    indices.sort_by(|one, other| compare(*one, *other));
+    indices
 }
 
 /// A map whose entries are sorted by key.
@@ -146,7 +146,7 @@ impl<K: Clone, V: Clone> SortedMap<K, V> {
 
 impl<K: Ord, V> SortedMap<K, V> {
     /// Returns the index of `key`, or the index at which to insert it.
-    fn place<Q: Ord + ?Sized>(&self, key: &Q) -> Result<usize, usize>
+    fn search<Q: Ord + ?Sized>(&self, key: &Q) -> Result<usize, usize>
     where
         K: Borrow<Q>,
     {
@@ -158,7 +158,7 @@ impl<K: Ord, V> SortedMap<K, V> {
     where
         K: Borrow<Q>,
     {
-        self.place(key).is_ok()
+        self.search(key).is_ok()
     }
 
     /// Returns the value of a key.
@@ -166,7 +166,7 @@ impl<K: Ord, V> SortedMap<K, V> {
     where
         K: Borrow<Q>,
     {
-        self.place(key).ok().map(|place| &self.0[place].1)
+        self.search(key).ok().map(|index| &self.0[index].1)
     }
 
     /// Returns the entries whose keys are in `range`.
@@ -194,7 +194,7 @@ impl<K: Ord + Clone, V: Clone> SortedMap<K, V> {
     where
         K: Borrow<Q>,
     {
-        self.place(key).ok().map(|place| &mut self.0.to_mut()[place].1)
+        self.search(key).ok().map(|index| &mut self.0.to_mut()[index].1)
     }
 
     /// Sets the value of a key and returns the old one, if any.
@@ -207,12 +207,12 @@ impl<K: Ord + Clone, V: Clone> SortedMap<K, V> {
     where
         K: Borrow<Q>,
     {
-        self.place(key).ok().map(|place| self.0.to_mut().remove(place).1)
+        self.search(key).ok().map(|index| self.0.to_mut().remove(index).1)
     }
 
     /// Returns the entry of a key, which may be vacant.
     pub fn entry(&mut self, key: K) -> MapEntry<'_, K, V> {
-        MapEntry { place: self.place(&key), key, map: self }
+        MapEntry { index: self.search(&key), key, map: self }
     }
 
     /// Removes all entries from `key` on and returns them.
@@ -220,17 +220,17 @@ impl<K: Ord + Clone, V: Clone> SortedMap<K, V> {
     where
         K: Borrow<Q>,
     {
-        let place = self.0.partition_point(|(own, _)| own.borrow() < key);
-        Self(self.0.to_mut().split_off(place).into())
+        let index = self.0.partition_point(|(own, _)| own.borrow() < key);
+        Self(self.0.to_mut().split_off(index).into())
     }
 }
 
 /// Sets the value of a key in sorted entries and returns the old one, if any.
 fn insert<K: Ord, V>(entries: &mut Vec<(K, V)>, key: K, value: V) -> Option<V> {
     match entries.binary_search_by(|(own, _)| own.cmp(&key)) {
-        Ok(place) => Some(core::mem::replace(&mut entries[place].1, value)),
-        Err(place) => {
-            entries.insert(place, (key, value));
+        Ok(index) => Some(core::mem::replace(&mut entries[index].1, value)),
+        Err(index) => {
+            entries.insert(index, (key, value));
             None
         }
     }
@@ -240,18 +240,18 @@ fn insert<K: Ord, V>(entries: &mut Vec<(K, V)>, key: K, value: V) -> Option<V> {
 pub struct MapEntry<'a, K, V> {
     map: &'a mut SortedMap<K, V>,
     key: K,
-    place: Result<usize, usize>,
+    index: Result<usize, usize>,
 }
 
 impl<'a, K: Clone, V: Clone> MapEntry<'a, K, V> {
     /// Returns the value. If there is none, inserts the result of `make`.
     pub fn or_insert_with(self, make: impl FnOnce() -> V) -> &'a mut V {
         let entries = self.map.0.to_mut();
-        let place = self.place.unwrap_or_else(|place| {
-            entries.insert(place, (self.key, make()));
-            place
+        let index = self.index.unwrap_or_else(|index| {
+            entries.insert(index, (self.key, make()));
+            index
         });
-        &mut entries[place].1
+        &mut entries[index].1
     }
 
     /// Returns the value. If there is none, inserts `value`.
@@ -458,11 +458,11 @@ impl<T: Ord> SortedSet<T> {
 impl<T: Ord + Clone> SortedSet<T> {
     /// Adds an element. Returns true if it is new.
     pub fn insert(&mut self, element: T) -> bool {
-        let place = self.0.binary_search(&element);
-        if let Err(place) = place {
-            self.0.to_mut().insert(place, element);
+        let index = self.0.binary_search(&element);
+        if let Err(index) = index {
+            self.0.to_mut().insert(index, element);
         }
-        place.is_err()
+        index.is_err()
     }
 
     /// Removes an element. Returns true if it was in the set.
@@ -470,11 +470,11 @@ impl<T: Ord + Clone> SortedSet<T> {
     where
         T: Borrow<Q>,
     {
-        let place = self.0.binary_search_by(|own| own.borrow().cmp(element));
-        if let Ok(place) = place {
-            self.0.to_mut().remove(place);
+        let index = self.0.binary_search_by(|own| own.borrow().cmp(element));
+        if let Ok(index) = index {
+            self.0.to_mut().remove(index);
         }
-        place.is_ok()
+        index.is_ok()
     }
 }
 
@@ -503,8 +503,8 @@ impl<T: Ord> FromIterator<T> for SortedSet<T> {
     fn from_iter<I: IntoIterator<Item = T>>(elements: I) -> Self {
         let mut sorted = Vec::new();
         for element in elements {
-            if let Err(place) = sorted.binary_search(&element) {
-                sorted.insert(place, element);
+            if let Err(index) = sorted.binary_search(&element) {
+                sorted.insert(index, element);
             }
         }
         Self(sorted.into())

@@ -332,7 +332,7 @@ impl Inner {
 fn parse(start: Option<&Object>) -> Result<Start, JsError> {
     let mut pairs = Vec::new();
     for entry in start.map(Object::entries).unwrap_or_default().iter() {
-        let part = |place: u32| Reflect::get_u32(&entry, place).unwrap_or_default();
+        let part = |index: u32| Reflect::get_u32(&entry, index).unwrap_or_default();
         let (name, value) = (part(0).as_string().unwrap_or_default(), part(1));
         let words = value.as_string().or_else(|| value.as_f64().map(|number| number.to_string()));
         let words = words.or_else(|| value.as_bool().map(|is_so| is_so.to_string()));

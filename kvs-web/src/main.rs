@@ -5,7 +5,7 @@ pub mod js;
 fn main() {
     kvs_web::ui::panic::report_panics();
     let page = web_sys::window().and_then(|window| window.document());
-    if let Some(place) = page.and_then(|page| page.get_element_by_id("kvs-zoo-page")) {
-        yew::Renderer::<kvs_web::ui::root::Root>::with_root(place).render();
+    if let Some(root) = page.and_then(|page| page.get_element_by_id("kvs-zoo-page")) {
+        yew::Renderer::<kvs_web::ui::root::Root>::with_root(root).render();
     }
 }

@@ -27,7 +27,7 @@ fn player(text: &str) -> Player {
 
 fn places(file: &File) -> Vec<(Location, Vec<String>)> {
     let lines = |part: &FilePart| part.rows.iter().flat_map(|row| row.lines.clone()).collect();
-    file.parts.iter().map(|part| (part.place, lines(part))).collect()
+    file.parts.iter().map(|part| (part.location, lines(part))).collect()
 }
 
 fn synced(disk: &mut Disk) {
@@ -79,7 +79,7 @@ fn unsynced_creations_and_removals_of_files_are_marked() {
     let [fresh, gone] = platter.files.as_slice() else { panic!("{platter:?}") };
     assert_eq!(fresh.name_state, Some("the disk doesn't know this name yet"));
     assert_eq!(fresh.parts[0].rows[0].head, "empty");
-    assert_eq!((gone.parts[0].place, gone.bytes), (Location::Old, 0));
+    assert_eq!((gone.parts[0].location, gone.bytes), (Location::Old, 0));
     assert_eq!(platter.waiting, ["remove gone", "empty fresh"]);
 }
 

@@ -37,7 +37,7 @@ pub(super) fn mistake(
     let moments = begun.iter().flat_map(|one| [Some((one.called, false)), ended(one).map(|at| (at, true))]);
     let mut moments: Vec<(Time, bool)> = moments.flatten().collect();
     moments.sort_unstable();
-    let place = |at, is_end| count(moments.partition_point(|moment| *moment < (at, is_end)));
+    let instant = |at, is_end| count(moments.partition_point(|moment| *moment < (at, is_end)));
     let (mut keys, mut values) = (Numbers::new(), Numbers::new());
     let transactions = begun.iter().map(|operation| {
         let outcome = operation.ended.as_ref().filter(|ended| ended.at <= now).map(|ended| &ended.outcome);
@@ -48,8 +48,8 @@ pub(super) fn mistake(
         };
         let is_committed = outcome == CommitStatus::Committed;
         Transaction {
-            began: place(operation.called, false),
-            ended: ended(operation).filter(|_| is_committed).map(|at| place(at, true)),
+            began: instant(operation.called, false),
+            ended: ended(operation).filter(|_| is_committed).map(|at| instant(at, true)),
             outcome,
             requests: requests(operation, is_committed, &mut keys, &mut values),
         }

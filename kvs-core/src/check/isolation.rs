@@ -202,8 +202,8 @@ fn translate<'a>(all: &[ObservedTransaction<'a>], keys: &mut Numbers<&'a Key>) -
     let reads = all.iter().flat_map(|transaction| &transaction.reads);
     let timestamps: SortedSet<Timestamp> =
         reads.filter_map(|(_, found)| Some(found.as_ref()?.0)).chain(all.iter().filter_map(|one| one.at)).collect();
-    let places: SortedMap<Timestamp, u32> = timestamps.iter().copied().zip(0..).collect();
-    let version = |at: Timestamp| places.get(&at).copied().unwrap_or(u32::MAX);
+    let ranks: SortedMap<Timestamp, u32> = timestamps.iter().copied().zip(0..).collect();
+    let version = |at: Timestamp| ranks.get(&at).copied().unwrap_or(u32::MAX);
     // A read that finds nothing doesn't tell which deletion it saw.
     let deleted: SortedSet<&Key> = all
         .iter()

@@ -353,7 +353,7 @@ fn is_known_as_replaced(run: &Run<'_>, key: &Key, value: &Value) -> bool {
             let is_replaced_here = match server.storage() {
                 StorageRef::Lattice(store) => is_replaced_in(store),
                 one_copy => {
-                    let is_owner = sharding.is_none_or(|sharding| sharding.place(key) != Ownership::Elsewhere);
+                    let is_owner = sharding.is_none_or(|sharding| sharding.ownership(key) != Ownership::Elsewhere);
                     is_owner && !one_copy.kept(key).values.contains(value)
                 }
             };

@@ -38,7 +38,7 @@ pub(super) struct SessionChecks {
     /// The verdict of `sequential`, if nothing has happened since.
     sequential_verdict: Option<Verdict<Vec<u32>>>,
     /// Map operation numbers of `causal` and `sequential` to indices into the history.
-    places: Vec<usize>,
+    indices: Vec<usize>,
     ordered: Vec<usize>,
     /// The shard map of each view by epoch.
     maps: SortedMap<u32, Arc<ShardMap>>,
@@ -59,7 +59,7 @@ impl SessionChecks {
             causal: CausalHistory::default(),
             sequential: SequentialConsistency::new(StoreModel { has_one_key: true }),
             sequential_verdict: None,
-            places: Vec::new(),
+            indices: Vec::new(),
             ordered: Vec::new(),
             maps: SortedMap::from([(1, first)]),
         }
@@ -79,7 +79,7 @@ impl SessionChecks {
     /// Checks a variant of causal consistency.
     pub(super) fn judge_causes(&self, notion: Notion, budget: Budget) -> Verdict<Proof> {
         let found = self.causal.judge(notion, budget);
-        found.map(|found| Proof::new(&self.places, &found.operations, found.pattern.meaning()))
+        found.map(|found| Proof::new(&self.indices, &found.operations, found.pattern.meaning()))
     }
 
     /// Checks a guarantee of single sessions.
@@ -92,7 +92,7 @@ impl SessionChecks {
             SessionGuarantee::MonotonicWrites => "a client saw two writes of another client in the wrong order",
             SessionGuarantee::WritesFollowReads => "a client saw a write, but not what its writer had read before",
         };
-        self.causal.judge_sessions(which).map(|found| Proof::new(&self.places, &found, what))
+        self.causal.judge_sessions(which).map(|found| Proof::new(&self.indices, &found, what))
     }
 
     /// Searches for one order of all operations that keeps the order of each session.
@@ -133,7 +133,7 @@ impl SessionChecks {
             }
             _ => return,
         }
-        self.places.push(index);
+        self.indices.push(index);
     }
 
     /// Adds the return of an operation.
@@ -180,7 +180,7 @@ impl SessionChecks {
         let key = number(&mut self.keys, key);
         let values: Vec<u32> = values.iter().map(|value| number(&mut self.values, value)).collect();
         self.causal.read(session, key, values);
-        self.places.push(index);
+        self.indices.push(index);
     }
 
     /// Returns what a read of all keys of a shard saw. Known keys that the answer doesn't name had no value.

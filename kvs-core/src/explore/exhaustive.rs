@@ -84,7 +84,7 @@ pub struct SearchLimits {
 struct Unexplored<S: Space> {
     state: S,
     depth: u32,
-    /// The choices in the state before it, and the place of the one that led here.
+    /// The choices in the state before it, and the index of the one that led here.
     before: Option<(Rc<[S::Choice]>, usize)>,
 }
 
@@ -121,16 +121,16 @@ pub fn search<S: Space, B>(
         next.state.add_choices(&mut possible);
         let choices: Rc<[S::Choice]> = possible.drain(..).collect();
         tried.clear();
-        tried.extend((0..choices.len()).filter(|place| !next.is_redundant(&choices[*place])));
+        tried.extend((0..choices.len()).filter(|index| !next.is_redundant(&choices[*index])));
         let depth = next.depth + 1;
         // The last one needs no copy of the state.
-        for (place, state) in tried.iter().copied().zip(iter::repeat_n(next.state, tried.len())) {
+        for (index, state) in tried.iter().copied().zip(iter::repeat_n(next.state, tried.len())) {
             searched.steps += 1;
-            let state = state.after(&choices[place]);
+            let state = state.after(&choices[index]);
             if !seen.insert(state.fingerprint()) {
                 continue;
             }
-            waiting.push_back(Unexplored { state, depth, before: Some((choices.clone(), place)) });
+            waiting.push_back(Unexplored { state, depth, before: Some((choices.clone(), index)) });
             searched.states += 1;
             searched.deepest = searched.deepest.max(depth);
             let is_report_due = searched.states.is_multiple_of(1 << 10);
@@ -340,9 +340,9 @@ impl Space for State {
 /// Returns the fingerprint of each message on its way. The known ones are sorted by the messages' numbers.
 fn fingerprints_of_envelopes(world: &World<Node>, known: &[(Sequence, u128)]) -> Vec<(Sequence, u128)> {
     let envelopes = world.in_flight().into_iter().map(|(id, _, envelope)| {
-        let place = known.binary_search_by_key(&id, |(id, _)| *id);
+        let index = known.binary_search_by_key(&id, |(id, _)| *id);
         let new = |_| fingerprint_of(&(envelope.from, envelope.to, &envelope.message));
-        (id, place.map_or_else(new, |place| known[place].1))
+        (id, index.map_or_else(new, |index| known[index].1))
     });
     envelopes.collect()
 }

@@ -150,7 +150,7 @@ impl Sharding {
     fn take_over(&mut self, parcels: &[(Key, Parcel)], host: &mut HostState<'_>, cx: &mut Cx<'_>) {
         let mut has_strays = false;
         for (key, parcel) in parcels {
-            if self.place(key) == Ownership::Elsewhere {
+            if self.ownership(key) == Ownership::Elsewhere {
                 self.leaving.unpack(key, parcel);
                 self.mark_receivers(key);
                 has_strays = true;

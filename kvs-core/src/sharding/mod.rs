@@ -358,7 +358,7 @@ impl Sharding {
     }
 
     /// Returns where a key belongs.
-    pub fn place(&self, key: &Key) -> Ownership {
+    pub fn ownership(&self, key: &Key) -> Ownership {
         if !self.map.owns(self.me, key) {
             return Ownership::Elsewhere;
         }

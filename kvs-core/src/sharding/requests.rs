@@ -104,15 +104,15 @@ impl Sharding {
             request.epoch >= self.epoch() || keys.iter().all(|key| self.has_owned_since(key, request.epoch))
         };
         let is_of_shard = self.map.view().shard_of(self.me).is_some();
-        let places = || keys.iter().map(|key| self.place(key));
-        if !is_of_shard || !is_current || places().any(|index| index == Ownership::Elsewhere) {
+        let ownerships = || keys.iter().map(|key| self.ownership(key));
+        if !is_of_shard || !is_current || ownerships().any(|it| it == Ownership::Elsewhere) {
             return Ownership::Elsewhere;
         }
         let waits = match request.op {
             KVSOperation::GetAll => !self.waiting_for.is_empty(),
             // Values that can be merged may be written before the handoff arrives. They are merged with it later.
             _ if self.merges && request.op.is_write() => false,
-            _ => places().any(|index| index == Ownership::Coming),
+            _ => ownerships().any(|it| it == Ownership::Coming),
         };
         if waits { Ownership::Coming } else { Ownership::Here }
     }
@@ -126,7 +126,7 @@ impl Sharding {
     /// Returns the epoch for [`Message::WrongShard`]: this server will never execute a copy of the refused request that was sent in this epoch
     /// or before. If the server owns the keys, it refused the request only because its epoch is too old, and will execute a newer copy.
     fn refused_until(&self, request: &Request) -> u32 {
-        let are_mine = request.op.keys().iter().all(|key| self.place(key) != Ownership::Elsewhere);
+        let are_mine = request.op.keys().iter().all(|key| self.ownership(key) != Ownership::Elsewhere);
         let is_too_old = are_mine && self.map.view().shard_of(self.me).is_some();
         if is_too_old { request.epoch.min(self.epoch()) } else { self.epoch() }
     }

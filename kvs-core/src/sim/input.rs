@@ -173,8 +173,8 @@ impl Links {
                 directions.extend(from.iter().flat_map(|&from| to.iter().map(move |&to| (from, to))));
             }
             Self::Between(groups) => {
-                for (place, group) in groups.iter().enumerate() {
-                    for other in groups.iter().skip(place + 1) {
+                for (index, group) in groups.iter().enumerate() {
+                    for other in groups.iter().skip(index + 1) {
                         let pairs = group.iter().flat_map(|&a| other.iter().flat_map(move |&b| [(a, b), (b, a)]));
                         directions.extend(pairs);
                     }
@@ -628,13 +628,13 @@ impl Sim {
     }
 }
 
-/// Sends a message to each client. The message can depend on the client's place among the clients, and on their number.
+/// Sends a message to each client. The message can depend on the client's index among the clients, and on their number.
 fn ask_clients(world: &mut World<Node>, observer: &mut dyn Observer<Node>, message: impl Fn(u32, u32) -> Message) {
     let clients = world.node_ids().filter(|node| world.node(*node).as_client().is_some());
     let clients: Vec<NodeId> = clients.collect();
     let count = u32::try_from(clients.len()).unwrap_or(u32::MAX);
-    for (client, place) in clients.into_iter().zip(0..) {
-        world.ask(client, message(place, count), observer);
+    for (client, index) in clients.into_iter().zip(0..) {
+        world.ask(client, message(index, count), observer);
     }
 }
 
@@ -650,7 +650,7 @@ fn act(world: &mut World<Node>, input: &Input, observer: &mut dyn Observer<Node>
         }
         Input::Traffic(traffic) => ask_clients(world, observer, |_, _| Message::Traffic(*traffic)),
         Input::Fill(keys) => {
-            ask_clients(world, observer, |place, clients| Message::Fill(Fill { keys: *keys, clients, place }));
+            ask_clients(world, observer, |index, clients| Message::Fill(Fill { keys: *keys, clients, index }));
         }
         Input::OpenTraffic(traffic) => {
             let seed = world.seed();

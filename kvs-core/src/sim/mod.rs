@@ -248,11 +248,11 @@ impl Observer<Node> for RuleObserver<'_> {
     fn saw(&mut self, now: Time, event: WorldEvent<'_, Node>) {
         self.observer.saw(now, event);
         if let WorldEvent::Sent { id, from, to, message, .. } = event
-            && let Some(place) = self.orders.iter().position(|order| order.pattern.matches(from, to, message))
+            && let Some(index) = self.orders.iter().position(|order| order.pattern.matches(from, to, message))
         {
-            let what = self.orders[place].what;
+            let what = self.orders[index].what;
             if what == Hit::Drop {
-                self.orders.remove(place);
+                self.orders.remove(index);
             }
             self.hits.push((id, what));
         }

@@ -127,8 +127,8 @@ impl<P: Process> World<P> {
             Some((id, Due::Timer { timer, .. })) => {
                 let timers = &mut self.nodes[node.index()].timers;
                 // It doesn't fire if it was reset or canceled while it waited.
-                if let Some(place) = timers.iter().position(|(set, ticket)| *set == timer && ticket.sequence == id) {
-                    timers.swap_remove(place);
+                if let Some(index) = timers.iter().position(|(set, ticket)| *set == timer && ticket.sequence == id) {
+                    timers.swap_remove(index);
                     observer.saw(self.now.time, WorldEvent::Fired { node, timer });
                     self.run(node, Event::Timer(timer), observer);
                 }
@@ -267,13 +267,13 @@ mod tests {
                 break;
             }
             let passed = world.now().since(before).as_us();
-            (0..3).for_each(|place| in_servers[place] += lengths[place] * passed);
+            (0..3).for_each(|index| in_servers[index] += lengths[index] * passed);
         }
-        for (place, (per_mille, tolerance)) in busy.into_iter().zip([3, 3, 10]).enumerate() {
-            let Waits { requests, total, .. } = seen.servers[servers[place].index()];
+        for (index, (per_mille, tolerance)) in busy.into_iter().zip([3, 3, 10]).enumerate() {
+            let Waits { requests, total, .. } = seen.servers[servers[index].index()];
             assert_eq!(requests, u64::from(REQUESTS));
             // Little's law: the number of requests in the server, summed over time, is the time that all of them spent there.
-            assert_eq!(in_servers[place], total.as_us() + requests * service.as_us());
+            assert_eq!(in_servers[index], total.as_us() + requests * service.as_us());
             // Pollaczek and Khinchine: ρ·s / (2·(1 − ρ)).
             let expected = service.as_us() * u64::from(per_mille) / (2 * (1_000 - u64::from(per_mille)));
             let mean = total.as_us() / requests;

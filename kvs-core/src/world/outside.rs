@@ -182,10 +182,10 @@ impl<P: Process> World<P> {
     /// Fires a timer now. Returns false if it is not set.
     pub fn fire(&mut self, node: NodeId, timer: P::Timer, observer: &mut dyn Observer<P>) -> bool {
         let timers = &mut self.nodes[node.index()].timers;
-        let Some(place) = timers.iter().position(|(set, _)| *set == timer) else {
+        let Some(index) = timers.iter().position(|(set, _)| *set == timer) else {
             return false;
         };
-        let (_, ticket) = timers.swap_remove(place);
+        let (_, ticket) = timers.swap_remove(index);
         self.queue.cancel(ticket);
         observer.saw(self.now.time, WorldEvent::Fired { node, timer });
         self.run(node, Event::Timer(timer), observer);
@@ -246,10 +246,10 @@ impl<P: Process> World<P> {
 
     /// Releases a held message: sends it over its link again, with a new latency. Returns false if it is not held.
     pub fn release_message(&mut self, id: Sequence, observer: &mut dyn Observer<P>) -> bool {
-        let Some(place) = self.held.iter().position(|(held, _)| *held == id) else {
+        let Some(index) = self.held.iter().position(|(held, _)| *held == id) else {
             return false;
         };
-        let (_, envelope) = self.held.remove(place);
+        let (_, envelope) = self.held.remove(index);
         self.put_on_link(id, Envelope { sent: self.now.time, ..envelope }, observer);
         true
     }
@@ -271,8 +271,8 @@ impl<P: Process> World<P> {
 
     /// Removes a message that is in flight or held.
     fn take(&mut self, id: Sequence) -> Option<Envelope<P::Message>> {
-        if let Some(place) = self.held.iter().position(|(held, _)| *held == id) {
-            return Some(self.held.remove(place).1);
+        if let Some(index) = self.held.iter().position(|(held, _)| *held == id) {
+            return Some(self.held.remove(index).1);
         }
         let ticket = self.queue.ticket(id)?;
         if !matches!(self.queue.get_mut(ticket), Some(Due::Arrival(_))) {

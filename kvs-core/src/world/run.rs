@@ -149,8 +149,8 @@ impl<P: Process> World<P> {
                 }
                 Effect::CancelTimer(timer) => {
                     let timers = &mut self.nodes[node.index()].timers;
-                    if let Some(place) = timers.iter().position(|(set, _)| *set == timer) {
-                        let (_, ticket) = timers.swap_remove(place);
+                    if let Some(index) = timers.iter().position(|(set, _)| *set == timer) {
+                        let (_, ticket) = timers.swap_remove(index);
                         self.queue.cancel(ticket);
                     }
                 }

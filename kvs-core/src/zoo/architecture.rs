@@ -255,7 +255,7 @@ impl Architecture {
         Some(self.sharding.as_ref()?.replicas + self.nodes_without_copies())
     }
 
-    /// Returns the place of a server's home shard among all shards, spare ones included.
+    /// Returns the index of a server's home shard among all shards, spare ones included.
     pub fn shard_index(&self, server: NodeId) -> Option<u32> {
         server.0.checked_div(self.shard_size()?)
     }

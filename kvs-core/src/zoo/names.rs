@@ -40,7 +40,7 @@ impl Names {
             }
         };
         let servers = architecture.server_ids().map(server);
-        let clients = (1..=architecture.clients).map(|place| format!("C{place}"));
+        let clients = (1..=architecture.clients).map(|index| format!("C{index}"));
         Self { names: servers.chain(clients).collect() }
     }
 
@@ -54,8 +54,8 @@ impl Names {
         let mut named = String::with_capacity(text.len());
         for part in text.split_inclusive(|character: char| !character.is_alphanumeric()) {
             let word = part.trim_end_matches(|character: char| !character.is_alphanumeric());
-            let place = word.strip_prefix('n').and_then(|digits| digits.parse::<usize>().ok());
-            named.push_str(place.and_then(|place| self.names.get(place)).map_or(word, String::as_str));
+            let index = word.strip_prefix('n').and_then(|digits| digits.parse::<usize>().ok());
+            named.push_str(index.and_then(|index| self.names.get(index)).map_or(word, String::as_str));
             named.push_str(&part[word.len()..]);
         }
         named
@@ -64,8 +64,8 @@ impl Names {
     /// Returns the node with this name, in upper or lower case.
     #[expect(clippy::cast_possible_truncation, reason = "nodes are numbered by u32")]
     pub fn node(&self, name: &str) -> Option<NodeId> {
-        let place = self.names.iter().position(|known| known.eq_ignore_ascii_case(name))?;
-        Some(NodeId(place as u32))
+        let index = self.names.iter().position(|known| known.eq_ignore_ascii_case(name))?;
+        Some(NodeId(index as u32))
     }
 
     /// All names, in the order of nodes.

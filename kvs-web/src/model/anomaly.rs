@@ -93,10 +93,10 @@ impl Explained {
         let explanation = Explanation::within(player.recording(), anomaly, events)?;
         let spotlight = Spotlight::new(&explanation, player);
         let name = |node| player.names().name(node);
-        let legs = spotlight.legs.iter().enumerate().map(|(place, leg)| {
+        let legs = spotlight.legs.iter().enumerate().map(|(index, leg)| {
             let what = match leg.tone {
                 LegRole::Missing => "missing",
-                LegRole::Fine if place == 0 => "request",
+                LegRole::Fine if index == 0 => "request",
                 LegRole::Fine => "sent on",
                 LegRole::Wrong if anomaly.kind == AnomalyKind::WrongAnswer => "wrong answer",
                 LegRole::Wrong => "“saved”",

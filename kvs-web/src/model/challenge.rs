@@ -164,9 +164,9 @@ impl Challenge {
     }
 
     /// Guesses the missing rule, by its index.
-    pub fn guess(&mut self, place: usize) {
-        if place < self.level.rules.len() && !self.is_named() && !self.guesses.contains(&place) {
-            self.guesses.push(place);
+    pub fn guess(&mut self, index: usize) {
+        if index < self.level.rules.len() && !self.is_named() && !self.guesses.contains(&index) {
+            self.guesses.push(index);
         }
     }
 
@@ -217,10 +217,10 @@ mod tests {
         assert!(challenge.judge_present(&player), "{:?}", challenge.attempt());
         assert!(!challenge.judge_present(&player), "it is won once");
         assert_eq!(challenge.won().expect("won").faults, [FaultKind::Crash]);
-        let place_of = |is_right: bool| {
+        let position_of = |is_right: bool| {
             challenge.level.rules.iter().position(|rule| rule.is_right == is_right).expect("both kinds")
         };
-        let (right, wrong) = (place_of(true), place_of(false));
+        let (right, wrong) = (position_of(true), position_of(false));
         challenge.guess(wrong);
         challenge.guess(9);
         assert!(!challenge.is_named());

@@ -77,9 +77,9 @@ impl Window {
     }
 
     /// Returns the instant at a fraction of the range, from 0 to 1.
-    pub fn time_at(self, place: f64) -> Time {
+    pub fn time_at(self, fraction: f64) -> Time {
         #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "between 0 and the span")]
-        let offset = (place.clamp(0.0, 1.0) * self.span as f64) as u64;
+        let offset = (fraction.clamp(0.0, 1.0) * self.span as f64) as u64;
         Time::from_us(self.from + offset)
     }
 
@@ -98,7 +98,7 @@ impl Window {
         let step = round_step(self.span / TICKS);
         let first = self.from.div_ceil(step);
         (first..)
-            .map(|place| Time::from_us(place * step))
+            .map(|tick| Time::from_us(tick * step))
             .take_while(|time| time.as_us() <= self.from + self.span)
             .collect()
     }
@@ -263,16 +263,17 @@ impl Diagram {
             DiagramMode::Calls => clients.collect(),
             DiagramMode::Messages => servers.chain(clients).collect(),
         };
-        let place: SortedMap<NodeId, usize> = rows.iter().enumerate().map(|(place, row)| (row.node, place)).collect();
-        let mut bars = bars(player, window, &place);
+        let row_of: SortedMap<NodeId, usize> =
+            rows.iter().enumerate().map(|(row_of, row)| (row.node, row_of)).collect();
+        let mut bars = bars(player, window, &row_of);
         let crowds = crowds(&mut bars, window, pointed);
         for bar in &mut bars {
             bar.label = player.history().operation(bar.operation).map(label).unwrap_or_default();
         }
-        let brackets = brackets(player, window, &place);
+        let brackets = brackets(player, window, &row_of);
         let mut diagram = Self { brackets, bars, crowds, rows, ..Self::default() };
         if mode == DiagramMode::Messages {
-            let mut story = TraceReader::new(window, &place, player.names(), player.horizon());
+            let mut story = TraceReader::new(window, &row_of, player.names(), player.horizon());
             let entries = player.whole_trace();
             // A crash, pause or cut before the first kept entry may still last.
             let first = entries.first().filter(|_| player.first_entry() > 0).map_or(Time::ZERO, |entry| entry.time);
@@ -289,7 +290,7 @@ impl Diagram {
 }
 
 /// Returns the operations in a time range, without labels: most of them may end up in a crowd.
-fn bars(player: &Player, window: Window, place: &SortedMap<NodeId, usize>) -> Vec<Bar> {
+fn bars(player: &Player, window: Window, row_of: &SortedMap<NodeId, usize>) -> Vec<Bar> {
     let operations = player.history().numbered();
     let bar = |(number, operation): (usize, &Operation)| {
         let to = operation.ended.as_ref().map(|ended| ended.at);
@@ -302,17 +303,17 @@ fn bars(player: &Player, window: Window, place: &SortedMap<NodeId, usize>) -> Ve
             Some(Outcome::Ok(_)) if operation.op().is_write() => "write",
             Some(Outcome::Ok(_)) => "read",
         };
-        let row = *place.get(&operation.client())?;
+        let row = *row_of.get(&operation.client())?;
         Some(Bar { row, operation: number, from: operation.called, to, label: String::new(), class })
     };
     operations.filter_map(bar).collect()
 }
 
 /// Returns the transactions in a time range.
-fn brackets(player: &Player, window: Window, place: &SortedMap<NodeId, usize>) -> Vec<Bracket> {
+fn brackets(player: &Player, window: Window, row_of: &SortedMap<NodeId, usize>) -> Vec<Bracket> {
     let mut all: Vec<Bracket> = Vec::new();
     for (_, operation) in player.history().numbered() {
-        let (KVSOperation::Transaction(op), Some(row)) = (operation.op(), place.get(&operation.client())) else {
+        let (KVSOperation::Transaction(op), Some(row)) = (operation.op(), row_of.get(&operation.client())) else {
             continue;
         };
         if *op == TransactionOp::Begin {
@@ -375,7 +376,7 @@ struct TracedMessage<'a> {
 /// Collects messages, downtimes and cuts from the entries of a trace.
 struct TraceReader<'a> {
     window: Window,
-    place: &'a SortedMap<NodeId, usize>,
+    row_of: &'a SortedMap<NodeId, usize>,
     names: &'a Names,
     horizon: Time,
     /// Messages in flight.
@@ -389,10 +390,10 @@ struct TraceReader<'a> {
 }
 
 impl<'a> TraceReader<'a> {
-    fn new(window: Window, place: &'a SortedMap<NodeId, usize>, names: &'a Names, horizon: Time) -> Self {
+    fn new(window: Window, row_of: &'a SortedMap<NodeId, usize>, names: &'a Names, horizon: Time) -> Self {
         Self {
             window,
-            place,
+            row_of,
             names,
             horizon,
             travelling: SortedMap::new(),
@@ -443,7 +444,7 @@ impl<'a> TraceReader<'a> {
         if !is_on_a_link(message) || sent.as_us() > self.window.from + self.window.span {
             return None;
         }
-        let rows = (*self.place.get(&way.0)?, *self.place.get(&way.1)?);
+        let rows = (*self.row_of.get(&way.0)?, *self.row_of.get(&way.1)?);
         Some(TracedMessage { id, way, rows, sent, end, fate: ArrowEnd::Travelling, message })
     }
 
@@ -476,7 +477,7 @@ impl<'a> TraceReader<'a> {
     /// Ends a node's downtime or pause.
     fn end_idle(&mut self, node: NodeId, now: Time) {
         if let Some((from, is_down)) = self.down.remove(&node)
-            && let Some(row) = self.place.get(&node)
+            && let Some(row) = self.row_of.get(&node)
         {
             self.idle.push(Idle { row: *row, from, to: now, is_down });
         }
@@ -533,19 +534,20 @@ impl<'a> TraceReader<'a> {
         diagram.left_out = self.flights.len().saturating_sub(ARROWS_MAX);
         diagram.arrows = self.flights[diagram.left_out..].iter().map(|flight| self.arrow(flight)).collect();
         diagram.idle = self.idle.into_iter().filter(|idle| window.shows(idle.from, idle.to)).collect();
-        diagram.cuts = links(&self.cuts, self.place).into_iter().filter(|cut| window.shows(cut.from, cut.to)).collect();
+        diagram.cuts =
+            links(&self.cuts, self.row_of).into_iter().filter(|cut| window.shows(cut.from, cut.to)).collect();
     }
 }
 
 /// Merges two directions that were cut and healed at the same times into one cut.
-fn links(cuts: &[(NodeId, NodeId, Time, Time)], place: &SortedMap<NodeId, usize>) -> Vec<Cut> {
+fn links(cuts: &[(NodeId, NodeId, Time, Time)], row_of: &SortedMap<NodeId, usize>) -> Vec<Cut> {
     let all: SortedSet<_> = cuts.iter().copied().collect();
     let cut = |&(from, to, since, until): &(NodeId, NodeId, Time, Time)| {
         let is_one_way = !all.contains(&(to, from, since, until));
         if !is_one_way && from > to {
             return None;
         }
-        Some(Cut { from_row: *place.get(&from)?, to_row: *place.get(&to)?, from: since, to: until, is_one_way })
+        Some(Cut { from_row: *row_of.get(&from)?, to_row: *row_of.get(&to)?, from: since, to: until, is_one_way })
     };
     cuts.iter().filter_map(cut).collect()
 }

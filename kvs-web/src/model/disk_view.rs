@@ -44,7 +44,7 @@ pub struct File {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FilePart {
     /// Where it is stored.
-    pub place: Location,
+    pub location: Location,
     /// Its newest rows.
     pub rows: Vec<FileRow>,
     /// The number of older rows left out.
@@ -132,7 +132,7 @@ fn words_of(write: &DiskWrite) -> String {
 
 fn file(disk: &Disk, name: &str) -> File {
     let (cache, platter) = (disk.read(name), disk.read_medium(name));
-    let part = |place: Location, bytes: &[u8]| part(place, bytes, is_text(cache.or(platter).unwrap_or_default()));
+    let part = |location: Location, bytes: &[u8]| part(location, bytes, is_text(cache.or(platter).unwrap_or_default()));
     let (parts, name_state) = match (cache, platter) {
         (Some(cache), Some(platter)) if cache.starts_with(platter) => {
             let added = &cache[platter.len()..];
@@ -150,11 +150,11 @@ fn file(disk: &Disk, name: &str) -> File {
     File { name: name.into(), name_state, bytes: cache.map_or(0, <[u8]>::len), parts }
 }
 
-fn part(place: Location, bytes: &[u8], is_text: bool) -> FilePart {
+fn part(location: Location, bytes: &[u8], is_text: bool) -> FilePart {
     let mut rows = if is_text { text_rows(bytes) } else { record_rows(bytes) };
     let earlier = rows.len().saturating_sub(ROWS_MAX);
     rows.drain(..earlier);
-    FilePart { place, rows, earlier }
+    FilePart { location, rows, earlier }
 }
 
 fn is_text(bytes: &[u8]) -> bool {

@@ -109,7 +109,7 @@ struct AttributeValues<'a>([Option<&'a str>; ATTRIBUTES.len()]);
 
 impl<'a> AttributeValues<'a> {
     fn get(&self, name: &str) -> Option<&'a str> {
-        ATTRIBUTES.iter().position(|known| *known == name).and_then(|place| self.0[place])
+        ATTRIBUTES.iter().position(|known| *known == name).and_then(|index| self.0[index])
     }
 
     /// Returns an error if `one` is given together with one of the `others`.
@@ -134,10 +134,10 @@ impl Start {
     pub fn parse<'a>(pairs: impl IntoIterator<Item = (&'a str, &'a str)>) -> Result<Self, EmbedError> {
         let (mut written, mut given) = (AttributeValues::default(), Once::default());
         for (name, value) in pairs {
-            let place = ATTRIBUTES.iter().position(|known| *known == name);
-            let place = place.ok_or_else(|| EmbedError::Unknown(short(name)))?;
+            let index = ATTRIBUTES.iter().position(|known| *known == name);
+            let index = index.ok_or_else(|| EmbedError::Unknown(short(name)))?;
             given.take(name, value)?;
-            written.0[place] = Some(value.trim());
+            written.0[index] = Some(value.trim());
         }
         // A run has a store, options and a seed of its own.
         if written.get("run").is_none() {
@@ -299,7 +299,7 @@ impl Start {
 fn head(text: &str) -> String {
     let lines: Vec<_> = text.lines().collect();
     let names_store = |line: &&str| line.trim_start_matches('\u{feff}').split_whitespace().next() == Some("zoo");
-    let end = lines.iter().position(names_store).map_or(0, |place| place + 1);
+    let end = lines.iter().position(names_store).map_or(0, |index| index + 1);
     lines[..end].join("\n")
 }
 
@@ -355,7 +355,7 @@ mod tests {
         let start =
             parse(&[("lesson", "stale-read"), ("exhibit", "replicated"), ("autoplay", "")]).expect("it is valid");
         let lesson = start.lesson.expect("words");
-        assert_eq!((start.at, lesson.place(), start.autoplay), (lesson.moment(), 0, true));
+        assert_eq!((start.at, lesson.stop_index(), start.autoplay), (lesson.moment(), 0, true));
         assert!(!start.recording.inputs().is_empty());
         let later = parse(&[("lesson", "stale_read"), ("at", "2s"), ("speed", "1/5")]).expect("it is valid");
         assert_eq!((later.at, later.speed.label()), (Time::from_us(2_000_000), "1/5×"));
@@ -440,8 +440,8 @@ mod tests {
 
     proptest! {
         #[test]
-        fn arbitrary_attribute_values_do_not_panic(place in 0..ATTRIBUTES.len(), value in "\\PC{0,60}") {
-            let _parsed = Start::parse([(ATTRIBUTES[place], value.as_str())]);
+        fn arbitrary_attribute_values_do_not_panic(index in 0..ATTRIBUTES.len(), value in "\\PC{0,60}") {
+            let _parsed = Start::parse([(ATTRIBUTES[index], value.as_str())]);
         }
     }
 }

@@ -412,7 +412,7 @@ impl GuidedPlayer {
     /// Moves forward by this many stops in the lesson (back if negative), and takes the run to the moment of the new stop.
     fn move_by_stops(&mut self, by: isize) -> Result<Changes, CommandError> {
         let Guide::Lesson(lesson) = &mut self.guide else { return Ok(Changes::default()) };
-        lesson.turn(lesson.place().saturating_add_signed(by));
+        lesson.turn(lesson.stop_index().saturating_add_signed(by));
         let moment = lesson.moment();
         if self.player.recording() != lesson.recording() {
             let recording = Box::new(lesson.recording().clone());

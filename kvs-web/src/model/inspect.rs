@@ -99,7 +99,7 @@ fn data(label: String, name: String, fields: &Fields, names: &Names) -> Tree {
 
 /// Converts values without names. Their labels are numbers, from 1.
 fn numbered(items: &[Content], names: &Names) -> Vec<Tree> {
-    (1..).zip(items).map(|(place, item): (usize, _)| plant(place.to_string(), item, names)).collect()
+    (1..).zip(items).map(|(index, item): (usize, _)| plant(index.to_string(), item, names)).collect()
 }
 
 fn collection(label: String, children: Vec<Tree>) -> Tree {

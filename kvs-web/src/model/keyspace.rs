@@ -87,8 +87,8 @@ impl Keyspace {
             dots.push(RingKey { at: turn(position_of(&key, HashOf::Bytes)), key, shard, has_moved });
         }
         let arcs = arcs(&map);
-        for (place, share) in shards.iter_mut().enumerate().filter(|_| !arcs.is_empty()) {
-            share.part = Some(arcs.iter().filter(|arc| arc.shard == place).map(|arc| arc.to - arc.from).sum());
+        for (index, share) in shards.iter_mut().enumerate().filter(|_| !arcs.is_empty()) {
+            share.part = Some(arcs.iter().filter(|arc| arc.shard == index).map(|arc| arc.to - arc.from).sum());
         }
         let moved = shards.iter().map(|share| share.gained).sum();
         Some(Self { epoch: newest.epoch, shards, arcs, dots, moved })

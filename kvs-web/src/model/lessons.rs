@@ -165,8 +165,8 @@ pub fn scenarios() -> Vec<Track> {
 
 /// Returns the next lesson in the same track or store; None after the last one.
 pub fn after(file: &str) -> Option<&'static LessonText> {
-    let place_in = |track: &Track| track.lessons.iter().position(|lesson| lesson.file == file);
-    let after_in = |track: &Track| Some(track.lessons.get(place_in(track)? + 1).copied());
+    let fraction_of = |track: &Track| track.lessons.iter().position(|lesson| lesson.file == file);
+    let after_in = |track: &Track| Some(track.lessons.get(fraction_of(track)? + 1).copied());
     tracks().iter().find_map(after_in).or_else(|| scenarios().iter().find_map(after_in)).flatten()
 }
 
@@ -183,8 +183,8 @@ pub fn level_about(file: &str) -> Option<&'static LessonText> {
 
 /// Returns the next challenge; None after the last one.
 pub fn after_level(file: &str) -> Option<&'static LessonText> {
-    let place = levels().iter().position(|level| level.file == file)?;
-    levels().get(place + 1)
+    let index = levels().iter().position(|level| level.file == file)?;
+    levels().get(index + 1)
 }
 
 #[cfg(test)]

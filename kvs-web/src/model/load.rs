@@ -30,19 +30,19 @@ pub fn last_seconds(player: &Player, count: u64) -> (Time, Vec<Second>) {
     let first = (now / 1_000_000 + 1).saturating_sub(count);
     let mut seconds = vec![Second::default(); usize::try_from(now / 1_000_000 + 1 - first).unwrap_or(0)];
     // Returns an index beyond the end for an earlier time.
-    let place = |time: Time| {
-        let place = (time.as_us() / 1_000_000).checked_sub(first);
-        place.and_then(|place| usize::try_from(place).ok()).unwrap_or(usize::MAX)
+    let index = |time: Time| {
+        let index = (time.as_us() / 1_000_000).checked_sub(first);
+        index.and_then(|index| usize::try_from(index).ok()).unwrap_or(usize::MAX)
     };
     // An operation ends within a minute, unless its client has unusual options.
     let since = Time::from_us(first.saturating_sub(60) * 1_000_000);
     for operation in player.history().latest(player.now()).take_while(|operation| operation.called >= since) {
-        if let Some(second) = seconds.get_mut(place(operation.called)) {
+        if let Some(second) = seconds.get_mut(index(operation.called)) {
             second.sent += 1;
         }
         let ended = operation.ended.as_ref().filter(|ended| ended.at <= player.now());
         if let Some(ended) = ended
-            && let Some(second) = seconds.get_mut(place(ended.at))
+            && let Some(second) = seconds.get_mut(index(ended.at))
         {
             if ended.outcome.is_success() {
                 second.answered += 1;

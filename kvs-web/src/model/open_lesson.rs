@@ -30,7 +30,7 @@ pub struct Lesson {
     halves: Rc<[Half]>,
     stops: Rc<[Stop]>,
     /// The index of the current stop.
-    place: usize,
+    stop_index: usize,
     /// The highest index that was current so far.
     furthest: usize,
     /// The chosen answer of each question, by the question's stop.
@@ -170,7 +170,7 @@ impl Lesson {
             chosen: vec![None; all.len()],
             halves: halves.into(),
             stops: all.into(),
-            place: 0,
+            stop_index: 0,
             furthest: 0,
             is_away: false,
         }))
@@ -192,14 +192,14 @@ impl Lesson {
 
     /// The text of the current stop.
     pub fn shows(&self) -> &Shows {
-        &self.stops[self.place].shows
+        &self.stops[self.stop_index].shows
     }
 
     /// The question asked or explained at the current stop.
     pub fn question(&self) -> Option<AskedQuestion<'_>> {
-        let place = if *self.shows() == Shows::Explanation { self.place - 1 } else { self.place };
-        let Shows::Question { text, answers } = &self.stops[place].shows else { return None };
-        Some(AskedQuestion { text, answers, chosen: self.chosen[place] })
+        let index = if *self.shows() == Shows::Explanation { self.stop_index - 1 } else { self.stop_index };
+        let Shows::Question { text, answers } = &self.stops[index].shows else { return None };
+        Some(AskedQuestion { text, answers, chosen: self.chosen[index] })
     }
 
     /// The current question if it has no answer yet. Until then the picture hides the result.
@@ -241,12 +241,12 @@ impl Lesson {
             (Some(file), _) => format!("lesson/{file}"),
             (None, text) => share::encode_schedule(text.as_deref()?),
         };
-        Some(if self.place == 0 { lesson } else { format!("{lesson}/{}", self.place + 1) })
+        Some(if self.stop_index == 0 { lesson } else { format!("{lesson}/{}", self.stop_index + 1) })
     }
 
     /// The index of the current stop.
-    pub fn place(&self) -> usize {
-        self.place
+    pub fn stop_index(&self) -> usize {
+        self.stop_index
     }
 
     /// The number of stops.
@@ -256,12 +256,12 @@ impl Lesson {
 
     /// Whether the next stop is the first one of the run with the fix.
     pub fn leads_to_fix(&self) -> bool {
-        self.stops.get(self.place + 1).is_some_and(|next| next.half != self.stops[self.place].half)
+        self.stops.get(self.stop_index + 1).is_some_and(|next| next.half != self.stops[self.stop_index].half)
     }
 
     /// Whether the current run is the one with the fix.
     pub fn is_fixed(&self) -> bool {
-        self.stops[self.place].half > 0
+        self.stops[self.stop_index].half > 0
     }
 
     /// The verdicts on the guarantees that the lesson judges, strongest guarantee first.
@@ -281,7 +281,7 @@ impl Lesson {
     // ---- the run
 
     fn half(&self) -> &Half {
-        &self.halves[self.stops[self.place].half]
+        &self.halves[self.stops[self.stop_index].half]
     }
 
     /// The recording of the current run, without the user's changes.
@@ -291,18 +291,18 @@ impl Lesson {
 
     /// The instant of the current stop.
     pub fn moment(&self) -> Time {
-        self.stops[self.place].at
+        self.stops[self.stop_index].at
     }
 
     /// The instant of the next stop in the same run; None at the end of a run.
     pub fn next_moment(&self) -> Option<Time> {
-        self.stops.get(self.place + 1).filter(|_| !self.leads_to_fix()).map(|next| next.at)
+        self.stops.get(self.stop_index + 1).filter(|_| !self.leads_to_fix()).map(|next| next.at)
     }
 
     /// The instant from which to play to see again what led to the current text. None if no time has passed in this run.
     pub fn again_from(&self) -> Option<Time> {
-        let current = &self.stops[self.place];
-        let earlier = self.stops[..self.place].iter().rev();
+        let current = &self.stops[self.stop_index];
+        let earlier = self.stops[..self.stop_index].iter().rev();
         earlier.take_while(|stop| stop.half == current.half).map(|stop| stop.at).find(|at| *at < current.at)
     }
 
@@ -318,13 +318,13 @@ impl Lesson {
 
     /// The instant of the previous stop in the same run; time 0 if there is none.
     pub fn moment_before(&self) -> Time {
-        let before = self.place.checked_sub(1).map(|before| &self.stops[before]);
-        before.filter(|before| before.half == self.stops[self.place].half).map_or(Time::ZERO, |before| before.at)
+        let before = self.stop_index.checked_sub(1).map(|before| &self.stops[before]);
+        before.filter(|before| before.half == self.stops[self.stop_index].half).map_or(Time::ZERO, |before| before.at)
     }
 
     /// Whether a later stop has an unanswered question.
     pub fn asks_later(&self) -> bool {
-        let later = self.stops.iter().zip(&self.chosen).skip(self.place + 1);
+        let later = self.stops.iter().zip(&self.chosen).skip(self.stop_index + 1);
         later.into_iter().any(|(stop, chosen)| chosen.is_none() && matches!(stop.shows, Shows::Question { .. }))
     }
 
@@ -338,9 +338,9 @@ impl Lesson {
     // ---- user actions
 
     /// Makes a stop the current one.
-    pub fn turn(&mut self, place: usize) {
-        self.place = place.min(self.stops.len() - 1);
-        self.furthest = self.furthest.max(self.place);
+    pub fn turn(&mut self, index: usize) {
+        self.stop_index = index.min(self.stops.len() - 1);
+        self.furthest = self.furthest.max(self.stop_index);
     }
 
     /// Goes to the last stop of the first run that is not after `now`.
@@ -351,10 +351,10 @@ impl Lesson {
 
     /// Answers the current question. Only the first answer counts.
     pub fn answer(&mut self, choice: usize) {
-        if let Shows::Question { answers, .. } = &self.stops[self.place].shows
+        if let Shows::Question { answers, .. } = &self.stops[self.stop_index].shows
             && choice < answers.len()
         {
-            self.chosen[self.place].get_or_insert(choice);
+            self.chosen[self.stop_index].get_or_insert(choice);
         }
     }
 
@@ -444,7 +444,7 @@ run 1s
         assert_eq!(lesson.pauses_at(from), Some(to));
         let passes = lesson.passes(from, 50.0, Speed::default());
         assert!(passes > Span::ZERO && from + passes <= to);
-        assert_eq!((lesson.place(), lesson.pauses_at(to)), (2, lesson.next_moment()), "the text stays");
+        assert_eq!((lesson.stop_index(), lesson.pauses_at(to)), (2, lesson.next_moment()), "the text stays");
     }
 
     #[test]
@@ -482,9 +482,9 @@ run 1s
     fn starts_at_the_last_stop_before_a_given_time() {
         let mut lesson = lesson(BUG);
         lesson.follow(Time::from_us(1));
-        assert_eq!(lesson.place(), 0);
+        assert_eq!(lesson.stop_index(), 0);
         lesson.follow(lesson.next_moment().expect("the question"));
-        assert_eq!(lesson.place(), 1);
+        assert_eq!(lesson.stop_index(), 1);
     }
 
     #[test]

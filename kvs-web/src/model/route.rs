@@ -190,7 +190,7 @@ mod tests {
         let link = format!("level/twice_told/{}", share::link_in_guide(&begun.recording.architecture, &player));
         assert!(link.starts_with("level/twice_told/run?v=1&seed=2&sum=") && run(&link).recording == attempt.recording);
         let later = run("lesson/stale_read/3");
-        assert_eq!(later.lesson.as_ref().map(|lesson| (lesson.place(), lesson.moment())), Some((2, later.at)));
+        assert_eq!(later.lesson.as_ref().map(|lesson| (lesson.stop_index(), lesson.moment())), Some((2, later.at)));
         let fixed = run("lesson/late_duplicate/99");
         assert_eq!(
             fixed.lesson.map(|lesson| lesson.recording() == &fixed.recording),

@@ -297,8 +297,8 @@ pub fn decode_in(fragment: &str, guide: Option<Architecture>) -> Result<(Recordi
     recording.architecture.validate()?;
     let mut sim = Sim::new(&recording.architecture, recording.seed, &mut ());
     let inputs = run.map_or(Ok(Vec::new()), |packed| unpack(&packed))?;
-    for (place, (moment, input)) in inputs.into_iter().enumerate() {
-        sim.foresee(&input).map_err(|_| ShareError::BadInput(place + 1))?;
+    for (index, (moment, input)) in inputs.into_iter().enumerate() {
+        sim.foresee(&input).map_err(|_| ShareError::BadInput(index + 1))?;
         if moment.time > AT_MAX {
             return Err(ShareError::TooFar(moment.time));
         }
@@ -432,20 +432,20 @@ mod tests {
         }
 
         #[test]
-        fn a_modified_link_is_rejected(recording in recording(), place in any::<prop::sample::Index>(), new in "[ -~é]") {
+        fn a_modified_link_is_rejected(recording in recording(), index in any::<prop::sample::Index>(), new in "[ -~é]") {
             let link = encode(&recording, Time::from_us(5));
             let mut characters: Vec<char> = link.chars().collect();
-            let place = place.index(characters.len());
-            characters[place] = new.chars().next().expect("one");
+            let index = index.index(characters.len());
+            characters[index] = new.chars().next().expect("one");
             let changed: String = characters.into_iter().collect();
             let decoded = decode(&changed);
             prop_assert!(changed.eq_ignore_ascii_case(&link) || decoded.is_err(), "{changed}");
         }
 
         #[test]
-        fn a_truncated_link_never_opens_another_run(recording in recording(), place in any::<prop::sample::Index>()) {
+        fn a_truncated_link_never_opens_another_run(recording in recording(), index in any::<prop::sample::Index>()) {
             let link = encode(&recording, Time::from_us(5));
-            let short = &link[..place.index(link.len())];
+            let short = &link[..index.index(link.len())];
             // The rest may be a valid link that someone could write by hand, but never a link with another run.
             if let Ok((decoded, _)) = decode(short) {
                 prop_assert!(decoded.inputs().is_empty());

@@ -76,16 +76,16 @@ pub struct LogLine {
     /// Its category.
     pub kind: LineKind,
     /// The number of its trace entry.
-    pub place: usize,
+    pub index: usize,
 }
 
 /// The lines up to the present, newest first.
 pub fn backwards(player: &Player, filter: Filter) -> impl Iterator<Item = LogLine> {
     let names = player.names();
     let admitted = player.trace().iter().enumerate().rev().filter(move |(_, entry)| filter.admits(entry));
-    admitted.filter_map(|(place, entry)| {
+    admitted.filter_map(|(index, entry)| {
         let words = sentence(&describe(entry, names)?);
-        Some(LogLine { time: entry.time, words, kind: kind(entry), place: player.first_entry() + place })
+        Some(LogLine { time: entry.time, words, kind: kind(entry), index: player.first_entry() + index })
     })
 }
 

@@ -10,7 +10,7 @@ use crate::ui::focus::FocusKeeper;
 pub struct Mounted {
     /// The app.
     pub app: AppHandle<App>,
-    place: Element,
+    container: Element,
     _focus: FocusKeeper,
 }
 
@@ -18,16 +18,18 @@ impl Mounted {
     /// Renders the app in an element of its own, inside the one that is given. Yew never frees the element in which it renders, nor what contains
     /// that element, so [`unmount`](Self::unmount) takes it out.
     pub fn new(embedded: Embedded) -> Self {
-        let place = embedded.root.owner_document().and_then(|document| document.create_element("div").ok());
-        let place = place.filter(|place| embedded.root.append_child(place).is_ok()).unwrap_or(embedded.root.clone());
-        let focus = FocusKeeper::new(&place);
+        let container = embedded.root.owner_document().and_then(|document| document.create_element("div").ok());
+        let container = container
+            .filter(|container| embedded.root.append_child(container).is_ok())
+            .unwrap_or(embedded.root.clone());
+        let focus = FocusKeeper::new(&container);
         let props = AppProps { place: Place::Chapter(embedded.into()) };
-        Self { app: Renderer::<App>::with_root_and_props(place.clone(), props).render(), place, _focus: focus }
+        Self { app: Renderer::<App>::with_root_and_props(container.clone(), props).render(), container, _focus: focus }
     }
 
     /// Removes the app.
     pub fn unmount(self) {
         self.app.destroy();
-        self.place.remove();
+        self.container.remove();
     }
 }

@@ -83,7 +83,7 @@ fn trail_from(target: Element, before: &[Element]) -> Vec<Element> {
     let overlay = target.closest(OVERLAYS).ok().flatten();
     let is_overlay = |element: &Element| Some(element) == overlay.as_ref();
     let opener = match before.iter().position(is_overlay) {
-        Some(place) => &before[place + 1..],
+        Some(index) => &before[index + 1..],
         None => before,
     };
     let mut trail = vec![target.clone()];
@@ -149,9 +149,9 @@ pub fn near(element: &Element, selector: &str) -> Option<Element> {
 }
 
 /// Scrolls to an element if it is out of sight.
-pub fn scroll_to(element: &Element, place: ScrollLogicalPosition) {
+pub fn scroll_to(element: &Element, position: ScrollLogicalPosition) {
     let options = ScrollIntoViewOptions::new();
-    options.set_block(place);
+    options.set_block(position);
     element.scroll_into_view_with_scroll_into_view_options(&options);
 }
 

@@ -56,7 +56,7 @@ extern "C" {
     fn is_solved(this: &Editors, challenge: &str, now: bool) -> bool;
     /// Shows an editor in an element. Calls `on_change` with the new text and the one before after an edit.
     #[wasm_bindgen(method)]
-    fn open(this: &Editors, place: &Element, text: &str, on_change: &Closure<OnChange>) -> Editor;
+    fn open(this: &Editors, container: &Element, text: &str, on_change: &Closure<OnChange>) -> Editor;
 
     /// An entry of `challenges.js`.
     type JsChallenge;
@@ -290,7 +290,7 @@ pub fn recall(architecture: Architecture) -> Architecture {
     let is_meant =
         |task: &ProgramChallenge| if is_usual { Some(&task.name) == last.as_ref() } else { task.is_of(&architecture) };
     match tasks.iter().position(is_meant).or_else(|| (is_usual && !tasks.is_empty()).then_some(0)) {
-        Some(place) => tasks.swap_remove(place).begin(),
+        Some(index) => tasks.swap_remove(index).begin(),
         None => architecture,
     }
 }
@@ -301,6 +301,6 @@ pub fn typed_late() -> Option<Program> {
 }
 
 /// Opens an editor in an element. None if the editor isn't loaded.
-pub fn open_editor(place: &Element, text: &str, on_change: &Closure<OnChange>) -> Option<Editor> {
-    EDITORS.with_borrow(|editors| Some(editors.as_ref()?.open(place, text, on_change)))
+pub fn open_editor(container: &Element, text: &str, on_change: &Closure<OnChange>) -> Option<Editor> {
+    EDITORS.with_borrow(|editors| Some(editors.as_ref()?.open(container, text, on_change)))
 }

@@ -207,7 +207,7 @@ impl Trail {
     /// Whether a server knows at the end that the key belongs to another shard.
     pub(super) fn is_elsewhere(&self, node: NodeId) -> bool {
         let sharding = self.world.node(node).as_server().and_then(Server::sharding);
-        sharding.is_some_and(|sharding| sharding.place(&self.write.key) == Ownership::Elsewhere)
+        sharding.is_some_and(|sharding| sharding.ownership(&self.write.key) == Ownership::Elsewhere)
     }
 
     /// Returns the values that a server shows at the end under the key of the write. None if it is down.

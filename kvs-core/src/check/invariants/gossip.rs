@@ -251,7 +251,8 @@ impl GossipInvariants {
             let of_site = self.on_disk.iter().filter(|((site, _), _)| *site == node);
             // The numbers of writes begin again if the disk was replaced while the server was down. A key can have moved to another shard.
             let is_same_disk = change.world.disk(node).last_write() >= durable;
-            let is_here = |key: &Key| server.sharding().is_none_or(|sharding| sharding.place(key) == Ownership::Here);
+            let is_here =
+                |key: &Key| server.sharding().is_none_or(|sharding| sharding.ownership(key) == Ownership::Here);
             let mut must_exist = of_site
                 .filter(|((_, key), (write, until))| is_same_disk && is_here(key) && *write <= durable && now < *until);
             if let Some(((_, key), _)) = must_exist.find(|((_, key), _)| !is_kept(key)) {
@@ -341,7 +342,7 @@ impl GossipInvariants {
         }
         let old_entries = old_store.into_iter().flat_map(LatticeKVSCore::iter);
         for (key, stored) in old_entries.filter(|(key, _)| store.get(key).is_none()) {
-            let has_moved = server.sharding().is_some_and(|sharding| sharding.place(key) == Ownership::Elsewhere);
+            let has_moved = server.sharding().is_some_and(|sharding| sharding.ownership(key) == Ownership::Elsewhere);
             check(stored.certificate().is_some() || has_moved, "R2", || format!("{key} is gone"))?;
             if let (Some(certificate), Some(certificates)) = (stored.certificate(), &self.certificates)
                 && !has_moved
@@ -434,7 +435,7 @@ impl GossipInvariants {
         let stores: Vec<(NodeId, &LatticeKVSCore)> = stores.collect();
         let Some((one, first)) = stores.first().copied() else { return Ok(()) };
         let sharding = world.node(one).as_server().and_then(Server::sharding);
-        let is_theirs = |key: &Key| sharding.is_none_or(|sharding| sharding.place(key) != Ownership::Elsewhere);
+        let is_theirs = |key: &Key| sharding.is_none_or(|sharding| sharding.ownership(key) != Ownership::Elsewhere);
         self.check_deletions(world, first)?;
         for (node, store) in stores.iter().copied() {
             if !first.visible().eq(store.visible()) {
@@ -570,7 +571,7 @@ fn check_dormant(
     }
     let mut known = active.filter(|(_, certificate)| is_site(certificate, node)).chain(asleep);
     let is_lost = |(key, certificate): &(&Key, &DeathCertificate)| {
-        let has_moved = server.sharding().is_some_and(|sharding| sharding.place(key) == Ownership::Elsewhere);
+        let has_moved = server.sharding().is_some_and(|sharding| sharding.ownership(key) == Ownership::Elsewhere);
         let is_kept = store.get(key).is_some() || dormant.get(key).is_some() || has_moved;
         !is_kept && now.since(certificate.activated) < certificates.life()
     };

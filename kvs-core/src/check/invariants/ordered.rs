@@ -106,8 +106,8 @@ impl Invariant for OrderedInvariants {
             self.forget_after(kept_log(node, world).last().index);
         }
         let is_durable = |node: &NodeId| world.disk(*node).admits(world.disk(*node).last_write());
-        while let Some(place) = self.uncompared.iter().position(is_durable) {
-            let node = self.uncompared.remove(place);
+        while let Some(index) = self.uncompared.iter().position(is_durable) {
+            let node = self.uncompared.remove(index);
             if let Some(server) = world.node(node).as_server().filter(|_| world.is_up(node)) {
                 self.compare(node, server, world.now()).map_err(|(id, what)| (id, node, what))?;
             }

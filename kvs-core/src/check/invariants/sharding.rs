@@ -244,7 +244,7 @@ impl ShardingInvariants {
     /// Checks that a server deletes a key that it does not own only after all owners have acknowledged it (H5).
     fn check_handed_over(&self, node: NodeId, before: &Sharding, now: &Sharding) -> Found {
         let (map, left) = (before.map(), now.leaving());
-        let is_deleted = |key: &Key| !left.holds(key) && now.place(key) == Ownership::Elsewhere;
+        let is_deleted = |key: &Key| !left.holds(key) && now.ownership(key) == Ownership::Elsewhere;
         for key in before.leaving().keys().into_iter().filter(is_deleted) {
             let has_it = |owner: &NodeId| {
                 *owner == node || self.handed_over.contains(&(node, *owner, map.view().epoch, key.clone()))
@@ -279,14 +279,14 @@ impl ShardingInvariants {
             }
         }
         for key in keys {
-            if sharding.place(key) == Ownership::Elsewhere {
+            if sharding.ownership(key) == Ownership::Elsewhere {
                 let owner = &map.shard_of(key).name;
                 return Err((
                     "H1",
                     format!("{key} is stored here, but belongs to shard {owner} in shard map {}", view.epoch),
                 ));
             }
-            if sharding.place(key) == Ownership::Here
+            if sharding.ownership(key) == Ownership::Here
                 && let Some(other) = self.other_home(node, key, map, world)
             {
                 return Err(("H1", format!("{key} is stored here and at {other}, and both serve it")));
@@ -306,7 +306,7 @@ impl ShardingInvariants {
             is_comparable
                 && world.is_up(*other)
                 && sharding.map().shard_of(key).name != *mine
-                && sharding.place(key) == Ownership::Here
+                && sharding.ownership(key) == Ownership::Here
                 && server.storage().holds(key)
         };
         world.node_ids().filter(|other| *other != node).find(answers)

@@ -50,7 +50,7 @@ struct PartitionIndex {
 #[derive(Clone)]
 pub struct Linearizability<M: Model> {
     model: M,
-    places: Vec<PartitionIndex>,
+    indices: Vec<PartitionIndex>,
     parts: Vec<Partition<M>>,
     proof: Option<NotLinearizable>,
 }
@@ -65,20 +65,20 @@ struct Partition<M: Model> {
 impl<M: Model> Linearizability<M> {
     /// Creates an empty history of a store whose parts each behave like the model.
     pub fn new(model: M) -> Self {
-        Self { model, places: Vec::new(), parts: Vec::new(), proof: None }
+        Self { model, indices: Vec::new(), parts: Vec::new(), proof: None }
     }
 
     /// Adds the call of an operation on a part. Parts should be numbered from 0 without gaps: a gap costs memory.
     ///
     /// An operation that never returns may take effect at any time after its call, or never.
     pub fn call(&mut self, part: u32, op: M::Op) -> OperationNumber {
-        let number = u32::try_from(self.places.len()).unwrap_or(u32::MAX);
+        let number = u32::try_from(self.indices.len()).unwrap_or(u32::MAX);
         while self.parts.len() <= part as usize {
             self.parts.push(Partition { search: OrderSearch::new(self.model.clone()), operations: Vec::new() });
         }
         let home = &mut self.parts[part as usize];
         home.operations.push(number);
-        self.places.push(PartitionIndex { part, number: home.search.call(op) });
+        self.indices.push(PartitionIndex { part, number: home.search.call(op) });
         number
     }
 
@@ -98,7 +98,7 @@ impl<M: Model> Linearizability<M> {
     }
 
     fn end(&mut self, operation: OperationNumber, op: Option<M::Op>, end: Completion) {
-        let Some(PartitionIndex { part, number }) = self.places.get(operation as usize).copied() else { return };
+        let Some(PartitionIndex { part, number }) = self.indices.get(operation as usize).copied() else { return };
         let search = &mut self.parts[part as usize].search;
         if search.end(number) == Completion::Open {
             let op = op.unwrap_or_else(|| search.op(number).clone());
@@ -108,12 +108,12 @@ impl<M: Model> Linearizability<M> {
 
     /// Returns the number of operations that were called.
     pub fn len(&self) -> usize {
-        self.places.len()
+        self.indices.len()
     }
 
     /// Whether no operation was called.
     pub fn is_empty(&self) -> bool {
-        self.places.is_empty()
+        self.indices.is_empty()
     }
 
     /// Checks whether the history is linearizable. If the budget runs out, another call continues where this one stopped.

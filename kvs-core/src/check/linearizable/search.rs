@@ -484,6 +484,6 @@ fn configuration(taken: u128, state: &impl core::hash::Hash, last_open: Option<u
     taken ^ fingerprint(state).rotate_left(64) ^ open
 }
 
-fn index(place: usize) -> u32 {
-    u32::try_from(place).unwrap_or(NONE)
+fn index(number: usize) -> u32 {
+    u32::try_from(number).unwrap_or(NONE)
 }

@@ -221,8 +221,8 @@ impl Cluster {
     /// Assigns roles to these nodes: replicas first, then proposers, acceptors and proxies.
     pub fn new(config: &PaxosConfig, nodes: &[NodeId]) -> Self {
         let of = |wanted: PaxosRole| -> Arc<[NodeId]> {
-            let has_part = |place: u32| config.part(NodeId(place)).is_some_and(|(part, _)| part == wanted);
-            nodes.iter().zip(0..).filter(|(_, place)| has_part(*place)).map(|(node, _)| *node).collect()
+            let has_part = |index: u32| config.part(NodeId(index)).is_some_and(|(part, _)| part == wanted);
+            nodes.iter().zip(0..).filter(|(_, index)| has_part(*index)).map(|(node, _)| *node).collect()
         };
         Self {
             replicas: of(PaxosRole::Replica),

@@ -35,18 +35,18 @@ pub const FINISHED: Mark = Mark("reached the tail: the whole chain has it");
 
 impl PrimaryBackup {
     /// Returns the server's position in the chain of its view; the head's is 0.
-    pub(super) fn place(&self) -> Option<usize> {
+    pub(super) fn position(&self) -> Option<usize> {
         self.view.members().position(|member| self.is_me(member))
     }
 
     /// Whether the server is the tail.
     pub(super) fn is_tail(&self) -> bool {
-        self.place() == Some(self.view.backups.len())
+        self.position() == Some(self.view.backups.len())
     }
 
     /// Returns the name of the server's position, for display.
-    pub(super) fn place_in_chain(&self) -> &'static str {
-        match self.place() {
+    pub(super) fn role_in_chain(&self) -> &'static str {
+        match self.position() {
             None => "idle",
             Some(0) if self.view.backups.is_empty() => "head and tail",
             Some(0) => "head",
@@ -57,7 +57,7 @@ impl PrimaryBackup {
 
     /// Returns the previous server in the chain.
     fn predecessor(&self) -> Option<NodeId> {
-        let index = self.place()?.checked_sub(1)?;
+        let index = self.position()?.checked_sub(1)?;
         self.view.members().nth(index).map(|member| member.node)
     }
 

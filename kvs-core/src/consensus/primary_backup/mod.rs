@@ -337,7 +337,7 @@ impl PrimaryBackup {
     fn receivers(&self) -> impl Iterator<Item = NodeId> + use<> {
         let view = self.view.clone();
         let (from, upto) = match self.options.form {
-            Form::Chain => self.place().map_or((0, 0), |index| (index, (index + 1).min(view.backups.len()))),
+            Form::Chain => self.position().map_or((0, 0), |index| (index, (index + 1).min(view.backups.len()))),
             Form::PrimaryBackup if self.leads() => (0, view.backups.len()),
             Form::PrimaryBackup => (0, 0),
         };
@@ -404,7 +404,7 @@ impl PrimaryBackup {
     /// Returns a summary of the server's state for display.
     pub fn protocol_status(&self) -> ProtocolStatus {
         let role = if self.options.form == Form::Chain {
-            self.place_in_chain()
+            self.role_in_chain()
         } else if self.leads() {
             "primary"
         } else if self.follows() {

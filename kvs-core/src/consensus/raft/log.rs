@@ -91,13 +91,13 @@ impl Log {
         Position { term, index: self.base.index.saturating_add(self.entries.len() as u64) }
     }
 
-    fn place(&self, index: u64) -> Option<usize> {
+    fn offset(&self, index: u64) -> Option<usize> {
         usize::try_from(index.checked_sub(self.base.index)?.checked_sub(1)?).ok()
     }
 
     /// Returns the entry at an index. None if it does not exist or the snapshot has replaced it.
     pub fn get(&self, index: u64) -> Option<&Entry> {
-        self.entries.get(self.place(index)?)
+        self.entries.get(self.offset(index)?)
     }
 
     /// Returns the term of the entry at an index. Also works for the last entry that the snapshot covers.
@@ -116,12 +116,13 @@ impl Log {
     /// Returns the entries with their indices.
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = (u64, &Entry)> + ExactSizeIterator {
         let first = self.base.index.saturating_add(1);
-        self.entries.iter().enumerate().map(move |(place, entry)| (first.saturating_add(place as u64), entry))
+        self.entries.iter().enumerate().map(move |(offset, entry)| (first.saturating_add(offset as u64), entry))
     }
 
     /// Returns the entries after an index, `at_most` of them.
     pub fn after(&self, index: u64, at_most: u32) -> Arc<[Entry]> {
-        let rest = self.place(index.saturating_add(1)).and_then(|place| self.entries.get(place..)).unwrap_or_default();
+        let rest =
+            self.offset(index.saturating_add(1)).and_then(|offset| self.entries.get(offset..)).unwrap_or_default();
         rest.iter().take(at_most as usize).cloned().collect()
     }
 
@@ -131,9 +132,9 @@ impl Log {
             return Some((position, self.after(index, at_most)));
         }
         let from_end = usize::try_from(self.base.index.checked_sub(index)?).ok()?;
-        let place = self.covered.len().checked_sub(from_end)?;
-        let term = self.covered.get(place.checked_sub(1)?)?.term;
-        let entries = self.covered[place..].iter().take(at_most as usize).cloned().collect();
+        let offset = self.covered.len().checked_sub(from_end)?;
+        let term = self.covered.get(offset.checked_sub(1)?)?.term;
+        let entries = self.covered[offset..].iter().take(at_most as usize).cloned().collect();
         Some((Position { term, index }, entries))
     }
 
@@ -151,9 +152,9 @@ impl Log {
 
     /// Replaces all entries after an index with these.
     pub fn replace_after(&mut self, index: u64, entries: &[Entry]) {
-        if let Some(place) = self.place(index.saturating_add(1)) {
+        if let Some(offset) = self.offset(index.saturating_add(1)) {
             let all = self.entries.to_mut();
-            all.truncate(place);
+            all.truncate(offset);
             all.extend_from_slice(entries);
             if self.changes.last().is_some_and(|last| *last > index) {
                 self.changes.to_mut().retain(|change| *change <= index);
@@ -168,10 +169,10 @@ impl Log {
 
     /// Moves the entries up to an index to `covered`, because a snapshot has replaced them.
     pub fn compact(&mut self, upto: u64) {
-        if let (Some(base), Some(place)) = (self.position(upto), self.place(upto.saturating_add(1))) {
+        if let (Some(base), Some(offset)) = (self.position(upto), self.offset(upto.saturating_add(1))) {
             let covered = self.changes().find(|(index, _)| *index <= upto).map(|(_, members)| members.clone());
             self.base_members = covered.unwrap_or_else(|| self.base_members.clone());
-            let rest = self.entries.to_mut().split_off(place);
+            let rest = self.entries.to_mut().split_off(offset);
             let newly_covered = core::mem::replace(&mut self.entries, rest.into());
             self.covered.to_mut().extend_from_slice(&newly_covered);
             self.changes = self.changes.iter().copied().filter(|index| *index > upto).collect();

@@ -375,7 +375,7 @@ impl Raft {
     /// Returns the other members.
     fn peers(&self) -> impl Iterator<Item = NodeId> + use<> {
         let (servers, me) = (self.members().servers.clone(), self.me);
-        (0..servers.len()).map(move |place| servers[place]).filter(move |server| *server != me)
+        (0..servers.len()).map(move |index| servers[index]).filter(move |server| *server != me)
     }
 
     fn majority(&self) -> u32 {

@@ -301,8 +301,8 @@ impl Raft {
     /// Appends the entries that this server lacks, and truncates its log at the first conflict.
     fn append_missing(&mut self, prev: u64, entries: &[Entry], cx: &mut Cx<'_>) {
         let base = self.log.base().index;
-        let is_here = |(place, entry): &(u64, &Entry)| {
-            *place <= base || self.log.get(*place).is_some_and(|mine| mine.term == entry.term)
+        let is_here = |(index, entry): &(u64, &Entry)| {
+            *index <= base || self.log.get(*index).is_some_and(|mine| mine.term == entry.term)
         };
         let here = (prev.saturating_add(1)..).zip(entries).take_while(is_here).count();
         let (kept, rest) = (prev.saturating_add(here as u64), &entries[here..]);

@@ -86,7 +86,7 @@ pub struct Fill {
     /// The number of clients that share the work.
     pub clients: u32,
     /// The index of this client among them, from 0.
-    pub place: u32,
+    pub index: u32,
 }
 
 options! {
@@ -578,8 +578,8 @@ impl Client {
         // Ignore the refusal if the request is newer than the server's shard map: the server may still become the owner
         // and execute a late copy.
         let is_refused = |asked: &SentRequest| asked.server == from && asked.request.epoch <= epoch;
-        let Some(place) = pending.asked.iter().position(is_refused) else { return };
-        let refused = pending.asked[place].clone();
+        let Some(index) = pending.asked.iter().position(is_refused) else { return };
+        let refused = pending.asked[index].clone();
         let newest = self.router.map().view().epoch;
         let request = Arc::new(Request { epoch: newest, ..(*refused.request).clone() });
         let again = self.route(&request);
@@ -593,7 +593,7 @@ impl Client {
         }
         if let Some(pending) = &mut self.pending {
             pending.reroutes += 1;
-            pending.asked.splice(place..=place, again);
+            pending.asked.splice(index..=index, again);
         }
     }
 
@@ -742,8 +742,8 @@ impl Client {
         Some(KVSOperation::Put(key, value))
     }
 
-    fn on_fill(&mut self, Fill { keys, clients, place }: Fill, cx: &mut Context<'_, Node>) {
-        for number in (1..=keys).filter(|number| (number - 1) % clients.max(1) == place) {
+    fn on_fill(&mut self, Fill { keys, clients, index }: Fill, cx: &mut Context<'_, Node>) {
+        for number in (1..=keys).filter(|number| (number - 1) % clients.max(1) == index) {
             let (key, value) = (Key::new(&format!("k{number}")), Value::new(&format!("{}.{number}", cx.me().0)));
             let (Ok(key), Ok(value)) = (key, value) else { return };
             self.waiting.push_back(Arc::new(Call { op: KVSOperation::Put(key, value), to: None }));

@@ -194,7 +194,7 @@ impl Coordinator {
         }
     }
 
-    /// Returns the place of the key that is committed before the user gets the reply.
+    /// Returns the index of the key that is committed before the user gets the reply.
     fn first(&self, open: &OpenTransaction) -> usize {
         if self.options.commits_primary_first { 0 } else { open.locks.len() - 1 }
     }

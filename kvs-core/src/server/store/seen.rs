@@ -42,7 +42,7 @@ impl Store {
         let CausalReads { wait, are_closed, .. } = self.options.causal_reads;
         let has = |key: &Key, version| store.get(key).and_then(|stored| stored.version()) >= Some(version);
         let owns =
-            |key: &Key| self.sharding.as_ref().is_none_or(|sharding| sharding.place(key) != Ownership::Elsewhere);
+            |key: &Key| self.sharding.as_ref().is_none_or(|sharding| sharding.ownership(key) != Ownership::Elsewhere);
         let seen = request.seen.versions.as_deref();
         let is_there = |key: &Key| seen.and_then(|seen| seen.0.get(key)).is_none_or(|Max(version)| has(key, *version));
         match &request.op {

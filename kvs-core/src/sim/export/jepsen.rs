@@ -39,8 +39,8 @@ pub fn jepsen(out: &mut impl fmt::Write, architecture: &Architecture, history: &
     writeln!(out, "{JEPSEN_MODEL}{}", model(architecture))?;
     let (mut processes, mut number) = (SortedMap::new(), 0);
     for (index, event) in history.events().iter().enumerate() {
-        let (HistoryEvent::Called(place) | HistoryEvent::Returned(place)) = *event;
-        let operation = &history.operations()[place];
+        let (HistoryEvent::Called(operation) | HistoryEvent::Returned(operation)) = *event;
+        let operation = &history.operations()[operation];
         let client = operation.id.client;
         let process = *processes.entry(client).or_insert_with(|| {
             number += 1;

@@ -27,7 +27,7 @@ impl BloomFilter {
         let words = (hashes.len() as u64 * BITS_A_KEY).div_ceil(64);
         let mut filter = Self { words: (0..words).map(|_| 0).collect() };
         for hash in hashes {
-            for (word, bit) in places(*hash, words) {
+            for (word, bit) in bits_of(*hash, words) {
                 if let Some(word) = filter.words.get_mut(word) {
                     *word |= bit;
                 }
@@ -38,12 +38,12 @@ impl BloomFilter {
 
     pub(super) fn may_hold(&self, key: &Key) -> bool {
         let words = self.words.len() as u64;
-        places(Self::hash(key), words).all(|(word, bit)| self.words.get(word).is_none_or(|word| word & bit != 0))
+        bits_of(Self::hash(key), words).all(|(word, bit)| self.words.get(word).is_none_or(|word| word & bit != 0))
     }
 }
 
 /// Returns the bits of a key. Each probe combines the two halves of one hash (Kirsch and Mitzenmacher, 2006).
-fn places(hash: u64, words: u64) -> impl Iterator<Item = (usize, u64)> {
+fn bits_of(hash: u64, words: u64) -> impl Iterator<Item = (usize, u64)> {
     let (first, second) = (hash & 0xffff_ffff, hash >> 32 | 1);
     (0..PROBES).map(move |probe| {
         let bit = first.wrapping_add(probe.wrapping_mul(second)) % (words * 64).max(1);

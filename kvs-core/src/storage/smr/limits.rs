@@ -160,7 +160,7 @@ impl Index {
     pub(super) fn insert(&mut self, key: &Key, entry: &ValueEntry, eviction: Eviction) {
         self.room = self.room.saturating_add(room(key, &entry.value));
         self.due.extend(entry.due.map(|due| (due, key.clone())));
-        self.order.extend(entry.place(eviction).map(|place| (place, key.clone())));
+        self.order.extend(entry.rank(eviction).map(|rank| (rank, key.clone())));
     }
 
     pub(super) fn remove(&mut self, key: &Key, entry: &ValueEntry, eviction: Eviction) {
@@ -168,8 +168,8 @@ impl Index {
         if let Some(due) = entry.due {
             self.due.remove(&(due, key.clone()));
         }
-        if let Some(place) = entry.place(eviction) {
-            self.order.remove(&(place, key.clone()));
+        if let Some(rank) = entry.rank(eviction) {
+            self.order.remove(&(rank, key.clone()));
         }
     }
 
@@ -191,7 +191,7 @@ impl Index {
 
 impl ValueEntry {
     /// Returns the slot by which the entry is ordered for eviction.
-    fn place(&self, eviction: Eviction) -> Option<u64> {
+    fn rank(&self, eviction: Eviction) -> Option<u64> {
         match eviction {
             Eviction::None => None,
             Eviction::OldestWrite => Some(self.written),

@@ -53,7 +53,7 @@ impl StoreProtocol for PaxosConfig {
     fn build(&self, store: &Architecture, servers: &Arc<[NodeId]>) -> Vec<Node> {
         let config = Arc::new(self.clone());
         let cluster = Arc::new(Cluster::new(self, servers));
-        let node = |(me, place): (&NodeId, u32)| match self.part(NodeId(place)) {
+        let node = |(me, in_group): (&NodeId, u32)| match self.part(NodeId(in_group)) {
             Some((PaxosRole::Proposer, index)) => {
                 Node::Proposer(Proposer::new(config.clone(), cluster.clone(), index + 1))
             }

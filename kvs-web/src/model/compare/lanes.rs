@@ -141,7 +141,7 @@ impl Comparison {
             }
             let trace = lane.player.trace();
             let before = trace.partition_point(|entry| entry.time < now);
-            before.checked_sub(1).map(|place| trace[place].time)
+            before.checked_sub(1).map(|index| trace[index].time)
         });
         let next = if is_forward { next.min().unwrap_or(self.horizon) } else { next.max().unwrap_or(Time::ZERO) };
         self.seek(next);

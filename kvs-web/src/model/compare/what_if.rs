@@ -63,10 +63,10 @@ pub enum ChangedMessage {
 
 impl ChangedMessage {
     /// Returns the message of a trace entry, with its receiver. None if the entry isn't about a message on a link.
-    pub fn about(entry: &TraceEntry, place: usize) -> Option<(Self, NodeId)> {
+    pub fn about(entry: &TraceEntry, index: usize) -> Option<(Self, NodeId)> {
         match &entry.what {
             What::Sent { to, message, .. } | What::Delivered { to, message, .. } if is_on_a_link(message) => {
-                Some((Self::Then(place), *to))
+                Some((Self::Then(index), *to))
             }
             _ => None,
         }
@@ -76,9 +76,9 @@ impl ChangedMessage {
     /// sent.
     pub fn about_past(player: &Player, gone: Sequence) -> Option<(Self, NodeId)> {
         let mut story = player.trace().iter().enumerate().rev();
-        story.find_map(|(place, entry)| match entry.what {
+        story.find_map(|(index, entry)| match entry.what {
             What::Sent { id, .. } | What::Delivered { id, .. } if id == gone => {
-                Self::about(entry, player.first_entry() + place)
+                Self::about(entry, player.first_entry() + index)
             }
             _ => None,
         })
@@ -88,9 +88,9 @@ impl ChangedMessage {
     fn find(self, player: &Player) -> Option<(Then, Sequence)> {
         match self {
             Self::Now(id) => Some((player.present(), id)),
-            Self::Then(place) => match player.entry(place)?.what {
-                What::Sent { id, .. } => Some((player.around(place, true)?, id)),
-                What::Delivered { id, .. } => Some((player.around(place, false)?, id)),
+            Self::Then(index) => match player.entry(index)?.what {
+                What::Sent { id, .. } => Some((player.around(index, true)?, id)),
+                What::Delivered { id, .. } => Some((player.around(index, false)?, id)),
                 _ => None,
             },
         }
@@ -143,8 +143,8 @@ impl WhatIf {
         tail.extend(later.into_iter().filter(|(_, input)| !is_about_one(input)));
         if fate == AlternateFate::Late {
             let then = Moment { time: now.time + LATE, events: 0 };
-            let place = tail.partition_point(|(at, _)| *at <= then);
-            tail.insert(place, (then, Input::Message { id, fate: Fate::Release }));
+            let index = tail.partition_point(|(at, _)| *at <= then);
+            tail.insert(index, (then, Input::Message { id, fate: Fate::Release }));
         }
         let mut alternative = actual.clone();
         alternative.swap_tail(inputs_done, tail);

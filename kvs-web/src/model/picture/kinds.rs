@@ -185,11 +185,11 @@ const _: () = {
 
 const fn is_same(one: &str, other: &str) -> bool {
     let (one, other) = (one.as_bytes(), other.as_bytes());
-    let mut place = 0;
-    while place < one.len() && place < other.len() && one[place] == other[place] {
-        place += 1;
+    let mut index = 0;
+    while index < one.len() && index < other.len() && one[index] == other[index] {
+        index += 1;
     }
-    place == one.len() && place == other.len()
+    index == one.len() && index == other.len()
 }
 
 /// Returns the look of a kind of message.
@@ -211,9 +211,9 @@ mod tests {
 
     #[test]
     fn no_two_kinds_look_the_same_without_colour() {
-        for (place, one) in LOOKS.iter().enumerate() {
+        for (index, one) in LOOKS.iter().enumerate() {
             let is_alike = |other: &&Look| other.letter == one.letter && other.shape == one.shape;
-            assert_eq!(LOOKS[place + 1..].iter().find(is_alike), None);
+            assert_eq!(LOOKS[index + 1..].iter().find(is_alike), None);
         }
     }
 }

@@ -146,15 +146,15 @@ impl Keyframes {
     /// Keeps the present as a keyframe if it is far enough from the others.
     pub(super) fn note(&mut self, present: &Present) {
         let step = present.progress();
-        let place = self.kept.partition_point(|keyframe| keyframe.progress() <= step);
-        let before = self.kept[place.saturating_sub(1)].progress();
+        let index = self.kept.partition_point(|keyframe| keyframe.progress() <= step);
+        let before = self.kept[index.saturating_sub(1)].progress();
         // A keyframe copies all pending events. That must not cost more than replaying the steps between two keyframes.
         let apart = EVERY.max(step / LONG * EVERY).max(present.replay.sim().world().waiting() as u64);
         let is_near = |other: &Present| other.progress().saturating_sub(step) < apart;
-        if step < before + apart || self.kept.get(place).is_some_and(is_near) {
+        if step < before + apart || self.kept.get(index).is_some_and(is_near) {
             return;
         }
-        self.kept.insert(place, present.clone());
+        self.kept.insert(index, present.clone());
         if self.kept.len() > self.most {
             self.drop_one(step);
         }
@@ -169,8 +169,8 @@ impl Keyframes {
             let gap = self.kept[at + 1].progress() - self.kept[at - 1].progress();
             (gap << 20) / (present.abs_diff(step) + 4 * EVERY).min(last / 48 + EVERY)
         };
-        if let Some(place) = (1..self.kept.len().saturating_sub(1)).min_by_key(loss) {
-            self.kept.remove(place);
+        if let Some(index) = (1..self.kept.len().saturating_sub(1)).min_by_key(loss) {
+            self.kept.remove(index);
         }
     }
 

@@ -138,9 +138,9 @@ struct OtherRun {
     undone: Vec<Branch>,
 }
 
-/// An alternative end of the recording: `tail` replaces all inputs from index `place` on.
+/// An alternative end of the recording: `tail` replaces all inputs from `index` on.
 struct Branch {
-    place: usize,
+    index: usize,
     tail: Vec<(Moment, Input)>,
 }
 
@@ -357,8 +357,8 @@ impl Player {
     pub fn before_last_crash(&self, node: NodeId) -> Option<(Time, World<Node>)> {
         let done = &self.recording().inputs()[..self.inputs_done()];
         let is_crash = |input: &Input| matches!(input, Input::Crash(crashed) if *crashed == node);
-        let place = done.iter().rposition(|(_, input)| is_crash(input))?;
-        let world = self.timeline.before_input(place)?;
+        let index = done.iter().rposition(|(_, input)| is_crash(input))?;
+        let world = self.timeline.before_input(index)?;
         Some((world.now(), world))
     }
 
@@ -602,17 +602,17 @@ impl Player {
     }
 
     fn input(&mut self, input: Input) -> Result<Changes, CommandError> {
-        let place = self.timeline.inputs_done();
-        let tail = self.recording().inputs()[place..].to_vec();
+        let index = self.timeline.inputs_done();
+        let tail = self.recording().inputs()[index..].to_vec();
         if self.world().follows() {
             // The recorded processes can't react to this, but simulated nodes can.
             self.sim().clone().apply(&input, &mut ())?;
             self.timeline.act(Input::Real(Real::End))?;
         }
         self.timeline.act(input)?;
-        self.add_branch(place, tail);
+        self.add_branch(index, tail);
         self.broken = None;
-        self.passed.retain(|(_, inputs)| *inputs <= place);
+        self.passed.retain(|(_, inputs)| *inputs <= index);
         let has_broken = self.pause_at_violation();
         Ok(Changes { playback: has_broken, broken: has_broken, ..Changes::BRANCH })
     }
@@ -620,17 +620,17 @@ impl Player {
     /// Replaces the recording by one that may also differ before the present.
     fn change_recording(&mut self, recording: Recording, time: Time) -> Changes {
         let both = self.recording().inputs().iter().zip(recording.inputs());
-        let place = both.take_while(|(mine, other)| mine == other).count();
-        let tail = self.recording().inputs()[place..].to_vec();
+        let index = both.take_while(|(mine, other)| mine == other).count();
+        let tail = self.recording().inputs()[index..].to_vec();
         self.timeline.rewrite(recording);
         self.go(Goal::Time(time));
-        self.add_branch(place, tail);
+        self.add_branch(index, tail);
         Changes::BRANCH
     }
 
     /// Makes a change of the recording undoable.
-    fn add_branch(&mut self, place: usize, tail: Vec<(Moment, Input)>) {
-        self.done.push(Branch { place, tail });
+    fn add_branch(&mut self, index: usize, tail: Vec<(Moment, Input)>) {
+        self.done.push(Branch { index, tail });
         self.undone.clear();
         self.replaced_by.clear();
     }
@@ -642,10 +642,10 @@ impl Player {
 
     fn swap_recording(&mut self, is_undo: bool) -> Changes {
         let (from, to) = if is_undo { (&mut self.done, &mut self.undone) } else { (&mut self.undone, &mut self.done) };
-        let Some(Branch { place, tail }) = from.pop() else { return Changes::default() };
+        let Some(Branch { index, tail }) = from.pop() else { return Changes::default() };
         let mut recording = self.timeline.recording().clone();
-        let tail = recording.swap_tail(place, tail);
-        to.push(Branch { place, tail });
+        let tail = recording.swap_tail(index, tail);
+        to.push(Branch { index, tail });
         self.timeline.rewrite(recording);
         self.continue_seek();
         Changes::BRANCH

@@ -130,12 +130,12 @@ impl Timeline {
     }
 
     /// Returns the world right before a past input. None if it is more than [`LOOK_MAX`] steps after the nearest keyframe.
-    pub(super) fn before_input(&self, place: usize) -> Option<World<Node>> {
-        let (at, _) = self.recording.inputs().get(place)?;
-        let is_before = |keyframe: &Present| keyframe.replay.inputs_done() <= place && keyframe.moment() <= *at;
+    pub(super) fn before_input(&self, index: usize) -> Option<World<Node>> {
+        let (at, _) = self.recording.inputs().get(index)?;
+        let is_before = |keyframe: &Present| keyframe.replay.inputs_done() <= index && keyframe.moment() <= *at;
         let mut replay = self.keyframes.last_of(is_before).replay.clone();
         let most = replay.progress() + LOOK_MAX;
-        while replay.inputs_done() < place || replay.next_input(&self.recording).is_none() {
+        while replay.inputs_done() < index || replay.next_input(&self.recording).is_none() {
             if replay.progress() >= most || !replay.step(&self.recording, &mut ()) {
                 return None;
             }

@@ -126,34 +126,34 @@ fn judged(history: &ForeignHistory, holds: Option<bool>, what: String, proof: &[
 
 /// Selects the operations around the counterexample, or the first ones if there is none.
 fn bars(history: &ForeignHistory, proof: &[u32]) -> Vec<HistoryBar> {
-    let mut places: Vec<(usize, Option<usize>)> = vec![(0, None); history.operations().len()];
-    for (place, event) in history.events().iter().enumerate() {
-        let operation = &mut places[event.operation as usize];
-        if event.is_call { operation.0 = place } else { operation.1 = Some(place) }
+    let mut intervals: Vec<(usize, Option<usize>)> = vec![(0, None); history.operations().len()];
+    for (index, event) in history.events().iter().enumerate() {
+        let operation = &mut intervals[event.operation as usize];
+        if event.is_call { operation.0 = index } else { operation.1 = Some(index) }
     }
     let proves = |number: usize| proof.iter().any(|one| *one as usize == number);
     // The steps of the counterexample's calls and returns.
-    let marks: Vec<usize> = (0..places.len())
+    let marks: Vec<usize> = (0..intervals.len())
         .filter(|number| proves(*number))
-        .flat_map(|number| [Some(places[number].0), places[number].1])
+        .flat_map(|number| [Some(intervals[number].0), intervals[number].1])
         .flatten()
         .collect();
     let is_near = |number: usize| {
-        let (from, to) = places[number];
+        let (from, to) = intervals[number];
         proof.is_empty() || marks.iter().any(|mark| from <= mark + AROUND && to.unwrap_or(from) + AROUND >= *mark)
     };
-    let mut shown: Vec<usize> = (0..places.len()).filter(|number| proves(*number)).collect();
-    let others = (0..places.len()).filter(|number| !proves(*number) && is_near(*number));
+    let mut shown: Vec<usize> = (0..intervals.len()).filter(|number| proves(*number)).collect();
+    let others = (0..intervals.len()).filter(|number| !proves(*number) && is_near(*number));
     shown.extend(others.take(BARS_MAX.saturating_sub(shown.len())));
     shown.sort_unstable();
     // Steps without a drawn call or return are skipped.
     let mut steps: Vec<usize> =
-        shown.iter().flat_map(|number| [Some(places[*number].0), places[*number].1]).flatten().collect();
+        shown.iter().flat_map(|number| [Some(intervals[*number].0), intervals[*number].1]).flatten().collect();
     steps.sort_unstable();
-    let step = |place: usize| u32::try_from(steps.partition_point(|step| *step < place)).unwrap_or(u32::MAX);
+    let step = |index: usize| u32::try_from(steps.partition_point(|step| *step < index)).unwrap_or(u32::MAX);
     let bar = |number: usize| {
         let operation = &history.operations()[number];
-        let (from, to) = places[number];
+        let (from, to) = intervals[number];
         HistoryBar {
             process: history.process(operation).to_string(),
             label: history.describe(operation),

@@ -61,7 +61,7 @@ impl CurvePoint {
 
 /// Executes a job: measures the store of each link. Reports each curve as soon as it is known.
 pub fn load_curves(stores: &[String], report: &mut impl FnMut(Report)) {
-    for (place, link) in (0..).zip(stores) {
+    for (index, link) in (0..).zip(stores) {
         let architecture = match share::decode(link) {
             Ok((recording, _)) => with_service_times(&recording.architecture),
             Err(error) => return report(Report::Refused(error.to_string())),
@@ -72,7 +72,7 @@ pub fn load_curves(stores: &[String], report: &mut impl FnMut(Report)) {
             ));
         };
         let points = PERCENT.map(|percent| measure(&architecture, (rate * percent / 100).max(1)).into());
-        report(Report::Load(LoadCurve { store: place, limit: rate, limited_by: limit, points: points.into() }));
+        report(Report::Load(LoadCurve { store: index, limit: rate, limited_by: limit, points: points.into() }));
     }
 }
 

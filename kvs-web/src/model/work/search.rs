@@ -71,9 +71,9 @@ impl FoundRun {
         let belongs =
             |anomaly: &Anomaly| anomaly.kind == AnomalyKind::LostWrite || anomaly.guarantee.title() == self.name;
         let violations = violations(&recording, at);
-        let place = violations.iter().rposition(belongs);
-        let breaks = place.map_or(at, |place| violations[place].at);
-        let others = &violations[..place.unwrap_or(violations.len())];
+        let index = violations.iter().rposition(belongs);
+        let breaks = index.map_or(at, |index| violations[index].at);
+        let others = &violations[..index.unwrap_or(violations.len())];
         let before = Time::from_us(breaks.as_us().saturating_sub(WATCHED.as_us()));
         Ok((recording, others.last().map_or(before, |other| before.max(other.at))))
     }

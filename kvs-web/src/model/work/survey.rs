@@ -126,7 +126,7 @@ impl FromStr for Measured {
 
 /// Executes a job. Reports each result as soon as it is known.
 pub fn survey(order: Survey, report: &mut impl FnMut(Report)) {
-    let place = |place: Option<usize>| place.and_then(|place| u32::try_from(place).ok()).unwrap_or(u32::MAX);
+    let index = |index: Option<usize>| index.and_then(|index| u32::try_from(index).ok()).unwrap_or(u32::MAX);
     let ms = |span: Span| u32::try_from(span.as_us() / 1_000).unwrap_or(u32::MAX);
     // The scenario without faults comes first, because the store cards need its results.
     for scenario in SURVEYED {
@@ -135,8 +135,8 @@ pub fn survey(order: Survey, report: &mut impl FnMut(Report)) {
             let Some(trial) = worst(&exhibit.architecture(), scenario, seeds) else { continue };
             report(Report::Surveyed(Measured {
                 store: exhibit.name.into(),
-                scenario: place(SURVEYED.iter().position(|known| *known == scenario)),
-                level: place(ConsistencyLevel::ALL.iter().position(|known| *known == trial.level)),
+                scenario: index(SURVEYED.iter().position(|known| *known == scenario)),
+                level: index(ConsistencyLevel::ALL.iter().position(|known| *known == trial.level)),
                 is_sure: trial.is_sure,
                 served: trial.served.iter().map(|share| (ms(share.served), ms(share.of))).collect(),
                 durable: trial.durable,

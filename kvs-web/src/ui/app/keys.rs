@@ -32,10 +32,10 @@ impl App {
             KeyAction::ToHorizon => self.command(ctx, Command::Seek(horizon)),
             KeyAction::Faster => self.command(ctx, Command::SetSpeed(speed.faster())),
             KeyAction::Slower => self.command(ctx, Command::SetSpeed(speed.slower())),
-            KeyAction::Pick(place) => {
-                let is_there = self.store.read(|player| place < player.architecture().servers);
+            KeyAction::Pick(index) => {
+                let is_there = self.store.read(|player| index < player.architecture().servers);
                 if is_there {
-                    self.selection = Selection::Node(NodeId(place));
+                    self.selection = Selection::Node(NodeId(index));
                 }
                 true
             }

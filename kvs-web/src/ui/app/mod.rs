@@ -455,7 +455,7 @@ impl App {
 
     /// Finds an element inside this component. The page may contain several.
     fn find(&self, selector: &str) -> Option<Element> {
-        focus::near(&self.picture.place.cast()?, selector)
+        focus::near(&self.picture.canvas.cast()?, selector)
     }
 
     /// Scrolls to an element if it is out of sight.
@@ -471,7 +471,7 @@ fn is_in_view(element: &Element) -> bool {
     const READABLE_PX: f64 = 40.0;
     let height = web_sys::window().and_then(|window| window.inner_height().ok()?.as_f64()).unwrap_or(f64::MAX);
     let children = element.children();
-    (0..children.length()).filter_map(|place| children.item(place)).any(|child| {
+    (0..children.length()).filter_map(|index| children.item(index)).any(|child| {
         let bounds = child.get_bounding_client_rect();
         bounds.bottom() > READABLE_PX && bounds.top() < height - READABLE_PX
     })

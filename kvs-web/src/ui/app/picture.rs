@@ -16,7 +16,7 @@ use crate::model::Selection;
 use crate::model::command::Command;
 use crate::model::guide::GuidedPlayer;
 use crate::model::picture::layout::Layout;
-use crate::model::picture::scene::{SceneState, message_place, messages_max, scene};
+use crate::model::picture::scene::{SceneState, message_position, messages_max, scene};
 use crate::model::player::Player;
 use crate::model::player::script::Lit;
 use crate::ui::focus::{By, focus_on};
@@ -29,7 +29,7 @@ use crate::ui::panels::transport::clock;
 /// The picture's element, how it is drawn, and where the keyboard is in it.
 pub(super) struct Picture {
     /// The element. The painter owns its contents.
-    pub(super) place: NodeRef,
+    pub(super) canvas: NodeRef,
     painter: Option<Painter>,
     layout: Layout,
     /// The part that the text refers to.
@@ -44,7 +44,7 @@ pub(super) struct Picture {
 impl Picture {
     pub(super) fn new(player: &Player) -> Self {
         Self {
-            place: NodeRef::default(),
+            canvas: NodeRef::default(),
             painter: None,
             layout: Layout::new(player.architecture(), 800.0, 500.0),
             lit: Lit::Nothing,
@@ -75,25 +75,29 @@ impl Picture {
     }
 
     fn paint(&mut self, run: &GuidedPlayer, selection: Selection) -> Result<(), JsValue> {
-        let Some(place) = self.place.cast::<HtmlElement>().filter(|_| !run.player.is_seeking()) else { return Ok(()) };
-        let (width, height) = (f64::from(place.client_width()), f64::from(place.client_height()));
+        let Some(canvas) = self.canvas.cast::<HtmlElement>().filter(|_| !run.player.is_seeking()) else {
+            return Ok(());
+        };
+        let (width, height) = (f64::from(canvas.client_width()), f64::from(canvas.client_height()));
         if !self.layout.suits(run.player.architecture(), width, height) {
             self.layout = Layout::new(run.player.architecture(), width, height);
         }
         let picture = scene(&run.player, &self.layout, self.view(run, selection));
-        self.painter.get_or_insert_with(|| Painter::new(place.into())).paint(picture)
+        self.painter.get_or_insert_with(|| Painter::new(canvas.into())).paint(picture)
     }
 
-    /// Returns the place of the selected part's popover, and how far that part extends above and below its center, in pixels.
-    fn popover_place(&self, run: &GuidedPlayer, selection: Selection) -> Option<((i32, i32), i32)> {
-        let (place, reach) = match selection {
-            Selection::Node(node) => (self.layout.place_of(node), self.layout.server.1 / 2.0 + 8.0),
-            Selection::Message(id) => (message_place(&run.player, &self.layout, self.view(run, selection), id)?, 18.0),
+    /// Returns the position of the selected part's popover, and how far that part extends above and below its center, in pixels.
+    fn popover_position(&self, run: &GuidedPlayer, selection: Selection) -> Option<((i32, i32), i32)> {
+        let (position, reach) = match selection {
+            Selection::Node(node) => (self.layout.position_of(node), self.layout.server.1 / 2.0 + 8.0),
+            Selection::Message(id) => {
+                (message_position(&run.player, &self.layout, self.view(run, selection), id)?, 18.0)
+            }
             Selection::Link(..) | Selection::Nothing => return None,
         };
         #[expect(clippy::cast_possible_truncation, reason = "some pixels")]
         let reach = reach as i32;
-        Some((popover::percentages(place, self.layout.width, self.layout.height), reach))
+        Some((popover::percentages(position, self.layout.width, self.layout.height), reach))
     }
 }
 
@@ -128,14 +132,14 @@ impl App {
         html! {
             <>
             <div class={classes!("stage", self.store.guided(GuidedPlayer::is_asking).then_some("asking"))} data-testid="stage">
-                <div class="canvas" ref={self.picture.place.clone()} {onclick} {onpointerdown} {onkeydown} {onfocusin}></div>
+                <div class="canvas" ref={self.picture.canvas.clone()} {onclick} {onpointerdown} {onkeydown} {onfocusin}></div>
                 if let Some(time) = self.store.read(Player::destination) {
                     <p class="travelling" role="status">{ format!("Going to {}…", clock(time)) }</p>
                 }
                 if !is_reading && self.store.read(Player::is_idle) {
                     <p class="idle" data-testid="idle">{ "No message in flight: time runs faster" }</p>
                 }
-                if let Some((at, reach)) = self.store.guided(|run| self.picture.popover_place(run, self.selection)) {
+                if let Some((at, reach)) = self.store.guided(|run| self.picture.popover_position(run, self.selection)) {
                     <popover::Popover store={self.store.clone()} send={send.clone()} selected={self.selection} on_close={close} {at} {reach} {on_what_if} />
                 }
             </div>

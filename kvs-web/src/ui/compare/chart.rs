@@ -62,12 +62,12 @@ fn filled(measure: Measure, value: u64, scale: u64) -> f64 {
 /// Returns a series as an SVG path. Each interval is one unit wide. Intervals without a value are gaps.
 pub fn outline(measure: Measure, points: &[Option<Sample>], scale: u64) -> String {
     let mut path = String::new();
-    for (place, point) in points.iter().enumerate() {
+    for (index, point) in points.iter().enumerate() {
         let Some(point) = point else { continue };
         // Keeps small values visible.
         let height =
             (filled(measure, point.value, scale) * (HEIGHT - 4.0)).max(if point.value > 0 { 3.0 } else { 0.0 });
-        path.push_str(&format!("M{place} {HEIGHT}V{:.1}H{}V{HEIGHT}Z", HEIGHT - height, place + 1));
+        path.push_str(&format!("M{index} {HEIGHT}V{:.1}H{}V{HEIGHT}Z", HEIGHT - height, index + 1));
     }
     path
 }
@@ -114,12 +114,12 @@ impl Chart<'_> {
         html! {
             <section class={classes!("chart", name(measure))} aria-label={title(measure)} data-chart={name(measure)}>
                 <h3>{ title(measure) }<small>{ greatest }</small></h3>
-                { for lanes.iter().enumerate().map(|(place, lane)| self.strip(measure, scale, place, lane)) }
+                { for lanes.iter().enumerate().map(|(index, lane)| self.strip(measure, scale, index, lane)) }
             </section>
         }
     }
 
-    fn strip(&self, measure: Measure, scale: u64, place: usize, lane: &Lane) -> Html {
+    fn strip(&self, measure: Measure, scale: u64, index: usize, lane: &Lane) -> Html {
         let Some(figures) = lane.figures() else {
             return html! { <div class="lane-strip"><span class="of">{ lane.name().to_owned() }</span><span class="hint">{ "…" }</span></div> };
         };
@@ -136,7 +136,7 @@ impl Chart<'_> {
         };
         let go = {
             let targets: Vec<Time> =
-                (0..length).map(|stretch| target(self.comparison, place, measure, stretch)).collect();
+                (0..length).map(|stretch| target(self.comparison, index, measure, stretch)).collect();
             let on_seek = self.on_seek.clone();
             move |stretch: usize| on_seek.emit(targets.get(stretch).copied().unwrap_or_default())
         };
@@ -171,7 +171,7 @@ impl Chart<'_> {
                 <span class="of" title={lane.title().to_owned()}>{ lane.name().to_owned() }</span>
                 <div class="series" role="slider" tabindex="0" aria-label={format!("{}: {}", title(measure), lane.title())} aria-valuemin="0"
                     aria-valuemax={(length - 1).to_string()} aria-valuenow={shown.to_string()} aria-valuetext={format!("{when}: {says}")}
-                    title="Click to go there" data-strip={place.to_string()} {onclick} {onmousemove} {onmouseleave} {onblur} {onkeydown}>
+                    title="Click to go there" data-strip={index.to_string()} {onclick} {onmousemove} {onmouseleave} {onblur} {onkeydown}>
                     <svg viewBox={format!("0 0 {length} {HEIGHT}")} preserveAspectRatio="none" aria-hidden="true">
                         <path d={outline(measure, points, scale)} />
                         if let Some(parting) = self.parting { { line("parting", across(parting)) } }

@@ -91,8 +91,8 @@ impl Component for ComparisonPage {
                 let Some(exhibit) = catalog::exhibit(&name) else { return false };
                 link.stores.push(exhibit.architecture());
             }
-            Msg::Remove(place) if place < link.stores.len() => {
-                link.stores.remove(place);
+            Msg::Remove(index) if index < link.stores.len() => {
+                link.stores.remove(index);
             }
             Msg::Remove(_) => return false,
             Msg::Moved => {

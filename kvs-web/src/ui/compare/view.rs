@@ -179,9 +179,9 @@ impl Component for Compare {
                 on_point: ctx.link().callback(Msg::Point),
                 on_seek: ctx.link().callback(Msg::Seek),
             };
-            let lanes = comparison.lanes().iter().zip(&self.pictures).enumerate().map(|(place, (lane, picture))| {
-                let on_open = props.may_open.then(|| ctx.link().callback(move |_: MouseEvent| Msg::Open(place)));
-                let on_remove = props.on_remove.as_ref().map(|on_remove| on_remove.reform(move |_: MouseEvent| place));
+            let lanes = comparison.lanes().iter().zip(&self.pictures).enumerate().map(|(index, (lane, picture))| {
+                let on_open = props.may_open.then(|| ctx.link().callback(move |_: MouseEvent| Msg::Open(index)));
+                let on_remove = props.on_remove.as_ref().map(|on_remove| on_remove.reform(move |_: MouseEvent| index));
                 card(lane, picture, comparison.now(), LaneActions { on_open, on_remove })
             });
             html! {

@@ -52,7 +52,7 @@ fn entries() -> Vec<Findable> {
 
 /// Whether a word of the text begins like this. Both are in lower case.
 fn has(text: &str, beginning: &str) -> bool {
-    text.match_indices(beginning).any(|(place, _)| !text[..place].ends_with(char::is_alphanumeric))
+    text.match_indices(beginning).any(|(index, _)| !text[..index].ends_with(char::is_alphanumeric))
 }
 
 /// Returns the entries with all words of the query: first those with the words in the title, then those with them in the description.
@@ -61,7 +61,7 @@ fn find<'a>(entries: &'a [Findable], query: &str) -> Vec<&'a Findable> {
     let rank = |entry: &Findable| {
         let fields = [entry.title.to_lowercase(), entry.about.to_lowercase(), entry.text.to_lowercase()];
         let last_field = |word| fields.iter().position(|field| has(field, word));
-        query.split_whitespace().map(last_field).try_fold(0, |most, place| Some(most.max(place?)))
+        query.split_whitespace().map(last_field).try_fold(0, |most, index| Some(most.max(index?)))
     };
     let mut found: Vec<_> = entries.iter().filter_map(|entry| Some((rank(entry)?, entry))).collect();
     found.sort_by_key(|(rank, _)| *rank);

@@ -113,9 +113,9 @@ fn use_worker(store: &SharedPlayer, explained: Option<Rc<Explained>>, on_step: &
 #[hook]
 fn use_view_of(explained: Option<&Explained>, scrolls: bool) -> NodeRef {
     let card = use_node_ref();
-    let place = card.clone();
+    let card_ref = card.clone();
     use_effect_with(explained.map(|explained| explained.anomaly.clone()), move |anomaly| {
-        let part = |selector: &str| place.cast::<Element>()?.query_selector(selector).ok()?;
+        let part = |selector: &str| card_ref.cast::<Element>()?.query_selector(selector).ok()?;
         if anomaly.is_some() && scrolls {
             let is_above = part(".headline").is_some_and(|line| line.get_bounding_client_rect().top() < 0.0);
             let block = if is_above { ScrollLogicalPosition::End } else { ScrollLogicalPosition::Nearest };

@@ -47,9 +47,9 @@ pub fn Caption(props: &CaptionProps) -> Html {
     } else {
         (body(lesson, &props.on_step), turn(lesson, props.is_playing, step))
     };
-    let may_explore = !lesson.is_away() && lesson.place() > 0 && *lesson.shows() != Shows::End;
+    let may_explore = !lesson.is_away() && lesson.stop_index() > 0 && *lesson.shows() != Shows::End;
     html! {
-        <section class="panel caption" aria-label="Lesson" data-testid="caption" data-place={lesson.place().to_string()}>
+        <section class="panel caption" aria-label="Lesson" data-testid="caption" data-place={lesson.stop_index().to_string()}>
             <header>
                 if let Some(title) = &lesson.title { <h2>{ title }</h2> }
                 if may_explore {
@@ -78,7 +78,7 @@ fn body(lesson: &Lesson, on_step: &Callback<LessonStep>) -> Html {
 
 /// Returns the buttons that move between stops. The first stop has only one.
 fn turn(lesson: &Lesson, is_playing: bool, step: impl Fn(LessonStep) -> Callback<MouseEvent>) -> Html {
-    let (place, last) = (lesson.place(), lesson.count() - 1);
+    let (index, last) = (lesson.stop_index(), lesson.count() - 1);
     let next = match lesson.shows() {
         _ if is_playing => "Skip ▶▶",
         _ if lesson.leads_to_fix() => "Turn the fix on ▶",
@@ -90,7 +90,7 @@ fn turn(lesson: &Lesson, is_playing: bool, step: impl Fn(LessonStep) -> Callback
     // While a question is open, its answers are the main buttons.
     let class = (lesson.open_question().is_none()).then_some("primary");
     html! { <>
-        if place < last {
+        if index < last {
             <button {class} data-testid="lesson-next" onclick={step(LessonStep::Next)}>{ next }</button>
         } else if let Some(next) = lesson.file.and_then(lessons::after) {
             <a class="button primary" data-testid="next-lesson" title={next.title.clone()} href={format!("#lesson/{}", next.file)}>{ "Next lesson ▶" }</a>
@@ -98,22 +98,22 @@ fn turn(lesson: &Lesson, is_playing: bool, step: impl Fn(LessonStep) -> Callback
             // Keeps its place, so that a hasty click doesn't hit Back.
             <button data-testid="lesson-next" disabled={true}>{ "Next ▶" }</button>
         }
-        if place > 0 { <>
+        if index > 0 { <>
             <button data-testid="lesson-back" onclick={step(LessonStep::Back)}>{ "◀ Back" }</button>
             if lesson.again_from().is_some() {
                 <button class="again" data-testid="lesson-again" title={again} aria-label={again} disabled={is_playing} onclick={step(LessonStep::Again)}>{ "↻" }</button>
             }
-            <span class="hint">{ format!("{} of {}", place + 1, last + 1) }</span>
+            <span class="hint">{ format!("{} of {}", index + 1, last + 1) }</span>
         </> }
     </> }
 }
 
 fn question(asked: AskedQuestion<'_>, on_step: &Callback<LessonStep>) -> Html {
-    let answer = |(place, answer): (usize, &QuizAnswer)| {
-        let is_chosen = asked.chosen == Some(place);
+    let answer = |(index, answer): (usize, &QuizAnswer)| {
+        let is_chosen = asked.chosen == Some(index);
         let onclick = on_step.reform(move |click: MouseEvent| {
             focus_near(&click, "[data-testid=lesson-next]");
-            LessonStep::Answer(place)
+            LessonStep::Answer(index)
         });
         html! {
             <button class={classes!(is_chosen.then_some("chosen"))} disabled={asked.chosen.is_some()} aria-pressed={is_chosen.to_string()}
@@ -129,7 +129,7 @@ fn question(asked: AskedQuestion<'_>, on_step: &Callback<LessonStep>) -> Html {
 /// The chosen answer and the right one, each with its reason.
 fn explanation(asked: AskedQuestion<'_>) -> Html {
     let AskedQuestion { text, answers, chosen } = asked;
-    let chosen = chosen.and_then(|place| answers.get(place));
+    let chosen = chosen.and_then(|index| answers.get(index));
     let wrong = chosen.filter(|answer| !answer.is_right);
     let right = answers.iter().find(|answer| answer.is_right);
     let line = |(class, sign, answer): (&'static str, &'static str, &QuizAnswer)| {
@@ -211,7 +211,7 @@ fn guarantee(LessonVerdict { guarantee, holds, holds_with_fix }: LessonVerdict) 
 
 /// Renders a text. Terms between `**` are bold.
 pub fn with_terms(text: &str) -> Html {
-    let part = |(place, part): (usize, &str)| match place % 2 {
+    let part = |(index, part): (usize, &str)| match index % 2 {
         0 => html! { part },
         _ => html! { <b class="term">{ part }</b> },
     };

@@ -9,7 +9,7 @@ use crate::ui::program::ProgramChallenge;
 #[derive(Properties, PartialEq)]
 pub struct ChallengesProps {
     pub challenges: Rc<Vec<ProgramChallenge>>,
-    /// The challenge that the user works on, by its place in the list.
+    /// The challenge that the user works on, by its index in the list.
     pub present: Option<usize>,
     /// The challenge that the user has solved last since the page was loaded.
     pub passed: Option<usize>,
@@ -22,19 +22,19 @@ pub fn Challenges(props: &ChallengesProps) -> Html {
     let onchange = {
         let (challenges, send) = (props.challenges.clone(), props.send.clone());
         Callback::from(move |event: Event| match value_of(&event).parse() {
-            Ok(place) => begin(&challenges, Some(place), &send),
+            Ok(index) => begin(&challenges, Some(index), &send),
             Err(_) => {
                 let task = ProgramChallenge::saved_task();
                 task.into_iter().for_each(|task| send.emit(Command::Compose(Box::new(task.begin()))));
             }
         })
     };
-    let present = props.present.and_then(|place| props.challenges.get(place));
-    let option = |(place, challenge): (usize, &ProgramChallenge)| {
+    let present = props.present.and_then(|index| props.challenges.get(index));
+    let option = |(index, challenge): (usize, &ProgramChallenge)| {
         let solved = if challenge.is_solved() { " ✓" } else { "" };
         html! {
-            <option value={place.to_string()} selected={props.present == Some(place)}>
-                { format!("{}. {}{solved}", place + 1, challenge.title) }
+            <option value={index.to_string()} selected={props.present == Some(index)}>
+                { format!("{}. {}{solved}", index + 1, challenge.title) }
             </option>
         }
     };
@@ -57,8 +57,8 @@ pub fn Challenges(props: &ChallengesProps) -> Html {
 }
 
 /// Starts a challenge, with the program that the user last wrote for it.
-pub fn begin(challenges: &[ProgramChallenge], place: Option<usize>, send: &Callback<Command>) {
-    if let Some(challenge) = place.and_then(|place| challenges.get(place)) {
+pub fn begin(challenges: &[ProgramChallenge], index: Option<usize>, send: &Callback<Command>) {
+    if let Some(challenge) = index.and_then(|index| challenges.get(index)) {
         send.emit(Command::Compose(Box::new(challenge.begin())));
     }
 }

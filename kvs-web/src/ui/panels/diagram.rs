@@ -79,8 +79,8 @@ pub fn DiagramPanel(props: &DiagramPanelProps) -> Html {
     let scrub = {
         let (send, area) = (props.send.clone(), area.clone());
         move |x: i32| {
-            if let Some(place) = place_in(&area, x) {
-                send.emit(Command::Seek(window.time_at(place)));
+            if let Some(fraction) = fraction_of(&area, x) {
+                send.emit(Command::Seek(window.time_at(fraction)));
             }
         }
     };
@@ -133,9 +133,9 @@ pub fn DiagramPanel(props: &DiagramPanelProps) -> Html {
     let onwheel = {
         let (zoom, area) = (zoom.clone(), area.clone());
         Callback::from(move |event: WheelEvent| {
-            let place = place_in(&area, event.client_x()).unwrap_or(0.5);
+            let fraction = fraction_of(&area, event.client_x()).unwrap_or(0.5);
             #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "of 1,000")]
-            let at = (place * 1_000.0) as u64;
+            let at = (fraction * 1_000.0) as u64;
             let changed = if event.ctrl_key() || event.meta_key() {
                 if event.delta_y() < 0.0 { window.zoomed(4, 5, at) } else { window.zoomed(5, 4, at) }
             } else if event.delta_x() != 0.0 || event.shift_key() {
@@ -186,14 +186,14 @@ pub fn DiagramPanel(props: &DiagramPanelProps) -> Html {
                 </ul>
                 <svg ref={area} data-testid="diagram" role="group" aria-label={summary(&diagram)} style={format!("height: {height}px")}
                     {onpointerdown} {onpointermove} onpointercancel={onpointerup.clone()} {onpointerup} {onclick} {onwheel}>
-                    { for diagram.rows.iter().enumerate().map(|(place, row)| line(place, row)) }
+                    { for diagram.rows.iter().enumerate().map(|(index, row)| line(index, row)) }
                     { for window.ticks().into_iter().map(|time| tick(window, time, height)) }
                     { for diagram.cuts.iter().map(|each| cut(window, each, &diagram.rows)) }
                     { for diagram.idle.iter().map(|each| idle(window, each)) }
                     { for diagram.brackets.iter().map(|each| bracket(window, each, now)) }
                     { for diagram.crowds.iter().map(|each| crowd(window, each)) }
-                    { for diagram.bars.iter().enumerate().map(|(place, each)| {
-                        let next = diagram.bars[place + 1..].iter().find(|next| next.row == each.row).map(|next| next.from);
+                    { for diagram.bars.iter().enumerate().map(|(index, each)| {
+                        let next = diagram.bars[index + 1..].iter().find(|next| next.row == each.row).map(|next| next.from);
                         bar(window, each, next, letter, pointed, now)
                     }) }
                     { for diagram.arrows.iter().map(|each| arrow(window, each)) }
@@ -208,7 +208,7 @@ pub fn DiagramPanel(props: &DiagramPanelProps) -> Html {
 }
 
 /// Returns the pointer's horizontal position in the diagram, from 0 (left) to 1 (right).
-fn place_in(area: &NodeRef, x: i32) -> Option<f64> {
+fn fraction_of(area: &NodeRef, x: i32) -> Option<f64> {
     let bounds = area.cast::<Element>()?.get_bounding_client_rect();
     (bounds.width() > 0.0).then(|| (f64::from(x) - bounds.left()) / bounds.width())
 }
@@ -251,8 +251,8 @@ fn middle_of(row: usize) -> usize {
     row * ROW + ROW / 2
 }
 
-fn line(place: usize, row: &NodeRow) -> Html {
-    let y = middle_of(place).to_string();
+fn line(index: usize, row: &NodeRow) -> Html {
+    let y = middle_of(index).to_string();
     html! { <line class={classes!("row", row.is_client.then_some("client"))} x1="0" x2="100%" y1={y.clone()} y2={y} /> }
 }
 

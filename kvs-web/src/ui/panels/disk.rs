@@ -136,8 +136,8 @@ fn file(file: &File) -> Html {
 
 fn part(part: &FilePart) -> Html {
     use disk_view::Location;
-    let (sign, words) = part.place.words();
-    let class = match part.place {
+    let (sign, words) = part.location.words();
+    let class = match part.location {
         Location::Synced => "synced",
         Location::Unsynced => "unsynced",
         Location::Old => "old",
@@ -204,9 +204,9 @@ fn power_section(player: &Player, node: NodeId, send: &Callback<Command>) -> Htm
 /// Returns the run up to and including the last crash of a node. The crash's aftermath depends on nothing else.
 fn until_last_crash(player: &Player, node: NodeId) -> Option<Recording> {
     let done = &player.recording().inputs()[..player.inputs_done()];
-    let place = done.iter().rposition(|(_, input)| *input == Input::Crash(node))?;
+    let index = done.iter().rposition(|(_, input)| *input == Input::Crash(node))?;
     let mut recording = player.recording().clone();
-    recording.swap_tail(place + 1, Vec::new());
+    recording.swap_tail(index + 1, Vec::new());
     Some(recording)
 }
 

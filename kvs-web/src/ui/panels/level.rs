@@ -22,23 +22,24 @@ pub struct ChallengeBannerProps {
 /// Shows the challenge that the user plays: the guarantee to break, the faults used so far, and the result. Saves the best result.
 #[component]
 pub fn ChallengeBanner(props: &ChallengeBannerProps) -> Html {
-    let place = use_node_ref();
+    let section = use_node_ref();
     let result = props.store.guided(|run| run.guide.challenge().and_then(|each| Some((each.text.file, each.mark()?))));
     {
-        let place = place.clone();
+        let section = section.clone();
         use_effect_with(result, move |result| {
             let Some((file, mark)) = *result else { return };
             remember(file, recall(file).map_or(mark, |before| mark.or_better(before)));
-            let question = place.cast::<Element>().and_then(|place| place.query_selector("[data-testid=won]").ok()?);
+            let question =
+                section.cast::<Element>().and_then(|section| section.query_selector("[data-testid=won]").ok()?);
             question.iter().for_each(|question| scroll_to(question, ScrollLogicalPosition::Nearest));
         });
     }
     let on_step = props.on_step.reform(guide::GuideStep::Level);
-    let banner = |run: &GuidedPlayer| Some(banner(run.guide.challenge()?, &run.player, &on_step, place));
+    let banner = |run: &GuidedPlayer| Some(banner(run.guide.challenge()?, &run.player, &on_step, section));
     props.store.guided(banner).unwrap_or_default()
 }
 
-fn banner(challenge: &Challenge, player: &Player, on_step: &Callback<ChallengeStep>, place: NodeRef) -> Html {
+fn banner(challenge: &Challenge, player: &Player, on_step: &Callback<ChallengeStep>, section: NodeRef) -> Html {
     let level = &challenge.level;
     let step = |step: ChallengeStep| on_step.reform(move |_: MouseEvent| step);
     let file = challenge.text.file;
@@ -61,7 +62,7 @@ fn banner(challenge: &Challenge, player: &Player, on_step: &Callback<ChallengeSt
     };
     let faults = &challenge.attempt().faults;
     html! {
-        <section ref={place} class="panel level" aria-labelledby="level-title" data-testid="level">
+        <section ref={section} class="panel level" aria-labelledby="level-title" data-testid="level">
             <header>
                 <h2 id="level-title">{ &challenge.text.title }</h2>
                 <a class="quiet" href="#levels">{ "All challenges" }</a>

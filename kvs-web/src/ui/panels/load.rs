@@ -61,7 +61,7 @@ fn seconds(player: &Player) -> Html {
     let longest = seconds.iter().filter_map(|second| second.percentile(99)).max().unwrap_or(Span::ZERO);
     let line = |class: &'static str, values: Vec<Option<f64>>| {
         let step = WIDTH / SECONDS as f64;
-        let at = |(place, value): (usize, Option<f64>)| Some(((place as f64 + 0.5) * step, HEIGHT * (1.0 - value?)));
+        let at = |(index, value): (usize, Option<f64>)| Some(((index as f64 + 0.5) * step, HEIGHT * (1.0 - value?)));
         html! { <polyline {class} points={points(values.into_iter().enumerate().filter_map(at))} /> }
     };
     let count = |count: u32| Some(f64::from(count) / f64::from(most.max(1)));
@@ -98,8 +98,8 @@ fn chart(title: &str, scale: &str, lines: Html) -> Html {
     }
 }
 
-fn points(places: impl Iterator<Item = (f64, f64)>) -> String {
-    places.map(|(x, y)| format!("{x:.1},{y:.1} ")).collect()
+fn points(positions: impl Iterator<Item = (f64, f64)>) -> String {
+    positions.map(|(x, y)| format!("{x:.1},{y:.1} ")).collect()
 }
 
 #[derive(Properties, PartialEq)]
@@ -170,12 +170,12 @@ fn curve_chart(curves: &[LoadCurve]) -> Html {
     let x = |point: &CurvePoint| f64::from(point.rate) / f64::from(most) * (WIDTH - 20.0);
     let height = |ms: f64| HEIGHT * (1.0 - (ms.max(SHORTEST) / SHORTEST).log10() / (LONGEST / SHORTEST).log10());
     let curve = |curve: &LoadCurve| {
-        let place = |point: &CurvePoint, pick: fn((u32, u32)) -> u32| {
+        let position = |point: &CurvePoint, pick: fn((u32, u32)) -> u32| {
             Some((x(point), height(f64::from(pick(point.latency_ms?)))))
         };
-        let line = |pick: fn((u32, u32)) -> u32| points(curve.points.iter().filter_map(|point| place(point, pick)));
+        let line = |pick: fn((u32, u32)) -> u32| points(curve.points.iter().filter_map(|point| position(point, pick)));
         let dots = curve.points.iter().filter_map(|point| {
-            let (x, y) = place(point, |(median, _)| median)?;
+            let (x, y) = position(point, |(median, _)| median)?;
             let (median, slow) = point.latency_ms?;
             let says = format!(
                 "{}/s: {} answered, half within {median} ms, 99 % within {slow} ms",

@@ -122,16 +122,16 @@ pub fn Log(props: &LogProps) -> Html {
                         <li class="hint">{ "Nothing yet. Put a value, then press Play." }</li>
                     }
                     { for lines.into_iter().map(|line| {
-                        let (time, place) = (line.time, line.place);
+                        let (time, index) = (line.time, line.index);
                         let go = props.send.reform(move |_: MouseEvent| Command::Seek(time));
-                        let message = player.entry(place).and_then(|entry| ChangedMessage::about(entry, place));
-                        let is_open = *opened == Some(place);
+                        let message = player.entry(index).and_then(|entry| ChangedMessage::about(entry, index));
+                        let is_open = *opened == Some(index);
                         let open = {
                             let (opened, follows) = (opened.clone(), follows.clone());
                             Callback::from(move |_: MouseEvent| {
                                 // Stops following new lines, so that the opened line stays in place.
                                 *follows.borrow_mut() &= is_open;
-                                opened.set(Some(place).filter(|_| !is_open));
+                                opened.set(Some(index).filter(|_| !is_open));
                             })
                         };
                         html! {

@@ -31,7 +31,7 @@ const TRAFFIC: Traffic = Traffic { every: Span::from_ms(250), keys: 3, reads_per
 /// Sends requests to the store as one of the clients.
 #[component]
 pub fn Operations(props: &OperationsProps) -> Html {
-    let client_place = use_state(|| 0_u32);
+    let client_index = use_state(|| 0_u32);
     let target = use_state(|| None::<NodeId>);
     let key = use_state(|| String::from("x"));
     let value = use_state(|| String::from("1"));
@@ -53,8 +53,8 @@ pub fn Operations(props: &OperationsProps) -> Html {
     props.store.read(|player| {
         let architecture = player.architecture();
         let names = player.names();
-        let place = (*client_place).min(architecture.clients - 1);
-        let client = NodeId(architecture.servers + place);
+        let index = (*client_index).min(architecture.clients - 1);
+        let client = NodeId(architecture.servers + index);
         let to = target.filter(|to| architecture.is_server(*to));
         let keeps = |server: &NodeId| player.world().node(*server).as_server().is_some();
         let keepers: Vec<NodeId> = architecture.server_ids().filter(keeps).collect();
@@ -82,8 +82,8 @@ pub fn Operations(props: &OperationsProps) -> Html {
         let delete = parsed_key.as_ref().ok().map(|key| KVSOperation::Delete(key.clone()));
         let several = several_keys(&keys);
         let pick_client = {
-            let client_place = client_place.clone();
-            Callback::from(move |event: Event| client_place.set(value_of(&event).parse().unwrap_or(0)))
+            let client_index = client_index.clone();
+            Callback::from(move |event: Event| client_index.set(value_of(&event).parse().unwrap_or(0)))
         };
         let pick_target = {
             let target = target.clone();
@@ -96,13 +96,13 @@ pub fn Operations(props: &OperationsProps) -> Html {
                     <label>{ "Client" }
                         <select data-testid="client" onchange={pick_client}>
                             { for (0_u32..).zip(architecture.client_ids()).map(|(n, id)| html! {
-                                <option value={n.to_string()} selected={n == place}>{ names.name(id) }</option>
+                                <option value={n.to_string()} selected={n == index}>{ names.name(id) }</option>
                             }) }
                         </select>
                     </label>
                     <label>{ "asks" }
                         <select data-testid="target" onchange={pick_target}>
-                            <option value="" selected={to.is_none()}>{ default_target(player, place) }</option>
+                            <option value="" selected={to.is_none()}>{ default_target(player, index) }</option>
                             { for architecture.server_ids().map(|id| html! {
                                 <option value={id.0.to_string()} selected={to == Some(id)}>{ names.name(id) }</option>
                             }) }
@@ -283,7 +283,7 @@ fn several_keys(text: &str) -> Option<KVSOperation> {
     (1..=KVSOperation::KEYS_MAX).contains(&keys.len()).then(|| KVSOperation::MGet(keys.into_iter().collect()))
 }
 
-fn default_target(player: &Player, place: u32) -> String {
+fn default_target(player: &Player, index: u32) -> String {
     use kvs_core::routing::RoutingOptions;
     let architecture = player.architecture();
     if architecture.sharding.is_some() {
@@ -295,7 +295,7 @@ fn default_target(player: &Player, place: u32) -> String {
     }
     match architecture.routing {
         RoutingOptions::Sticky => {
-            let own = asked.get(place as usize % asked.len().max(1)).copied().unwrap_or(NodeId(0));
+            let own = asked.get(index as usize % asked.len().max(1)).copied().unwrap_or(NodeId(0));
             player.names().name(own).to_string() + " (default)"
         }
         RoutingOptions::RoundRobin => "the next one in turn".into(),

@@ -35,7 +35,7 @@ pub struct PopoverProps {
 pub fn Popover(props: &PopoverProps) -> Html {
     let on_close = props.on_close.clone();
     let (x, y) = props.at;
-    let place = use_place(x, y, props.reach);
+    let popover = use_position(x, y, props.reach);
     let body = props.store.read(|player| match props.selected {
         Selection::Node(node) if player.architecture().is_server(node) => Some(server(player, node, &props.send)),
         Selection::Message(id) => message(player, id, &props.send, props.on_what_if.as_ref()),
@@ -44,7 +44,7 @@ pub fn Popover(props: &PopoverProps) -> Html {
     let Some((title, actions)) = body else { return html! {} };
     let class = classes!("popover", if y > 50 { "above" } else { "below" });
     html! {
-        <div {class} ref={place} role="group" aria-label={title.clone()} data-testid="popover">
+        <div {class} ref={popover} role="group" aria-label={title.clone()} data-testid="popover">
             <div class="heading"><b>{ title }</b><button class="quiet" aria-label="Close" onclick={move |_| on_close.emit(())}>{ "✕" }</button></div>
             { actions }
         </div>
@@ -53,9 +53,9 @@ pub fn Popover(props: &PopoverProps) -> Html {
 
 /// Positions an element through custom properties, because a strict content security policy forbids style attributes.
 #[hook]
-fn use_place(x: i32, y: i32, reach: i32) -> NodeRef {
-    let place = use_node_ref();
-    let element = place.clone();
+fn use_position(x: i32, y: i32, reach: i32) -> NodeRef {
+    let popover = use_node_ref();
+    let element = popover.clone();
     use_effect(move || {
         if let Some(element) = element.cast::<HtmlElement>() {
             for (name, value) in [("--x", format!("{x}%")), ("--y", format!("{y}%")), ("--reach", format!("{reach}px"))]
@@ -65,7 +65,7 @@ fn use_place(x: i32, y: i32, reach: i32) -> NodeRef {
             }
         }
     });
-    place
+    popover
 }
 
 fn button(send: &Callback<Command>, id: &'static str, label: &'static str, input: Option<Input>) -> Html {
@@ -212,8 +212,8 @@ pub fn what_if_buttons(
 }
 
 /// Converts a point in the picture to whole percentages, kept away from the edges.
-pub fn percentages(place: Point, width: f64, height: f64) -> (i32, i32) {
+pub fn percentages(position: Point, width: f64, height: f64) -> (i32, i32) {
     #[expect(clippy::cast_possible_truncation, reason = "clamped to a percentage")]
     let percent = |part: f64, whole: f64| (part / whole.max(1.0) * 100.0).clamp(2.0, 98.0) as i32;
-    (percent(place.x, width), percent(place.y, height))
+    (percent(position.x, width), percent(position.y, height))
 }

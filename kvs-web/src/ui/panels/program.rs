@@ -33,14 +33,14 @@ struct OpenEditor {
     _on_change: Closure<OnChange>,
 }
 
-/// A program, and the place of its challenge.
+/// A program, and the index of its challenge.
 type ShownProgram = (Rc<str>, Option<usize>);
 
 /// The task that a cluster belongs to, and which other versions of its program there are.
 #[derive(Clone, PartialEq)]
 struct ProgramVersions {
     task: Option<ProgramChallenge>,
-    /// The place of the challenge. None for the user's own task.
+    /// The index of the challenge. None for the user's own task.
     present: Option<usize>,
     /// Whether the user has written another program for this task.
     has_other: bool,
@@ -54,7 +54,7 @@ impl ProgramVersions {
         let task = ProgramChallenge::of(challenges, now);
         let shown = now.program.as_ref().map_or("", Program::as_str);
         let has_other = task.as_ref().is_some_and(|task| task.has_other(shown));
-        let has_changed = present.is_some_and(|place| challenges[place].start() != now);
+        let has_changed = present.is_some_and(|index| challenges[index].start() != now);
         Self { task, present, has_other, has_changed }
     }
 }
@@ -64,7 +64,7 @@ impl ProgramVersions {
 struct Edits {
     /// The program that the editor sent to the run last. The user may have typed more since.
     sent: Option<ShownProgram>,
-    /// The newest program, if the run doesn't have it yet, and the place of its challenge.
+    /// The newest program, if the run doesn't have it yet, and the index of its challenge.
     pending: Option<(Program, Option<usize>)>,
     /// Sends the newest program.
     timer: Option<Timeout>,
@@ -72,8 +72,8 @@ struct Edits {
 
 /// Sends the newest program to the run, unless the run has it.
 fn send_pending(edits: &RefCell<Edits>, send: &Callback<Command>) -> Option<Program> {
-    let (program, place) = edits.borrow_mut().pending.take()?;
-    edits.borrow_mut().sent = Some((program.as_str().into(), place));
+    let (program, index) = edits.borrow_mut().pending.take()?;
+    edits.borrow_mut().sent = Some((program.as_str().into(), index));
     send.emit(Command::Program(program.clone()));
     Some(program)
 }
@@ -87,7 +87,7 @@ impl Drop for OpenEditor {
 /// The editor for the program of the user's own store. Each edit repeats the run with the new program.
 #[component]
 pub fn ProgramPanel(props: &ProgramPanelProps) -> Html {
-    let place = use_node_ref();
+    let container = use_node_ref();
     let open = use_mut_ref(|| None::<OpenEditor>);
     let is_too_long = use_state(|| false);
     let challenges = use_memo((), |()| ProgramChallenge::all());
@@ -100,7 +100,7 @@ pub fn ProgramPanel(props: &ProgramPanelProps) -> Html {
     let passed = use_state(|| None::<usize>);
     let edits = use_mut_ref(Edits::default);
     {
-        let (place, open, edits, text) = (place.clone(), open.clone(), edits.clone(), text.clone());
+        let (container, open, edits, text) = (container.clone(), open.clone(), edits.clone(), text.clone());
         let (send, store, is_too_long) = (props.send.clone(), props.store.clone(), is_too_long.clone());
         let (challenges, edits, left) = (challenges.clone(), edits.clone(), edits.clone());
         use_effect_with((), move |()| {
@@ -119,7 +119,7 @@ pub fn ProgramPanel(props: &ProgramPanelProps) -> Html {
                 let mut edits = edits.borrow_mut();
                 (edits.pending, edits.timer) = (program.map(|program| (program, present)), Some(timer));
             });
-            if let Some(element) = place.cast::<Element>() {
+            if let Some(element) = container.cast::<Element>() {
                 let editor = open_editor(&element, &text, &on_change);
                 *open.borrow_mut() = editor.map(|editor| OpenEditor { editor, _on_change: on_change });
             }
@@ -143,23 +143,23 @@ pub fn ProgramPanel(props: &ProgramPanelProps) -> Html {
         let stopped = stopped.clone();
         use_effect_with(stopped, move |stopped| {
             if let Some(OpenEditor { editor, .. }) = &*open.borrow() {
-                let (line, why) = stopped.as_deref().map_or((None, ""), |(_, why)| place_of(why));
+                let (line, why) = stopped.as_deref().map_or((None, ""), |(_, why)| position_of(why));
                 editor.mark(line, why);
             }
         });
     }
-    let on_passed = present.map(|place| {
+    let on_passed = present.map(|index| {
         let (challenges, passed) = (challenges.clone(), passed.clone());
         Callback::from(move |()| {
-            challenges[place].solve();
-            passed.set(Some(place));
+            challenges[index].solve();
+            passed.set(Some(index));
         })
     });
     let newest = {
         let send = props.send.clone();
         Callback::from(move |()| send_pending(&edits, &send))
     };
-    let on_next = present.map(|place| place + 1).filter(|next| *next < challenges.len()).map(|next| {
+    let on_next = present.map(|index| index + 1).filter(|next| *next < challenges.len()).map(|next| {
         let (challenges, send) = (challenges.clone(), props.send.clone());
         Callback::from(move |_: MouseEvent| challenges::begin(&challenges, Some(next), &send))
     });
@@ -175,7 +175,7 @@ pub fn ProgramPanel(props: &ProgramPanelProps) -> Html {
                 { versions(&task, &text, &newest, &props.send) }
             </header>
             <Challenges challenges={challenges.clone()} {present} passed={*passed} send={props.send.clone()} />
-            <div class="editor" ref={place} data-testid="editor"></div>
+            <div class="editor" ref={container} data-testid="editor"></div>
             <p class="trouble" role="status" data-testid="program-trouble">{ says }</p>
             <SearchPanel store={props.store.clone()} send={props.send.clone()} {newest} on_passed={on_passed} on_next={on_next} />
             { protocol(workload) }
@@ -284,7 +284,7 @@ fn stopped(player: &Player) -> Option<Rc<(String, String)>> {
 }
 
 /// Splits `line 3: TypeError: …` into the line and the rest.
-fn place_of(why: &str) -> (Option<u32>, &str) {
+fn position_of(why: &str) -> (Option<u32>, &str) {
     let parts = why.strip_prefix("line ").and_then(|rest| rest.split_once(": "));
     match parts.and_then(|(line, rest)| Some((line.parse().ok()?, rest))) {
         Some((line, rest)) => (Some(line), rest),

@@ -28,7 +28,7 @@ pub fn Shards(props: &ShardsProps) -> Html {
     let shown =
         props.store.read(|player| Keyspace::new(player).map(|keyspace| (keyspace, standing_by(player), joins(player))));
     let Some((keyspace, waiting, joins)) = shown else { return html! {} };
-    let chosen = picked.filter(|place| *place < keyspace.shards.len());
+    let chosen = picked.filter(|index| *index < keyspace.shards.len());
     let fill = props.send.reform(|_: MouseEvent| Command::Input(Input::Fill(FILL)));
     html! {
         <section class="panel shards" aria-labelledby="shards-title" data-testid="shards">
@@ -39,10 +39,10 @@ pub fn Shards(props: &ShardsProps) -> Html {
             <div class="ring-and-legend">
                 { ring(&keyspace, chosen) }
                 <ul class="legend">
-                    { for keyspace.shards.iter().enumerate().map(|(place, share)| {
-                        let toggled = if chosen == Some(place) { None } else { Some(place) };
+                    { for keyspace.shards.iter().enumerate().map(|(index, share)| {
+                        let toggled = if chosen == Some(index) { None } else { Some(index) };
                         let onclick = { let picked = picked.clone(); move |_: MouseEvent| picked.set(toggled) };
-                        row(place, share, chosen, onclick)
+                        row(index, share, chosen, onclick)
                     }) }
                 </ul>
             </div>
@@ -67,12 +67,12 @@ fn joins(player: &crate::model::player::Player) -> Vec<Option<Input>> {
     standing_by(player).values().map(|nodes| player.sim().change_of_members(nodes, true).ok()).collect()
 }
 
-fn row(place: usize, share: &ShardShare, chosen: Option<usize>, onclick: impl Fn(MouseEvent) + 'static) -> Html {
+fn row(index: usize, share: &ShardShare, chosen: Option<usize>, onclick: impl Fn(MouseEvent) + 'static) -> Html {
     let part = share.part.map(|part| format!("{:.0} % of ring", part * 100.0));
     let gained = if share.gained > 0 { format!(" (+{})", share.gained) } else { String::new() };
     html! {
         <li>
-            <button class={classes!("quiet", format!("shard-{}", place % 8))} aria-pressed={(chosen == Some(place)).to_string()} {onclick}>
+            <button class={classes!("quiet", format!("shard-{}", index % 8))} aria-pressed={(chosen == Some(index)).to_string()} {onclick}>
                 <i class="swatch" aria-hidden="true"></i><b>{ share.name.to_string() }</b>
                 <span>{ counted(share.keys) }{ gained }</span>
                 if let Some(part) = part { <small>{ part }</small> }

@@ -59,7 +59,7 @@ fn section(track: &Track, is_beginning: bool) -> Html {
         <section class="track" data-track={track.title}>
             <h3>{ track.title }{ " " }<small>{ format!("{read} of {} done", track.lessons.len()) }</small></h3>
             <ol class="lesson-cards">
-                { for cards.map(|(place, (lesson, mark))| lesson_card(lesson, *mark, next == Some(place))) }
+                { for cards.map(|(index, (lesson, mark))| lesson_card(lesson, *mark, next == Some(index))) }
             </ol>
         </section>
     }

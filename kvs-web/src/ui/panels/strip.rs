@@ -87,9 +87,9 @@ pub fn legend(player: &Player) -> Html {
     for entry in recent {
         if let kvs_core::sim::What::Sent { message, .. } = &entry.what
             && is_on_a_link(message)
-            && let Some(place) = LOOKS.iter().position(|look| *look == look_of(message))
+            && let Some(index) = LOOKS.iter().position(|look| *look == look_of(message))
         {
-            seen[place] = true;
+            seen[index] = true;
         }
     }
     let looks: Vec<Look> = LOOKS.iter().zip(seen).filter(|(_, seen)| *seen).map(|(look, _)| *look).collect();

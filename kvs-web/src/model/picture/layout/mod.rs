@@ -115,7 +115,7 @@ pub struct Layout {
     pub groups: Vec<ShardBox>,
     servers: usize,
     clients: usize,
-    places: Vec<Point>,
+    positions: Vec<Point>,
     /// The servers of each tier, if servers have different roles. Otherwise empty.
     tiers: Vec<Vec<NodeId>>,
 }
@@ -169,9 +169,9 @@ impl Layout {
         };
         let client = if is_narrow { (76.0, 40.0) } else { (124.0, 46.0) };
         let clients = architecture.clients as usize;
-        let (groups, places) = (Vec::new(), Vec::new());
+        let (groups, positions) = (Vec::new(), Vec::new());
         let mut layout =
-            Self { width, height, detail, server, client, groups, servers, clients, places, tiers: Vec::new() };
+            Self { width, height, detail, server, client, groups, servers, clients, positions, tiers: Vec::new() };
         layout.tiers = tiers(architecture);
         if let Some(shards) = shards_in_boxes(architecture) {
             layout.place_groups(architecture, shards);
@@ -193,7 +193,7 @@ impl Layout {
         layout.place_servers();
         for client in 0..clients {
             let seat = layout.seat(client % servers.max(1));
-            layout.places.push(seat);
+            layout.positions.push(seat);
         }
         layout
     }
@@ -216,13 +216,13 @@ impl Layout {
     }
 
     /// The center of a node.
-    pub fn place_of(&self, node: NodeId) -> Point {
-        self.places.get(node.index()).copied().unwrap_or_default()
+    pub fn position_of(&self, node: NodeId) -> Point {
+        self.positions.get(node.index()).copied().unwrap_or_default()
     }
 
     /// The rectangle of a node.
     pub fn area_of(&self, node: NodeId) -> Area {
-        Area::around(self.place_of(node), if node.index() < self.servers { self.server } else { self.client })
+        Area::around(self.position_of(node), if node.index() < self.servers { self.server } else { self.client })
     }
 
     /// Whether there are so many servers that they fill a disc, without room for names.
@@ -265,9 +265,9 @@ impl Layout {
         let height = self.height - self.foot() - self.client.1 - BELOW - MARGIN;
         let (across, down) = ((self.width - MARGIN) / columns as f64, height / rows as f64);
         let cell = (across - MARGIN, down - MARGIN);
-        let middle = |place: usize| Point {
-            x: MARGIN + across * (place % columns) as f64 + cell.0 / 2.0,
-            y: MARGIN + down * (place / columns) as f64 + cell.1 / 2.0,
+        let middle = |index: usize| Point {
+            x: MARGIN + across * (index % columns) as f64 + cell.0 / 2.0,
+            y: MARGIN + down * (index / columns) as f64 + cell.1 / 2.0,
         };
         // The largest useful distance between the outermost servers, in widths and heights of a server, but at least so many pixels.
         let (seats, spread, least) = if self.has_tiers() {
@@ -285,7 +285,7 @@ impl Layout {
             (Detail::Tag, (54.0, 34.0)),
             (Detail::Dot, (14.0, 14.0)),
         ];
-        let place = |server: (f64, f64), seat: &(f64, f64)| {
+        let position = |server: (f64, f64), seat: &(f64, f64)| {
             let room = (
                 (cell.0 - server.0 - 24.0).min((server.0 * spread.0).max(least.0)),
                 (cell.1 - server.1 - LABEL - 24.0).min((server.1 * spread.1).max(least.1)),
@@ -296,7 +296,7 @@ impl Layout {
             let areas: Vec<Area> = seats
                 .iter()
                 .map(|seat| {
-                    let (x, y) = place(server, seat);
+                    let (x, y) = position(server, seat);
                     Area::around(Point { x, y }, server)
                 })
                 .collect();
@@ -309,8 +309,8 @@ impl Layout {
         for (number, name) in names.into_iter().enumerate() {
             let middle = middle(number);
             self.groups.push(ShardBox { name, area: Area::around(middle, cell) });
-            self.places.extend(seats.iter().map(|seat| {
-                let (x, y) = place(server, seat);
+            self.positions.extend(seats.iter().map(|seat| {
+                let (x, y) = position(server, seat);
                 Point { x: middle.x + x, y: middle.y + y }
             }));
         }
@@ -326,25 +326,25 @@ impl Layout {
         let across = (self.width - 2.0 * MARGIN) / self.clients.max(1) as f64;
         self.client.0 = self.client.0.min(across - 6.0);
         let y = self.height - self.foot() - self.client.1 / 2.0;
-        self.places.extend((0..self.clients).map(|client| Point { x: MARGIN + across * (client as f64 + 0.5), y }));
+        self.positions.extend((0..self.clients).map(|client| Point { x: MARGIN + across * (client as f64 + 0.5), y }));
     }
 
     /// Places the first server at the top and the others clockwise, stretched to fill the picture.
     fn place_servers(&mut self) {
         if self.servers == 1 {
-            self.places.push(self.middle());
+            self.positions.push(self.middle());
             return;
         }
         let (room, middle) = (self.room_for_servers(), self.middle());
         if self.servers > RING_MAX {
             // A sunflower pattern, which has the same density everywhere. The first server is at the edge, near the clients.
             let golden_angle = PI * (3.0 - 5.0_f64.sqrt());
-            let place = |server: usize| {
+            let position = |server: usize| {
                 let out = ((self.servers - server) as f64 / self.servers as f64).sqrt();
                 let angle = server as f64 * golden_angle + if self.is_wide() { PI } else { -FRAC_PI_2 };
                 Point { x: middle.x + room.0 / 2.0 * out * angle.cos(), y: middle.y + room.1 / 2.0 * out * angle.sin() }
             };
-            self.places = (0..self.servers).map(place).collect();
+            self.positions = (0..self.servers).map(position).collect();
             return;
         }
         let on_circle: Vec<Point> = self.angles(room).into_iter().map(|t| Point { x: t.cos(), y: t.sin() }).collect();
@@ -352,13 +352,13 @@ impl Layout {
             let values = on_circle.iter().map(value);
             (values.clone().fold(f64::MAX, f64::min), values.fold(f64::MIN, f64::max))
         };
-        let (xs, ys) = (bounds(|place| place.x), bounds(|place| place.y));
+        let (xs, ys) = (bounds(|position| position.x), bounds(|position| position.y));
         let stretch = |value: f64, (low, high): (f64, f64), room: f64| {
             if high - low < 1e-6 { 0.0 } else { ((value - low) / (high - low) - 0.5) * room }
         };
         let placed =
             |at: Point| Point { x: middle.x + stretch(at.x, xs, room.0), y: middle.y + stretch(at.y, ys, room.1) };
-        self.places = on_circle.into_iter().map(placed).collect();
+        self.positions = on_circle.into_iter().map(placed).collect();
     }
 
     /// The servers' angles on a circle. Cards are at equal angles; smaller servers are at equal distances on the stretched circle.
@@ -420,7 +420,7 @@ impl Layout {
     /// Finds the best position for the next client of a server: about [`leash`](Self::leash) away, and not on top of anything.
     fn seat(&self, server: usize) -> Point {
         const STEP: f64 = 8.0;
-        let home = self.places[server];
+        let home = self.positions[server];
         let half = (self.client.0 / 2.0 + 5.0, self.client.1 / 2.0 + 5.0);
         // Steps are counted from the server, so that a client can be exactly above or beside it.
         let steps = |home: f64, low: f64, high: f64| {
@@ -446,7 +446,7 @@ impl Layout {
 
     /// The penalty of a position for a client. Stops early once it is above `enough`.
     fn trouble_at(&self, at: Point, server: usize, enough: f64) -> f64 {
-        let home = Area::around(self.places[server], self.server);
+        let home = Area::around(self.positions[server], self.server);
         let here = Area::around(at, self.client);
         let off = here.gap(home) - self.leash();
         let aligned = (at.x - home.middle.x).abs().min((at.y - home.middle.y).abs());
@@ -454,23 +454,23 @@ impl Layout {
         if trouble >= enough {
             return trouble;
         }
-        for (place, other) in self.places.iter().enumerate() {
-            let is_server = place < self.servers;
+        for (index, other) in self.positions.iter().enumerate() {
+            let is_server = index < self.servers;
             let area = Area::around(*other, if is_server { self.server } else { self.client });
             if here.overlaps(area.grown(8.0)) {
                 trouble += 100_000.0;
-            } else if place != server && area.grown(4.0).is_crossed_by(at, home.middle) {
+            } else if index != server && area.grown(4.0).is_crossed_by(at, home.middle) {
                 trouble += 600.0;
             }
             // Keep away from other clients, and from servers that have a client of their own.
             if !is_server {
                 trouble += 1_500.0 / at.distance(*other).max(1.0);
-            } else if place != server && place < self.clients {
+            } else if index != server && index < self.clients {
                 trouble += 3_000.0 / (here.gap(area) + 20.0);
             }
         }
         if trouble < enough && self.is_wired() {
-            let servers = &self.places[..self.servers];
+            let servers = &self.positions[..self.servers];
             let wires = servers.iter().enumerate().flat_map(|(n, a)| servers[n + 1..].iter().map(move |b| (*a, *b)));
             let crossed = wires.filter(|(a, b)| here.grown(8.0).is_crossed_by(*a, *b)).count();
             trouble += 900.0 * crossed as f64;
@@ -561,14 +561,14 @@ mod tests {
     fn nodes_do_not_overlap_and_stay_inside_the_picture() {
         every_layout(|architecture, layout| {
             let nodes: Vec<NodeId> = architecture.server_ids().chain(architecture.client_ids()).collect();
-            for (place, &a) in nodes.iter().enumerate() {
+            for (index, &a) in nodes.iter().enumerate() {
                 let Area { middle, half } = layout.area_of(a);
                 let is_inside = middle.x - half.0 >= 0.0
                     && middle.x + half.0 <= layout.width
                     && middle.y - half.1 >= 0.0
                     && middle.y + half.1 <= layout.height;
                 assert!(is_inside, "{a}: {layout:?}");
-                for &b in &nodes[place + 1..] {
+                for &b in &nodes[index + 1..] {
                     assert!(!layout.area_of(a).overlaps(layout.area_of(b)), "{a} on {b}: {layout:?}");
                 }
             }
@@ -588,12 +588,12 @@ mod tests {
                 let area = layout.area_of(client);
                 for a in architecture.server_ids() {
                     for b in architecture.server_ids().filter(|b| *b > a) {
-                        let is_on = area.is_crossed_by(layout.place_of(a), layout.place_of(b));
+                        let is_on = area.is_crossed_by(layout.position_of(a), layout.position_of(b));
                         assert!(!is_on, "{client} on the link {a} {b}: {layout:?}");
                     }
                     let (at, home) = (
-                        layout.place_of(client),
-                        layout.place_of(NodeId((client.0 - architecture.servers) % architecture.servers)),
+                        layout.position_of(client),
+                        layout.position_of(NodeId((client.0 - architecture.servers) % architecture.servers)),
                     );
                     let is_behind =
                         a.index() != n % architecture.servers as usize && layout.area_of(a).is_crossed_by(at, home);

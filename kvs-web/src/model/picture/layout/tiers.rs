@@ -51,8 +51,8 @@ impl Layout {
         let mut seats = vec![(0.0, 0.0); servers];
         for (row, tier) in self.tiers.iter().enumerate() {
             let last = in_box(tier) as f64 - 1.0;
-            for (place, node) in tier.iter().filter(|node| node.index() < servers).enumerate() {
-                seats[node.index()] = ((2.0 * place as f64 - last) / across, 2.0 * row as f64 / down - 1.0);
+            for (index, node) in tier.iter().filter(|node| node.index() < servers).enumerate() {
+                seats[node.index()] = ((2.0 * index as f64 - last) / across, 2.0 * row as f64 / down - 1.0);
             }
         }
         (seats, (across, down))
@@ -84,15 +84,15 @@ impl Layout {
             Detail::Card | Detail::Tag => (MARGIN, down),
         };
         (self.detail, self.server) = (detail, server);
-        self.places = vec![Point::default(); self.servers];
+        self.positions = vec![Point::default(); self.servers];
         for (row, tier) in tiers.iter().enumerate() {
             // Short rows are narrower than long ones, but wide enough to keep their links apart.
             let room = (self.width - 2.0 * MARGIN).min(tier.len() as f64 * (server.0 * 1.75).max(110.0));
             let step = room / tier.len().max(1) as f64;
-            for (place, node) in tier.iter().enumerate() {
-                let x = self.width / 2.0 - room / 2.0 + step * (place as f64 + 0.5);
+            for (index, node) in tier.iter().enumerate() {
+                let x = self.width / 2.0 - room / 2.0 + step * (index as f64 + 0.5);
                 let y = top + down * row as f64 + server.1 / 2.0;
-                if let Some(seat) = self.places.get_mut(node.index()) {
+                if let Some(seat) = self.positions.get_mut(node.index()) {
                     *seat = Point { x, y };
                 }
             }

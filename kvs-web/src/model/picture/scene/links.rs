@@ -114,14 +114,15 @@ impl Artist<'_> {
         let middle = from.towards(to, 0.5);
         // In a ring, many links meet in the center, so their marks are moved away from it.
         let is_crowded = self.layout.is_wired() && middle.distance(self.layout.middle()) < 24.0;
-        let place = if is_crowded && self.player.architecture().servers > 3 { from.towards(to, 0.36) } else { middle };
+        let position =
+            if is_crowded && self.player.architecture().servers > 3 { from.towards(to, 0.36) } else { middle };
         let sign = match angle {
             None => shape("sign", CROSS),
             Some(angle) => shape("sign", BLOCKED).with("transform", format!("rotate({})", number(angle))),
         };
         element("g")
             .with("class", "cross")
-            .with("transform", translate(place))
+            .with("transform", translate(position))
             .child(element("circle").at("r", 12.0))
             .child(sign)
     }

@@ -58,7 +58,7 @@ pub(super) struct Flight<'a> {
     pub(super) id: Sequence,
     pub(super) at: MessageStatus,
     pub(super) envelope: &'a Envelope<Message>,
-    pub(super) place: Point,
+    pub(super) position: Point,
     /// The fraction of the way it has covered.
     part: f64,
     lane: MessagePath,
@@ -104,7 +104,7 @@ impl Artist<'_> {
                 None => part,
                 Some((rank, all)) => standing_at(at, rank, all, length),
             };
-            flights.push(Flight { id, at, envelope, place: lane.start.towards(lane.end, shown_at), part, lane });
+            flights.push(Flight { id, at, envelope, position: lane.start.towards(lane.end, shown_at), part, lane });
         }
         flights
     }
@@ -131,14 +131,14 @@ impl Artist<'_> {
             !is_plain || self.is_picked(flight) || self.is_lit(flight)
         });
         let mut kinds: SortedMap<&str, (String, String)> = SortedMap::new();
-        for Flight { envelope, place, lane, .. } in together {
+        for Flight { envelope, position, lane, .. } in together {
             let look = look_of(&envelope.message);
             let (outlines, tips) = kinds.entry(look.class).or_default();
             // A line of length 0 with round ends is a dot.
             let outline = if is_crowd { "h0" } else { look.shape.path() };
-            outlines.push_str(&format!("M{} {}{outline}", number(place.x), number(place.y)));
+            outlines.push_str(&format!("M{} {}{outline}", number(position.x), number(position.y)));
             if !is_crowd {
-                tips.push_str(&tip(*place, lane.direction));
+                tips.push_str(&tip(*position, lane.direction));
             }
         }
         let kinds = kinds.into_iter().map(|(class, (outlines, tips))| match is_crowd {
@@ -166,7 +166,7 @@ impl Artist<'_> {
     }
 
     fn message(&self, flight: &Flight<'_>) -> Element {
-        let Flight { id, at, envelope, place, part, lane } = flight;
+        let Flight { id, at, envelope, position, part, lane } = flight;
         let look = look_of(&envelope.message);
         let picked = if self.is_picked(flight) { " picked" } else { "" };
         let lit = if self.is_lit(flight) { " lit" } else { "" };
@@ -186,7 +186,7 @@ impl Artist<'_> {
                 "aria-label",
                 format!("{} from {from} to {to}: {}; {words}.", look.kind, summarize(&envelope.message)),
             )
-            .with("transform", translate(*place));
+            .with("transform", translate(*position));
         if self.layout.is_crowd() {
             return message.child(element("circle").with("class", "body").at("r", SPECK));
         }
@@ -207,7 +207,7 @@ impl Artist<'_> {
         }
         let trail = |flight: &Flight<'_>| {
             let class = format!("trail {}", look_of(&flight.envelope.message).class);
-            line(&class, flight.lane.start, flight.place).key(flight.id.0.to_string())
+            line(&class, flight.lane.start, flight.position).key(flight.id.0.to_string())
         };
         flights.iter().filter(|flight| flight.at != MessageStatus::Parked).map(trail).collect()
     }
@@ -217,7 +217,7 @@ impl Artist<'_> {
     /// Labels for as many messages as possible. No label overlaps another label, a node or a message.
     pub(super) fn labels(&self, flights: &[Flight<'_>]) -> Vec<Element> {
         let nodes = self.player.world().node_ids().map(|node| self.layout.area_of(node));
-        let bodies = flights.iter().map(|flight| Area::around(flight.place, (22.0, 22.0)));
+        let bodies = flights.iter().map(|flight| Area::around(flight.position, (22.0, 22.0)));
         let mut taken: Vec<Area> = nodes.chain(bodies).collect();
         let mut labels = Vec::new();
         let is_picked = |flight: &&Flight<'_>| self.is_picked(flight);
@@ -237,7 +237,7 @@ impl Artist<'_> {
     /// Candidate positions for a label, best first: on both sides of the link, ahead, behind, and at the corners.
     fn beside(&self, flight: &Flight<'_>, size: (f64, f64)) -> impl Iterator<Item = Area> {
         let (ux, uy) = flight.lane.direction;
-        let Point { x, y } = flight.place;
+        let Point { x, y } = flight.position;
         let reach = (16.0 + size.0 / 2.0, 15.0 + size.1 / 2.0);
         let times = |reach: f64, part: f64| if part.abs() < 1e-6 { f64::MAX } else { reach / part.abs() };
         let along = [(-uy, ux), (uy, -ux), (ux, uy), (-ux, -uy)].map(move |(dx, dy)| {
@@ -317,10 +317,10 @@ fn standing_at(at: MessageStatus, rank: usize, all: usize, length: f64) -> f64 {
     }
 }
 
-/// The tip of a message at `place` that travels in this direction, as an SVG path.
-fn tip(place: Point, (ux, uy): (f64, f64)) -> String {
+/// The tip of a message at `position` that travels in this direction, as an SVG path.
+fn tip(position: Point, (ux, uy): (f64, f64)) -> String {
     let [a, b, c] =
-        TIP.map(|(x, y)| format!("{} {}", number(place.x + x * ux - y * uy), number(place.y + x * uy + y * ux)));
+        TIP.map(|(x, y)| format!("{} {}", number(position.x + x * ux - y * uy), number(position.y + x * uy + y * ux)));
     format!("M{a}L{b}L{c}Z")
 }
 

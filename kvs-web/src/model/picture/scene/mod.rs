@@ -66,10 +66,10 @@ pub fn scene(player: &Player, layout: &Layout, view: SceneState) -> Element {
 }
 
 /// Returns the position of a message; None if it is not drawn.
-pub fn message_place(player: &Player, layout: &Layout, view: SceneState, id: Sequence) -> Option<Point> {
+pub fn message_position(player: &Player, layout: &Layout, view: SceneState, id: Sequence) -> Option<Point> {
     let artist = Artist::new(player, layout, view);
     let flights = artist.flights();
-    flights.iter().find(|flight| flight.id == id).map(|flight| flight.place)
+    flights.iter().find(|flight| flight.id == id).map(|flight| flight.position)
 }
 
 /// Draws one picture.
@@ -127,13 +127,13 @@ impl<'a> Artist<'a> {
     /// Returns the lane from one node to another. It begins and ends `inset` pixels from the nodes' edges, so that no message is behind a
     /// node. It is `aside` pixels to the right of the center line, so that the two directions don't overlap.
     fn lane(&self, from: NodeId, to: NodeId, aside: f64, inset: f64) -> MessagePath {
-        let (a, b) = (self.layout.place_of(from), self.layout.place_of(to));
+        let (a, b) = (self.layout.position_of(from), self.layout.position_of(to));
         let length = a.distance(b).max(1.0);
         let direction = ((b.x - a.x) / length, (b.y - a.y) / length);
         let (ux, uy) = direction;
-        let on_lane = |place: Point, along: f64| Point {
-            x: place.x - uy * aside + ux * along,
-            y: place.y + ux * aside + uy * along,
+        let on_lane = |position: Point, along: f64| Point {
+            x: position.x - uy * aside + ux * along,
+            y: position.y + ux * aside + uy * along,
         };
         let (leaves, arrives) = (self.layout.rim(from, direction), self.layout.rim(to, direction));
         let inset = inset.min((length - leaves - arrives) / 2.0 - 6.0).max(0.0);
@@ -154,8 +154,8 @@ impl<'a> Artist<'a> {
     }
 }
 
-fn translate(place: Point) -> String {
-    format!("translate({} {})", number(place.x), number(place.y))
+fn translate(position: Point) -> String {
+    format!("translate({} {})", number(position.x), number(position.y))
 }
 
 fn line(class: &str, from: Point, to: Point) -> Element {

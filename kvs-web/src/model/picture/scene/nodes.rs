@@ -107,7 +107,7 @@ impl Artist<'_> {
             .with("role", "button")
             .with("tabindex", if is_stop { "0" } else { "-1" })
             .with("aria-label", format!("{name}, {role}, {}. {label}", state.word()))
-            .with("transform", translate(self.layout.place_of(node)))
+            .with("transform", translate(self.layout.position_of(node)))
             .children(self.halo(node))
             .children(shape)
             .children(disk.map(|(_, mark)| mark))
@@ -348,10 +348,12 @@ impl Artist<'_> {
         };
         let body = rect(&format!("body{fill}"), (size, size), size / 2.0);
         // The name is beside the dot, away from the center.
-        let (place, middle) = (self.layout.place_of(node), self.layout.middle());
-        let away = place.distance(middle).max(1.0);
-        let (x, y) =
-            ((place.x - middle.x) / away * (size / 2.0 + 13.0), (place.y - middle.y) / away * (size / 2.0 + 10.0));
+        let (position, middle) = (self.layout.position_of(node), self.layout.middle());
+        let away = position.distance(middle).max(1.0);
+        let (x, y) = (
+            (position.x - middle.x) / away * (size / 2.0 + 13.0),
+            (position.y - middle.y) / away * (size / 2.0 + 10.0),
+        );
         let class = if self.is_named(node) { "name" } else { "name seldom" };
         let name = text(class, self.name(node)).with("text-anchor", "middle").at("x", x).at("y", y + 4.0);
         vec![element("circle").with("class", "reach").at("r", self.reach(node)), body, name]
@@ -359,16 +361,16 @@ impl Artist<'_> {
 
     /// The radius in which a tap selects a dot: large enough for a finger, but at most half the way to the next dot.
     fn reach(&self, dot: NodeId) -> f64 {
-        let place = self.layout.place_of(dot);
+        let position = self.layout.position_of(dot);
         let neighbours = [dot.0.wrapping_sub(1), dot.0 + 1].map(NodeId).into_iter();
         let neighbours = neighbours.filter(|other| self.player.architecture().is_server(*other));
-        neighbours.map(|other| place.distance(self.layout.place_of(other)) / 2.0).fold(REACH, f64::min)
+        neighbours.map(|other| position.distance(self.layout.position_of(other)) / 2.0).fold(REACH, f64::min)
     }
 
     /// Whether a dot's name is always visible. If the dots are close together, only every fifth name is; if they fill a disc, none is.
     fn is_named(&self, node: NodeId) -> bool {
         let next = NodeId((node.0 + 1) % self.player.architecture().servers.max(1));
-        let is_roomy = self.layout.place_of(NodeId(0)).distance(self.layout.place_of(NodeId(1))) > 28.0;
+        let is_roomy = self.layout.position_of(NodeId(0)).distance(self.layout.position_of(NodeId(1))) > 28.0;
         !self.layout.is_crowd() && (is_roomy || node.0.is_multiple_of(5) && next.0 != 0)
     }
 

@@ -70,13 +70,13 @@ impl Spotlight {
         }
         let is_unsent = matches!(explanation.gap, Some(Gap::Unsent { .. }));
         let last = path.nodes.len().saturating_sub(2);
-        let legs = path.nodes.windows(2).enumerate().flat_map(|(place, ends)| {
+        let legs = path.nodes.windows(2).enumerate().flat_map(|(index, ends)| {
             let (from, to) = (ends[0], ends[1]);
             match path.gap {
-                _ if place == last => evidence.hops(from, to, LegRole::Wrong, |message| evidence.is_response(message)),
+                _ if index == last => evidence.hops(from, to, LegRole::Wrong, |message| evidence.is_response(message)),
                 Some(gap) if gap == (from, to) => [Leg { from, to, tone: LegRole::Missing }].into(),
-                None if is_unsent && place > 0 => [Leg { from, to, tone: LegRole::Missing }].into(),
-                _ if place == 0 => evidence.hops(from, to, LegRole::Fine, |message| evidence.is_request(message)),
+                None if is_unsent && index > 0 => [Leg { from, to, tone: LegRole::Missing }].into(),
+                _ if index == 0 => evidence.hops(from, to, LegRole::Fine, |message| evidence.is_request(message)),
                 _ => evidence.hops(from, to, LegRole::Fine, |message| evidence.carries_write(message)),
             }
         });
@@ -184,16 +184,16 @@ impl Artist<'_> {
     pub(super) fn legs(&self) -> Vec<Element> {
         let legs = self.view.spotlight.iter().flat_map(|spotlight| &spotlight.legs);
         let mut badges = Vec::new();
-        legs.enumerate().map(|(place, leg)| self.leg(place, leg, &mut badges)).collect()
+        legs.enumerate().map(|(index, leg)| self.leg(index, leg, &mut badges)).collect()
     }
 
     /// An arrow whose number doesn't cover those of the arrows before it.
-    fn leg(&self, place: usize, leg: &Leg, badges: &mut Vec<Point>) -> Element {
+    fn leg(&self, index: usize, leg: &Leg, badges: &mut Vec<Point>) -> Element {
         let lane = self.lane(leg.from, leg.to, ASIDE, INSET);
         let is_free = |badge: &Point| badges.iter().all(|other| badge.distance(*other) > 2.0 * BADGE);
-        let mut badge_places = BADGE_PLACES.iter().map(|part| lane.start.towards(lane.end, *part));
-        let badge_place = badge_places.find(is_free).unwrap_or(lane.start);
-        badges.push(badge_place);
+        let mut badge_positions = BADGE_PLACES.iter().map(|part| lane.start.towards(lane.end, *part));
+        let badge_position = badge_positions.find(is_free).unwrap_or(lane.start);
+        badges.push(badge_position);
         let angle = number(lane.direction.1.atan2(lane.direction.0).to_degrees());
         let at = |part: f64| translate(lane.start.towards(lane.end, part));
         let way = line("way", lane.start, lane.end).with("pathLength", "1");
@@ -207,11 +207,11 @@ impl Artist<'_> {
         };
         let badge = element("g")
             .with("class", "badge")
-            .with("transform", translate(badge_place))
+            .with("transform", translate(badge_position))
             .child(element("circle").at("r", BADGE))
-            .child(element("text").with("dy", "4.5").text((place + 1).to_string()));
+            .child(element("text").with("dy", "4.5").text((index + 1).to_string()));
         element("g")
-            .key(place.to_string())
+            .key(index.to_string())
             .with("class", format!("leg {}", leg.tone.word()))
             .child(way)
             .children(end)
