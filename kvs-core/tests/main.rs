@@ -31,7 +31,6 @@ mod paxos;
 mod primary_backup;
 mod rabia;
 mod raft_growth;
-mod rules;
 mod scenario_run;
 mod schedule;
 mod sequential;

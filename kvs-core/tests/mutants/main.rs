@@ -10,6 +10,7 @@ mod raft;
 mod replicated;
 #[path = "../rig/mod.rs"]
 mod rig;
+mod rules;
 mod searches;
 mod sharded;
 mod sharded_causal;

@@ -19,7 +19,7 @@ const RUNS: u64 = 1_000;
 const OFTEN: u64 = 10;
 
 /// Safety options that change costs, and no guarantee.
-const HARMLESS: [&str; 4] = ["misrouted", "ring-mixed", "lease", "journal"];
+const HARMLESS: [&str; 3] = ["misrouted", "ring-mixed", "lease"];
 
 /// A line of the list: a store with a safety option off, and how many runs find that.
 struct Search {
@@ -96,7 +96,31 @@ fn every_safety_option_is_in_the_list() {
         .filter_map(|option| option.split('=').next())
         .collect();
     let safety = options().filter(|option| option.group == "Safety").map(|option| option.name);
+    // Without a journal, a store claims less, so the search has nothing to find.
+    let safety = safety.filter(|name| *name != "journal");
     let missing: BTreeSet<&str> = safety.filter(|name| !listed.contains(name) && !HARMLESS.contains(name)).collect();
     assert!(missing.is_empty(), "add a line to searches.txt for each of {missing:?}");
     assert!(searches.iter().all(|search| EXHIBITS.iter().any(|exhibit| search.store.starts_with(exhibit.name))));
+}
+
+/// The list also has options that the search never finds. Another test must catch these.
+#[test]
+fn every_safety_option_is_caught_by_a_test() {
+    let name = |setting: &str| setting.split('=').next().unwrap_or_default().to_owned();
+    let (_, searches) = list();
+    let found = searches.iter().filter(|search| search.found[1] >= OFTEN);
+    let mut caught: BTreeSet<String> = found.filter_map(|search| search.store.rsplit(' ').next()).map(name).collect();
+    caught.extend(crate::MUTANTS.into_iter().flatten().map(|mutant| mutant.off.0.to_owned()));
+    caught.extend(crate::rules::RULES.into_iter().filter_map(|(_, off)| off).map(name));
+    // A lesson expects what breaks before its fix, and tests play all lessons.
+    for entry in fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../lessons")).expect("a folder") {
+        let path = entry.expect("an entry").path();
+        if path.is_file() {
+            let text = fs::read_to_string(path).expect("a lesson");
+            caught.extend(text.lines().filter_map(|line| line.strip_prefix("fix ")).map(name));
+        }
+    }
+    let safety = options().filter(|option| option.group == "Safety").map(|option| option.name);
+    let missing: BTreeSet<&str> = safety.filter(|name| !caught.contains(*name)).collect();
+    assert_eq!(missing, HARMLESS.into(), "add a mutant or a schedule for each option that changes a guarantee");
 }

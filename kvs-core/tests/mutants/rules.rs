@@ -8,7 +8,7 @@ use kvs_core::explore::first_breach;
 use kvs_core::sim::schedule::Schedule;
 
 /// The names of the schedules, each with the option that switches its rule off, if there is one.
-const RULES: [(&str, Option<&str>); 23] = [
+pub(crate) const RULES: [(&str, Option<&str>); 23] = [
     ("abd_deletion_is_not_undone", None),
     ("abd_write_keeps_its_tag", Some("dedupe=off")),
     ("acknowledgment_of_an_older_view", None),
