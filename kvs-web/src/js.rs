@@ -18,7 +18,7 @@ use kvs_web::model::{sentence, share, texts};
 use kvs_web::ui::app::Embedded;
 use kvs_web::ui::app::Msg;
 use kvs_web::ui::element::Mounted;
-use kvs_web::ui::store::SharedPlayer;
+use kvs_web::ui::shared_player::SharedPlayer;
 use kvs_web::ui::{fetch, program};
 use serde::Serialize;
 use wasm_bindgen::prelude::*;

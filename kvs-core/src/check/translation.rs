@@ -1,4 +1,4 @@
-//! Translates the operations of clients, and the answers that they got, to operations on the model of a [`Store`](super::model::Store).
+//! Translates the operations of clients, and the answers that they got, to operations on the model of a [store](super::model::StoreModel).
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;

@@ -14,5 +14,5 @@ pub mod program;
 pub mod real;
 pub mod root;
 pub mod saved;
-pub mod store;
+pub mod shared_player;
 pub mod worker;

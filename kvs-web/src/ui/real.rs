@@ -9,7 +9,7 @@ use web_sys::CustomEvent;
 use yew::prelude::*;
 
 use crate::model::player::{Changes, Player, script};
-use crate::ui::store::SharedPlayer;
+use crate::ui::shared_player::SharedPlayer;
 
 #[wasm_bindgen]
 extern "C" {

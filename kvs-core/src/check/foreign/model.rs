@@ -69,7 +69,7 @@ impl ModelName {
         matches!(self, Self::Store | Self::Cache | Self::RwRegister)
     }
 
-    /// Whether [`History::judge_transactions`](super::History::judge_transactions) judges its histories.
+    /// Whether [`ForeignHistory::judge_transactions`](super::ForeignHistory::judge_transactions) judges its histories.
     pub fn has_transactions(self) -> bool {
         matches!(self, Self::ListAppend | Self::RwRegister)
     }

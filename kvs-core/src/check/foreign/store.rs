@@ -1,4 +1,4 @@
-//! Translates calls to operations on the model of a [`Store`](crate::check::model::Store).
+//! Translates calls to operations on the [model of a store](crate::check::model::StoreModel).
 
 use alloc::string::String;
 use alloc::sync::Arc;

@@ -23,7 +23,7 @@
 //! |---|---|---|
 //! | every server | `term`, `voted_for`, `log`, `snapshot` | `commit`, `applied`, `leader`, `heard_at`, `role` |
 //! | candidate | – | the servers that voted for it |
-//! | leader | – | `Progress` of each follower, and the reads that wait |
+//! | leader | – | `FollowerProgress` of each follower, and the reads that wait |
 //!
 //! A message leaves only once the disk holds the state that the message reveals. `log` holds the entries after
 //! `snapshot`. `leader` is the current leader, if known, and `heard_at` the time of its last message.

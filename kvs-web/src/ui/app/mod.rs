@@ -41,7 +41,7 @@ use crate::ui::focus::{self, By};
 use crate::ui::frame::{self, FrameLoop, prefers_reduced_motion};
 use crate::ui::panels::anomaly::recall_stops;
 use crate::ui::real;
-use crate::ui::store::SharedPlayer;
+use crate::ui::shared_player::SharedPlayer;
 use address::Elsewhere;
 use listeners::listeners;
 use memory::MemoryMonitor;

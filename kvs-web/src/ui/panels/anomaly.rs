@@ -13,7 +13,7 @@ use crate::model::work::{Explain, Job, Report};
 use crate::ui::compare::twin::TwinDialog;
 use crate::ui::focus::{focus_near, scroll_to};
 use crate::ui::saved::{recall, remember};
-use crate::ui::store::SharedPlayer;
+use crate::ui::shared_player::SharedPlayer;
 use crate::ui::worker::Worker;
 
 /// The user's setting whether runs stop when a guarantee breaks, as the browser stores it.

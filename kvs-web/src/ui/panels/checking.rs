@@ -10,7 +10,7 @@ use yew::prelude::*;
 use crate::model::player::Player;
 use crate::model::share;
 use crate::model::work::{Check, Checked, Job, Report, Verdicts};
-use crate::ui::store::SharedPlayer;
+use crate::ui::shared_player::SharedPlayer;
 use crate::ui::worker::Worker;
 
 /// Minimum pause between two judgements by the worker while the run plays.

@@ -12,7 +12,7 @@ use super::value_of;
 use crate::model::command::Command;
 use crate::model::player::Player;
 use crate::model::sentence;
-use crate::ui::store::SharedPlayer;
+use crate::ui::shared_player::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
 pub struct CommandsProps {

@@ -5,7 +5,7 @@ use yew::prelude::*;
 
 use crate::model::command::Command;
 use crate::model::sentence;
-use crate::ui::store::SharedPlayer;
+use crate::ui::shared_player::SharedPlayer;
 
 /// The options that set the size of a store.
 const SIZES: [&str; 4] = ["shards", "replicas", "f", "clients"];

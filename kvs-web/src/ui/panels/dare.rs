@@ -5,7 +5,7 @@ use yew::prelude::*;
 use crate::model::dare::{DareStage, Move, TASK};
 use crate::model::guide::GuideStep;
 use crate::model::share;
-use crate::ui::store::SharedPlayer;
+use crate::ui::shared_player::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
 pub struct DareTaskProps {

@@ -10,7 +10,7 @@ use crate::model::diagram::{
     ARROWS_MAX, Arrow, ArrowEnd, Bar, Bracket, Crowd, Cut, Diagram, DiagramMode, Idle, NodeRow, Window,
 };
 use crate::model::player::Player;
-use crate::ui::store::SharedPlayer;
+use crate::ui::shared_player::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
 pub struct DiagramPanelProps {

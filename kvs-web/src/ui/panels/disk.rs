@@ -10,7 +10,7 @@ use crate::model::compare::ComparisonLink;
 use crate::model::disk_view::{self, File, FilePart, FileRow, Platter};
 use crate::model::player::Player;
 use crate::model::power_loss::{aftermath, fate_words};
-use crate::ui::store::SharedPlayer;
+use crate::ui::shared_player::SharedPlayer;
 
 #[derive(Clone, Properties, PartialEq)]
 pub struct DisksProps {

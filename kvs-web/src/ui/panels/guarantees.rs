@@ -13,7 +13,7 @@ use crate::model::command::Command;
 use crate::model::player::Player;
 use crate::model::sentence;
 use crate::model::work::{Beginning, Checked, GuaranteeResult, Verdicts};
-use crate::ui::store::SharedPlayer;
+use crate::ui::shared_player::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
 pub struct GuaranteesProps {

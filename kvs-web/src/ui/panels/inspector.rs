@@ -16,7 +16,7 @@ use crate::model::command::Command;
 use crate::model::compare::{AlternateFate, ChangedMessage};
 use crate::model::inspect::{self, FieldChange, Tree};
 use crate::model::player::Player;
-use crate::ui::store::SharedPlayer;
+use crate::ui::shared_player::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
 pub struct InspectorProps {

@@ -11,7 +11,7 @@ use crate::model::player::Player;
 use crate::model::{lessons, sentence};
 use crate::ui::focus::scroll_to;
 use crate::ui::saved::{recall, remember};
-use crate::ui::store::SharedPlayer;
+use crate::ui::shared_player::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
 pub struct ChallengeBannerProps {

@@ -15,7 +15,7 @@ use crate::model::player::Player;
 use crate::model::share;
 use crate::model::work::load::{CurvePoint, LoadCurve, MEANING};
 use crate::model::work::{Job, Report};
-use crate::ui::store::SharedPlayer;
+use crate::ui::shared_player::SharedPlayer;
 use crate::ui::worker::Worker;
 
 /// The size of a chart in SVG units.

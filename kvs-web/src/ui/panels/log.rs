@@ -8,7 +8,7 @@ use super::value_of;
 use crate::model::command::Command;
 use crate::model::compare::{AlternateFate, ChangedMessage};
 use crate::model::transcript::{self, FILTERS, Filter, LineKind};
-use crate::ui::store::SharedPlayer;
+use crate::ui::shared_player::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
 pub struct LogProps {

@@ -6,7 +6,7 @@ use yew::prelude::*;
 
 use super::value_of;
 use crate::model::command::Command;
-use crate::ui::store::SharedPlayer;
+use crate::ui::shared_player::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
 pub struct LossProps {

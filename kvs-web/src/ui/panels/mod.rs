@@ -1,4 +1,4 @@
-//! The panels around the picture, one file per panel. Panels show a [`Store`](crate::ui::store::Store) and send commands.
+//! The panels around the picture, one file per panel. Panels show a [`SharedPlayer`](crate::ui::shared_player::SharedPlayer) and send commands.
 
 #![expect(unreachable_pub, reason = "the struct that Yew makes of a component is as public as its properties must be")]
 

@@ -18,7 +18,7 @@ use crate::model::clerk_thoughts;
 use crate::model::command::Command;
 use crate::model::player::Player;
 use crate::model::sentence;
-use crate::ui::store::SharedPlayer;
+use crate::ui::shared_player::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
 pub struct OperationsProps {

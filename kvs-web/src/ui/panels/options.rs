@@ -4,7 +4,7 @@ use yew::prelude::*;
 use super::composer::Composer;
 use super::{open_list, value_of};
 use crate::model::command::Command;
-use crate::ui::store::SharedPlayer;
+use crate::ui::shared_player::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
 pub struct OptionsProps {

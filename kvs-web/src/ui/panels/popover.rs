@@ -13,7 +13,7 @@ use crate::model::disk_view;
 use crate::model::picture::layout::Point;
 use crate::model::player::Player;
 use crate::model::power_loss::aftermath;
-use crate::ui::store::SharedPlayer;
+use crate::ui::shared_player::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
 pub struct PopoverProps {

@@ -16,7 +16,7 @@ use crate::model::embed::EmbedError;
 use crate::model::player::Player;
 use crate::model::sentence;
 use crate::ui::program::{Editor, OnChange, ProgramChallenge, open_editor};
-use crate::ui::store::SharedPlayer;
+use crate::ui::shared_player::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
 pub struct ProgramPanelProps {

@@ -10,7 +10,7 @@ use crate::model::command::Command;
 use crate::model::sentence;
 use crate::model::share;
 use crate::model::work::{FoundRun, Report, Search};
-use crate::ui::store::SharedPlayer;
+use crate::ui::shared_player::SharedPlayer;
 use crate::ui::worker::Team;
 
 #[derive(Properties, PartialEq)]

@@ -6,7 +6,7 @@ use yew::prelude::*;
 
 use crate::model::command::Command;
 use crate::model::keyspace::{Keyspace, RingKey, ShardShare, Stretch, standing_by};
-use crate::ui::store::SharedPlayer;
+use crate::ui::shared_player::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
 pub struct ShardsProps {

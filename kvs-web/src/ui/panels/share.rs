@@ -9,7 +9,7 @@ use crate::model::guide::GuidedPlayer;
 use crate::model::lesson_draft;
 use crate::model::player::Player;
 use crate::model::share::{lines_to_paste, link};
-use crate::ui::store::SharedPlayer;
+use crate::ui::shared_player::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
 pub struct SharePanelProps {

@@ -11,7 +11,7 @@ use crate::model::Selection;
 use crate::model::picture::kinds::{LOOKS, Look, look_of};
 use crate::model::player::{Player, is_on_a_link};
 use crate::ui::focus::By;
-use crate::ui::store::SharedPlayer;
+use crate::ui::shared_player::SharedPlayer;
 
 /// The most messages in the list.
 const LISTED_MAX: usize = 24;

@@ -7,7 +7,7 @@ use crate::model::command::{Command, Speed};
 use crate::model::player::Player;
 use crate::model::transcript::Announcer;
 use crate::ui::frame;
-use crate::ui::store::SharedPlayer;
+use crate::ui::shared_player::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
 pub struct TransportProps {
