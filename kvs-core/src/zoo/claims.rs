@@ -287,7 +287,7 @@ impl Architecture {
     pub fn promise(&self) -> String {
         let exhibit = catalog::exhibit_of(self.kind);
         let claims = self.own_claims();
-        if claims == exhibit.architecture().own_claims() {
+        if claims == exhibit.architecture().own_claims() && self.has_usual_ordering() {
             return exhibit.promise.into();
         }
         let mut by_faults: Vec<(SortedSet<Fault>, Vec<&str>)> = Vec::new();
@@ -307,6 +307,20 @@ impl Architecture {
             return "With these options, the store guarantees nothing.".into();
         }
         format!("With these options:{sentences}")
+    }
+
+    /// Says what the store is, and suggests a first experiment. With another protocol in its shards, the experiment could end differently.
+    pub fn introduction(&self) -> (String, Option<&'static str>) {
+        let exhibit = catalog::exhibit_of(self.kind);
+        if self.has_usual_ordering() {
+            return (exhibit.summary.into(), Some(exhibit.try_this));
+        }
+        (format!("{} Here, the shards use “{}” instead of Raft.", exhibit.summary, self.protocol_part().label), None)
+    }
+
+    /// Whether servers order requests as the catalog's texts assume.
+    fn has_usual_ordering(&self) -> bool {
+        !self.has_groups() || self.raft().is_some()
     }
 
     /// Whether wall clocks alone decide which of two values is newer.
@@ -363,6 +377,18 @@ mod tests {
             }
         }
         assert_eq!(with_leases, 5, "Raft, its sharded stores, Multi-Paxos and primary-backup have leases");
+    }
+
+    #[test]
+    fn shards_with_another_protocol_are_not_described_as_raft() {
+        let mut store = catalog::exhibit("sharded-raft").expect("a store").architecture();
+        store.set("ordering", "multi-paxos").expect("an option");
+        let (summary, experiment) = store.introduction();
+        assert!(
+            summary.ends_with("the shards use “Multi-Paxos” instead of Raft.") && experiment.is_none(),
+            "{summary}"
+        );
+        assert_eq!(store.promise(), "With these options: Linearizable, Durable, as long as no disk is lost.");
     }
 
     #[test]

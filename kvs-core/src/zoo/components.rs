@@ -6,7 +6,7 @@
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
-use super::catalog::{self, EXHIBITS};
+use super::catalog::EXHIBITS;
 use super::part::{Part, part};
 use super::{Architecture, OptionValue, OrderingOptions, ReplicationOptions, StorageOptions};
 use crate::routing::map::Placement;
@@ -165,7 +165,7 @@ impl Architecture {
     }
 
     /// Returns the choice that names the protocol between the servers.
-    fn protocol_part(&self) -> Part {
+    pub(super) fn protocol_part(&self) -> Part {
         let has_log = self.ordering != OrderingOptions::Arrival;
         self.part(if has_log { StoreComponent::Ordering } else { StoreComponent::Replication })
     }
@@ -215,8 +215,8 @@ impl Architecture {
             "journal" if applies("journal") => ("journal", "on"),
             _ if applies("engine") && matches!(name, "memory" | "flat-file" | "embedded") => ("engine", name),
             _ => {
-                let (title, own) = (catalog::exhibit_of(self.kind).title, self.part(StoreComponent::Engine).label);
-                return Err(format!("This store doesn't support “{}”: {title} always uses “{own}”.", part.label));
+                let own = self.part(StoreComponent::Engine).label;
+                return Err(format!("This store doesn't support “{}”: it uses “{own}”.", part.label));
             }
         };
         self.set(option, value).map_err(|error| error.to_string())
@@ -287,6 +287,7 @@ impl Architecture {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::zoo::catalog;
 
     fn of(name: &str) -> Architecture {
         catalog::exhibit(name).expect("it is in the catalogue").architecture()

@@ -33,6 +33,7 @@ impl App {
         let show = |control: &'static str| ctx.link().callback(move |_: MouseEvent| Msg::Show(control));
         let is_open = |open: Open| self.open == Some(open);
         let exhibit = self.store.read(|player| catalog::exhibit_of(player.architecture().kind));
+        let (summary, experiment) = self.store.read(|player| player.architecture().introduction());
         let (is_free, is_trying) = (!self.is_reading(), self.store.guided(|run| run.guide.is_trying()));
         let (lesson_file, level_file, has_guide) = self.store.guided(|run| {
             let guide = &run.guide;
@@ -82,8 +83,8 @@ impl App {
                 <main>
                     <div class="left">
                         if !has_guide { <div class="about">
-                            <p>{ exhibit.summary }</p>
-                            <p class="try"><b>{ "Try " }</b>{ exhibit.try_this }</p>
+                            <p>{ summary }</p>
+                            if let Some(experiment) = experiment { <p class="try"><b>{ "Try " }</b>{ experiment }</p> }
                         </div> }
                         if is_in_level { <level::ChallengeBanner store={self.store.clone()} on_step={on_step.clone()} /> }
                         { self.stage(ctx, &send, close) }
