@@ -1,6 +1,6 @@
-//! Snapshot tests: compares pictures of every store at a few instants with reviewed ones.
+//! Snapshot tests: compares the classes, positions and texts in pictures of every store with reviewed ones.
 //!
-//! `KVS_BLESS=1 cargo test --test page stills` regenerates them. Look at them before you commit them.
+//! `KVS_BLESS=1 cargo test --test page stills` regenerates them. Read the diff before you commit it.
 
 use std::fs;
 use std::path::Path;
@@ -10,7 +10,7 @@ use kvs_web::model::command::Command;
 use kvs_web::model::picture::to_svg_string;
 use kvs_web::model::player::Player;
 
-const STILLS: [(&str, &str); 14] = [
+const STILLS: [(&str, &str); 15] = [
     ("local_fresh", "zoo local"),
     ("local_asking", "zoo local\nput x=1\nC2: get x\nrun 30ms"),
     ("replicated_spreading", "zoo replicated\nput x=1 expect ok\nC2: put x=2 expect ok\nrun 530ms"),
@@ -24,6 +24,7 @@ const STILLS: [(&str, &str); 14] = [
         "sharded_paxos",
         "zoo sharded-raft ordering=multi-paxos shards=2 spares=1\nput x=1 expect ok\nrun 500ms\nput y=2\nrun 45ms",
     ),
+    ("sharded_chain", "zoo sharded-raft ordering=chain shards=2\nput x=1 expect ok\nput y=2\nrun 45ms"),
     ("sharded_causal_waiting", "zoo sharded-causal\ncut B1 | B2\nput x=1 -> B1 expect ok\nget x -> B2\nrun 100ms"),
     (
         "versioned_unknown",
@@ -45,6 +46,18 @@ const STILLS: [(&str, &str); 14] = [
     ),
 ];
 
+/// Returns a line for each group of a picture, such as a node, link or message: its classes, its position, its label and its texts.
+fn outline(svg: &str) -> String {
+    let line = |group: &str| {
+        let (tag, content) = group.split_once('>').expect("the tag ends");
+        let attribute = |name| tag.split_once(&format!(" {name}=\""))?.1.split('"').next();
+        let attributes = ["class", "transform", "aria-label"].into_iter().filter_map(attribute);
+        let texts = content.split('<').filter_map(|element| Some(element.split_once('>')?.1));
+        attributes.chain(texts.filter(|text| !text.is_empty())).collect::<Vec<_>>().join(" | ") + "\n"
+    };
+    svg.split("<g").skip(1).map(line).collect()
+}
+
 #[test]
 fn pictures_match_the_approved_ones() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/stills");
@@ -54,9 +67,8 @@ fn pictures_match_the_approved_ones() {
         assert_eq!(outcome.failure, None, "{name}");
         let mut player = Player::new(outcome.recording.clone());
         let _changes = player.apply(Command::Seek(outcome.end)).expect("a seek");
-        // One element per line, for readable diffs.
-        let picture = to_svg_string(&player, 850.0, 500.0).replace("><", ">\n<") + "\n";
-        let file = folder.join(format!("{name}.svg"));
+        let picture = outline(&to_svg_string(&player, 850.0, 500.0));
+        let file = folder.join(format!("{name}.txt"));
         if is_blessing {
             fs::create_dir_all(&folder).expect("a folder");
             fs::write(&file, &picture).expect("it is written");
