@@ -49,7 +49,7 @@ pub use requests::Admission;
 options! {
     /// The sharding options of servers.
     pub struct ShardingOptions {
-        /// Hash ring: few keys move when a shard joins or leaves. Hash modulo shards: nearly all keys move.
+        /// Hash ring: few keys move when a shard joins or leaves. Hash modulo shards: half of the keys or more move.
         #[option(CLUSTER.named("router", "Assign keys by"))]
         pub placement: Placement = Placement::Ring(RingOptions::default()),
         /// On: a server refuses keys that it doesn't own yet, or no longer owns. Off: two servers can accept writes for one key.

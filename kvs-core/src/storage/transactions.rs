@@ -17,7 +17,7 @@ options! {
     /// The options of a store with transactions.
     #[derive(Copy)]
     pub struct TransactionOptions {
-        /// Which anomalies the store prevents. Read committed: only reads of uncommitted values. Snapshot isolation: also lost updates. Serializable: all.
+        /// Which anomalies the store prevents. Read committed: dirty reads and writes. Snapshot isolation: also read skew and lost updates. Serializable: also write skew.
         #[option(STORE.named("isolation", "Isolation"))]
         pub isolation: Isolation = Isolation::Snapshot,
         /// How long a client waits for the lock of another transaction before it rolls that one back.

@@ -16,7 +16,7 @@ pub(super) const EXHIBIT: Exhibit = Exhibit {
     name: "primary-backup",
     title: "Primary-backup",
     summary: "The primary puts requests in order and replies when its backups have stored them. A view service replaces servers that crash.",
-    promise: "Linearizable, whatever the network does. After a crash, another server takes over. If every server with the latest data has crashed, the data is lost and the store stops.",
+    promise: "Linearizable, whatever the network does, as long as no disk is lost. After a crash, another server takes over. If every server with the latest data has crashed, the data is lost and the store stops.",
     try_this: "Crash S1: S2 takes over, S3 becomes its backup, and waiting clients get their replies. Then crash S2 and S3 at once: the store stops.",
     picture: "put x=1 expect ok\ntraffic every 300ms\nrun 480ms",
     letter: 'S',
