@@ -51,12 +51,12 @@ pub(crate) const TABLE: &[Rule] = &[
     // The way of the missing write.
     ("the network lost the message with {W} from {S} to {S2}", lost_by_network),
     ("the message with {W} from {S} to {S2} was dropped", dropped_with_write),
-    ("{S2} was down when {S} sent it {W}", was_down),
+    ("{S2} was down and missed the message with {W} from {S}", was_down),
     ("{S2} has never received {W}[ from {S}]", never_received),
     ("{W} was still in flight from {S} to {S2}", in_flight),
     ("{S} was still writing {W} to its disk", at_disk),
     ("{SS} had not sent {W} to {S2} yet", not_sent),
-    ("none of the {N} servers with {W} had sent it to {S2} yet", none_had_sent),
+    ("no server with {W} had sent it to {S2} yet", none_had_sent),
     ("{S2} was cut off from {SS}", cut_off_from),
     ("{SS} crashed before sending {W} to {S2}", crashed_before),
     ("{S} had {W}, but answered from older data", had_it),
@@ -587,7 +587,6 @@ fn none_had_sent(case: &Case<'_>, said: &Said) -> Result<(), String> {
             .any(|write| write.value.as_ref().is_some_and(|it| trace.shows(*node, &write.key, until).contains(it)))
     };
     let holders: Vec<NodeId> = trace.architecture.server_ids().filter(shows).collect();
-    ensure!(holders.len().to_string() == said.text("N"), "{} servers had it", holders.len());
     check_not_sent(case, &holders, said.node("S2", trace), &writes)
 }
 

@@ -38,7 +38,7 @@ const EXAMPLES: &[Example] = &[
         is_false: &[
             ("R2 had not sent x=1 to R3 yet", "R2 never had it"),
             ("x=1 was still in flight from R1 to R3", "no such message was in flight"),
-            ("R3 was down when R1 sent it x=1", "no such message was lost"),
+            ("R3 was down and missed the message with x=1 from R1", "no such message was lost"),
         ],
     },
     Example {

@@ -184,6 +184,40 @@ const CASES: &[(&str, &str, &str)] = &[
 ];
 
 #[test]
+fn headlines_say_only_what_the_trace_shows() {
+    for (schedule, part) in PITFALLS {
+        let run = Schedule::parse(schedule).expect("a valid schedule").run(&mut ());
+        let (found, mut defects) = explain(&run.recording, run.end).expect(schedule);
+        defects.retain(|defect| !defect.starts_with("no cause: "));
+        assert!(found.headline().contains(part) && defects.is_empty(), "{}\n{defects:?}", found.headline());
+    }
+}
+
+/// Schedules that suggest a false statement, each with a part of the true headline.
+const PITFALLS: &[(&str, &str)] = &[
+    // The first x=1 was replaced, not the missing one.
+    (
+        "zoo replicated\nC1: put x=1\nsettle\nC1: put x=2\nsettle\nC1: put x=1 expect ok\nC2: get x -> R3 expect 2",
+        "R1 had not sent x=1 to R3 yet",
+    ),
+    // R2 was still up when R1 sent the write.
+    (
+        "zoo replicated direct-mail=on rumors=off\npause R2\nC1: put x=1 expect ok\ncrash R2\nrun 100ms\nrestart R2\nC2: get x expect none",
+        "R2 was down and missed the message",
+    ),
+    // The disk has the character 1, but not the value.
+    (
+        "zoo local journal=on sync-before-reply=off\nC1: put x=10\nrun 3s\nC1: put x=1\nrun 65ms\ncrash S1\nrestart S1\nC2: get x\nrun 1s",
+        "S1 crashed",
+    ),
+    // A crash alone doesn't say what became of the write.
+    (
+        "zoo replicated direct-mail=on\nhold Mail\nC1: put x=1 expect ok\ncrash R1\nrestart R1\nC1: get x expect none",
+        "R1 crashed and lost x=1",
+    ),
+];
+
+#[test]
 fn every_rule_names_an_option_and_its_values() {
     for rule in RULES {
         let mut named = options().filter(|option| option.name == rule.option);

@@ -112,7 +112,7 @@ impl Explanation {
             _ if self.gap.is_some() => return None,
             _ if is_allowed && is_strict => "isolation",
             _ if self.answers.repeat_timestamps(&involved) => {
-                let server = self.architecture.timestamp_server()?;
+                let server = self.architecture.timestamp_server().filter(|server| self.crashed.contains(server))?;
                 let name = self.name(server);
                 let is_wiped = self.wiped.contains(&server);
                 let fault = if is_wiped { format!("the disk of {name} was wiped") } else { format!("{name} crashed") };
@@ -129,7 +129,7 @@ impl Explanation {
     /// For a lost write: says that only one server had it, if the others could have had it, too.
     fn only_copy(&self) -> Option<String> {
         let is_only = self.had_it.len() == 1 && matches!(self.gap, Some(Gap::Forgotten { .. }));
-        (is_only && self.architecture.gossip().is_some())
+        (is_only && matches!(self.contradiction, Contradiction::Lost { .. }) && self.architecture.gossip().is_some())
             .then(|| format!("no other server had {} yet", self.written(self.missed)))
     }
 
@@ -144,7 +144,7 @@ impl Explanation {
                     Delay::Lost(Loss::Random) => {
                         format!("the network lost the message with {write} from {from} to {to}")
                     }
-                    Delay::Lost(Loss::Down) => format!("{to} was down when {from} sent it {write}"),
+                    Delay::Lost(Loss::Down) => format!("{to} was down and missed the message with {write} from {from}"),
                     Delay::Lost(Loss::Cut) => format!("the link between {link} was cut"),
                     Delay::Lost(Loss::Dropped) => format!("the message with {write} from {from} to {to} was dropped"),
                     Delay::Lost(Loss::Overload) => format!("{to} had too many messages to take {write} from {from}"),
@@ -158,7 +158,7 @@ impl Explanation {
                 let (all, node) = (self.names(holders), self.name(*node));
                 match (why, &**holders) {
                     (_, [_, _, _, _, ..]) => {
-                        format!("none of the {} servers with {write} had sent it to {node} yet", holders.len())
+                        format!("no server with {write} had sent it to {node} yet")
                     }
                     (_, []) => format!("{node} answered before any server had {write}"),
                     (Unsent::NotYet, _) => format!("{all} had not sent {write} to {node} yet"),
@@ -194,7 +194,7 @@ impl Explanation {
         let crashes = match &*crashed {
             [] => None,
             // The other clause says the rest.
-            _ if self.rule().is_some() || self.had_it.len() == 1 && self.architecture.gossip().is_some() => {
+            _ if self.rule().is_some() || self.only_copy().is_some() => {
                 Some(format!("{} crashed", self.names(&crashed)))
             }
             _ => Some(format!("{} crashed and lost {}", self.names(&crashed), self.written(self.missed))),

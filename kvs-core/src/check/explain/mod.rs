@@ -123,7 +123,7 @@ impl Explanation {
         let until = answer.map_or(last_moment, |(_, at)| at);
         // A write can't be followed through a user's program: its messages and variables have no known meaning.
         let followed = write.filter(|_| architecture.program.is_none());
-        let trail = followed.map(|write| Trail::new(recording, write, until));
+        let trail = followed.map(|write| Trail::new(recording, write, operations[missed].called, until));
         let lacking: Vec<NodeId> = match &trail {
             Some(trail) if anomaly.kind == AnomalyKind::Divergence => {
                 architecture.server_ids().filter(|node| trail.lacks(*node)).collect()
@@ -191,7 +191,8 @@ impl Explanation {
 fn lost(recording: &Recording, operations: &[Operation], (read, write): (usize, usize)) -> Option<(usize, Gap)> {
     let (at, _) = contradiction::answered(&operations[read])?;
     let op = operations[write].op();
-    let trail = Trail::new(recording, Write::of(op, op.written()?)?, Moment { time: at, events: u32::MAX });
+    let until = Moment { time: at, events: u32::MAX };
+    let trail = Trail::new(recording, Write::of(op, op.written()?)?, operations[write].called, until);
     let is_lost =
         |gap: &Gap| matches!(gap, Gap::Forgotten { nodes } if nodes.iter().all(|(_, why)| *why == Forgetting::Wiped));
     Some((write, Gap::of_all(&trail).filter(is_lost)?))

@@ -125,8 +125,8 @@ impl Recorder<'_> {
 }
 
 impl Trail {
-    /// Follows a write up to a moment.
-    pub(super) fn new(recording: &Recording, write: Write, until: Moment) -> Self {
+    /// Follows a write that was called at `since`, up to a moment.
+    pub(super) fn new(recording: &Recording, write: Write, since: Time, until: Moment) -> Self {
         let servers = recording.architecture.servers;
         let mut recorder = Recorder { write: &write, servers, carriers: Vec::new(), acted: Vec::new() };
         let mut replay = Replay::new(recording, &mut recorder);
@@ -162,6 +162,13 @@ impl Trail {
             }
         }
         let Recorder { mut carriers, .. } = recorder;
+        // An earlier write can have had the same value.
+        carriers.retain(|carrier| carrier.sent >= since);
+        copies.retain(|copy| match &copy.ended {
+            Some((_, End::Replaced(_))) => copy.began >= since,
+            Some((at, End::Forgotten(_))) => *at >= since,
+            None => true,
+        });
         let world = replay.sim().world().clone();
         for (id, status, _) in world.in_flight() {
             if let Some(carrier) = carriers.iter_mut().find(|carrier| carrier.id == id) {
@@ -226,13 +233,16 @@ fn recovers(architecture: &Architecture, world: &World<Node>, write: &Write, nod
     world.restart(node, &mut ()) && has(&world, node, write)
 }
 
-/// Whether a server's disk has the value of a write in any form, or for a deletion, the key.
+/// Whether a server's disk has the key and the value of a write, in any form.
 fn has_on_disk(world: &World<Node>, node: NodeId, write: &Write) -> bool {
-    let text = write.value.as_ref().map_or(write.key.as_str(), Value::as_str).as_bytes();
     let disk = world.disk(node);
-    disk.files()
-        .filter_map(|file| disk.read(file))
-        .any(|bytes| bytes.windows(text.len().max(1)).any(|part| part == text))
+    let has = |text: &str| {
+        // Binary files have the length before a text, and JSON has quotes. Without them, `10` would contain `1`.
+        let forms = [postcard::to_allocvec(text).ok(), serde_json::to_vec(text).ok()];
+        let mut files = disk.files().filter_map(|file| disk.read(file));
+        files.any(|bytes| forms.iter().flatten().any(|form| bytes.windows(form.len()).any(|part| part == form)))
+    };
+    has(write.key.as_str()) && write.value.as_ref().is_none_or(|value| has(value.as_str()))
 }
 
 /// Whether a server has the write in the store that answers reads: the value, or for a deletion, a tombstone. With transactions, also if it is no
