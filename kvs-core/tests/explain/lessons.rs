@@ -215,6 +215,15 @@ const PITFALLS: &[(&str, &str)] = &[
         "zoo replicated direct-mail=on\nhold Mail\nC1: put x=1 expect ok\ncrash R1\nrestart R1\nC1: get x expect none",
         "R1 crashed and lost x=1",
     ),
+    // The read found another key.
+    (
+        "zoo sharded-replicated\nC1: put y=1\nsettle\nC1: put x=2 expect ok\nC2: mget x y\nrun 1s",
+        "C2 read nothing for x",
+    ),
+    // Replicas of other shards lack nothing.
+    ("zoo sharded-replicated rumors=off anti-entropy=off\nC1: put x=1\nrun 100s", "B2 and B3 lack x=1"),
+    // The server has lost the key, and refuses the second write for that reason.
+    ("zoo versioned\nC1: put x=1 @0 expect ok\nC1: put x=2 @1\ncrash S1\nrestart S1\nrun 1s", "x=1"),
 ];
 
 #[test]

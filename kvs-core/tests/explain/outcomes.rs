@@ -1,7 +1,7 @@
 //! What happened: who wrote, who read, and who was told what. The history of the clients refutes these statements.
 
 use kvs_core::check::AnomalyKind;
-use kvs_core::op::{KVSOperation, KVSResponse, Value};
+use kvs_core::op::{KVSOperation, KVSResponse, Key, Value};
 use kvs_core::process::NodeId;
 use kvs_core::sim::{Fate, Input, Sim};
 use kvs_core::time::Span;
@@ -16,7 +16,7 @@ pub(crate) const SEPARATORS: &[&str] = &[", although ", ", and ", ", ", " and "]
 #[rustfmt::skip]
 pub(crate) const TABLE: &[Rule] = &[
     // A read, and what it found.
-    ("{C} read nothing[ from {S}]", read_nothing),
+    ("{C} read nothing[ for {K}][ from {S}]", read_nothing),
     ("{C} read {K}={V}[ from {S}]", read_value),
     ("{C} read (two|three|four|several) values for {K}[ from {S}], {VV}", read_values),
     // How the missing write was known.
@@ -48,10 +48,11 @@ pub(crate) const TABLE: &[Rule] = &[
     // Replicas that differ.
     ("{SS} (has|have) never received {W}", never_received),
     ("{S} and {N} other replicas have never received {W}", never_received),
+    ("Replicas have different values for {K}", differ),
     ("{SS} (lack|lacks) {W}", lacks),
     ("{S} and {N} other replicas lack {W}", lacks),
     // Several operations that contradict each other.
-    ("{C} got “{A}” for “{O}”", got),
+    ("{C} got (“{A}”|no reply) for “{O}”", got),
     ("no order of these operations explains that", no_order),
 ];
 
@@ -96,7 +97,8 @@ fn check_read(case: &Case<'_>, said: &Said, is_found: impl Fn(&str, &[Value]) ->
 }
 
 fn read_nothing(case: &Case<'_>, said: &Said) -> Result<(), String> {
-    check_read(case, said, |_, values| values.is_empty())
+    let is_get = matches!(case.trace.operations[case.subject()].op(), KVSOperation::Get(_));
+    check_read(case, said, |key, values| values.is_empty() && said.find("K").map_or(is_get, |named| named == key))
 }
 
 fn read_value(case: &Case<'_>, said: &Said) -> Result<(), String> {
@@ -408,6 +410,16 @@ fn never_received(case: &Case<'_>, said: &Said) -> Result<(), String> {
     Ok(())
 }
 
+fn differ(case: &Case<'_>, said: &Said) -> Result<(), String> {
+    let (trace, last) = (case.trace, case.trace.last);
+    let key = Key::new(said.text("K")).map_err(|error| error.to_string())?;
+    let replicas =
+        trace.architecture.server_ids().filter(|node| trace.is_up(*node, last) && trace.owns(*node, &key, last));
+    let shown: Vec<_> = replicas.map(|node| trace.shows(node, &key, last)).collect();
+    ensure!(shown.windows(2).any(|pair| pair[0] != pair[1]), "all have the same");
+    Ok(())
+}
+
 fn lacks(case: &Case<'_>, said: &Said) -> Result<(), String> {
     let trace = case.trace;
     let servers = if said.find("SS").is_some() { said.nodes("SS", trace) } else { vec![said.node("S", trace)] };
@@ -443,7 +455,7 @@ fn with_answer(case: &Case<'_>, said: &Said) -> Vec<usize> {
         let operation = &trace.operations[*place];
         operation.client() == client
             && operation.op().to_string() == said.text("O")
-            && operation.ended.as_ref().is_some_and(|ended| ended.outcome.to_string() == said.text("A"))
+            && operation.ended.as_ref().map(|ended| ended.outcome.to_string()).as_deref() == said.find("A")
     };
     (0..trace.operations.len()).filter(is_it).collect()
 }

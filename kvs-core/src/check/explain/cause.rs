@@ -3,7 +3,7 @@
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
-use super::contradiction::{answered, found};
+use super::contradiction::knew;
 use super::words::list;
 use super::{Change, Contradiction, Delay, Explanation, Forgetting, Gap, MissingMessage, Rule, Unsent};
 use crate::check::transactions::Kind;
@@ -69,22 +69,10 @@ impl Explanation {
             .replace("{C}", self.client(self.anomaly.subject))
     }
 
-    /// Whether the client of one write had read or written the values of another one before.
-    fn knew(&self, writer: usize, other: usize) -> bool {
-        let (mine, puts) = (&self.operations[writer], self.operations[other].op().puts());
-        let shows = |operation: &Operation| {
-            let found = found(operation, &[]);
-            found.iter().any(|(key, values)| puts.iter().any(|put| put.0 == key && values.contains(put.1)))
-        };
-        let is_before = |operation: &&Operation| answered(operation).is_some_and(|(at, _)| at <= mine.called);
-        let of_client = |operation: &&Operation| operation.client() == mine.client();
-        self.operations[other].client() == mine.client()
-            || self.operations.iter().filter(of_client).filter(is_before).any(shows)
-    }
-
     /// Says that clients wrote without seeing each other's write, if that is so.
     fn concurrent(&self, writes: &[usize]) -> Option<String> {
-        let is_pair = |(one, other): (usize, usize)| !self.knew(one, other) && !self.knew(other, one);
+        let is_pair =
+            |(one, other): (usize, usize)| !knew(&self.operations, one, other) && !knew(&self.operations, other, one);
         let mut pairs =
             writes.iter().enumerate().flat_map(|(index, one)| writes[..index].iter().map(|other| (*one, *other)));
         let writers: Vec<String> = writes.iter().map(|write| self.client(*write).into()).collect();
@@ -98,7 +86,7 @@ impl Explanation {
         let ([value], None) = (&**found, &self.gap) else { return None };
         let is_put = |operation: &Operation| operation.op().puts().contains(&(key, value));
         let put = self.operations.iter().position(is_put)?;
-        let is_blind = self.operations[*write].op().puts().is_empty() && !self.knew(*write, put);
+        let is_blind = self.operations[*write].op().puts().is_empty() && !knew(&self.operations, *write, put);
         is_blind.then(|| format!("{} deleted {key} without having seen {key}={value}", self.client(*write)))
     }
 
@@ -208,7 +196,7 @@ impl Explanation {
     }
 
     /// Returns the key of the missing write.
-    fn key(&self) -> String {
+    pub(super) fn key(&self) -> String {
         self.operations[self.missed].op().written().map(ToString::to_string).unwrap_or_default()
     }
 }

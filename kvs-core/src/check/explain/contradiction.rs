@@ -179,9 +179,26 @@ pub(super) fn found(operation: &Operation, others: &[Key]) -> Vec<(Key, Vec<Valu
     }
 }
 
+/// Whether the client of one write had read or written the values of another one before.
+pub(super) fn knew(operations: &[Operation], writer: usize, other: usize) -> bool {
+    let (mine, puts) = (&operations[writer], operations[other].op().puts());
+    let shows = |operation: &Operation| {
+        let found = found(operation, &[]);
+        found.iter().any(|(key, values)| puts.iter().any(|put| put.0 == key && values.contains(put.1)))
+    };
+    let is_before = |operation: &&Operation| answered(operation).is_some_and(|(at, _)| at <= mine.called);
+    let of_client = |operation: &&Operation| operation.client() == mine.client();
+    operations[other].client() == mine.client() || operations.iter().filter(of_client).filter(is_before).any(shows)
+}
+
 impl Contradiction {
-    /// Finds the contradiction behind an anomaly.
-    pub(super) fn of(operations: &[Operation], anomaly: &Anomaly, architecture: &Architecture) -> Self {
+    /// Finds the contradiction behind an anomaly. If its subject is a write, `was_saved` tells whether a server ever stored it.
+    pub(super) fn of(
+        operations: &[Operation],
+        anomaly: &Anomaly,
+        architecture: &Architecture,
+        was_saved: impl Fn() -> bool,
+    ) -> Self {
         let (subject, asked) = (anomaly.subject, &operations[anomaly.subject]);
         if let Some(mistake) = Mistake::of(architecture.workload(), architecture.task.isolation, operations, subject) {
             return Self::Mistake(mistake);
@@ -190,8 +207,11 @@ impl Contradiction {
             AnomalyKind::LostWrite => Self::Lost { write: subject },
             AnomalyKind::Divergence => Self::Diverged { write: subject },
             AnomalyKind::WrongAnswer => {
-                let found =
-                    if asked.op().is_write() { of_write(operations, subject) } else { of_read(operations, anomaly) };
+                let found = if asked.op().is_write() {
+                    of_write(operations, subject, was_saved)
+                } else {
+                    of_read(operations, anomaly)
+                };
                 found.unwrap_or_else(|| Self::NoOrder { last: subject, operations: anomaly.operations.clone() })
             }
         }
@@ -221,10 +241,10 @@ impl Contradiction {
 }
 
 /// Finds what contradicts the answer to a write. Only writes that name versions can get a wrong answer.
-fn of_write(operations: &[Operation], subject: usize) -> Option<Contradiction> {
+fn of_write(operations: &[Operation], subject: usize, was_saved: impl Fn() -> bool) -> Option<Contradiction> {
     let asked = &operations[subject];
     if is_refused(asked) {
-        return Some(Contradiction::RefusedButSaved { write: subject });
+        return was_saved().then_some(Contradiction::RefusedButSaved { write: subject });
     }
     let (_, KVSResponse::PutAt(made)) = answered(asked)? else { return None };
     let is_same = |other: &Operation| {
@@ -232,10 +252,12 @@ fn of_write(operations: &[Operation], subject: usize) -> Option<Contradiction> {
             && matches!(answered(other), Some((_, KVSResponse::PutAt(version))) if version == made)
     };
     let other = operations.iter().enumerate().find(|(index, other)| *index != subject && is_same(other));
-    Some(match other {
-        Some((other, _)) => Contradiction::SameVersion { write: subject, other },
-        None => Contradiction::WrongVersion { write: subject, made: *made },
-    })
+    let is_next =
+        matches!(asked.op(), KVSOperation::PutIf(_, _, old) if old.number.checked_add(1) == Some(made.number));
+    match other {
+        Some((other, _)) => Some(Contradiction::SameVersion { write: subject, other }),
+        None => (!is_next).then_some(Contradiction::WrongVersion { write: subject, made: *made }),
+    }
 }
 
 fn of_read(operations: &[Operation], anomaly: &Anomaly) -> Option<Contradiction> {
@@ -406,7 +428,8 @@ fn implied(operations: &[Operation], anomaly: &Anomaly, index: usize) -> Option<
             let is_found = found.iter().any(|(key, values)| {
                 !values.is_empty() && Write::of(writer, key).is_some_and(|write| write.is_in(values))
             });
-            (effect > index && is_found).then_some(Evidence::Implied { read, effect })
+            (effect > index && is_found && knew(operations, effect, index))
+                .then_some(Evidence::Implied { read, effect })
         })
     });
     effects.last()

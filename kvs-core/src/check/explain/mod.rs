@@ -104,7 +104,10 @@ impl Explanation {
             Some((_, found)) => {
                 Contradiction::NotIsolated { what: found.proof.what, kind: found.kind, missed: found.missed }
             }
-            None => Contradiction::of(&operations, &anomaly, architecture),
+            None => Contradiction::of(&operations, &anomaly, architecture, || {
+                let write = asked.op().written().and_then(|key| Write::of(asked.op(), key));
+                write.is_some_and(|write| !Trail::new(recording, write, asked.called, last_moment).copies.is_empty())
+            }),
         };
         let write = contradiction.missing(&operations);
         let (missed, lost) = match &contradiction {
@@ -125,9 +128,7 @@ impl Explanation {
         let followed = write.filter(|_| architecture.program.is_none());
         let trail = followed.map(|write| Trail::new(recording, write, operations[missed].called, until));
         let lacking: Vec<NodeId> = match &trail {
-            Some(trail) if anomaly.kind == AnomalyKind::Divergence => {
-                architecture.server_ids().filter(|node| trail.lacks(*node)).collect()
-            }
+            Some(trail) if anomaly.kind == AnomalyKind::Divergence => trail::lacking(&trail.world, &trail.write),
             _ => Vec::new(),
         };
         let writer = answers.to(operations[missed].id).map(|(node, _)| node);

@@ -26,7 +26,7 @@ pub enum Forgetting {
 /// The history of one write in one run.
 pub(super) struct Trail {
     /// The write.
-    write: Write,
+    pub(super) write: Write,
     /// The periods in which servers had the write in the store that answers reads.
     pub(super) copies: Vec<Copy>,
     /// The messages between servers that carried it, in the order in which they were sent.
@@ -195,11 +195,6 @@ impl Trail {
         self.write.value.is_none()
     }
 
-    /// Whether a server that is up lacks the write at the end.
-    pub(super) fn lacks(&self, node: NodeId) -> bool {
-        self.shown(node).is_some_and(|values| !self.write.is_in(&values))
-    }
-
     /// Whether a server that is up has the write on its disk at the end.
     pub(super) fn remembers(&self, node: NodeId) -> bool {
         self.world.is_up(node) && has_on_disk(&self.world, node, &self.write)
@@ -213,14 +208,25 @@ impl Trail {
 
     /// Whether a server knows at the end that the key belongs to another shard.
     pub(super) fn is_elsewhere(&self, node: NodeId) -> bool {
-        let sharding = self.world.node(node).as_server().and_then(Server::sharding);
-        sharding.is_some_and(|sharding| sharding.place(&self.write.key) == Place::Elsewhere)
+        is_elsewhere(&self.world, node, &self.write)
     }
 
     /// Returns the values that a server shows at the end under the key of the write. None if it is down.
     pub(super) fn shown(&self, node: NodeId) -> Option<Vec<Value>> {
         shown(&self.world, node, &self.write)
     }
+}
+
+/// Whether a server knows that the key of a write belongs to another shard.
+fn is_elsewhere(world: &World<Node>, node: NodeId, write: &Write) -> bool {
+    let sharding = world.node(node).as_server().and_then(Server::sharding);
+    sharding.is_some_and(|sharding| sharding.place(&write.key) == Place::Elsewhere)
+}
+
+/// Returns the servers that are up and store the key of a write, but don't show the write.
+pub(super) fn lacking(world: &World<Node>, write: &Write) -> Vec<NodeId> {
+    let lacks = |node: &NodeId| shown(world, *node, write).is_some_and(|values| !write.is_in(&values));
+    world.node_ids().filter(lacks).filter(|node| !is_elsewhere(world, *node, write)).collect()
 }
 
 /// Whether a server that has crashed can show the write again, thanks to its disk.

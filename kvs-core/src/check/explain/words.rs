@@ -250,7 +250,8 @@ impl Explanation {
     fn read(&self, read: usize, key: &Key, found: &[Value]) -> String {
         let (client, from) = (self.client(read), self.from(read));
         match found {
-            [] => format!("{client} read nothing{from}"),
+            [] if matches!(self.operations[read].op(), KVSOperation::Get(_)) => format!("{client} read nothing{from}"),
+            [] => format!("{client} read nothing for {key}{from}"),
             [value] => format!("{client} read {key}={value}{from}"),
             several => {
                 let values: Vec<String> = several.iter().map(ToString::to_string).collect();
@@ -419,6 +420,9 @@ impl Explanation {
                     None => format!("{written} is gone, although {client} had just been told it was saved"),
                 }
             }
+            Contradiction::Diverged { .. } if self.lacking.is_empty() => {
+                format!("Replicas have different values for {}", self.key())
+            }
             Contradiction::Diverged { write } => {
                 let who = match &*self.lacking {
                     few if few.len() <= 3 => self.names(few),
@@ -432,8 +436,9 @@ impl Explanation {
             Contradiction::NoOrder { operations, .. } => {
                 let told = operations.iter().map(|index| {
                     let operation = &self.operations[*index];
-                    let outcome = operation.ended.as_ref().map(|ended| ended.outcome.to_string()).unwrap_or_default();
-                    format!("{} got “{outcome}” for “{}”", self.client(*index), operation.op())
+                    let outcome =
+                        operation.ended.as_ref().map_or("no reply".into(), |ended| format!("“{}”", ended.outcome));
+                    format!("{} got {outcome} for “{}”", self.client(*index), operation.op())
                 });
                 format!("{}, and no order of these operations explains that", list(&told.collect::<Vec<_>>()))
             }
