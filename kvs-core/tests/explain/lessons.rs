@@ -224,6 +224,10 @@ const PITFALLS: &[(&str, &str)] = &[
     ("zoo sharded-replicated rumors=off anti-entropy=off\nC1: put x=1\nrun 100s", "B2 and B3 lack x=1"),
     // The server has lost the key, and refuses the second write for that reason.
     ("zoo versioned\nC1: put x=1 @0 expect ok\nC1: put x=2 @1\ncrash S1\nrestart S1\nrun 1s", "x=1"),
+    // The owner took the write. It is the read that went to the wrong server.
+    ("zoo sharded fencing=off\nC1: put x=1 expect ok\nC2: get x -> S1 expect none", "S1 doesn't store x"),
+    // R1, which confirmed the write, stored it in the right place.
+    ("zoo replicated replicas=2 replicated-into=second-store\nC1: put x=1\nrun 200s", "R2 stored the update"),
 ];
 
 #[test]

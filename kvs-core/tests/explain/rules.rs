@@ -168,6 +168,21 @@ pub(crate) fn missing_rule(case: &Case<'_>, said: &Said) -> Result<(), String> {
             });
             ensure!(repeated, "no request arrived twice");
         }
+        "fencing" => {
+            let is_stranger =
+                |node, write: &Write| trace.had_first(node, write).is_some_and(|at| !trace.owns(node, &write.key, at));
+            let is_misplaced =
+                |write: &Write| trace.answered_by(write.by).into_iter().any(|node| is_stranger(node, write));
+            ensure!(writes.iter().any(is_misplaced), "it owned the key");
+        }
+        "handoff" if said.find("SS1").is_some() => {
+            let had_it = |node| case.missed.iter().any(|write| trace.had_first(node, write).is_some());
+            ensure!(said.nodes("SS1", trace).into_iter().all(had_it), "it never had a copy");
+        }
+        "file-lines" => {
+            let mut values = case.missed.iter().filter_map(|write| write.value.as_ref());
+            ensure!(values.any(|value| value.as_str().contains(',')), "no missing value has a comma");
+        }
         "map-in-log" | "move-responses" => {
             let moved = trace.inputs.iter().any(|(_, input)| matches!(input, Input::View { .. }));
             ensure!(moved, "no keys moved");

@@ -3,9 +3,9 @@
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
-use super::contradiction::knew;
+use super::contradiction::{answered, knew};
 use super::words::list;
-use super::{Change, Contradiction, Delay, Explanation, Forgetting, Gap, MissingMessage, Rule, Unsent};
+use super::{Change, Contradiction, Delay, Evidence, Explanation, Forgetting, Gap, MissingMessage, Rule, Unsent};
 use crate::check::transactions::Kind;
 use crate::process::NodeId;
 use crate::sim::Operation;
@@ -29,11 +29,22 @@ impl Explanation {
         clauses.join(", and ")
     }
 
-    /// Returns the missing rule that made the anomaly possible.
+    /// Returns the missing rule that made the anomaly possible, if the run shows the consequence that the rule names.
     fn rule(&self) -> Option<&Rule> {
         match self.prevention.as_ref().map(|prevention| &prevention.change) {
-            Some(Change::Rule(rule)) => Some(rule),
+            Some(Change::Rule(rule)) if self.shows_consequence(rule) => Some(rule),
             _ => None,
+        }
+    }
+
+    /// Whether the run shows the consequence that a rule names. Some rules prevent other mistakes, too.
+    fn shows_consequence(&self, rule: &Rule) -> bool {
+        let write = &self.operations[self.missed];
+        match rule.option {
+            "fencing" => self.is_misplaced,
+            "file-lines" => write.op().puts().iter().any(|(_, value)| value.as_str().contains(',')),
+            "read-writes-back" => matches!(self.contradiction, Contradiction::Missed { known: Evidence::Read(_), .. }),
+            _ => !rule.without.contains("confirmed {W}") || answered(write).is_some(),
         }
     }
 
@@ -45,11 +56,17 @@ impl Explanation {
     /// Describes what happened because the store doesn't follow a rule.
     fn without(&self, rule: &Rule) -> String {
         let name = |node: Option<NodeId>| node.map_or_else(|| "a server".to_string(), |node| self.name(node).into());
+        let dropper = if let Some(Gap::Replaced { node, .. }) = self.gap { Some(node) } else { None };
+        let confirmer = self.answered(self.missed).filter(|_| self.operations[self.missed].op().is_write());
         let answered = match (&self.contradiction, &self.gap) {
-            (Contradiction::Lost { .. }, Some(Gap::Forgotten { nodes })) => {
+            (Contradiction::Lost { .. }, Some(Gap::Forgotten { nodes })) if rule.is_about_disks() => {
                 self.names(nodes.iter().map(|(node, _)| node))
             }
-            (_, Some(Gap::Replaced { node, .. })) => self.name(*node).into(),
+            _ if self.architecture.servers == 1 => self.name(NodeId(0)).into(),
+            (Contradiction::Lost { .. }, _) => name(dropper),
+            (Contradiction::Diverged { .. }, _) => name(self.lacking.first().copied()),
+            // Any of the answers can be the wrong one.
+            (Contradiction::NoOrder { .. } | Contradiction::Returned { .. }, _) => name(None),
             _ => name(self.answered(self.anomaly.subject)),
         };
         if let (Some(Gap::Replaced { now, .. }), "dedupe") = (&self.gap, rule.option)
@@ -63,7 +80,9 @@ impl Explanation {
         let crashed = if let [one] = *self.crashed { self.name(one).into() } else { "a crashed server".to_string() };
         rule.without
             .replace("{S}", &answered)
-            .replace("{A}", &name(self.answered(self.missed)))
+            .replace("{A}", &name(confirmer))
+            .replace("{D}", &name(dropper))
+            .replace("{L}", &name(self.leader))
             .replace("{X}", &crashed)
             .replace("{W}", &self.written(self.missed))
             .replace("{C}", self.client(self.anomaly.subject))

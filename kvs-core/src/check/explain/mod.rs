@@ -60,6 +60,10 @@ pub struct Explanation {
     missed: usize,
     /// The servers that ever received the missing write.
     had_it: Vec<NodeId>,
+    /// Whether the first server that stored the missing write didn't own its key.
+    is_misplaced: bool,
+    /// The server that answered without the missing write, if it led at that moment.
+    leader: Option<NodeId>,
     /// The servers that have crashed.
     crashed: Vec<NodeId>,
     /// Those of them whose disks were wiped.
@@ -172,6 +176,8 @@ impl Explanation {
             path: path(&operations, &answers, anomaly.subject, missed, gap.as_ref()),
             prevention: case.prevention(|rule| rule.fits(&contradiction, gap.as_ref(), &crashed)),
             had_it: trail.as_ref().map(Trail::receivers).unwrap_or_default(),
+            is_misplaced: trail.as_ref().and_then(|trail| trail.copies.first()).is_some_and(|copy| copy.is_misplaced),
+            leader: answer.and_then(|(node, _)| trail?.world.node(node).protocol_status()?.leads.then_some(node)),
             architecture: architecture.clone(),
             names,
             anomaly,

@@ -17,7 +17,8 @@ pub struct Rule {
     /// The option's value if the rule is on.
     pub on: &'static str,
     /// The consequence of the missing rule, as a clause. `{A}` is the server that confirmed the write, `{S}` the one that gave the wrong answer or
-    /// lost the write, `{W}` the write, `{C}` the client that got the wrong answer, and `{X}` a server that crashed.
+    /// lost the write, `{L}` the leader that gave it, `{D}` the server that dropped the write, and `{X}` a server that crashed. `{W}` is the write,
+    /// and `{C}` the client that got the wrong answer. Where the trace shows no such server, the clause says "a server".
     pub without: &'static str,
     /// The rule, as a sentence.
     pub says: &'static str,
@@ -41,10 +42,10 @@ pub const RULES: &[Rule] = &[
     rule("dedupe", "off", "on", "{S} executed a repeated request a second time", "A server remembers its requests and executes a repeated one only once."),
     rule("pipeline", "split", "sequential", "{S} answered from a snapshot that was older than {W}", "A server executes reads and writes in the order in which they arrive."),
     rule("disk", "lying", "honest", "{A}'s disk claimed to have {W} before it did", "A disk claims to have a write only when it does."),
-    rule("find-damage", "off", "on", "{S} took a damaged record for the end of its data", "A server that finds a damaged record doesn't go on as if its data ended there."),
+    rule("find-damage", "off", "on", "a server took a damaged record for the end of its data", "A server that finds a damaged record doesn't go on as if its data ended there."),
     // Shards.
     rule("fencing", "off", "on", "{A} accepted {W} although it didn't own that key", "A server refuses keys that it doesn't own."),
-    rule("handoff", "a-few-tries", "until-acknowledged", "{S} dropped its copy after a few tries to hand it over", "A server keeps a key until the new owner has it."),
+    rule("handoff", "a-few-tries", "until-acknowledged", "{D} dropped its copy after a few tries to hand it over", "A server keeps a key until the new owner has it."),
     rule("client-hash", "text", "bytes", "clients hash keys differently than servers", "Clients and servers hash keys alike."),
     rule("placed-by", "ordinal", "name", "a shard moved on the ring when another one left", "A shard keeps its place on the ring when another one leaves."),
     rule("map-in-log", "off", "on", "servers of one shard changed the shard map at different places of their logs", "The servers of a shard change the shard map at the same place of their logs."),
@@ -72,18 +73,18 @@ pub const RULES: &[Rule] = &[
     rule("primary-reads", "local", "in-order", "{S} answered without asking whether it had been replaced", "A primary asks its backups before it answers a read."),
     rule("primary-reads", "anywhere", "in-order", "{S} answered from its own memory", "A primary asks its backups before it answers a read."),
     rule("primary-reads", "lease", "in-order", "{S} relied on its clock to know that it had not been replaced", "A primary asks its backups before it answers a read."),
-    rule("leases-bind", "off", "on", "{S} was replaced before its lease had ended", "A leader is replaced only after its lease has ended."),
-    rule("view-fencing", "off", "on", "{S} had accepted messages from a primary that was replaced", "A backup rejects messages from a primary that was replaced."),
-    rule("state-transfer", "off", "on", "{S} became the primary without the latest data", "A new primary must have the latest data, and its backups get it first."),
+    rule("leases-bind", "off", "on", "{L} was replaced before its lease had ended", "A leader is replaced only after its lease has ended."),
+    rule("view-fencing", "off", "on", "a server had accepted messages from a primary that was replaced", "A backup rejects messages from a primary that was replaced."),
+    rule("state-transfer", "off", "on", "{L} became the primary without the latest data", "A new primary must have the latest data, and its backups get it first."),
     rule("resend", "once", "until-acknowledged", "the primary sent the write to its backups only once", "The primary resends a write until its backups have acknowledged it."),
     // Viewstamped Replication.
-    rule("longest-log", "off", "on", "{S} became the primary and kept its own log", "A new primary takes the newest log of a majority."),
+    rule("longest-log", "off", "on", "{L} became the primary and kept its own log", "A new primary takes the newest log of a majority."),
     rule("recovery-quorum", "off", "on", "{X} rejoined at once, without its state", "A replica that has lost its memory first gets its state from a majority."),
     rule("keep-view", "off", "on", "{X} forgot which views it had voted for", "A replica keeps its latest view on disk."),
     // Raft.
     rule("vote-once", "off", "on", "a server voted for two candidates in one term", "A server votes for only one candidate in each term."),
     rule("keep-vote", "off", "on", "{X} forgot its vote and voted again", "A server writes its vote to disk."),
-    rule("vote-for-whole-logs", "off", "on", "{S} was elected although its log lacked {W}", "A server votes only for candidates whose log is at least as up to date as its own."),
+    rule("vote-for-whole-logs", "off", "on", "{L} was elected although its log lacked {W}", "A server votes only for candidates whose log is at least as up to date as its own."),
     rule("commit-own-term", "off", "on", "{A} confirmed {W} by counting copies of an entry from an earlier term", "A leader commits entries from earlier terms only along with one from its own."),
     rule("truncate-on-conflict", "off", "on", "a late message made a follower delete newer entries", "A follower deletes only entries that conflict with the leader's."),
     rule("heed-leader", "off", "on", "a new leader was elected before the old one's lease had ended", "A follower that hears from a leader votes for no one else."),
@@ -141,7 +142,7 @@ pub const RULES: &[Rule] = &[
     // Rules that prevent many kinds of anomalies.
     rule("reads", "local", "read-index", "{S} answered without asking the other servers", "The leader asks a majority whether it still leads before it answers a read."),
     rule("reads", "local", "log", "{S} answered without asking the other servers", "A read goes through the log, as a write does."),
-    rule("reads", "lease", "read-index", "{S} relied on its clock to know that it still led", "The leader asks a majority whether it still leads before it answers a read."),
+    rule("reads", "lease", "read-index", "{L} relied on its clock to know that it still led", "The leader asks a majority whether it still leads before it answers a read."),
     rule("routing", "round-robin", "sticky", "{C}'s next request went to {S}, which didn't have {W} yet", "A client keeps to one replica."),
     rule("journal", "off", "on", "{S} kept {W} in memory only", "A server writes to its disk before it confirms a write."),
     rule("engine", "memory", "flat-file", "{S} kept {W} in memory only", "The server keeps its data in a file on disk."),

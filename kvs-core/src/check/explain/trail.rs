@@ -44,6 +44,8 @@ pub(super) struct Trail {
 pub(super) struct Copy {
     pub(super) node: NodeId,
     pub(super) began: Time,
+    /// Whether the key belonged to another shard when the period began.
+    pub(super) is_misplaced: bool,
     /// When and how the period ended. None if it continues.
     pub(super) ended: Option<(Time, End)>,
 }
@@ -281,7 +283,9 @@ fn note(copies: &mut Vec<Copy>, world: &World<Node>, write: &Write, node: NodeId
     let has_it = has(world, node, write);
     let open = copies.iter_mut().rev().find(|copy| copy.node == node && copy.ended.is_none());
     match (open, has_it) {
-        (None, true) => copies.push(Copy { node, began: world.now(), ended: None }),
+        (None, true) => {
+            copies.push(Copy { node, began: world.now(), is_misplaced: is_elsewhere(world, node, write), ended: None })
+        }
         (Some(open), false) => {
             let end =
                 forgetting.map_or_else(|| End::Replaced(shown(world, node, write).unwrap_or_default()), End::Forgotten);
