@@ -228,6 +228,8 @@ const PITFALLS: &[(&str, &str)] = &[
     ("zoo sharded fencing=off\nC1: put x=1 expect ok\nC2: get x -> S1 expect none", "S1 doesn't store x"),
     // R1, which confirmed the write, stored it in the right place.
     ("zoo replicated replicas=2 replicated-into=second-store\nC1: put x=1\nrun 200s", "R2 stored the update"),
+    // Raft needs a fifth server for the same crash, and links that lose as much.
+    ("zoo replicated replicas=5 loss=5%\nC1: put x=1 -> R5 expect ok\ncrash R5", "R5 crashed"),
 ];
 
 #[test]

@@ -152,6 +152,9 @@ fn store_prevents(case: &Case<'_>, said: &Said) -> Result<(), String> {
     ensure!(title == said.text("E"), "the run to compare with is of {title}");
     outcome(case, said)?;
     let twin = Twin::new(case)?.trace;
+    let has_crash = |trace: &Trace| trace.architecture.server_ids().any(|node| !trace.crashes(node).is_empty());
+    ensure!(has_crash(&twin) == has_crash(case.trace), "servers crash in only one of the runs");
+    ensure!(twin.architecture.links == case.trace.architecture.links, "the links differ");
     check_prevented(case, &twin.architecture, &steps(&twin), twin.time(twin.last))
 }
 

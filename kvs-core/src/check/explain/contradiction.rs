@@ -148,12 +148,16 @@ fn is_refused(operation: &Operation) -> bool {
 
 /// Returns the values that an operation found, by key. `others` are further keys to look up in a read of all keys.
 pub(super) fn found(operation: &Operation, others: &[Key]) -> Vec<(Key, Vec<Value>)> {
-    let Some((_, response)) = answered(operation) else { return Vec::new() };
+    answered(operation).map(|(_, response)| found_in(operation.op(), response, others)).unwrap_or_default()
+}
+
+/// Returns the values in the response to a request, as [`found`] does.
+pub(super) fn found_in(op: &KVSOperation, response: &KVSResponse, others: &[Key]) -> Vec<(Key, Vec<Value>)> {
     let item = |key: &Key| {
         let item = response.items().iter().find(|item| item.key == *key);
         (key.clone(), item.map(|item| item.values.clone()).unwrap_or_default())
     };
-    match (operation.op(), response) {
+    match (op, response) {
         (KVSOperation::Get(key), _) => {
             response.values().map(|found| (key.clone(), found.to_vec())).into_iter().collect()
         }

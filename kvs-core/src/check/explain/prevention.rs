@@ -7,7 +7,7 @@ use alloc::vec::Vec;
 
 use super::rerun::{OperationRef, PATIENCE, Rerun, Step};
 use super::rules::Rule;
-use super::twin::Translation;
+use super::twin::{Translation, counterpart};
 use crate::check::{Anomaly, AnomalyKind, Budget, Judge};
 use crate::op::{Outcome, Value};
 use crate::sim::{Input, Recording};
@@ -103,20 +103,23 @@ impl<'a> Case<'a> {
                 return Some(Prevention::new(Change::Rule(rule), run, self.asked));
             }
         }
-        if !architecture.workload().has_keys() || architecture.transactions().is_some() {
+        let is_about_versions =
+            architecture.versioned().is_some() && self.anomaly.kind == AnomalyKind::WrongAnswer && self.wrong.is_none();
+        if is_about_versions || !architecture.workload().has_keys() || architecture.transactions().is_some() {
             // No other store has such requests.
             return None;
         }
         stores(self.anomaly.guarantee).filter(|exhibit| exhibit.kind != architecture.kind).find_map(|exhibit| {
-            let other = Architecture { clients: architecture.clients, ..exhibit.architecture() };
+            let other = counterpart(architecture, exhibit)?;
             let there = Translation::new(architecture, &other);
             let same = |operation| there.operation(operation);
             let Asked { subject, write, known } = self.asked;
             let asked = Asked { subject: same(subject), write: same(write), known: known.map(same) };
             let mut replay = |seed| self.finish(there.run(self.steps, seed, self.events)?, asked);
             let run = replay(seed)?;
-            let others: Vec<Rerun> = further_seeds(seed).filter_map(replay).collect();
-            let is_kept = others.iter().chain([&run]).all(|run| self.is_kept(run, asked));
+            let others: Vec<Rerun> = further_seeds(seed).map_while(replay).collect();
+            let is_kept =
+                others.len() >= OTHER_SEEDS && others.iter().chain([&run]).all(|run| self.is_kept(run, asked));
             is_kept.then(|| Prevention::new(Change::Store(exhibit), run, asked))
         })
     }
@@ -208,6 +211,7 @@ impl<'a> Case<'a> {
         let claim = judge.claim(&run_now, self.anomaly.guarantee);
         let holds = match self.anomaly.kind {
             AnomalyKind::LostWrite => survives(run, asked.subject),
+            AnomalyKind::Divergence if !run.is_everywhere(asked.subject) => false,
             _ => !self.is_broken(run, asked),
         };
         claim.is_some_and(|(_, ended_by)| ended_by.is_empty())

@@ -6,9 +6,11 @@
 use alloc::vec::Vec;
 
 use super::answers::Answers;
+use super::trail::lacking;
 use crate::check::{Anomaly, AnomalyKind, Run, replicas};
 use crate::op::Outcome;
 use crate::process::NodeId;
+use crate::request::Write;
 use crate::routing::view::View;
 use crate::server::Node;
 use crate::sim::{History, HistoryEvent, Input, Operation, Pattern, Recording, Replay};
@@ -127,6 +129,12 @@ impl Rerun {
     /// Whether a write was acknowledged and is gone from all servers.
     pub(super) fn has_lost(&self, write: OperationRef) -> bool {
         self.operation(write).is_some_and(|(index, _)| replicas::has_lost(&self.run(), index))
+    }
+
+    /// Whether all running replicas of its key show a write.
+    pub(super) fn is_everywhere(&self, write: OperationRef) -> bool {
+        let write = self.operation(write).and_then(|(_, it)| Write::of(it.op(), it.op().written()?));
+        write.is_some_and(|write| lacking(self.world(), &write).is_empty())
     }
 
     /// Returns how an operation has ended, if it has.

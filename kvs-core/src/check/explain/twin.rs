@@ -1,5 +1,6 @@
 //! Repeats the requests and faults of a run in another store.
 
+use alloc::string::ToString;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -7,6 +8,7 @@ use super::rerun::{About, OperationRef, Rerun, Step};
 use crate::process::NodeId;
 use crate::server::{Call, Message};
 use crate::sim::{Input, Links, Pattern};
+use crate::zoo::catalog::Exhibit;
 use crate::zoo::{Architecture, Role, Sites};
 
 /// Groups the servers of a store into sites. Servers with different roles can share a site.
@@ -16,6 +18,16 @@ fn sites(architecture: &Architecture) -> Sites {
     // Replicas of different shards can share a site, those of one shard can't.
     let replicas = architecture.sharding.as_ref().map(|shards| shards.replicas as usize).filter(|count| *count > 1);
     Sites::new(architecture, replicas.or(most).unwrap_or(1))
+}
+
+/// Returns another store with the same clients and links, and enough replicas for the faults of every site. None if it can't have so many.
+pub(super) fn counterpart(architecture: &Architecture, exhibit: &Exhibit) -> Option<Architecture> {
+    let mut other = Architecture { clients: architecture.clients, links: architecture.links, ..exhibit.architecture() };
+    let needed = sites(architecture).servers().len();
+    if needed > sites(&other).servers().len() {
+        other.set("replicas", &needed.to_string()).and_then(|()| other.validate()).ok()?;
+    }
+    Some(other)
 }
 
 /// Translates the inputs of one store into inputs of another.

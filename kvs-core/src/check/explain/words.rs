@@ -143,21 +143,20 @@ impl Explanation {
             };
         }
         // The client got no contradiction if it hadn't seen before what it had seen originally.
-        let shows = |outcome: &Option<Outcome>, index: usize| {
-            let values = match outcome {
-                Some(Outcome::Ok(response)) => response.values().unwrap_or_default(),
-                _ => &[],
-            };
-            self.operations[index].op().puts().iter().any(|(_, value)| values.contains(value))
+        let shows = |outcome: &Option<Outcome>, read: usize, write: usize| {
+            let Some(Outcome::Ok(response)) = outcome else { return false };
+            let found = contradiction::found_in(self.operations[read].op(), response, &[]);
+            let puts = self.operations[write].op().puts();
+            found.iter().any(|(key, values)| values.iter().any(|value| puts.contains(&(key, value))))
         };
         match &self.contradiction {
-            Contradiction::Missed { known: Evidence::Implied { effect, .. }, .. }
-                if !shows(&prevention.known, *effect) =>
+            Contradiction::Missed { known: Evidence::Implied { read, effect }, .. }
+                if !shows(&prevention.known, *read, *effect) =>
             {
                 return format!("didn't show {} before {missed}", self.written(*effect));
             }
-            Contradiction::Missed { known: Evidence::Read(_), write, .. }
-                if !shows(&prevention.known, *write) && !shows(&prevention.answer, *write) =>
+            Contradiction::Missed { known: Evidence::Read(read), write, .. }
+                if !shows(&prevention.known, *read, *write) && !shows(&prevention.answer, subject, *write) =>
             {
                 return format!("showed {missed} in neither read");
             }
