@@ -15,6 +15,9 @@ use crate::time::Time;
 use crate::version::Version;
 use crate::zoo::{Architecture, Guarantee};
 
+/// How many of the newest writes of a key are examined, besides those that prove the anomaly. Each one takes a pass over the history.
+const RECENT_WRITES: usize = 32;
+
 /// A contradiction. Operations are indices into the history.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Contradiction {
@@ -334,8 +337,8 @@ fn missed(operations: &[Operation], anomaly: &Anomaly, found: &[(Key, Vec<Value>
             }),
             false => existed.is_some_and(|existed| existed <= since),
         };
-        for (write, is_found) in writes(key, values) {
-            if is_found || write == read {
+        for (newer, (write, is_found)) in writes(key, values).into_iter().rev().enumerate() {
+            if is_found || write == read || (newer >= RECENT_WRITES && !anomaly.operations.contains(&write)) {
                 continue;
             }
             let implied = if is_causal { implied(operations, anomaly, write) } else { None };

@@ -18,7 +18,7 @@ use alloc::vec::Vec;
 
 use self::answers::Answers;
 use self::prevention::{Asked, Case};
-use self::rerun::{OperationRef, Original, Rerun};
+use self::rerun::{Original, Rerun};
 use self::trail::Trail;
 use super::{Anomaly, AnomalyKind, Budget, Judge, isolation};
 use crate::process::NodeId;
@@ -94,7 +94,7 @@ impl Explanation {
     /// replays of the recording are enough.
     pub fn within(recording: &Recording, anomaly: &Anomaly, events: u64) -> Option<Self> {
         let architecture = &recording.architecture;
-        let Original { steps, run, mut answers } = Original::new(recording, anomaly);
+        let Original { steps, mut run, mut answers } = Original::new(recording, anomaly);
         let last_moment = run.replay.moment();
         let operations = run.history.operations().to_vec();
         let asked = operations.get(anomaly.subject)?;
@@ -151,14 +151,13 @@ impl Explanation {
             |node: &NodeId| steps.iter().any(|step| matches!(step.input, Input::Wipe(wiped) if wiped == *node));
         let wiped = crashed.iter().copied().filter(is_wiped).collect();
 
-        let reference = |index: usize| OperationRef::of(&operations, index);
         let known = match contradiction {
             Contradiction::Missed { known: Evidence::Read(read) | Evidence::Implied { read, .. }, .. } => {
-                Some(reference(read))
+                Some(run.reference(read))
             }
             _ => None,
         };
-        let asked = Asked { subject: reference(anomaly.subject), write: reference(missed), known };
+        let asked = Asked { subject: run.reference(anomaly.subject), write: run.reference(missed), known };
         let is_always_wrong = matches!(
             contradiction,
             Contradiction::Missed { known: Evidence::Acknowledged | Evidence::Read(_), .. }

@@ -4,6 +4,7 @@
 //! all later inputs are delayed, so that a slower store isn't mistaken for a safer one.
 
 use alloc::vec::Vec;
+use core::ops::Range;
 
 use super::answers::Answers;
 use super::trail::lacking;
@@ -14,6 +15,7 @@ use crate::request::Write;
 use crate::routing::view::View;
 use crate::server::Node;
 use crate::sim::{History, HistoryEvent, Input, Operation, Pattern, Recording, Replay};
+use crate::sorted::SortedMap;
 use crate::time::{Span, Time};
 use crate::world::{MessageStatus, Moment, Sequence, World};
 use crate::zoo::Architecture;
@@ -38,13 +40,6 @@ pub(super) struct OperationRef {
     pub(super) nth: usize,
 }
 
-impl OperationRef {
-    pub(super) fn of(operations: &[Operation], index: usize) -> Self {
-        let client = operations[index].client();
-        Self { client, nth: operations[..index].iter().filter(|other| other.client() == client).count() }
-    }
-}
-
 /// The message whose fate an input changes: its kind and link, and its index among the messages with the same kind and link.
 /// Identifies the message in other runs, where it has another ID.
 pub(super) type About = Option<(Pattern, usize)>;
@@ -55,6 +50,8 @@ pub(super) struct Rerun {
     pub(super) recording: Recording,
     pub(super) replay: Replay,
     pub(super) history: History,
+    /// The operations of each client, as indices into the history.
+    by_client: SortedMap<NodeId, Vec<usize>>,
     /// How much later inputs come than in the original run.
     pub(super) delay: Span,
     /// The number of events after which the replay stops.
@@ -66,11 +63,15 @@ impl Rerun {
         let recording = Recording::new(architecture, seed);
         let mut history = History::default();
         let replay = Replay::new(&recording, &mut history);
-        Self { recording, replay, history, delay: Span::ZERO, events_max }
+        Self { recording, replay, history, by_client: SortedMap::new(), delay: Span::ZERO, events_max }
     }
 
     /// Continues to the moment of an input and repeats it. Leaves out inputs that are impossible in this run.
     pub(super) fn repeat(&mut self, step: &Step) {
+        if self.is_cut_short() {
+            return;
+        }
+        self.index_operations();
         self.advance_before(step);
         let input = match (&step.input, &step.about) {
             (Input::Message { id, fate }, Some((pattern, index))) => {
@@ -122,8 +123,30 @@ impl Rerun {
 
     /// Returns an operation of this run, with its index in the history.
     fn operation(&self, wanted: OperationRef) -> Option<(usize, &Operation)> {
-        let operations = self.history.operations().iter().enumerate();
-        operations.filter(|(_, operation)| operation.client() == wanted.client).nth(wanted.nth)
+        let operations = self.history.operations();
+        let indexed = self.by_client.get(&wanted.client).map_or(&[][..], Vec::as_slice);
+        let newer = self.not_indexed().filter(|index| operations[*index].client() == wanted.client);
+        let index = indexed.iter().copied().chain(newer).nth(wanted.nth)?;
+        Some((index, &operations[index]))
+    }
+
+    /// Returns the reference that finds an operation of this run in other runs.
+    pub(super) fn reference(&mut self, index: usize) -> OperationRef {
+        self.index_operations();
+        let client = self.history.operations()[index].client();
+        let nth = self.by_client.get(&client).map_or(0, |own| own.partition_point(|other| *other < index));
+        OperationRef { client, nth }
+    }
+
+    /// Returns the newest operations, which `by_client` doesn't have yet.
+    fn not_indexed(&self) -> Range<usize> {
+        self.by_client.values().map(Vec::len).sum()..self.history.operations().len()
+    }
+
+    fn index_operations(&mut self) {
+        for index in self.not_indexed() {
+            self.by_client.entry(self.history.operations()[index].client()).or_default().push(index);
+        }
     }
 
     /// Whether a write was acknowledged and is gone from all servers.
@@ -172,12 +195,13 @@ impl Original {
             }
             answers.now = run.replay.next_moment(recording).unwrap_or_default();
             run.replay.step(recording, &mut (&mut run.history, &mut answers));
-            let operations = run.history.operations();
-            for event in &run.history.events()[events..] {
-                match event {
-                    HistoryEvent::Returned(index) => ended.push(OperationRef::of(operations, *index)),
+            for event in events..run.history.events().len() {
+                match run.history.events()[event] {
+                    HistoryEvent::Returned(index) => ended.push(run.reference(index)),
                     HistoryEvent::Called(index) => {
-                        let Some(input) = run.replay.sim().call_of(&operations[*index].request) else { continue };
+                        let Some(input) = run.replay.sim().call_of(&run.history.operations()[index].request) else {
+                            continue;
+                        };
                         let (at, after) = (run.replay.moment(), core::mem::take(&mut ended));
                         steps.push(Step { at, input, after, about: None });
                     }
