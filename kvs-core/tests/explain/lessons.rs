@@ -198,7 +198,7 @@ const PITFALLS: &[(&str, &str)] = &[
     // The first x=1 was replaced, not the missing one.
     (
         "zoo replicated\nC1: put x=1\nsettle\nC1: put x=2\nsettle\nC1: put x=1 expect ok\nC2: get x -> R3 expect 2",
-        "R1 had not sent x=1 to R3 yet",
+        "ms earlier.",
     ),
     // R2 was still up when R1 sent the write.
     (

@@ -129,6 +129,7 @@ impl Gap {
         match to_node().next_back() {
             Some(last) => Some(Self::Missing(last.into())),
             None if trail.is_elsewhere(node) => Some(Self::Elsewhere { node }),
+            None if trail.was_sent_before => None,
             None => Self::unsent(trail, node, writer),
         }
     }

@@ -31,6 +31,8 @@ pub(super) struct Trail {
     pub(super) copies: Vec<Copy>,
     /// The messages between servers that carried it, in the order in which they were sent.
     pub(super) carriers: Vec<Carrier>,
+    /// Whether servers had sent the same value for an earlier write. Then no sentence can say that it wasn't sent.
+    pub(super) was_sent_before: bool,
     /// The crashes and wipes by which servers lost what they had received, with their times.
     pub(super) forgettings: Vec<(NodeId, Time, Forgetting)>,
     /// Whether servers keep writes in logs before they execute them.
@@ -165,6 +167,7 @@ impl Trail {
         }
         let Recorder { mut carriers, .. } = recorder;
         // An earlier write can have had the same value.
+        let was_sent_before = write.value.is_some() && carriers.iter().any(|carrier| carrier.sent < since);
         carriers.retain(|carrier| carrier.sent >= since);
         copies.retain(|copy| match &copy.ended {
             Some((_, End::Replaced(_))) => copy.began >= since,
@@ -181,7 +184,15 @@ impl Trail {
                 };
             }
         }
-        Self { write, copies, carriers, forgettings, has_logs: recording.architecture.is_ordered(), world }
+        Self {
+            write,
+            copies,
+            carriers,
+            was_sent_before,
+            forgettings,
+            has_logs: recording.architecture.is_ordered(),
+            world,
+        }
     }
 
     /// Returns the servers that ever had the write, even if no read has found it there, or if they only passed it on.
