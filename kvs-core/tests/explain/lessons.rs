@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::PathBuf;
 
-use kvs_core::check::explain::{Change, Explanation, RULES};
+use kvs_core::check::explain::{Explanation, RULES, Remedy};
 use kvs_core::check::{Anomaly, Budget};
 use kvs_core::explore::{Faults, Hunt, shrink};
 use kvs_core::sim::Recording;
@@ -110,8 +110,8 @@ const MUTANTS: &[(&str, &str, &str)] = &[
 /// Returns what prevents the anomaly: an option with its value, or a store.
 fn prevented_by(explanation: &Explanation) -> String {
     match explanation.prevention.as_ref().map(|prevention| prevention.change) {
-        Some(Change::Rule(rule)) => format!("{}={}", rule.option, rule.on),
-        Some(Change::Store(exhibit)) => exhibit.name.into(),
+        Some(Remedy::Rule(rule)) => format!("{}={}", rule.option, rule.on),
+        Some(Remedy::Store(exhibit)) => exhibit.name.into(),
         None => "nothing".into(),
     }
 }

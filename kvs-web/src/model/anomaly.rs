@@ -3,7 +3,7 @@
 //! Finding what would have prevented an anomaly takes many replays. The page explains a run that a user made by hand at once. In a longer run,
 //! a worker searches for the prevention. Of a very long run, the page says only what kind of anomaly it is until the worker has replayed it.
 
-use kvs_core::check::explain::{Change, Explanation, Prevention};
+use kvs_core::check::explain::{Remedy, Explanation, Prevention};
 use kvs_core::check::{Anomaly, AnomalyKind};
 use kvs_core::time::Time;
 use serde::{Deserialize, Serialize};
@@ -65,8 +65,8 @@ impl Twin {
     fn new(player: &Player, explanation: &Explanation) -> Option<Self> {
         let Prevention { change, recording, at, .. } = explanation.prevention.as_ref()?;
         let title = match change {
-            Change::Rule(_) => "With the rule on".into(),
-            Change::Store(exhibit) => exhibit.title.into(),
+            Remedy::Rule(_) => "With the rule on".into(),
+            Remedy::Store(exhibit) => exhibit.title.into(),
         };
         let actual = share::encode(player.recording(), explanation.anomaly.at);
         Some(Self { title, says: explanation.twin()?, actual, fixed: share::encode(recording, *at), at: *at })

@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 
 use super::contradiction::{answered, knew};
 use super::words::list;
-use super::{Change, Contradiction, Delay, Evidence, Explanation, Forgetting, Gap, MissingMessage, Rule, Unsent};
+use super::{Contradiction, Delay, Explanation, Forgetting, Gap, KnownBy, MissingMessage, Remedy, Rule, Unsent};
 use crate::check::transactions::Kind;
 use crate::process::NodeId;
 use crate::sim::Operation;
@@ -32,7 +32,7 @@ impl Explanation {
     /// Returns the missing rule that made the anomaly possible, if the run shows the consequence that the rule names.
     fn rule(&self) -> Option<&Rule> {
         match self.prevention.as_ref().map(|prevention| &prevention.change) {
-            Some(Change::Rule(rule)) if self.shows_consequence(rule) => Some(rule),
+            Some(Remedy::Rule(rule)) if self.shows_consequence(rule) => Some(rule),
             _ => None,
         }
     }
@@ -43,7 +43,7 @@ impl Explanation {
         match rule.option {
             "fencing" => self.is_misplaced,
             "file-lines" => write.op().puts().iter().any(|(_, value)| value.as_str().contains(',')),
-            "read-writes-back" => matches!(self.contradiction, Contradiction::Missed { known: Evidence::Read(_), .. }),
+            "read-writes-back" => matches!(self.contradiction, Contradiction::Missed { known: KnownBy::Read(_), .. }),
             _ => !rule.without.contains("confirmed {W}") || answered(write).is_some(),
         }
     }

@@ -32,7 +32,7 @@ pub enum Contradiction {
         /// The write that it lacks.
         write: usize,
         /// How that write was known.
-        known: Evidence,
+        known: KnownBy,
     },
     /// A read of several keys found one write, but not an earlier one.
     Mixed {
@@ -131,7 +131,7 @@ pub enum Contradiction {
 
 /// How it was known, before a read began, that a write had taken effect.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Evidence {
+pub enum KnownBy {
     /// The client of the write got an acknowledgment.
     Acknowledged,
     /// This earlier read had found it.
@@ -370,10 +370,10 @@ fn missed(operations: &[Operation], anomaly: &Anomaly, found: &[(Key, Vec<Value>
     }
     // What the client itself had seen or written says most about a guarantee for its session.
     let is_own = |missed: &Contradiction| match missed {
-        Contradiction::Missed { write, known: Evidence::Acknowledged, .. } => {
+        Contradiction::Missed { write, known: KnownBy::Acknowledged, .. } => {
             operations[*write].client() == asked.client()
         }
-        Contradiction::Missed { known: Evidence::Read(other), .. } => operations[*other].client() == asked.client(),
+        Contradiction::Missed { known: KnownBy::Read(other), .. } => operations[*other].client() == asked.client(),
         _ => false,
     };
     let is_about_session = matches!(anomaly.guarantee, Guarantee::ReadYourWrites | Guarantee::MonotonicReads);
@@ -402,23 +402,23 @@ fn known_before(
     key: &Key,
     anomaly: &Anomaly,
     is_old: impl Fn(Time) -> bool,
-) -> Option<Evidence> {
+) -> Option<KnownBy> {
     let (write, asked) = (Write::of(operations[index].op(), key)?, &operations[anomaly.subject]);
     let is_saved = answered(&operations[index]).is_some_and(|(at, _)| at <= asked.called);
-    let acknowledged = (is_saved && is_old(operations[index].called)).then_some(Evidence::Acknowledged);
+    let acknowledged = (is_saved && is_old(operations[index].called)).then_some(KnownBy::Acknowledged);
     // For a delete, a read proves nothing: it also finds nothing if nothing was written.
     let reads = operations.iter().enumerate().filter(|_| write.value.is_some()).filter_map(|(read, operation)| {
         let (at, _) = answered(operation).filter(|(at, _)| *at <= asked.called)?;
         let has_it = found(operation, &[]).iter().any(|(other, values)| other == key && write.is_in(values));
         (has_it && is_old(operation.called)).then_some((operation.client() != asked.client(), at, read))
     });
-    let read = reads.min().map(|(_, _, read)| Evidence::Read(read));
+    let read = reads.min().map(|(_, _, read)| KnownBy::Read(read));
     let is_monotonic = anomaly.guarantee == Guarantee::MonotonicReads;
     if is_monotonic { read.or(acknowledged) } else { acknowledged.or(read) }
 }
 
 /// Returns how the client of a wrong answer could know of a write through another write that depends on it.
-fn implied(operations: &[Operation], anomaly: &Anomaly, index: usize) -> Option<Evidence> {
+fn implied(operations: &[Operation], anomaly: &Anomaly, index: usize) -> Option<KnownBy> {
     let asked = &operations[anomaly.subject];
     if operations[index].client() == asked.client() {
         return None;
@@ -435,8 +435,7 @@ fn implied(operations: &[Operation], anomaly: &Anomaly, index: usize) -> Option<
             let is_found = found.iter().any(|(key, values)| {
                 !values.is_empty() && Write::of(writer, key).is_some_and(|write| write.is_in(values))
             });
-            (effect > index && is_found && knew(operations, effect, index))
-                .then_some(Evidence::Implied { read, effect })
+            (effect > index && is_found && knew(operations, effect, index)).then_some(KnownBy::Implied { read, effect })
         })
     });
     effects.last()

@@ -2,7 +2,7 @@
 
 use alloc::vec::Vec;
 
-use super::trail::{Carrier, End, Forgetting, MessageFate, Trail};
+use super::trail::{Carrier, Forgetting, HoldingEnd, MessageFate, WriteTrail};
 use crate::op::Value;
 use crate::process::NodeId;
 use crate::time::Time;
@@ -95,7 +95,7 @@ pub enum Delay {
 impl Gap {
     /// Returns why a server didn't show a write at the end of its trail. `writer` is the server that confirmed the write.
     /// None if that can't be said in one sentence: the server has changed the key several times since, or it deleted nothing that it knew.
-    pub(super) fn at(trail: &Trail, node: NodeId, writer: Option<NodeId>) -> Option<Self> {
+    pub(super) fn at(trail: &WriteTrail, node: NodeId, writer: Option<NodeId>) -> Option<Self> {
         let last = trail.copies.iter().rfind(|copy| copy.node == node);
         match last.map(|copy| &copy.ended) {
             None if writer == Some(node) && trail.is_of_deletion() => None,
@@ -104,11 +104,11 @@ impl Gap {
             Some(None) if last.is_some_and(|copy| copy.began == trail.world.now()) => None,
             Some(None) => Some(Self::Unused { node }),
             // It has the write in its log again, but has not executed it.
-            Some(Some((at, End::Forgotten(_)))) if trail.remembers(node) || trail.has_received(node, *at) => {
+            Some(Some((at, HoldingEnd::Forgotten(_)))) if trail.remembers(node) || trail.has_received(node, *at) => {
                 Some(Self::Rejected { node, now: trail.shown(node).unwrap_or_default() })
             }
-            Some(Some((_, End::Forgotten(why)))) => Some(Self::Forgotten { nodes: [(node, *why)].into() }),
-            Some(Some((at, End::Replaced(now)))) => {
+            Some(Some((_, HoldingEnd::Forgotten(why)))) => Some(Self::Forgotten { nodes: [(node, *why)].into() }),
+            Some(Some((at, HoldingEnd::Replaced(now)))) => {
                 let is_still = trail.shown(node).as_ref() == Some(now);
                 is_still.then(|| Self::Replaced { node, at: *at, now: now.clone() })
             }
@@ -116,7 +116,7 @@ impl Gap {
     }
 
     /// Returns why a server has never shown a write.
-    fn before(trail: &Trail, node: NodeId, writer: Option<NodeId>) -> Option<Self> {
+    fn before(trail: &WriteTrail, node: NodeId, writer: Option<NodeId>) -> Option<Self> {
         let to_node = || trail.carriers.iter().filter(|carrier| carrier.to == node);
         if let Some(last) = to_node().rfind(|carrier| matches!(carrier.fate, MessageFate::Delivered(_))) {
             let forgettings = trail.forgettings.iter().filter(|(lost, at, _)| *lost == node && *at > last.sent);
@@ -135,7 +135,7 @@ impl Gap {
     }
 
     /// Returns why nothing brought a write to a server that never got it.
-    fn unsent(trail: &Trail, node: NodeId, writer: Option<NodeId>) -> Option<Self> {
+    fn unsent(trail: &WriteTrail, node: NodeId, writer: Option<NodeId>) -> Option<Self> {
         let mut had: Vec<NodeId> = trail.copies.iter().map(|copy| copy.node).collect();
         // A server that has deleted a key shows no copy of the deletion.
         had.extend(writer.filter(|writer| had.is_empty() && *writer != node));
@@ -148,9 +148,11 @@ impl Gap {
         for holder in had {
             let last = trail.copies.iter().rfind(|copy| copy.node == holder);
             match last.and_then(|copy| copy.ended.as_ref()) {
-                Some((_, End::Forgotten(Forgetting::Crashed))) if !trail.remembers(holder) => crashed.push(holder),
+                Some((_, HoldingEnd::Forgotten(Forgetting::Crashed))) if !trail.remembers(holder) => {
+                    crashed.push(holder)
+                }
                 // It had nothing to send any more.
-                Some((_, End::Forgotten(Forgetting::Wiped))) => {}
+                Some((_, HoldingEnd::Forgotten(Forgetting::Wiped))) => {}
                 _ if !trail.world.is_up(holder) => {}
                 _ if trail.world.is_cut(holder, node) => cut.push(holder),
                 _ => linked.push(holder),
@@ -162,7 +164,7 @@ impl Gap {
     }
 
     /// Returns why no server has a write any more. None if one has it.
-    pub(super) fn of_all(trail: &Trail) -> Option<Self> {
+    pub(super) fn of_all(trail: &WriteTrail) -> Option<Self> {
         if trail.copies.iter().any(|copy| copy.ended.is_none()) {
             return None;
         }
@@ -174,10 +176,10 @@ impl Gap {
             let last = trail.copies.iter().rfind(|copy| copy.node == node)?;
             Some((node, last.ended.as_ref()?))
         });
-        let ends: Vec<(NodeId, &(Time, End))> = ends.collect();
+        let ends: Vec<(NodeId, &(Time, HoldingEnd))> = ends.collect();
         let forgotten = ends.iter().filter_map(|(node, (_, end))| match end {
-            End::Forgotten(why) => Some((*node, *why)),
-            End::Replaced(_) => None,
+            HoldingEnd::Forgotten(why) => Some((*node, *why)),
+            HoldingEnd::Replaced(_) => None,
         });
         let forgotten: Vec<(NodeId, Forgetting)> = forgotten.collect();
         if !forgotten.is_empty() {
@@ -185,8 +187,8 @@ impl Gap {
         }
         let (node, (at, end)) = ends.into_iter().max_by_key(|(_, (at, _))| *at)?;
         match end {
-            End::Replaced(now) => Some(Self::Replaced { node, at: *at, now: now.clone() }),
-            End::Forgotten(_) => None,
+            HoldingEnd::Replaced(now) => Some(Self::Replaced { node, at: *at, now: now.clone() }),
+            HoldingEnd::Forgotten(_) => None,
         }
     }
 }

@@ -17,9 +17,9 @@ mod words;
 use alloc::vec::Vec;
 
 use self::answers::Answers;
-use self::prevention::{Asked, Case};
+use self::prevention::{Case, ComparedOperations};
 use self::rerun::{Original, Rerun};
-use self::trail::Trail;
+use self::trail::WriteTrail;
 use super::{Anomaly, AnomalyKind, Budget, Judge, isolation};
 use crate::process::NodeId;
 use crate::request::Write;
@@ -28,9 +28,9 @@ use crate::sorted::SortedSet;
 use crate::world::{Moment, Sequence};
 use crate::zoo::{self, Architecture, Names};
 
-pub use contradiction::{Contradiction, Evidence};
+pub use contradiction::{Contradiction, KnownBy};
 pub use gap::{Delay, Gap, MissingMessage, Unsent};
-pub use prevention::{Change, Prevention};
+pub use prevention::{Prevention, Remedy};
 pub use rules::{RULES, Rule};
 pub use trail::Forgetting;
 
@@ -110,7 +110,9 @@ impl Explanation {
             }
             None => Contradiction::of(&operations, &anomaly, architecture, || {
                 let write = asked.op().written().and_then(|key| Write::of(asked.op(), key));
-                write.is_some_and(|write| !Trail::new(recording, write, asked.called, last_moment).copies.is_empty())
+                write.is_some_and(|write| {
+                    !WriteTrail::new(recording, write, asked.called, last_moment).copies.is_empty()
+                })
             }),
         };
         let write = contradiction.missing(&operations);
@@ -130,7 +132,7 @@ impl Explanation {
         let until = answer.map_or(last_moment, |(_, at)| at);
         // A write can't be followed through a user's program: its messages and variables have no known meaning.
         let followed = write.filter(|_| architecture.program.is_none());
-        let trail = followed.map(|write| Trail::new(recording, write, operations[missed].called, until));
+        let trail = followed.map(|write| WriteTrail::new(recording, write, operations[missed].called, until));
         let lacking: Vec<NodeId> = match &trail {
             Some(trail) if anomaly.kind == AnomalyKind::Divergence => trail::lacking(&trail.world, &trail.write),
             _ => Vec::new(),
@@ -152,15 +154,15 @@ impl Explanation {
         let wiped = crashed.iter().copied().filter(is_wiped).collect();
 
         let known = match contradiction {
-            Contradiction::Missed { known: Evidence::Read(read) | Evidence::Implied { read, .. }, .. } => {
+            Contradiction::Missed { known: KnownBy::Read(read) | KnownBy::Implied { read, .. }, .. } => {
                 Some(run.reference(read))
             }
             _ => None,
         };
-        let asked = Asked { subject: run.reference(anomaly.subject), write: run.reference(missed), known };
+        let asked = ComparedOperations { subject: run.reference(anomaly.subject), write: run.reference(missed), known };
         let is_always_wrong = matches!(
             contradiction,
-            Contradiction::Missed { known: Evidence::Acknowledged | Evidence::Read(_), .. }
+            Contradiction::Missed { known: KnownBy::Acknowledged | KnownBy::Read(_), .. }
                 | Contradiction::Siblings { .. }
         );
         let answered = operations[anomaly.subject].ended.as_ref().map(|ended| &ended.outcome);
@@ -174,7 +176,7 @@ impl Explanation {
         Some(Self {
             path: path(&operations, &answers, anomaly.subject, missed, gap.as_ref()),
             prevention: case.prevention(|rule| rule.fits(&contradiction, gap.as_ref(), &crashed)),
-            had_it: trail.as_ref().map(Trail::receivers).unwrap_or_default(),
+            had_it: trail.as_ref().map(WriteTrail::receivers).unwrap_or_default(),
             is_misplaced: trail.as_ref().and_then(|trail| trail.copies.first()).is_some_and(|copy| copy.is_misplaced),
             leader: answer.and_then(|(node, _)| trail?.world.node(node).protocol_status()?.leads.then_some(node)),
             architecture: architecture.clone(),
@@ -198,7 +200,7 @@ fn lost(recording: &Recording, operations: &[Operation], (read, write): (usize, 
     let (at, _) = contradiction::answered(&operations[read])?;
     let op = operations[write].op();
     let until = Moment { time: at, events: u32::MAX };
-    let trail = Trail::new(recording, Write::of(op, op.written()?)?, operations[write].called, until);
+    let trail = WriteTrail::new(recording, Write::of(op, op.written()?)?, operations[write].called, until);
     let is_lost =
         |gap: &Gap| matches!(gap, Gap::Forgotten { nodes } if nodes.iter().all(|(_, why)| *why == Forgetting::Wiped));
     Some((write, Gap::of_all(&trail).filter(is_lost)?))

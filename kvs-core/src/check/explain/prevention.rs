@@ -5,7 +5,7 @@
 
 use alloc::vec::Vec;
 
-use super::rerun::{OperationRef, PATIENCE, Rerun, Step};
+use super::rerun::{OperationRef, PATIENCE, RepeatedInput, Rerun};
 use super::rules::Rule;
 use super::twin::{Translation, counterpart};
 use crate::check::{Anomaly, AnomalyKind, Budget, Judge};
@@ -26,7 +26,7 @@ const FURTHER_SEEDS: u64 = 32;
 #[derive(Clone, Debug)]
 pub struct Prevention {
     /// The change.
-    pub change: Change,
+    pub change: Remedy,
     /// The run of the changed store.
     pub recording: Recording,
     /// The instant in that run that corresponds to the anomaly.
@@ -41,7 +41,7 @@ pub struct Prevention {
 
 /// A change that prevents an anomaly.
 #[derive(Clone, Copy, Debug)]
-pub enum Change {
+pub enum Remedy {
     /// The same store follows this rule.
     Rule(Rule),
     /// Another store.
@@ -50,7 +50,7 @@ pub enum Change {
 
 /// The operations whose outcomes are compared.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Asked {
+pub(super) struct ComparedOperations {
     /// The operation that got the wrong answer.
     pub(super) subject: OperationRef,
     /// The operation whose write is missing.
@@ -62,9 +62,9 @@ pub(super) struct Asked {
 /// The anomaly to prevent.
 pub(super) struct Case<'a> {
     recording: &'a Recording,
-    steps: &'a [Step],
+    steps: &'a [RepeatedInput],
     anomaly: &'a Anomaly,
-    asked: Asked,
+    asked: ComparedOperations,
     /// The answer, if it is wrong in any run: several values, or an older one than a confirmed write.
     wrong: Option<&'a Outcome>,
     /// The number of events that further replays may take.
@@ -74,9 +74,9 @@ pub(super) struct Case<'a> {
 impl<'a> Case<'a> {
     pub(super) fn new(
         recording: &'a Recording,
-        steps: &'a [Step],
+        steps: &'a [RepeatedInput],
         anomaly: &'a Anomaly,
-        asked: Asked,
+        asked: ComparedOperations,
         wrong: Option<&'a Outcome>,
         events: u64,
     ) -> Self {
@@ -100,7 +100,7 @@ impl<'a> Case<'a> {
                 && further_seeds(seed)
                     .all(|seed| self.replay(&changed, seed).is_none_or(|run| self.is_kept(&run, self.asked)))
             {
-                return Some(Prevention::new(Change::Rule(rule), run, self.asked));
+                return Some(Prevention::new(Remedy::Rule(rule), run, self.asked));
             }
         }
         let is_about_versions =
@@ -113,14 +113,14 @@ impl<'a> Case<'a> {
             let other = counterpart(architecture, exhibit)?;
             let there = Translation::new(architecture, &other);
             let same = |operation| there.operation(operation);
-            let Asked { subject, write, known } = self.asked;
-            let asked = Asked { subject: same(subject), write: same(write), known: known.map(same) };
+            let ComparedOperations { subject, write, known } = self.asked;
+            let asked = ComparedOperations { subject: same(subject), write: same(write), known: known.map(same) };
             let mut replay = |seed| self.finish(there.run(self.steps, seed, self.events)?, asked);
             let run = replay(seed)?;
             let others: Vec<Rerun> = further_seeds(seed).map_while(replay).collect();
             let is_kept =
                 others.len() >= OTHER_SEEDS && others.iter().chain([&run]).all(|run| self.is_kept(run, asked));
-            is_kept.then(|| Prevention::new(Change::Store(exhibit), run, asked))
+            is_kept.then(|| Prevention::new(Remedy::Store(exhibit), run, asked))
         })
     }
 
@@ -159,7 +159,8 @@ impl<'a> Case<'a> {
             return true;
         }
         let (architecture, seed, steps) = (&self.recording.architecture, self.recording.seed, self.steps);
-        let others: Vec<Step> = steps.iter().filter(|step| !matches!(step.input, Input::Cut(_))).cloned().collect();
+        let others: Vec<RepeatedInput> =
+            steps.iter().filter(|step| !matches!(step.input, Input::Cut(_))).cloned().collect();
         (0..=OTHER_SEEDS as u64).any(|more| {
             let mut run = Rerun::new(architecture.clone(), seed.wrapping_add(more), self.events);
             others.iter().for_each(|step| run.repeat(step));
@@ -168,7 +169,7 @@ impl<'a> Case<'a> {
     }
 
     /// Continues a replay to the instant that corresponds to the anomaly. None if that takes too many events.
-    fn finish(&mut self, mut run: Rerun, asked: Asked) -> Option<Rerun> {
+    fn finish(&mut self, mut run: Rerun, asked: ComparedOperations) -> Option<Rerun> {
         let until = self.anomaly.at + run.delay;
         if self.anomaly.kind == AnomalyKind::WrongAnswer {
             while run.outcome(asked.subject).is_none() && run.step(until + PATIENCE) {}
@@ -180,7 +181,7 @@ impl<'a> Case<'a> {
     }
 
     /// Whether a run breaks the guarantee that the anomaly breaks.
-    fn is_broken(&self, run: &Rerun, asked: Asked) -> bool {
+    fn is_broken(&self, run: &Rerun, asked: ComparedOperations) -> bool {
         match self.anomaly.kind {
             AnomalyKind::LostWrite => run.has_lost(asked.subject),
             AnomalyKind::WrongAnswer | AnomalyKind::Divergence => {
@@ -193,7 +194,7 @@ impl<'a> Case<'a> {
 
     /// Whether the client gets the wrong answer again. The guarantee can hold all the same, because it says nothing about concurrent writes, and ends
     /// with the session of a client.
-    fn is_repeated(&self, run: &Rerun, asked: Asked) -> bool {
+    fn is_repeated(&self, run: &Rerun, asked: ComparedOperations) -> bool {
         let values = |outcome: Option<&Outcome>| match outcome {
             Some(Outcome::Ok(response)) => response.values().map(<[Value]>::to_vec),
             _ => None,
@@ -206,7 +207,7 @@ impl<'a> Case<'a> {
     }
 
     /// Whether the store of a run guarantees what the anomaly breaks, under the faults of the run, and has broken none of its guarantees.
-    fn is_kept(&self, run: &Rerun, asked: Asked) -> bool {
+    fn is_kept(&self, run: &Rerun, asked: ComparedOperations) -> bool {
         let (judge, run_now) = (&mut Judge::new(&run.recording.architecture), run.run());
         let claim = judge.claim(&run_now, self.anomaly.guarantee);
         let holds = match self.anomaly.kind {
@@ -222,7 +223,7 @@ impl<'a> Case<'a> {
 }
 
 impl Prevention {
-    fn new(change: Change, run: Rerun, asked: Asked) -> Self {
+    fn new(change: Remedy, run: Rerun, asked: ComparedOperations) -> Self {
         Self {
             change,
             at: run.world().now(),

@@ -25,7 +25,7 @@ pub(super) const PATIENCE: Span = Span::from_secs(2);
 
 /// An input, with the information needed to repeat it in a run that has diverged.
 #[derive(Clone, Debug)]
-pub(super) struct Step {
+pub(super) struct RepeatedInput {
     pub(super) at: Moment,
     pub(super) input: Input,
     /// The operations that had ended since the previous input.
@@ -67,7 +67,7 @@ impl Rerun {
     }
 
     /// Continues to the moment of an input and repeats it. Leaves out inputs that are impossible in this run.
-    pub(super) fn repeat(&mut self, step: &Step) {
+    pub(super) fn repeat(&mut self, step: &RepeatedInput) {
         if self.is_cut_short() {
             return;
         }
@@ -89,7 +89,7 @@ impl Rerun {
     }
 
     /// Continues to the moment of an input, and waits for the answers that came before it.
-    fn advance_before(&mut self, step: &Step) {
+    fn advance_before(&mut self, step: &RepeatedInput) {
         let due = Moment { time: step.at.time + self.delay, ..step.at };
         while self.replay.next_moment(&self.recording).is_some_and(|next| next <= due) && self.step(due.time) {}
         if !self.is_cut_short() {
@@ -170,7 +170,7 @@ impl Rerun {
 pub(super) struct Original {
     /// The inputs. Each request is one of them, whether the user or the client's random traffic made it. So a replay with a change has the
     /// same requests.
-    pub(super) steps: Vec<Step>,
+    pub(super) steps: Vec<RepeatedInput>,
     /// The run at the anomaly.
     pub(super) run: Rerun,
     /// Which server answered each request.
@@ -191,7 +191,7 @@ impl Original {
                     Input::Message { id, .. } => describe(run.world(), *id),
                     _ => None,
                 };
-                steps.push(Step { at: *at, input: input.clone(), after: core::mem::take(&mut ended), about });
+                steps.push(RepeatedInput { at: *at, input: input.clone(), after: core::mem::take(&mut ended), about });
             }
             answers.now = run.replay.next_moment(recording).unwrap_or_default();
             run.replay.step(recording, &mut (&mut run.history, &mut answers));
@@ -203,7 +203,7 @@ impl Original {
                             continue;
                         };
                         let (at, after) = (run.replay.moment(), core::mem::take(&mut ended));
-                        steps.push(Step { at, input, after, about: None });
+                        steps.push(RepeatedInput { at, input, after, about: None });
                     }
                 }
             }

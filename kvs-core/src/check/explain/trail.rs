@@ -24,11 +24,11 @@ pub enum Forgetting {
 }
 
 /// The history of one write in one run.
-pub(super) struct Trail {
+pub(super) struct WriteTrail {
     /// The write.
     pub(super) write: Write,
     /// The periods in which servers had the write in the store that answers reads.
-    pub(super) copies: Vec<Copy>,
+    pub(super) copies: Vec<Holding>,
     /// The messages between servers that carried it, in the order in which they were sent.
     pub(super) carriers: Vec<Carrier>,
     /// Whether servers had sent the same value for an earlier write. Then no sentence can say that it wasn't sent.
@@ -43,18 +43,18 @@ pub(super) struct Trail {
 
 /// A period in which a server had the write in the store that answers reads.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Copy {
+pub(super) struct Holding {
     pub(super) node: NodeId,
     pub(super) began: Time,
     /// Whether the key belonged to another shard when the period began.
     pub(super) is_misplaced: bool,
     /// When and how the period ended. None if it continues.
-    pub(super) ended: Option<(Time, End)>,
+    pub(super) ended: Option<(Time, HoldingEnd)>,
 }
 
 /// Why a server no longer shows the write.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum End {
+pub(super) enum HoldingEnd {
     /// It crashed or its disk was wiped.
     Forgotten(Forgetting),
     /// It shows these values instead.
@@ -128,7 +128,7 @@ impl Recorder<'_> {
     }
 }
 
-impl Trail {
+impl WriteTrail {
     /// Follows a write that was called at `since`, up to a moment.
     pub(super) fn new(recording: &Recording, write: Write, since: Time, until: Moment) -> Self {
         let servers = recording.architecture.servers;
@@ -153,8 +153,8 @@ impl Trail {
                 }
                 // A server can crash first, and lose what is on its disk later.
                 if why == Forgetting::Wiped
-                    && let Some(Copy { ended: Some((at, End::Forgotten(why))), .. }) =
-                        copies.iter_mut().rfind(|copy: &&mut Copy| copy.node == node)
+                    && let Some(Holding { ended: Some((at, HoldingEnd::Forgotten(why))), .. }) =
+                        copies.iter_mut().rfind(|copy: &&mut Holding| copy.node == node)
                     && recovers(&recording.architecture, &before, &write, node)
                 {
                     (*at, *why) = (world.now(), Forgetting::Wiped);
@@ -170,8 +170,8 @@ impl Trail {
         let was_sent_before = write.value.is_some() && carriers.iter().any(|carrier| carrier.sent < since);
         carriers.retain(|carrier| carrier.sent >= since);
         copies.retain(|copy| match &copy.ended {
-            Some((_, End::Replaced(_))) => copy.began >= since,
-            Some((at, End::Forgotten(_))) => *at >= since,
+            Some((_, HoldingEnd::Replaced(_))) => copy.began >= since,
+            Some((at, HoldingEnd::Forgotten(_))) => *at >= since,
             None => true,
         });
         let world = replay.sim().world().clone();
@@ -290,16 +290,21 @@ pub(super) fn shown(world: &World<Node>, node: NodeId, write: &Write) -> Option<
 }
 
 /// Records whether a server has the write now. `forgetting` is the reason if it has just crashed.
-fn note(copies: &mut Vec<Copy>, world: &World<Node>, write: &Write, node: NodeId, forgetting: Option<Forgetting>) {
+fn note(copies: &mut Vec<Holding>, world: &World<Node>, write: &Write, node: NodeId, forgetting: Option<Forgetting>) {
     let has_it = has(world, node, write);
     let open = copies.iter_mut().rev().find(|copy| copy.node == node && copy.ended.is_none());
     match (open, has_it) {
-        (None, true) => {
-            copies.push(Copy { node, began: world.now(), is_misplaced: is_elsewhere(world, node, write), ended: None })
-        }
+        (None, true) => copies.push(Holding {
+            node,
+            began: world.now(),
+            is_misplaced: is_elsewhere(world, node, write),
+            ended: None,
+        }),
         (Some(open), false) => {
-            let end =
-                forgetting.map_or_else(|| End::Replaced(shown(world, node, write).unwrap_or_default()), End::Forgotten);
+            let end = forgetting.map_or_else(
+                || HoldingEnd::Replaced(shown(world, node, write).unwrap_or_default()),
+                HoldingEnd::Forgotten,
+            );
             open.ended = Some((world.now(), end));
         }
         _ => {}

@@ -4,7 +4,7 @@ use alloc::string::ToString;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use super::rerun::{About, OperationRef, Rerun, Step};
+use super::rerun::{About, OperationRef, RepeatedInput, Rerun};
 use crate::process::NodeId;
 use crate::server::{Call, Message};
 use crate::sim::{Input, Links, Pattern};
@@ -43,7 +43,7 @@ impl<'a> Translation<'a> {
     }
 
     /// Repeats the steps in the other store. Returns None if a step is impossible there.
-    pub(super) fn run(&self, steps: &[Step], seed: u64, events_max: u64) -> Option<Rerun> {
+    pub(super) fn run(&self, steps: &[RepeatedInput], seed: u64, events_max: u64) -> Option<Rerun> {
         let mut run = Rerun::new(self.to.clone(), seed, events_max);
         for step in steps {
             let after = step.after.iter().map(|operation| self.operation(*operation)).collect();
@@ -52,7 +52,7 @@ impl<'a> Translation<'a> {
                 if matches!(input, Input::Call { .. }) && run.replay.sim().check(&input).is_err() {
                     return None;
                 }
-                run.repeat(&Step { at: step.at, input, after: after.take().unwrap_or_default(), about });
+                run.repeat(&RepeatedInput { at: step.at, input, after: after.take().unwrap_or_default(), about });
             }
         }
         Some(run)
@@ -113,7 +113,7 @@ impl<'a> Translation<'a> {
     }
 
     /// Translates an input, with the message that it is about. None if the other store has nothing like it.
-    fn translate(&self, step: &Step) -> Option<Vec<(Input, About)>> {
+    fn translate(&self, step: &RepeatedInput) -> Option<Vec<(Input, About)>> {
         if let (Input::Message { .. }, Some((pattern, index))) = (&step.input, &step.about) {
             let patterns = self.patterns(pattern).into_iter();
             return Some(patterns.map(|pattern| (step.input.clone(), Some((pattern, *index)))).collect());

@@ -4,7 +4,7 @@ use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
 use super::contradiction::{self, answered};
-use super::{Change, Contradiction, Evidence, Explanation, Prevention, Rule};
+use super::{Contradiction, Explanation, KnownBy, Prevention, Remedy, Rule};
 use crate::check::{Mistake, sum_words};
 use crate::op::{KVSOperation, KVSResponse, Key, Outcome, Value};
 use crate::process::NodeId;
@@ -102,11 +102,11 @@ impl Explanation {
     pub fn prevention(&self) -> Option<String> {
         let prevention = self.prevention.as_ref()?;
         Some(match &prevention.change {
-            Change::Rule(rule) => match setting(rule, &prevention.recording.architecture)? {
+            Remedy::Rule(rule) => match setting(rule, &prevention.recording.architecture)? {
                 (option, Some(choice)) => format!("To prevent it, set “{option}” to “{choice}”. {}", rule.says),
                 (option, None) => format!("To prevent it, turn on “{option}”. {}", rule.says),
             },
-            Change::Store(exhibit) => {
+            Remedy::Store(exhibit) => {
                 let there = self.describe_prevention(prevention);
                 format!("{} prevents it: with the same requests and faults, it {there}.", exhibit.title)
             }
@@ -117,11 +117,11 @@ impl Explanation {
     pub fn twin(&self) -> Option<String> {
         let prevention = self.prevention.as_ref()?;
         let store = match &prevention.change {
-            Change::Rule(rule) => match setting(rule, &prevention.recording.architecture)? {
+            Remedy::Rule(rule) => match setting(rule, &prevention.recording.architecture)? {
                 (option, Some(choice)) => format!("With “{option}” set to “{choice}”, this store"),
                 (option, None) => format!("With “{option}” on, this store"),
             },
-            Change::Store(exhibit) => exhibit.title.into(),
+            Remedy::Store(exhibit) => exhibit.title.into(),
         };
         Some(format!("{store} {}.", self.describe_prevention(prevention)))
     }
@@ -150,12 +150,12 @@ impl Explanation {
             found.iter().any(|(key, values)| values.iter().any(|value| puts.contains(&(key, value))))
         };
         match &self.contradiction {
-            Contradiction::Missed { known: Evidence::Implied { read, effect }, .. }
+            Contradiction::Missed { known: KnownBy::Implied { read, effect }, .. }
                 if !shows(&prevention.known, *read, *effect) =>
             {
                 return format!("didn't show {} before {missed}", self.written(*effect));
             }
-            Contradiction::Missed { known: Evidence::Read(read), write, .. }
+            Contradiction::Missed { known: KnownBy::Read(read), write, .. }
                 if !shows(&prevention.known, *read, *write) && !shows(&prevention.answer, subject, *write) =>
             {
                 return format!("showed {missed} in neither read");
@@ -301,7 +301,7 @@ impl Explanation {
             }
             Mistake::Moved { asked, other, .. } => {
                 let what =
-                    |place: usize| format!("“{}”{} for “{}”", got(place), at(place), self.operations[place].op());
+                    |index: usize| format!("“{}”{} for “{}”", got(index), at(index), self.operations[index].op());
                 let (client, earlier) = (self.client(*asked), self.client(*other));
                 let (now, then) = (what(*asked), what(*other));
                 format!(
@@ -310,7 +310,7 @@ impl Explanation {
             }
             Mistake::Skipped { read, witness, value } => {
                 let what =
-                    |place: usize| format!("“{}”{} for “{}”", got(place), at(place), self.operations[place].op());
+                    |index: usize| format!("“{}”{} for “{}”", got(index), at(index), self.operations[index].op());
                 let (client, poll) = (self.client(*read), what(*read));
                 format!("{client} got {poll}, which skips {value}. {} got {}", self.client(*witness), what(*witness))
             }
@@ -334,7 +334,7 @@ impl Explanation {
     fn describe_contradiction(&self) -> String {
         match &self.contradiction {
             // The same read of all keys found the effect.
-            Contradiction::Missed { read, write, known: Evidence::Implied { read: other, effect }, .. }
+            Contradiction::Missed { read, write, known: KnownBy::Implied { read: other, effect }, .. }
                 if read == other =>
             {
                 let (effect, author, cause) = (self.written(*effect), self.client(*effect), self.written(*write));
@@ -344,8 +344,8 @@ impl Explanation {
             }
             Contradiction::Missed { read, key, found, write, known } => {
                 let although = match known {
-                    Evidence::Acknowledged => self.acknowledgment(*write),
-                    Evidence::Read(other) => {
+                    KnownBy::Acknowledged => self.acknowledgment(*write),
+                    KnownBy::Read(other) => {
                         let before = self.before(*other).map(|before| format!(" {before}")).unwrap_or_default();
                         format!(
                             "{} had read {}{}{before}",
@@ -354,7 +354,7 @@ impl Explanation {
                             self.from(*other)
                         )
                     }
-                    Evidence::Implied { read, effect } => {
+                    KnownBy::Implied { read, effect } => {
                         let (author, effect) = (self.client(*effect), self.written(*effect));
                         let knew = if author == self.client(*write) { "" } else { "reading " };
                         let cause = self.written(*write);
