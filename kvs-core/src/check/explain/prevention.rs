@@ -21,6 +21,8 @@ const OTHER_SEEDS: usize = 8;
 const SEEDS_MAX: u64 = 16;
 /// The number of further seeds with which a change must keep the guarantee.
 const FURTHER_SEEDS: u64 = 32;
+/// Judging a run compares pairs of operations. So many pairs take about as long as one event.
+const PAIRS_PER_EVENT: u64 = 200;
 
 /// A change of the store with which the same requests and faults don't lead to the anomaly.
 #[derive(Clone, Debug)]
@@ -176,7 +178,8 @@ impl<'a> Case<'a> {
         } else {
             while run.step(until) {}
         }
-        self.events = self.events.saturating_sub(run.world().events());
+        let judging = (run.history.operations().len() as u64).pow(2) / PAIRS_PER_EVENT;
+        self.events = self.events.saturating_sub(run.world().events() + judging);
         (!run.is_cut_short()).then_some(run)
     }
 
