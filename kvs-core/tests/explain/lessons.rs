@@ -223,13 +223,21 @@ const PITFALLS: &[(&str, &str)] = &[
     // Replicas of other shards lack nothing.
     ("zoo sharded-replicated rumors=off anti-entropy=off\nC1: put x=1\nrun 100s", "B2 and B3 lack x=1"),
     // The server has lost the key, and refuses the second write for that reason.
-    ("zoo versioned\nC1: put x=1 @0 expect ok\nC1: put x=2 @1\ncrash S1\nrestart S1\nrun 1s", "x=1"),
+    (
+        "zoo versioned\nC1: put x=1 @0 expect ok\nhold Request C2->S1\nC2: put x=3 @1\ncrash S1\nrestart S1\nC1: put x=2 @1\nrun 1s",
+        "no order",
+    ),
     // The owner took the write. It is the read that went to the wrong server.
     ("zoo sharded fencing=off\nC1: put x=1 expect ok\nC2: get x -> S1 expect none", "S1 doesn't store x"),
     // R1, which confirmed the write, stored it in the right place.
     ("zoo replicated replicas=2 replicated-into=second-store\nC1: put x=1\nrun 200s", "R2 stored the update"),
     // Raft needs a fifth server for the same crash, and links that lose as much.
     ("zoo replicated replicas=5 loss=5%\nC1: put x=1 -> R5 expect ok\ncrash R5", "R5 crashed"),
+    // R2 did apply the deletion. The repeated write came after it.
+    (
+        "zoo abd one-coordinator=off retry-after=2s\ndrop next Response R1->C1\nC1: put x=1 -> R1\nrun 300ms\nC2: get x expect 1\nC2: delete x -> R3 expect ok\nrun 3s\nwipe R1\nC2: get x -> R2 expect 1",
+        "earlier.",
+    ),
 ];
 
 #[test]

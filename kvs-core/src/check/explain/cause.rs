@@ -179,7 +179,7 @@ impl Explanation {
             Gap::Rejected { node, now } => {
                 let node = self.name(*node);
                 match &**now {
-                    [value] if !self.architecture.is_one_copy() => {
+                    [value] if !self.architecture.is_one_copy() || self.architecture.abd().is_some() => {
                         format!("{node} kept {}={value} when it received {write}", self.key())
                     }
                     _ => format!("{node} had received {write}, but not applied it yet"),

@@ -123,6 +123,8 @@ impl Gap {
             return match forgettings.min_by_key(|(_, at, _)| *at) {
                 // A server with a log has what it received, even if it hasn't executed it.
                 Some((_, _, why)) => trail.has_logs.then(|| Self::Forgotten { nodes: [(node, *why)].into() }),
+                // Without a tombstone, nothing shows whether it applied the deletion.
+                None if trail.is_of_deletion() && !trail.has_tombstones => None,
                 None => Some(Self::Rejected { node, now: trail.shown(node).unwrap_or_default() }),
             };
         }

@@ -130,7 +130,7 @@ pub const RULES: &[Rule] = &[
     rule("isolation", "read-committed", "snapshot", "a transaction didn't notice what others had committed since it began", "A transaction reads the values of one moment, and can't overwrite newer ones."),
     rule("isolation", "snapshot", "serializable", "a transaction didn't lock what it had only read", "No other transaction may change what a transaction has read before it ends."),
     // Versioned values.
-    rule("file-lines", "commas", "json", "{S} can't read a line with an extra comma in it", "The file marks where a value ends, whatever is in it."),
+    rule("file-lines", "commas", "json", "{S} can't read a line with an extra comma in it", "The file stores each value and its whole version, whatever is in them."),
     rule("flat-file", "rewrite-in-place", "atomic-replace", "{S} had emptied its file to write it anew", "The server replaces its file in one step, when the new one is on disk."),
     rule("log-sync", "off", "on", "{A} confirmed {W} before its log was on disk", "The database confirms a write only when its log is on disk."),
     rule("generations", "off", "on", "version numbers started again from 1 after the crash", "A version also says how often the store has started over."),

@@ -37,6 +37,8 @@ pub(super) struct WriteTrail {
     pub(super) forgettings: Vec<(NodeId, Time, Forgetting)>,
     /// Whether servers keep writes in logs before they execute them.
     pub(super) has_logs: bool,
+    /// Whether the stores of servers show that a key was deleted.
+    pub(super) has_tombstones: bool,
     /// The world at the end of the trail.
     pub(super) world: World<Node>,
 }
@@ -190,6 +192,7 @@ impl WriteTrail {
             carriers,
             was_sent_before,
             forgettings,
+            has_tombstones: recording.architecture.gossip().is_some(),
             has_logs: recording.architecture.is_ordered(),
             world,
         }
