@@ -187,6 +187,7 @@ const CASES: &[(&str, &str, &str)] = &[
 fn headlines_say_only_what_the_trace_shows() {
     for (schedule, part) in PITFALLS {
         let run = Schedule::parse(schedule).expect("a valid schedule").run(&mut ());
+        assert_eq!(run.failure, None, "{schedule}");
         let (found, mut defects) = explain(&run.recording, run.end).expect(schedule);
         defects.retain(|defect| !defect.starts_with("no cause: "));
         assert!(found.headline().contains(part) && defects.is_empty(), "{}\n{defects:?}", found.headline());
@@ -207,7 +208,7 @@ const PITFALLS: &[(&str, &str)] = &[
     ),
     // The disk has the character 1, but not the value.
     (
-        "zoo local journal=on sync-before-reply=off\nC1: put x=10\nrun 3s\nC1: put x=1\nrun 65ms\ncrash S1\nrestart S1\nC2: get x\nrun 1s",
+        "zoo local journal=on disk=lying\nC1: put x=10\nrun 5s\nhold Request C2->S1\nC2: put x=3\nC1: put x=1 expect ok\ncrash S1\nrestart S1\nC1: get x expect 10",
         "S1 crashed",
     ),
     // A crash alone doesn't say what became of the write.
@@ -224,7 +225,7 @@ const PITFALLS: &[(&str, &str)] = &[
     ("zoo sharded-replicated rumors=off anti-entropy=off\nC1: put x=1\nrun 100s", "B2 and B3 lack x=1"),
     // The server has lost the key, and refuses the second write for that reason.
     (
-        "zoo versioned\nC1: put x=1 @0 expect ok\nhold Request C2->S1\nC2: put x=3 @1\ncrash S1\nrestart S1\nC1: put x=2 @1\nrun 1s",
+        "zoo versioned engine=embedded log-sync=off\nseed 27\ntraffic every 20ms keys 2 reads 40%\nat 135.779ms\ncrash S1\nat 136ms\nrestart S1\nrun 200ms",
         "no order",
     ),
     // The owner took the write. It is the read that went to the wrong server.
