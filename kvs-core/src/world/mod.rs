@@ -64,7 +64,7 @@ options! {
         /// How long a sync takes.
         #[option(DISKS.named("sync-latency", "Sync time").between(0, 10_000).needs(Needs::Disk))]
         pub sync_latency: Span = Span::from_ms(8),
-        /// After how long unsynced writes reach the disk without a sync.
+        /// How long the disk takes to store writes without a sync. A write that arrives meanwhile waits for the next round.
         #[option(DISKS.named("write-back", "Write-back delay").between(1, 60_000).needs(Needs::Disk))]
         pub write_back: Span = Span::from_secs(2),
         /// On: a server notices records that can't be read any more. Off: it takes the first one for the end of its data, and forgets the rest.
