@@ -239,6 +239,11 @@ const PITFALLS: &[(&str, &str)] = &[
         "zoo abd one-coordinator=off retry-after=2s\ndrop next Response R1->C1\nC1: put x=1 -> R1\nrun 300ms\nC2: get x expect 1\nC2: delete x -> R3 expect ok\nrun 3s\nwipe R1\nC2: get x -> R2 expect 1",
         "earlier.",
     ),
+    // S4 owns k2, but doesn't have the new shard map yet.
+    (
+        "zoo sharded fencing=off\nisolate S4\nview S1 = S1 | S2 = S2 | S3 = S3 | S4 = S4 -> S2\nC1: put k2=1 -> S4 expect ok\nC2: get k2 -> S2 expect none",
+        "S2 doesn't store k2",
+    ),
 ];
 
 #[test]

@@ -7,7 +7,7 @@ use crate::process::NodeId;
 use crate::request::Write;
 use crate::server::{Message, Node, Server};
 use crate::sharding::Place;
-use crate::sim::{Input, Recording, Replay};
+use crate::sim::{Input, Recording, Replay, Sim};
 use crate::sorted::SortedSet;
 use crate::storage::Storage;
 use crate::time::Time;
@@ -39,6 +39,8 @@ pub(super) struct WriteTrail {
     pub(super) has_logs: bool,
     /// Whether the stores of servers show that a key was deleted.
     pub(super) has_tombstones: bool,
+    /// The epoch of the newest shard map at the end.
+    epoch: u32,
     /// The world at the end of the trail.
     pub(super) world: World<Node>,
 }
@@ -164,7 +166,7 @@ impl WriteTrail {
             }
             for node in recorder.acted.drain(..).filter(|node| node.0 < servers) {
                 let why = forgetting.filter(|(forgetful, _)| *forgetful == node).map(|(_, why)| why);
-                note(&mut copies, world, &write, node, why);
+                note(&mut copies, replay.sim(), &write, node, why);
             }
         }
         let Recorder { mut carriers, .. } = recorder;
@@ -194,6 +196,7 @@ impl WriteTrail {
             forgettings,
             has_tombstones: recording.architecture.gossip().is_some(),
             has_logs: recording.architecture.is_ordered(),
+            epoch: newest_epoch(replay.sim()),
             world,
         }
     }
@@ -224,7 +227,7 @@ impl WriteTrail {
 
     /// Whether a server knows at the end that the key belongs to another shard.
     pub(super) fn is_elsewhere(&self, node: NodeId) -> bool {
-        is_elsewhere(&self.world, node, &self.write)
+        is_elsewhere(&self.world, node, &self.write, self.epoch)
     }
 
     /// Returns the values that a server shows at the end under the key of the write. None if it is down.
@@ -233,16 +236,21 @@ impl WriteTrail {
     }
 }
 
-/// Whether a server knows that the key of a write belongs to another shard.
-fn is_elsewhere(world: &World<Node>, node: NodeId, write: &Write) -> bool {
-    let sharding = world.node(node).as_server().and_then(Server::sharding);
+fn newest_epoch(sim: &Sim) -> u32 {
+    sim.newest_view().map_or(0, |view| view.epoch)
+}
+
+/// Whether a server knows that the key of a write belongs to another shard, by a shard map of at least this epoch.
+fn is_elsewhere(world: &World<Node>, node: NodeId, write: &Write, epoch: u32) -> bool {
+    let is_current = |server: &&Server| server.shard_map().is_some_and(|map| map.view().epoch >= epoch);
+    let sharding = world.node(node).as_server().filter(is_current).and_then(Server::sharding);
     sharding.is_some_and(|sharding| sharding.place(&write.key) == Place::Elsewhere)
 }
 
 /// Returns the servers that are up and store the key of a write, but don't show the write.
 pub(super) fn lacking(world: &World<Node>, write: &Write) -> Vec<NodeId> {
     let lacks = |node: &NodeId| shown(world, *node, write).is_some_and(|values| !write.is_in(&values));
-    world.node_ids().filter(lacks).filter(|node| !is_elsewhere(world, *node, write)).collect()
+    world.node_ids().filter(lacks).filter(|node| !is_elsewhere(world, *node, write, 0)).collect()
 }
 
 /// Whether a server that has crashed can show the write again, thanks to its disk.
@@ -293,14 +301,15 @@ pub(super) fn shown(world: &World<Node>, node: NodeId, write: &Write) -> Option<
 }
 
 /// Records whether a server has the write now. `forgetting` is the reason if it has just crashed.
-fn note(copies: &mut Vec<Holding>, world: &World<Node>, write: &Write, node: NodeId, forgetting: Option<Forgetting>) {
+fn note(copies: &mut Vec<Holding>, sim: &Sim, write: &Write, node: NodeId, forgetting: Option<Forgetting>) {
+    let world = sim.world();
     let has_it = has(world, node, write);
     let open = copies.iter_mut().rev().find(|copy| copy.node == node && copy.ended.is_none());
     match (open, has_it) {
         (None, true) => copies.push(Holding {
             node,
             began: world.now(),
-            is_misplaced: is_elsewhere(world, node, write),
+            is_misplaced: is_elsewhere(world, node, write, newest_epoch(sim)),
             ended: None,
         }),
         (Some(open), false) => {
