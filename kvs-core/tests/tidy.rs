@@ -62,7 +62,7 @@ fn sources_below(folder: &str) -> Vec<(PathBuf, String)> {
             }
         }
     }
-    assert!(files.len() > 40, "the sources are found");
+    assert!(files.len() > 10, "the sources are found");
     files
 }
 
@@ -138,8 +138,8 @@ type ModulePath = Vec<String>;
 struct Uses(BTreeMap<ModulePath, Vec<ModulePath>>);
 
 impl Uses {
-    fn of_all_files() -> Self {
-        let uses = sources().into_iter().map(|(path, text)| {
+    fn below(folder: &str) -> Self {
+        let uses = sources_below(folder).into_iter().map(|(path, text)| {
             let parts = path.with_extension("");
             let parts = parts.iter().map(|part| part.to_string_lossy().into_owned());
             let mut paths = Vec::new();
@@ -167,7 +167,7 @@ impl Uses {
                     let inner: ModulePath = file.iter().chain([first]).cloned().collect();
                     if !self.0.contains_key(&inner) {
                         let exports =
-                            self.0[&file].iter().filter(|export| export.len() > 1 && export.last() == Some(first));
+                            self.0.get(&file)?.iter().filter(|export| export.len() > 1 && export.last() == Some(first));
                         let mut origins = exports.filter_map(|export| self.file_of(&file, export));
                         let is_local = file != module || path.len() == 1;
                         return origins.next().or_else(|| is_local.then_some(file.clone()));
@@ -208,21 +208,91 @@ fn expand(prefix: &[String], tree: &str, paths: &mut Vec<ModulePath>) {
 /// A `mod.rs` may import from the files of its folder, and these from it: it introduces them. All other files are in order.
 #[test]
 fn no_files_import_each_other_in_a_cycle() {
-    /// An architecture contains the options of its protocol, which build its servers. So the files of this module know each other.
-    const EXCEPTION: &str = "zoo";
-    let uses = Uses::of_all_files();
+    for folder in ["src", "../kvs-web/src", "../kvs-node/src"] {
+        let cycles = cycles(imports_between_files(folder));
+        assert!(cycles.is_empty(), "import cycles in {folder}: {cycles:#?}");
+    }
+}
+
+fn imports_between_files(folder: &str) -> BTreeSet<(String, String)> {
+    let uses = Uses::below(folder);
     let has_folder = |file: &ModulePath| uses.0.keys().any(|other| other.len() > file.len() && other.starts_with(file));
     let mut imports = BTreeSet::new();
     for (importer, paths) in uses.0.iter().filter(|(file, _)| !has_folder(file)) {
         for imported in paths.iter().filter_map(|path| uses.file_of(importer, path)) {
-            if imported != *importer && !has_folder(&imported) && importer[0] != EXCEPTION {
+            if imported != *importer && !has_folder(&imported) {
                 imports.insert((importer.join("/"), imported.join("/")));
             }
         }
     }
-    assert!(imports.len() > 300, "the imports are found");
-    let cycles = cycles(imports);
-    assert!(cycles.is_empty(), "import cycles: {cycles:#?}");
+    assert!(imports.len() > uses.0.len() / 2, "the imports are found");
+    imports
+}
+
+#[test]
+fn a_name_of_a_type_has_one_meaning() {
+    /// Each protocol, or each component of the page, has its own. They mean the same everywhere.
+    const PER_MODULE: [&str; 9] =
+        ["Message", "Timer", "Cx", "Options", "Rules", "Durable", "Checkpoint", "Record", "Msg"];
+    let mut files_by_name: BTreeMap<String, Vec<PathBuf>> = BTreeMap::new();
+    // The names in `js.rs` are those of the API for scripts.
+    let is_checked = |path: &Path| !path.to_string_lossy().contains("tests") && path != Path::new("js.rs");
+    for (path, text) in
+        sources().into_iter().chain(sources_below("../kvs-web/src")).filter(|(path, _)| is_checked(path))
+    {
+        for line in code(&text) {
+            let mut words = line.split_whitespace().skip_while(|word| word.starts_with("pub"));
+            let name = match (words.next(), words.next()) {
+                (Some("struct" | "enum" | "trait"), Some(name)) => name,
+                // Not the associated types of traits.
+                (Some("type"), Some(name)) if !line.starts_with(' ') => name,
+                _ => continue,
+            };
+            let name = name.chars().take_while(char::is_ascii_alphanumeric).collect();
+            files_by_name.entry(name).or_default().push(path.clone());
+        }
+    }
+    assert!(files_by_name.len() > 500, "the types are found");
+    files_by_name.retain(|name, files| files.len() > 1 && !name.is_empty() && !PER_MODULE.contains(&name.as_str()));
+    assert!(files_by_name.is_empty(), "say in each name what the type is: {files_by_name:#?}");
+}
+
+/// Returns the text of `ARCHITECTURE.md`.
+fn architecture() -> String {
+    fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("../ARCHITECTURE.md")).expect("text")
+}
+
+/// Returns the parts of a Markdown text that are formatted as code, without whole blocks.
+fn code_spans(text: &str) -> impl Iterator<Item = &str> {
+    text.split("```").step_by(2).flat_map(|prose| prose.split('`').skip(1).step_by(2))
+}
+
+#[test]
+fn architecture_names_only_files_and_types_that_exist() {
+    let folders = [".", "..", "src", "src/check", "src/storage/engine", "../kvs-web/src", "../kvs-web/src/model"];
+    let exists =
+        |path| folders.iter().any(|folder| Path::new(env!("CARGO_MANIFEST_DIR")).join(folder).join(path).exists());
+    let files = ["src", "tests", "../kvs-web/src"].into_iter().flat_map(sources_below);
+    let all_code: String = files.map(|(_, text)| code(&text).collect::<Vec<_>>().join("\n")).collect();
+    let is_separator = |character: char| !character.is_alphanumeric() && character != '_';
+    let words: BTreeSet<&str> = all_code.split(is_separator).collect();
+    let text = architecture();
+    for span in code_spans(&text).filter(|span| !span.contains(' ')) {
+        if span.contains('/') || span.ends_with(".rs") {
+            assert!(exists(span), "there is no file {span}");
+        } else if span.starts_with(char::is_uppercase) {
+            assert!(span.split(is_separator).all(|word| words.contains(word)), "the code has no {span}");
+        }
+    }
+}
+
+#[test]
+fn architecture_puts_modules_in_their_layers() {
+    let text = architecture();
+    for number in 0..=6 {
+        let row = text.lines().find(|line| line.starts_with(&format!("| {number} |"))).expect("a row for each layer");
+        code_spans(row).for_each(|module| assert_eq!(layer(module), Some(number), "{module}"));
+    }
 }
 
 #[test]

@@ -11,7 +11,7 @@ use std::fmt::Write as _;
 use std::io::Write as _;
 use std::path::Path;
 
-use kvs_core::explore::{Faults, Hunt, Workload};
+use kvs_core::explore::{Faults, Hunt, RequestMix};
 use kvs_core::process::Mark;
 use kvs_core::sim::schedule::Schedule;
 use kvs_core::zoo::StoreKind;
@@ -25,7 +25,7 @@ struct Run {
     /// Options with fixed values instead of random ones. Runs use the listed values in turn.
     options: &'static [(&'static str, &'static [&'static str])],
     /// Changes the requests of the mix.
-    requests: fn(Workload) -> Workload,
+    requests: fn(RequestMix) -> RequestMix,
     worlds: u64,
 }
 
@@ -36,12 +36,22 @@ impl Run {
 
     /// A combination of options that the random ones rarely have, but that some rules need. All clients use one key.
     const fn rare(name: &'static str, kind: StoreKind) -> Self {
-        Self { requests: |usual| Workload { keys: 1, ..usual }, worlds: 1_000, ..Self::of(name, kind) }
+        Self { requests: |usual| RequestMix { keys: 1, ..usual }, worlds: 1_000, ..Self::of(name, kind) }
     }
 }
 
+/// The options of shards with a primary or a chain.
+const WITH_PRIMARIES: &[(&str, &[&str])] = &[
+    ("ordering", &["chain", "primary-backup"]),
+    ("journal", &["on", "off"]),
+    ("backups", &["2", "1"]),
+    ("primary-reads", &["in-order", "lease"]),
+    ("latency-max", &["5ms", "60ms"]),
+    ("replicas", &["3", "2"]),
+];
+
 /// The runs of the test command.
-const RUNS: [Run; 44] = [
+const RUNS: [Run; 46] = [
     Run::of("Single server", StoreKind::Local),
     Run::of("Gossip replication", StoreKind::Replicated),
     Run::of("Sharded", StoreKind::Sharded),
@@ -77,6 +87,7 @@ const RUNS: [Run; 44] = [
         ],
         ..Run::rare("Sharded Multi-Paxos", StoreKind::ShardedRaft)
     },
+    Run { options: WITH_PRIMARIES, ..Run::rare("Sharded primary-backup and chain", StoreKind::ShardedRaft) },
     Run::of("Rabia", StoreKind::Smr),
     Run::of("Primary-backup", StoreKind::PrimaryBackup),
     Run { options: &[("form", &["chain"])], ..Run::of("Chain replication", StoreKind::PrimaryBackup) },
@@ -106,6 +117,7 @@ const RUNS: [Run; 44] = [
         ],
         ..Run::rare("Transactions over Multi-Paxos", StoreKind::Transactions)
     },
+    Run { options: WITH_PRIMARIES, ..Run::rare("Transactions over primary-backup and chain", StoreKind::Transactions) },
     // A crash keeps any subset of the unsynced writes.
     Run {
         options: &[("crash-fate", &["reordered"])],
@@ -174,12 +186,12 @@ const RUNS: [Run; 44] = [
             ("latency-max", &["5ms"]),
             ("anti-entropy-interval", &["100ms"]),
         ],
-        requests: |usual| Workload { keys: 2, deletes_percent: 40, ..usual },
+        requests: |usual| RequestMix { keys: 2, deletes_percent: 40, ..usual },
         ..Run::rare("Gossip replication, short-lived tombstones", StoreKind::Replicated)
     },
     Run {
         options: &[("delivery", &["causal"]), ("replicas", &["3"]), ("clients", &["3"])],
-        requests: |usual| Workload { keys: 2, ..usual },
+        requests: |usual| RequestMix { keys: 2, ..usual },
         ..Run::rare("Gossip replication, causal delivery", StoreKind::Replicated)
     },
     Run {
@@ -196,7 +208,7 @@ const RUNS: [Run; 44] = [
     },
     Run {
         options: &[("reads", &["read-index"]), ("replicas", &["3"]), ("clients", &["5"]), ("pre-vote", &["off"])],
-        requests: |usual| Workload { keys: 1, reads_percent: 60, ..usual },
+        requests: |usual| RequestMix { keys: 1, reads_percent: 60, ..usual },
         ..Run::rare("Raft, reads from new leaders", StoreKind::Raft)
     },
     // A leader that was cut off returns with several entries of its own, and gets the new ones one by one.
@@ -225,7 +237,7 @@ const RUNS: [Run; 44] = [
     // With many keys, transactions often read a key that has no value yet.
     Run {
         options: &[("isolation", &["serializable"]), ("clients", &["5"]), ("replicas", &["1"])],
-        requests: |usual| Workload { keys: 12, ..usual },
+        requests: |usual| RequestMix { keys: 12, ..usual },
         ..Run::rare("Transactions, serializable", StoreKind::Transactions)
     },
     Run {
@@ -253,7 +265,7 @@ const RUNS: [Run; 44] = [
             ("journal", &["on", "off"]),
             ("clients", &["3"]),
         ],
-        requests: |usual| Workload { keys: 2, ..usual },
+        requests: |usual| RequestMix { keys: 2, ..usual },
         ..Run::rare("Sharded, forwarded requests", StoreKind::Sharded)
     },
     Run {
@@ -266,7 +278,7 @@ const RUNS: [Run; 44] = [
             ("certificate-age", &["1s"]),
             ("dormant-age", &["2s"]),
         ],
-        requests: |usual| Workload { keys: 2, deletes_percent: 40, ..usual },
+        requests: |usual| RequestMix { keys: 2, deletes_percent: 40, ..usual },
         ..Run::rare("Sharded + replicated, short-lived tombstones", StoreKind::ShardedReplicated)
     },
 ];
@@ -410,6 +422,18 @@ fn sharded_paxos_keeps_its_invariants() {
     use kvs_core::sharding::{HANDED_OVER, INSTALLED, WRONG_SHARD};
     assert_seen(&run("Sharded Multi-Paxos"), &[HANDED_OVER, INSTALLED, WRONG_SHARD, REROUTED]);
     run("Transactions over Multi-Paxos");
+}
+
+#[test]
+fn shards_with_primaries_keep_their_invariants() {
+    use kvs_core::consensus::primary_backup::{FINISHED, IN_PLACE};
+    use kvs_core::sharding::{HANDED_OVER, INSTALLED, WRONG_SHARD};
+    assert_seen(&run("Sharded primary-backup and chain"), &[FINISHED, IN_PLACE, HANDED_OVER, INSTALLED, WRONG_SHARD]);
+}
+
+#[test]
+fn transactions_over_primaries_keep_their_invariants() {
+    assert_seen(&run("Transactions over primary-backup and chain"), &[kvs_core::sharding::HANDED_OVER]);
 }
 
 #[test]

@@ -15,9 +15,10 @@ use kvs_web::model::guide::{Guide, GuidedPlayer};
 use kvs_web::model::picture::to_styled_svg_string;
 use kvs_web::model::player::{Changes, Player, script};
 use kvs_web::model::{sentence, share, texts};
+use kvs_web::ui::app::Embedded;
 use kvs_web::ui::app::Msg;
-use kvs_web::ui::element::{Embedded, Mounted};
-use kvs_web::ui::store::Store;
+use kvs_web::ui::element::Mounted;
+use kvs_web::ui::shared_player::SharedPlayer;
 use kvs_web::ui::{fetch, program};
 use serde::Serialize;
 use wasm_bindgen::prelude::*;
@@ -39,7 +40,7 @@ pub struct Run {
 }
 
 struct Inner {
-    store: RefCell<Store>,
+    store: RefCell<SharedPlayer>,
     app: RefCell<Option<Mounted>>,
     listeners: RefCell<Vec<(u32, Function)>>,
     next_listener: Cell<u32>,
@@ -60,7 +61,10 @@ impl Run {
     ) -> Result<Self, JsError> {
         let start = parse(start.as_ref())?;
         let inner = Inner {
-            store: RefCell::new(Store::new(GuidedPlayer::new(Player::new(start.recording.clone()), Guide::None))),
+            store: RefCell::new(SharedPlayer::new(GuidedPlayer::new(
+                Player::new(start.recording.clone()),
+                Guide::None,
+            ))),
             app: RefCell::new(None),
             listeners: RefCell::default(),
             next_listener: Cell::new(1),
@@ -328,7 +332,7 @@ impl Inner {
 fn parse(start: Option<&Object>) -> Result<Start, JsError> {
     let mut pairs = Vec::new();
     for entry in start.map(Object::entries).unwrap_or_default().iter() {
-        let part = |place: u32| Reflect::get_u32(&entry, place).unwrap_or_default();
+        let part = |index: u32| Reflect::get_u32(&entry, index).unwrap_or_default();
         let (name, value) = (part(0).as_string().unwrap_or_default(), part(1));
         let words = value.as_string().or_else(|| value.as_f64().map(|number| number.to_string()));
         let words = words.or_else(|| value.as_bool().map(|is_so| is_so.to_string()));

@@ -4,7 +4,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use super::causal::{CausalHistory, Notion, SessionGuarantee};
-use super::model::{Store, StoreOp};
+use super::model::{StoreModel, StoreOp};
 use super::numbers::{Numbers, number};
 use super::proof::Proof;
 use super::sequential::SequentialConsistency;
@@ -21,7 +21,7 @@ use crate::zoo::{Architecture, StorageOptions};
 
 /// The sessions of all clients, and the checks of what they saw.
 #[derive(Clone)]
-pub(super) struct Sessions {
+pub(super) struct SessionChecks {
     /// Whether these checks understand all operations so far: puts, gets and deletes of single keys, and reads of several that aren't atomic.
     pub(super) is_plain: bool,
     /// Whether all operations are atomic.
@@ -34,17 +34,17 @@ pub(super) struct Sessions {
     values: Numbers<Value>,
     sessions: Numbers<ClientId>,
     causal: CausalHistory,
-    sequential: SequentialConsistency<Store>,
+    sequential: SequentialConsistency<StoreModel>,
     /// The verdict of `sequential`, if nothing has happened since.
     sequential_verdict: Option<Verdict<Vec<u32>>>,
     /// Map operation numbers of `causal` and `sequential` to indices into the history.
-    places: Vec<usize>,
+    indices: Vec<usize>,
     ordered: Vec<usize>,
     /// The shard map of each view by epoch.
     maps: SortedMap<u32, Arc<ShardMap>>,
 }
 
-impl Sessions {
+impl SessionChecks {
     /// `first` is the shard map at the start.
     pub(super) fn new(architecture: &Architecture, first: Arc<ShardMap>) -> Self {
         let may_evict = architecture.smr().is_some_and(|config| config.eviction != Eviction::None);
@@ -57,9 +57,9 @@ impl Sessions {
             values: Numbers::new(),
             sessions: Numbers::new(),
             causal: CausalHistory::default(),
-            sequential: SequentialConsistency::new(Store { has_one_key: true }),
+            sequential: SequentialConsistency::new(StoreModel { has_one_key: true }),
             sequential_verdict: None,
-            places: Vec::new(),
+            indices: Vec::new(),
             ordered: Vec::new(),
             maps: SortedMap::from([(1, first)]),
         }
@@ -79,7 +79,7 @@ impl Sessions {
     /// Checks a variant of causal consistency.
     pub(super) fn judge_causes(&self, notion: Notion, budget: Budget) -> Verdict<Proof> {
         let found = self.causal.judge(notion, budget);
-        found.map(|found| Proof::new(&self.places, &found.operations, found.pattern.meaning()))
+        found.map(|found| Proof::new(&self.indices, &found.operations, found.pattern.meaning()))
     }
 
     /// Checks a guarantee of single sessions.
@@ -92,7 +92,7 @@ impl Sessions {
             SessionGuarantee::MonotonicWrites => "a client saw two writes of another client in the wrong order",
             SessionGuarantee::WritesFollowReads => "a client saw a write, but not what its writer had read before",
         };
-        self.causal.judge_sessions(which).map(|found| Proof::new(&self.places, &found, what))
+        self.causal.judge_sessions(which).map(|found| Proof::new(&self.indices, &found, what))
     }
 
     /// Searches for one order of all operations that keeps the order of each session.
@@ -133,7 +133,7 @@ impl Sessions {
             }
             _ => return,
         }
-        self.places.push(index);
+        self.indices.push(index);
     }
 
     /// Adds the return of an operation.
@@ -180,7 +180,7 @@ impl Sessions {
         let key = number(&mut self.keys, key);
         let values: Vec<u32> = values.iter().map(|value| number(&mut self.values, value)).collect();
         self.causal.read(session, key, values);
-        self.places.push(index);
+        self.indices.push(index);
     }
 
     /// Returns what a read of all keys of a shard saw. Known keys that the answer doesn't name had no value.

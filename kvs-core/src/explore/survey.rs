@@ -10,7 +10,7 @@ pub use super::{FaultScenario, Share};
 use super::{Figures, ScenarioRun};
 use crate::check::{Budget, Judge, Judgement, Run, Verdict, settling_time};
 use crate::server::Traffic;
-use crate::sim::{History, Input, Recording, Replay};
+use crate::sim::{Input, Recording};
 use crate::time::{Span, Time};
 use crate::zoo::{Architecture, Guarantee};
 
@@ -49,7 +49,7 @@ pub fn meaning(scenario: FaultScenario) -> &'static str {
 
 /// The consistency level that clients observed. Stronger levels compare as greater.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Level {
+pub enum ConsistencyLevel {
     /// None of the other levels.
     Nothing,
     /// Eventual consistency: replicas became equal, and no acknowledged write was missing.
@@ -64,7 +64,7 @@ pub enum Level {
     Linearizable,
 }
 
-impl Level {
+impl ConsistencyLevel {
     /// All levels, the strongest first.
     pub const ALL: [Self; 6] =
         [Self::Linearizable, Self::Sequential, Self::Causal, Self::Sessions, Self::Eventual, Self::Nothing];
@@ -119,7 +119,7 @@ pub struct Trial {
     /// The instant to show first: one second after the faults begin.
     pub at: Time,
     /// The strongest level that held.
-    pub level: Level,
+    pub level: ConsistencyLevel,
     /// Whether no stronger level is undecided.
     pub is_sure: bool,
     /// The time in which clients were served: one entry for all clients; for a partition, first the minority side, then the rest.
@@ -160,15 +160,12 @@ pub fn worst(
 /// Runs a store under a fault scenario and judges it.
 pub fn trial(architecture: &Architecture, scenario: FaultScenario, seed: u64) -> Trial {
     let recording = ScenarioRun::new(scenario, seed).recording_with(architecture, traffic());
-    let Figures { served, messages, answered, latency, .. } =
-        Figures::of(&recording, ScenarioRun::FAULTS_UNTIL, ScenarioRun::LENGTH);
-    let mut history = History::default();
-    let mut replay = Replay::new(&recording, &mut history);
+    let (Figures { served, messages, answered, latency, .. }, mut runner) =
+        Figures::with_runner(recording.clone(), ScenarioRun::FAULTS_UNTIL, ScenarioRun::LENGTH);
     // Open requests are answered or time out; then replicas get time to settle.
-    let end = READ_UNTIL + Span::from_secs(20) + settling_time(architecture);
-    replay.advance_to(end, &recording, &mut history);
-    let run = Run::so_far(&recording, &replay, &history);
-    let judgements = Judge::new(&recording.architecture).judge(&run, Budget { steps: 2_000_000, ..Budget::LIVE });
+    runner.advance_to(READ_UNTIL + Span::from_secs(20) + settling_time(architecture), &mut ());
+    let budget = Budget { steps: 2_000_000, ..Budget::LIVE };
+    let judgements = Judge::new(runner.architecture()).judge(&Run::so_far(&runner), budget);
     let (level, is_sure) = level(&judgements);
     let durable = judgements.iter().find(|judgement| judgement.guarantee == Guarantee::Durability);
     let durable = durable.and_then(|judgement| match judgement.verdict {
@@ -196,11 +193,12 @@ fn traffic() -> impl Iterator<Item = (Time, Input)> {
 }
 
 /// Returns the strongest level that holds, and whether no stronger one is undecided.
-fn level(judgements: &[Judgement]) -> (Level, bool) {
+fn level(judgements: &[Judgement]) -> (ConsistencyLevel, bool) {
     let mut is_sure = true;
-    for level in Level::ALL {
+    for level in ConsistencyLevel::ALL {
         // Strictly serializable transactions behave like a single copy, too.
-        let is_strict = |guarantee| level == Level::Linearizable && guarantee == Guarantee::StrictSerializability;
+        let is_strict =
+            |guarantee| level == ConsistencyLevel::Linearizable && guarantee == Guarantee::StrictSerializability;
         let is_needed = |guarantee| level.needs().contains(&guarantee) || is_strict(guarantee);
         let of_level = || judgements.iter().filter(|judgement| is_needed(judgement.guarantee));
         // Guarantees that don't apply to a store are not judged, and the store doesn't reach a level that needs them.
@@ -212,5 +210,5 @@ fn level(judgements: &[Judgement]) -> (Level, bool) {
         }
         is_sure = false;
     }
-    (Level::Nothing, is_sure)
+    (ConsistencyLevel::Nothing, is_sure)
 }

@@ -1,8 +1,8 @@
 //! Simulation runs: user inputs, client histories, traces, recordings and schedules.
 //!
 //! A [`Sim`] is a world of server and client nodes, together with the user's rules for messages. A [`Recording`] has all that is needed to
-//! repeat a run: the architecture, the seed, and the inputs with their moments. A [`Replay`] follows a recording. [`History`] and [`Trace`]
-//! observe a run. [`first_difference`] compares two traces.
+//! repeat a run: the architecture, the seed, and the inputs with their moments. A [`Replay`] follows a recording, and a [`Runner`] also keeps its
+//! [`History`]. A [`Trace`] has all events. [`first_difference`] compares two traces.
 
 mod difference;
 pub mod export;
@@ -10,6 +10,7 @@ mod faults;
 mod history;
 mod input;
 mod recording;
+mod runner;
 pub mod schedule;
 mod trace;
 
@@ -31,11 +32,12 @@ pub use faults::FaultKind;
 pub use history::{Ended, History, HistoryEvent, Operation, RecentHistory};
 pub use input::{Fate, Input, Links, Pattern, Real, Refusal, SLOWEST, SPEEDS};
 pub use recording::{Recording, Replay};
-pub use trace::{Entry, Trace, TraceHash, What, describe, summarize};
+pub use runner::Runner;
+pub use trace::{Trace, TraceEntry, TraceHash, What, describe, summarize};
 
 /// A rule for messages that are sent from now on: hold every matching message, or drop the next one.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Order {
+struct MessageRule {
     pattern: Pattern,
     what: Hit,
 }
@@ -72,7 +74,7 @@ pub struct Sim {
     /// The packet loss at clients and servers: from the options, if the store has it, and from the last [`Input::PacketLoss`].
     first_loss: Option<PacketLoss>,
     told_loss: Option<PacketLoss>,
-    orders: Vec<Order>,
+    orders: Vec<MessageRule>,
     /// The messages that declared shards lost, for servers that restart.
     lost: Vec<sharding::Message>,
     /// Whether servers run a user's program.
@@ -87,10 +89,10 @@ impl Sim {
             world: world.with_load(architecture.load),
             servers: architecture.servers,
             views: architecture.has_views().then(|| architecture.first_map().view().clone()).into_iter().collect(),
-            view_refusal: match (architecture.raft(), architecture.view_service()) {
+            view_refusal: match (architecture.raft(), architecture.has_view_service()) {
                 (Some(_), _) => Refusal::NoSpares,
-                (None, Some(_)) => Refusal::ViewService,
-                (None, None) => Refusal::NotSharded,
+                (None, true) => Refusal::ViewService,
+                (None, false) => Refusal::NotSharded,
             },
             tells_who_starts: architecture.has_views() && architecture.is_ordered(),
             homes: {
@@ -238,7 +240,7 @@ enum Hit {
 /// An observer that forwards all events and collects the messages that match a rule.
 struct RuleObserver<'a> {
     observer: &'a mut dyn Observer<Node>,
-    orders: &'a mut Vec<Order>,
+    orders: &'a mut Vec<MessageRule>,
     hits: Vec<(Sequence, Hit)>,
 }
 
@@ -246,11 +248,11 @@ impl Observer<Node> for RuleObserver<'_> {
     fn saw(&mut self, now: Time, event: WorldEvent<'_, Node>) {
         self.observer.saw(now, event);
         if let WorldEvent::Sent { id, from, to, message, .. } = event
-            && let Some(place) = self.orders.iter().position(|order| order.pattern.matches(from, to, message))
+            && let Some(index) = self.orders.iter().position(|order| order.pattern.matches(from, to, message))
         {
-            let what = self.orders[place].what;
+            let what = self.orders[index].what;
             if what == Hit::Drop {
-                self.orders.remove(place);
+                self.orders.remove(index);
             }
             self.hits.push((id, what));
         }

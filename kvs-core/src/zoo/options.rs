@@ -5,14 +5,15 @@
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
-use super::protocols::StoreProtocol;
-use super::{Architecture, OrderingOptions, ReplicationOptions, Shards, StorageOptions, catalog};
+use super::architecture::{Component, StoreProtocol, component};
+use super::{Architecture, OptionError, OrderingOptions, ReplicationOptions, Shards, StorageOptions, catalog};
 use crate::consensus::paxos::{self, PaxosConfig};
+use crate::consensus::primary_backup::{self, Form};
 use crate::consensus::rabia::RabiaOptions;
 use crate::consensus::raft::{self, RaftOptions};
 use crate::consensus::vr::{self, VrOptions};
 use crate::gossip::{Certificates, GossipConfig};
-use crate::options::{CLUSTER, GOSSIP, Needs, OptionSpec, OptionValue, Options, Setting, choices};
+use crate::options::{CLUSTER, GOSSIP, NamedOptions, Needs, OptionSpec, OptionValue, Setting, choices};
 use crate::routing::RoutingOptions;
 use crate::routing::map::Placement;
 use crate::routing::ring::RingOptions;
@@ -27,32 +28,6 @@ use crate::storage::versioned::VersionedOptions;
 use crate::storage::{MoveRules, Values};
 use crate::world::{DiskOptions, LinkOptions, LoadOptions};
 
-/// The options of a component, and their place in an architecture. None: the store does not have the component.
-pub(super) struct Component {
-    pub(super) options: &'static [OptionSpec],
-    pub(super) get: fn(&Architecture) -> Option<&dyn Options>,
-    pub(super) get_mut: fn(&mut Architecture) -> Option<&mut dyn Options>,
-}
-
-/// Makes a [`Component`] from the type of its options, and from the field and the pattern that find them.
-macro_rules! component {
-    ($Options:ty, $field:ident: $pattern:pat => $found:expr) => {
-        Component {
-            options: <$Options>::OPTIONS,
-            get: |store| match &store.$field {
-                $pattern => Some($found),
-                _ => None,
-            },
-            get_mut: |store| match &mut store.$field {
-                $pattern => Some($found),
-                _ => None,
-            },
-        }
-    };
-}
-
-pub(super) use component;
-
 /// All components, in the order of the form.
 const COMPONENTS: [&[Component]; 4] = [CLUSTERS, ReplicationOptions::COMPONENTS, OrderingOptions::COMPONENTS, OTHERS];
 
@@ -62,8 +37,8 @@ const CLUSTERS: &[Component] = &[
     component!(Shards, sharding: Some(it) => it),
     Component {
         options: Task::OPTIONS,
-        get: |store| store.program.as_ref().map(|_| &store.task as &dyn Options),
-        get_mut: |store| store.program.as_ref().map(|_| &mut store.task as &mut dyn Options),
+        get: |store| store.program.as_ref().map(|_| &store.task as &dyn NamedOptions),
+        get_mut: |store| store.program.as_ref().map(|_| &mut store.task as &mut dyn NamedOptions),
     },
     component!(ShardingOptions, sharding: Some(Shards { options, .. }) => options),
     component!(MoveRules, sharding: Some(Shards { moves, .. }) => moves),
@@ -75,7 +50,7 @@ const CLUSTERS: &[Component] = &[
 const OTHERS: &[Component] = &[
     component!(Certificates, replication: ReplicationOptions::EpidemicGossip(GossipConfig { certificates, .. }) => certificates),
     component!(raft::Rules, ordering: OrderingOptions::Raft(RaftOptions { rules, .. }) => rules),
-    component!(paxos::Safety, ordering: OrderingOptions::MultiPaxos(PaxosConfig { safety, .. }) => safety),
+    component!(paxos::Rules, ordering: OrderingOptions::MultiPaxos(PaxosConfig { safety, .. }) => safety),
     component!(vr::Rules, ordering: OrderingOptions::Vr(VrOptions { rules, .. }) => rules),
     component!(KVStoreConfig, storage: StorageOptions::Smr(it) => it),
     component!(TransactionOptions, storage: StorageOptions::Transactions(it) => it),
@@ -221,7 +196,7 @@ impl Architecture {
 
     /// Returns how many servers store no copy at first: the services, the timestamp server and Raft's spares.
     fn servers_without_copies(&self) -> u32 {
-        u32::from(self.view_service().or(self.service()).or(self.timestamp_server()).is_some())
+        u32::from(self.has_view_service() || self.service().or(self.timestamp_server()).is_some())
             + self.raft().map_or(0, |options| options.spares)
     }
 
@@ -240,7 +215,7 @@ impl Architecture {
     }
 }
 
-impl Options for Architecture {
+impl NamedOptions for Architecture {
     fn get(&self, option: &str) -> Option<OptionValue> {
         match option {
             "replicas" if self.sharding.is_none() && self.paxos().is_none() => {
@@ -252,7 +227,7 @@ impl Options for Architecture {
                 _ => None,
             },
             "routing" => Some(self.routing.to_value()),
-            "ordering" if self.has_groups() => GroupOrdering::of(&self.ordering).map(GroupOrdering::to_value),
+            "ordering" if self.has_groups() => GroupOrdering::of(self).map(GroupOrdering::to_value),
             "preset" => self.gossip().map(|config| Preset::of(config).to_value()),
             _ => None,
         }
@@ -265,7 +240,9 @@ impl Options for Architecture {
             ("values", value) => self.storage = Values::from_value(value).map_or(self.storage, StorageOptions::Lattice),
             ("routing", value) => self.routing = RoutingOptions::from_value(value).unwrap_or(self.routing),
             ("ordering", value) => {
-                self.ordering = GroupOrdering::from_value(value).map_or(self.ordering.clone(), GroupOrdering::options);
+                if let Some(ordering) = GroupOrdering::from_value(value) {
+                    (self.ordering, self.replication) = ordering.options();
+                }
             }
             ("preset", value) => {
                 if let (ReplicationOptions::EpidemicGossip(config), Some(preset)) =
@@ -290,28 +267,44 @@ choices! {
         MultiPaxos = ("multi-paxos", "Multi-Paxos"),
         /// Rabia.
         Rabia = ("rabia", "Rabia"),
+        /// A primary and its backups, with a view service.
+        PrimaryBackup = ("primary-backup", "Primary and backups"),
+        /// A chain, with a view service.
+        Chain = ("chain", "Chain"),
     }
 }
 
 impl GroupOrdering {
-    fn of(ordering: &OrderingOptions) -> Option<Self> {
-        match ordering {
+    fn of(store: &Architecture) -> Option<Self> {
+        match store.ordering {
             OrderingOptions::Raft(_) => Some(Self::Raft),
             OrderingOptions::Vr(_) => Some(Self::Vr),
             OrderingOptions::MultiPaxos(_) => Some(Self::MultiPaxos),
             OrderingOptions::Rabia(_) => Some(Self::Rabia),
-            OrderingOptions::Arrival => None,
+            OrderingOptions::Arrival => store.primary_backup().map(|options| match options.form {
+                Form::PrimaryBackup => Self::PrimaryBackup,
+                Form::Chain => Self::Chain,
+            }),
         }
     }
 
     /// Returns the default options of the protocol.
-    fn options(self) -> OrderingOptions {
+    fn options(self) -> (OrderingOptions, ReplicationOptions) {
+        let with_log = |ordering| (ordering, ReplicationOptions::NoReplication);
+        let with_primary = |form| {
+            let options = primary_backup::Options { form, ..Default::default() };
+            (OrderingOptions::Arrival, ReplicationOptions::PrimaryBackup(options))
+        };
         match self {
-            Self::Raft => OrderingOptions::Raft(RaftOptions::default()),
-            Self::Vr => OrderingOptions::Vr(VrOptions::default()),
+            Self::Raft => with_log(OrderingOptions::Raft(RaftOptions::default())),
+            Self::Vr => with_log(OrderingOptions::Vr(VrOptions::default())),
             // Two proposers are enough, and leave room in the picture.
-            Self::MultiPaxos => OrderingOptions::MultiPaxos(PaxosConfig { proposers: 2, ..PaxosConfig::default() }),
-            Self::Rabia => OrderingOptions::Rabia(RabiaOptions::default()),
+            Self::MultiPaxos => {
+                with_log(OrderingOptions::MultiPaxos(PaxosConfig { proposers: 2, ..Default::default() }))
+            }
+            Self::Rabia => with_log(OrderingOptions::Rabia(RabiaOptions::default())),
+            Self::PrimaryBackup => with_primary(Form::PrimaryBackup),
+            Self::Chain => with_primary(Form::Chain),
         }
     }
 }
@@ -350,45 +343,6 @@ impl Preset {
             ..config.clone()
         }
     }
-}
-
-/// Why an option was refused.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum OptionError {
-    /// There is no option with this name.
-    #[error("there is no option `{0}`")]
-    Unknown(String),
-    /// The option exists, but not for this store.
-    #[error("the option `{name}` does not apply to the {store} store")]
-    DoesNotApply {
-        /// The option.
-        name: &'static str,
-        /// The store.
-        store: &'static str,
-    },
-    /// The value has the wrong type or is out of range.
-    #[error("`{name}` must be {expected}, not `{got}`")]
-    BadValue {
-        /// The option.
-        name: &'static str,
-        /// The type and range of valid values.
-        expected: String,
-        /// The given value.
-        got: String,
-    },
-    /// The option is given twice.
-    #[error("`{name}` is given twice, as {first} and as {second}: leave one out")]
-    Twice {
-        /// The option.
-        name: String,
-        /// The first value.
-        first: String,
-        /// The second value.
-        second: String,
-    },
-    /// Two options contradict each other.
-    #[error("{0}")]
-    Contradiction(String),
 }
 
 /// Names with their values, as parsed from a text. Each name may occur only once.

@@ -3,7 +3,7 @@
 use kvs_core::op::{KVSOperation, Outcome};
 use kvs_core::process::NodeId;
 use kvs_core::server::Message;
-use kvs_core::sim::{Entry, Input, Operation, What, summarize};
+use kvs_core::sim::{Input, Operation, TraceEntry, What, summarize};
 use kvs_core::sorted::{self, SortedMap, SortedSet};
 use kvs_core::time::Time;
 use kvs_core::transaction::TransactionOp;
@@ -15,7 +15,7 @@ use crate::model::player::{Player, is_on_a_link};
 
 /// The content of the diagram.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Mode {
+pub enum DiagramMode {
     /// Client operations only.
     Calls,
     /// All nodes and messages.
@@ -77,9 +77,9 @@ impl Window {
     }
 
     /// Returns the instant at a fraction of the range, from 0 to 1.
-    pub fn time_at(self, place: f64) -> Time {
+    pub fn time_at(self, fraction: f64) -> Time {
         #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "between 0 and the span")]
-        let offset = (place.clamp(0.0, 1.0) * self.span as f64) as u64;
+        let offset = (fraction.clamp(0.0, 1.0) * self.span as f64) as u64;
         Time::from_us(self.from + offset)
     }
 
@@ -98,7 +98,7 @@ impl Window {
         let step = round_step(self.span / TICKS);
         let first = self.from.div_ceil(step);
         (first..)
-            .map(|place| Time::from_us(place * step))
+            .map(|tick| Time::from_us(tick * step))
             .take_while(|time| time.as_us() <= self.from + self.span)
             .collect()
     }
@@ -112,7 +112,7 @@ fn round_step(least: u64) -> u64 {
 
 /// The row of a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Row {
+pub struct NodeRow {
     /// The node.
     pub node: NodeId,
     /// The node's name.
@@ -176,7 +176,7 @@ pub struct Arrow {
     /// When it arrived or was lost; when it is due if it is in flight.
     pub end: Time,
     /// Whether it arrived.
-    pub fate: Fate,
+    pub fate: ArrowEnd,
     /// The CSS class of its kind.
     pub class: &'static str,
     /// Its kind, sender, receiver and content.
@@ -185,7 +185,7 @@ pub struct Arrow {
 
 /// The outcome of sending a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Fate {
+pub enum ArrowEnd {
     /// It arrived.
     Arrived,
     /// It was lost.
@@ -225,8 +225,8 @@ pub struct Cut {
 /// The rows, and everything drawn on them.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Diagram {
-    /// Servers, then clients; only clients in [`Mode::Calls`].
-    pub rows: Vec<Row>,
+    /// Servers, then clients; only clients in [`DiagramMode::Calls`].
+    pub rows: Vec<NodeRow>,
     /// Transactions, which contain several operations.
     pub brackets: Vec<Bracket>,
     /// Client operations that are drawn one by one.
@@ -254,25 +254,26 @@ const FINE: u64 = 1_000;
 
 impl Diagram {
     /// Computes the diagram for a time range. The operations in `pointed` are always drawn one by one.
-    pub fn new(player: &Player, mode: Mode, window: Window, pointed: &[usize]) -> Self {
+    pub fn new(player: &Player, mode: DiagramMode, window: Window, pointed: &[usize]) -> Self {
         let architecture = player.architecture();
-        let row = |node: NodeId, is_client| Row { node, name: player.names().name(node).into(), is_client };
+        let row = |node: NodeId, is_client| NodeRow { node, name: player.names().name(node).into(), is_client };
         let servers = architecture.server_ids().map(|node| row(node, false));
         let clients = architecture.client_ids().map(|node| row(node, true));
-        let rows: Vec<Row> = match mode {
-            Mode::Calls => clients.collect(),
-            Mode::Messages => servers.chain(clients).collect(),
+        let rows: Vec<NodeRow> = match mode {
+            DiagramMode::Calls => clients.collect(),
+            DiagramMode::Messages => servers.chain(clients).collect(),
         };
-        let place: SortedMap<NodeId, usize> = rows.iter().enumerate().map(|(place, row)| (row.node, place)).collect();
-        let mut bars = bars(player, window, &place);
+        let row_of: SortedMap<NodeId, usize> =
+            rows.iter().enumerate().map(|(row_of, row)| (row.node, row_of)).collect();
+        let mut bars = bars(player, window, &row_of);
         let crowds = crowds(&mut bars, window, pointed);
         for bar in &mut bars {
             bar.label = player.history().operation(bar.operation).map(label).unwrap_or_default();
         }
-        let brackets = brackets(player, window, &place);
+        let brackets = brackets(player, window, &row_of);
         let mut diagram = Self { brackets, bars, crowds, rows, ..Self::default() };
-        if mode == Mode::Messages {
-            let mut story = Story::new(window, &place, player.names(), player.horizon());
+        if mode == DiagramMode::Messages {
+            let mut story = TraceReader::new(window, &row_of, player.names(), player.horizon());
             let entries = player.whole_trace();
             // A crash, pause or cut before the first kept entry may still last.
             let first = entries.first().filter(|_| player.first_entry() > 0).map_or(Time::ZERO, |entry| entry.time);
@@ -289,7 +290,7 @@ impl Diagram {
 }
 
 /// Returns the operations in a time range, without labels: most of them may end up in a crowd.
-fn bars(player: &Player, window: Window, place: &SortedMap<NodeId, usize>) -> Vec<Bar> {
+fn bars(player: &Player, window: Window, row_of: &SortedMap<NodeId, usize>) -> Vec<Bar> {
     let operations = player.history().numbered();
     let bar = |(number, operation): (usize, &Operation)| {
         let to = operation.ended.as_ref().map(|ended| ended.at);
@@ -302,17 +303,17 @@ fn bars(player: &Player, window: Window, place: &SortedMap<NodeId, usize>) -> Ve
             Some(Outcome::Ok(_)) if operation.op().is_write() => "write",
             Some(Outcome::Ok(_)) => "read",
         };
-        let row = *place.get(&operation.client())?;
+        let row = *row_of.get(&operation.client())?;
         Some(Bar { row, operation: number, from: operation.called, to, label: String::new(), class })
     };
     operations.filter_map(bar).collect()
 }
 
 /// Returns the transactions in a time range.
-fn brackets(player: &Player, window: Window, place: &SortedMap<NodeId, usize>) -> Vec<Bracket> {
+fn brackets(player: &Player, window: Window, row_of: &SortedMap<NodeId, usize>) -> Vec<Bracket> {
     let mut all: Vec<Bracket> = Vec::new();
     for (_, operation) in player.history().numbered() {
-        let (KVSOperation::Transaction(op), Some(row)) = (operation.op(), place.get(&operation.client())) else {
+        let (KVSOperation::Transaction(op), Some(row)) = (operation.op(), row_of.get(&operation.client())) else {
             continue;
         };
         if *op == TransactionOp::Begin {
@@ -362,25 +363,25 @@ fn crowds(bars: &mut Vec<Bar>, window: Window, pointed: &[usize]) -> Vec<Crowd> 
 
 /// A message that may be drawn.
 #[derive(Clone)]
-struct Flight<'a> {
+struct TracedMessage<'a> {
     id: Sequence,
     way: (NodeId, NodeId),
     rows: (usize, usize),
     sent: Time,
     end: Time,
-    fate: Fate,
+    fate: ArrowEnd,
     message: &'a Message,
 }
 
 /// Collects messages, downtimes and cuts from the entries of a trace.
-struct Story<'a> {
+struct TraceReader<'a> {
     window: Window,
-    place: &'a SortedMap<NodeId, usize>,
+    row_of: &'a SortedMap<NodeId, usize>,
     names: &'a Names,
     horizon: Time,
     /// Messages in flight.
-    travelling: SortedMap<Sequence, Flight<'a>>,
-    flights: Vec<Flight<'a>>,
+    travelling: SortedMap<Sequence, TracedMessage<'a>>,
+    flights: Vec<TracedMessage<'a>>,
     /// Since when a node has been down (true) or paused (false).
     down: SortedMap<NodeId, (Time, bool)>,
     idle: Vec<Idle>,
@@ -388,11 +389,11 @@ struct Story<'a> {
     cuts: Vec<(NodeId, NodeId, Time, Time)>,
 }
 
-impl<'a> Story<'a> {
-    fn new(window: Window, place: &'a SortedMap<NodeId, usize>, names: &'a Names, horizon: Time) -> Self {
+impl<'a> TraceReader<'a> {
+    fn new(window: Window, row_of: &'a SortedMap<NodeId, usize>, names: &'a Names, horizon: Time) -> Self {
         Self {
             window,
-            place,
+            row_of,
             names,
             horizon,
             travelling: SortedMap::new(),
@@ -404,7 +405,7 @@ impl<'a> Story<'a> {
         }
     }
 
-    fn add_entry(&mut self, entry: &'a Entry) {
+    fn add_entry(&mut self, entry: &'a TraceEntry) {
         let now = entry.time;
         match &entry.what {
             What::Sent { id, from, to, due, message } => {
@@ -412,7 +413,7 @@ impl<'a> Story<'a> {
                     self.travelling.insert(*id, flight);
                 }
             }
-            What::Delivered { id, .. } => self.end_flight(*id, now, Fate::Arrived),
+            What::Delivered { id, .. } => self.end_flight(*id, now, ArrowEnd::Arrived),
             What::Lost { id, from, to, message, .. } => {
                 // On a cut link, a message is lost without having been sent.
                 if !self.travelling.contains_key(id)
@@ -420,7 +421,7 @@ impl<'a> Story<'a> {
                 {
                     self.travelling.insert(*id, flight);
                 }
-                self.end_flight(*id, now, Fate::Lost);
+                self.end_flight(*id, now, ArrowEnd::Lost);
             }
             What::Crashed { node } => {
                 self.end_idle(*node, now);
@@ -439,25 +440,25 @@ impl<'a> Story<'a> {
         way: (NodeId, NodeId),
         (sent, end): (Time, Time),
         message: &'a Message,
-    ) -> Option<Flight<'a>> {
+    ) -> Option<TracedMessage<'a>> {
         if !is_on_a_link(message) || sent.as_us() > self.window.from + self.window.span {
             return None;
         }
-        let rows = (*self.place.get(&way.0)?, *self.place.get(&way.1)?);
-        Some(Flight { id, way, rows, sent, end, fate: Fate::Travelling, message })
+        let rows = (*self.row_of.get(&way.0)?, *self.row_of.get(&way.1)?);
+        Some(TracedMessage { id, way, rows, sent, end, fate: ArrowEnd::Travelling, message })
     }
 
-    fn arrow(&self, flight: &Flight<'_>) -> Arrow {
-        let &Flight { id, way: (from, to), rows: (from_row, to_row), sent, end, fate, message } = flight;
+    fn arrow(&self, flight: &TracedMessage<'_>) -> Arrow {
+        let &TracedMessage { id, way: (from, to), rows: (from_row, to_row), sent, end, fate, message } = flight;
         let names = format!("{} → {}", self.names.name(from), self.names.name(to));
         let label = format!("{} {names}: {}", message.kind(), summarize(message));
         Arrow { id, from_row, to_row, sent, end, fate, class: look(message.kind()).class, label }
     }
 
-    fn end_flight(&mut self, id: Sequence, at: Time, fate: Fate) {
+    fn end_flight(&mut self, id: Sequence, at: Time, fate: ArrowEnd) {
         let Some(flight) = self.travelling.remove(&id) else { return };
         if self.window.shows(flight.sent, at) {
-            self.flights.push(Flight { end: at, fate, ..flight });
+            self.flights.push(TracedMessage { end: at, fate, ..flight });
         }
     }
 
@@ -476,7 +477,7 @@ impl<'a> Story<'a> {
     /// Ends a node's downtime or pause.
     fn end_idle(&mut self, node: NodeId, now: Time) {
         if let Some((from, is_down)) = self.down.remove(&node)
-            && let Some(row) = self.place.get(&node)
+            && let Some(row) = self.row_of.get(&node)
         {
             self.idle.push(Idle { row: *row, from, to: now, is_down });
         }
@@ -533,19 +534,20 @@ impl<'a> Story<'a> {
         diagram.left_out = self.flights.len().saturating_sub(ARROWS_MAX);
         diagram.arrows = self.flights[diagram.left_out..].iter().map(|flight| self.arrow(flight)).collect();
         diagram.idle = self.idle.into_iter().filter(|idle| window.shows(idle.from, idle.to)).collect();
-        diagram.cuts = links(&self.cuts, self.place).into_iter().filter(|cut| window.shows(cut.from, cut.to)).collect();
+        diagram.cuts =
+            links(&self.cuts, self.row_of).into_iter().filter(|cut| window.shows(cut.from, cut.to)).collect();
     }
 }
 
 /// Merges two directions that were cut and healed at the same times into one cut.
-fn links(cuts: &[(NodeId, NodeId, Time, Time)], place: &SortedMap<NodeId, usize>) -> Vec<Cut> {
+fn links(cuts: &[(NodeId, NodeId, Time, Time)], row_of: &SortedMap<NodeId, usize>) -> Vec<Cut> {
     let all: SortedSet<_> = cuts.iter().copied().collect();
     let cut = |&(from, to, since, until): &(NodeId, NodeId, Time, Time)| {
         let is_one_way = !all.contains(&(to, from, since, until));
         if !is_one_way && from > to {
             return None;
         }
-        Some(Cut { from_row: *place.get(&from)?, to_row: *place.get(&to)?, from: since, to: until, is_one_way })
+        Some(Cut { from_row: *row_of.get(&from)?, to_row: *row_of.get(&to)?, from: since, to: until, is_one_way })
     };
     cuts.iter().filter_map(cut).collect()
 }

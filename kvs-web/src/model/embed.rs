@@ -105,11 +105,11 @@ fn link_words(error: &ShareError) -> String {
 
 /// The given values, in the order of [`ATTRIBUTES`].
 #[derive(Debug, Default)]
-struct Written<'a>([Option<&'a str>; ATTRIBUTES.len()]);
+struct AttributeValues<'a>([Option<&'a str>; ATTRIBUTES.len()]);
 
-impl<'a> Written<'a> {
+impl<'a> AttributeValues<'a> {
     fn get(&self, name: &str) -> Option<&'a str> {
-        ATTRIBUTES.iter().position(|known| *known == name).and_then(|place| self.0[place])
+        ATTRIBUTES.iter().position(|known| *known == name).and_then(|index| self.0[index])
     }
 
     /// Returns an error if `one` is given together with one of the `others`.
@@ -132,12 +132,12 @@ impl Default for Start {
 impl Start {
     /// Parses pairs of attribute name and value.
     pub fn parse<'a>(pairs: impl IntoIterator<Item = (&'a str, &'a str)>) -> Result<Self, EmbedError> {
-        let (mut written, mut given) = (Written::default(), Once::default());
+        let (mut written, mut given) = (AttributeValues::default(), Once::default());
         for (name, value) in pairs {
-            let place = ATTRIBUTES.iter().position(|known| *known == name);
-            let place = place.ok_or_else(|| EmbedError::Unknown(short(name)))?;
+            let index = ATTRIBUTES.iter().position(|known| *known == name);
+            let index = index.ok_or_else(|| EmbedError::Unknown(short(name)))?;
             given.take(name, value)?;
-            written.0[place] = Some(value.trim());
+            written.0[index] = Some(value.trim());
         }
         // A run has a store, options and a seed of its own.
         if written.get("run").is_none() {
@@ -237,7 +237,7 @@ impl Start {
     }
 
     /// Starts a run without inputs.
-    fn without_inputs(written: &Written<'_>) -> Result<Self, EmbedError> {
+    fn without_inputs(written: &AttributeValues<'_>) -> Result<Self, EmbedError> {
         let program =
             written.get("program").map(|text| Program::new(text).ok_or(EmbedError::LongProgram)).transpose()?;
         let usual = if program.is_some() { &catalog::OWN } else { DEFAULT };
@@ -253,7 +253,11 @@ impl Start {
     }
 
     /// Runs a schedule. If it fails, finds out whether that is due to `options` or `seed`.
-    fn from_schedule(text: &str, written: &Written<'_>, file: Option<&'static str>) -> Result<Self, EmbedError> {
+    fn from_schedule(
+        text: &str,
+        written: &AttributeValues<'_>,
+        file: Option<&'static str>,
+    ) -> Result<Self, EmbedError> {
         Self::played(text, written, file).map_err(|error| {
             let problem = match &error {
                 EmbedError::Parse(problem) => problem.to_string(),
@@ -262,13 +266,13 @@ impl Start {
             };
             let given = ["options", "seed"].into_iter().filter(|name| written.get(name).is_some());
             let given: Vec<_> = given.map(|name| format!("`{name}`")).collect();
-            let is_due_to_them = !given.is_empty() && Self::played(text, &Written::default(), file).is_ok();
+            let is_due_to_them = !given.is_empty() && Self::played(text, &AttributeValues::default(), file).is_ok();
             if is_due_to_them { EmbedError::Unsuitable(given.join(" or "), problem) } else { error }
         })
     }
 
     /// Runs a schedule. A schedule with text begins at its first text, one without is shown at its end.
-    fn played(text: &str, written: &Written<'_>, file: Option<&'static str>) -> Result<Self, EmbedError> {
+    fn played(text: &str, written: &AttributeValues<'_>, file: Option<&'static str>) -> Result<Self, EmbedError> {
         let architecture = Schedule::parse(&head(text))?.architecture;
         let own = catalog::exhibit_of(architecture.kind).name;
         if let Some(exhibit) = exhibit(written)?.filter(|exhibit| exhibit.name != own) {
@@ -295,22 +299,22 @@ impl Start {
 fn head(text: &str) -> String {
     let lines: Vec<_> = text.lines().collect();
     let names_store = |line: &&str| line.trim_start_matches('\u{feff}').split_whitespace().next() == Some("zoo");
-    let end = lines.iter().position(names_store).map_or(0, |place| place + 1);
+    let end = lines.iter().position(names_store).map_or(0, |index| index + 1);
     lines[..end].join("\n")
 }
 
-fn exhibit(written: &Written<'_>) -> Result<Option<&'static catalog::Exhibit>, EmbedError> {
+fn exhibit(written: &AttributeValues<'_>) -> Result<Option<&'static catalog::Exhibit>, EmbedError> {
     let find = |name: &str| catalog::exhibit(name).ok_or_else(|| EmbedError::Exhibit(short(name)));
     written.get("exhibit").map(find).transpose()
 }
 
-fn seed(written: &Written<'_>) -> Result<Option<u64>, EmbedError> {
+fn seed(written: &AttributeValues<'_>) -> Result<Option<u64>, EmbedError> {
     let parse = |text: &str| text.parse().map_err(|_| EmbedError::Value("seed", "a whole number", short(text)));
     written.get("seed").map(parse).transpose()
 }
 
 /// Sets the options from the `options` attribute, such as `replicas=5 loss=10%`.
-fn with_options(mut architecture: Architecture, written: &Written<'_>) -> Result<Architecture, EmbedError> {
+fn with_options(mut architecture: Architecture, written: &AttributeValues<'_>) -> Result<Architecture, EmbedError> {
     let mut given = Once::default();
     for word in written.get("options").unwrap_or_default().split_whitespace() {
         let pair = word.split_once('=');
@@ -351,7 +355,7 @@ mod tests {
         let start =
             parse(&[("lesson", "stale-read"), ("exhibit", "replicated"), ("autoplay", "")]).expect("it is valid");
         let lesson = start.lesson.expect("words");
-        assert_eq!((start.at, lesson.place(), start.autoplay), (lesson.moment(), 0, true));
+        assert_eq!((start.at, lesson.stop_index(), start.autoplay), (lesson.moment(), 0, true));
         assert!(!start.recording.inputs().is_empty());
         let later = parse(&[("lesson", "stale_read"), ("at", "2s"), ("speed", "1/5")]).expect("it is valid");
         assert_eq!((later.at, later.speed.label()), (Time::from_us(2_000_000), "1/5×"));
@@ -436,8 +440,8 @@ mod tests {
 
     proptest! {
         #[test]
-        fn arbitrary_attribute_values_do_not_panic(place in 0..ATTRIBUTES.len(), value in "\\PC{0,60}") {
-            let _parsed = Start::parse([(ATTRIBUTES[place], value.as_str())]);
+        fn arbitrary_attribute_values_do_not_panic(index in 0..ATTRIBUTES.len(), value in "\\PC{0,60}") {
+            let _parsed = Start::parse([(ATTRIBUTES[index], value.as_str())]);
         }
     }
 }

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use kvs_core::check::play_within;
 use kvs_core::sim::Recording;
-use kvs_core::sim::schedule::{Answer, Failure, Limits, Outcome, Schedule, Words};
+use kvs_core::sim::schedule::{Failure, QuizAnswer, RunLimits, Schedule, ScheduleOutcome, Words};
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::Guarantee;
 
@@ -30,7 +30,7 @@ pub struct Lesson {
     halves: Rc<[Half]>,
     stops: Rc<[Stop]>,
     /// The index of the current stop.
-    place: usize,
+    stop_index: usize,
     /// The highest index that was current so far.
     furthest: usize,
     /// The chosen answer of each question, by the question's stop.
@@ -48,14 +48,14 @@ struct Half {
 }
 
 impl Half {
-    fn new(outcome: &Outcome) -> Self {
+    fn new(outcome: &ScheduleOutcome) -> Self {
         let verdicts = outcome.verdicts.iter().map(|verdict| (verdict.guarantee, verdict.holds)).collect();
         Self { recording: outcome.recording.clone(), pace: Pace::new(outcome), verdicts }
     }
 }
 
 /// The stops of a run: one for each text, and one after each question, at the moment that shows the answer.
-fn stops(half: usize, outcome: &Outcome) -> impl Iterator<Item = Stop> {
+fn stops(half: usize, outcome: &ScheduleOutcome) -> impl Iterator<Item = Stop> {
     outcome.words.iter().flat_map(move |(at, words)| {
         let (shows, answered) = match words {
             Words::Caption(text) => (Shows::Caption(text.clone()), None),
@@ -86,7 +86,7 @@ pub enum Shows {
         /// The question.
         text: String,
         /// Its answers, in order.
-        answers: Vec<Answer>,
+        answers: Vec<QuizAnswer>,
     },
     /// The explanation of the question at the stop before. The run has just shown the answer.
     Explanation,
@@ -96,7 +96,7 @@ pub enum Shows {
 
 /// An action in a lesson.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Step {
+pub enum LessonStep {
     /// Play to the next stop; while the run plays, jump there.
     Next,
     /// Go back to the stop before.
@@ -119,14 +119,14 @@ pub struct AskedQuestion<'a> {
     /// The question.
     pub text: &'a str,
     /// Its answers, in order.
-    pub answers: &'a [Answer],
+    pub answers: &'a [QuizAnswer],
     /// The index of the chosen answer.
     pub chosen: Option<usize>,
 }
 
 /// Whether a guarantee holds in each run of a lesson.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Verdict {
+pub struct LessonVerdict {
     /// The guarantee.
     pub guarantee: Guarantee,
     /// Whether it holds in the first run that has a verdict on it.
@@ -136,14 +136,18 @@ pub struct Verdict {
 }
 
 /// Limits for the run of a schedule. The playground's own files may take longer than schedules from outside.
-pub fn limits(file: Option<&str>) -> Limits {
-    if file.is_some() { Limits::TOOL } else { Limits::PAGE }
+pub fn limits(file: Option<&str>) -> RunLimits {
+    if file.is_some() { RunLimits::TOOL } else { RunLimits::PAGE }
 }
 
 impl Lesson {
     /// Creates a lesson from a schedule and the outcome of its first run. Runs the part with the fix, and returns an error if that fails.
     /// Returns None if the schedule has no text.
-    pub fn new(schedule: &Schedule, first: &Outcome, file: Option<&'static str>) -> Result<Option<Self>, Failure> {
+    pub fn new(
+        schedule: &Schedule,
+        first: &ScheduleOutcome,
+        file: Option<&'static str>,
+    ) -> Result<Option<Self>, Failure> {
         let (mut halves, mut all) = (vec![Half::new(first)], stops(0, first).collect::<Vec<_>>());
         let mut end = first.end;
         if let Some(fixed) = &schedule.fixed {
@@ -166,7 +170,7 @@ impl Lesson {
             chosen: vec![None; all.len()],
             halves: halves.into(),
             stops: all.into(),
-            place: 0,
+            stop_index: 0,
             furthest: 0,
             is_away: false,
         }))
@@ -188,14 +192,14 @@ impl Lesson {
 
     /// The text of the current stop.
     pub fn shows(&self) -> &Shows {
-        &self.stops[self.place].shows
+        &self.stops[self.stop_index].shows
     }
 
     /// The question asked or explained at the current stop.
     pub fn question(&self) -> Option<AskedQuestion<'_>> {
-        let place = if *self.shows() == Shows::Explanation { self.place - 1 } else { self.place };
-        let Shows::Question { text, answers } = &self.stops[place].shows else { return None };
-        Some(AskedQuestion { text, answers, chosen: self.chosen[place] })
+        let index = if *self.shows() == Shows::Explanation { self.stop_index - 1 } else { self.stop_index };
+        let Shows::Question { text, answers } = &self.stops[index].shows else { return None };
+        Some(AskedQuestion { text, answers, chosen: self.chosen[index] })
     }
 
     /// The current question if it has no answer yet. Until then the picture hides the result.
@@ -237,12 +241,12 @@ impl Lesson {
             (Some(file), _) => format!("lesson/{file}"),
             (None, text) => share::encode_schedule(text.as_deref()?),
         };
-        Some(if self.place == 0 { lesson } else { format!("{lesson}/{}", self.place + 1) })
+        Some(if self.stop_index == 0 { lesson } else { format!("{lesson}/{}", self.stop_index + 1) })
     }
 
     /// The index of the current stop.
-    pub fn place(&self) -> usize {
-        self.place
+    pub fn stop_index(&self) -> usize {
+        self.stop_index
     }
 
     /// The number of stops.
@@ -252,16 +256,16 @@ impl Lesson {
 
     /// Whether the next stop is the first one of the run with the fix.
     pub fn leads_to_fix(&self) -> bool {
-        self.stops.get(self.place + 1).is_some_and(|next| next.half != self.stops[self.place].half)
+        self.stops.get(self.stop_index + 1).is_some_and(|next| next.half != self.stops[self.stop_index].half)
     }
 
     /// Whether the current run is the one with the fix.
     pub fn is_fixed(&self) -> bool {
-        self.stops[self.place].half > 0
+        self.stops[self.stop_index].half > 0
     }
 
     /// The verdicts on the guarantees that the lesson judges, strongest guarantee first.
-    pub fn verdicts(&self) -> Vec<Verdict> {
+    pub fn verdicts(&self) -> Vec<LessonVerdict> {
         let last = |half: &Half, guarantee| {
             half.verdicts.iter().rev().find(|(judged, _)| *judged == guarantee).map(|(_, holds)| *holds)
         };
@@ -269,7 +273,7 @@ impl Lesson {
             let mut verdicts = self.halves.iter().map(|half| last(half, *guarantee));
             let (first, with_fix) = (verdicts.next().flatten(), verdicts.next().flatten());
             let holds = first.or(with_fix)?;
-            Some(Verdict { guarantee: *guarantee, holds, holds_with_fix: first.and(with_fix) })
+            Some(LessonVerdict { guarantee: *guarantee, holds, holds_with_fix: first.and(with_fix) })
         };
         Guarantee::ALL.iter().filter_map(judged).collect()
     }
@@ -277,7 +281,7 @@ impl Lesson {
     // ---- the run
 
     fn half(&self) -> &Half {
-        &self.halves[self.stops[self.place].half]
+        &self.halves[self.stops[self.stop_index].half]
     }
 
     /// The recording of the current run, without the user's changes.
@@ -287,18 +291,18 @@ impl Lesson {
 
     /// The instant of the current stop.
     pub fn moment(&self) -> Time {
-        self.stops[self.place].at
+        self.stops[self.stop_index].at
     }
 
     /// The instant of the next stop in the same run; None at the end of a run.
     pub fn next_moment(&self) -> Option<Time> {
-        self.stops.get(self.place + 1).filter(|_| !self.leads_to_fix()).map(|next| next.at)
+        self.stops.get(self.stop_index + 1).filter(|_| !self.leads_to_fix()).map(|next| next.at)
     }
 
     /// The instant from which to play to see again what led to the current text. None if no time has passed in this run.
     pub fn again_from(&self) -> Option<Time> {
-        let current = &self.stops[self.place];
-        let earlier = self.stops[..self.place].iter().rev();
+        let current = &self.stops[self.stop_index];
+        let earlier = self.stops[..self.stop_index].iter().rev();
         earlier.take_while(|stop| stop.half == current.half).map(|stop| stop.at).find(|at| *at < current.at)
     }
 
@@ -314,13 +318,13 @@ impl Lesson {
 
     /// The instant of the previous stop in the same run; time 0 if there is none.
     pub fn moment_before(&self) -> Time {
-        let before = self.place.checked_sub(1).map(|before| &self.stops[before]);
-        before.filter(|before| before.half == self.stops[self.place].half).map_or(Time::ZERO, |before| before.at)
+        let before = self.stop_index.checked_sub(1).map(|before| &self.stops[before]);
+        before.filter(|before| before.half == self.stops[self.stop_index].half).map_or(Time::ZERO, |before| before.at)
     }
 
     /// Whether a later stop has an unanswered question.
     pub fn asks_later(&self) -> bool {
-        let later = self.stops.iter().zip(&self.chosen).skip(self.place + 1);
+        let later = self.stops.iter().zip(&self.chosen).skip(self.stop_index + 1);
         later.into_iter().any(|(stop, chosen)| chosen.is_none() && matches!(stop.shows, Shows::Question { .. }))
     }
 
@@ -334,9 +338,9 @@ impl Lesson {
     // ---- user actions
 
     /// Makes a stop the current one.
-    pub fn turn(&mut self, place: usize) {
-        self.place = place.min(self.stops.len() - 1);
-        self.furthest = self.furthest.max(self.place);
+    pub fn turn(&mut self, index: usize) {
+        self.stop_index = index.min(self.stops.len() - 1);
+        self.furthest = self.furthest.max(self.stop_index);
     }
 
     /// Goes to the last stop of the first run that is not after `now`.
@@ -347,10 +351,10 @@ impl Lesson {
 
     /// Answers the current question. Only the first answer counts.
     pub fn answer(&mut self, choice: usize) {
-        if let Shows::Question { answers, .. } = &self.stops[self.place].shows
+        if let Shows::Question { answers, .. } = &self.stops[self.stop_index].shows
             && choice < answers.len()
         {
-            self.chosen[self.place].get_or_insert(choice);
+            self.chosen[self.stop_index].get_or_insert(choice);
         }
     }
 
@@ -440,7 +444,7 @@ run 1s
         assert_eq!(lesson.pauses_at(from), Some(to));
         let passes = lesson.passes(from, 50.0, Speed::default());
         assert!(passes > Span::ZERO && from + passes <= to);
-        assert_eq!((lesson.place(), lesson.pauses_at(to)), (2, lesson.next_moment()), "the text stays");
+        assert_eq!((lesson.stop_index(), lesson.pauses_at(to)), (2, lesson.next_moment()), "the text stays");
     }
 
     #[test]
@@ -478,9 +482,9 @@ run 1s
     fn starts_at_the_last_stop_before_a_given_time() {
         let mut lesson = lesson(BUG);
         lesson.follow(Time::from_us(1));
-        assert_eq!(lesson.place(), 0);
+        assert_eq!(lesson.stop_index(), 0);
         lesson.follow(lesson.next_moment().expect("the question"));
-        assert_eq!(lesson.place(), 1);
+        assert_eq!(lesson.stop_index(), 1);
     }
 
     #[test]

@@ -14,7 +14,7 @@ use crate::process::NodeId;
 use crate::request::Write;
 use crate::routing::view::View;
 use crate::server::Node;
-use crate::sim::{History, HistoryEvent, Input, Operation, Pattern, Recording, Replay};
+use crate::sim::{HistoryEvent, Input, Operation, Pattern, Recording, Runner};
 use crate::sorted::SortedMap;
 use crate::time::{Span, Time};
 use crate::world::{MessageStatus, Moment, Sequence, World};
@@ -47,9 +47,7 @@ pub(super) type About = Option<(Pattern, usize)>;
 /// A replay in progress.
 #[derive(Clone)]
 pub(super) struct Rerun {
-    pub(super) recording: Recording,
-    pub(super) replay: Replay,
-    pub(super) history: History,
+    pub(super) runner: Runner,
     /// The operations of each client, as indices into the history.
     by_client: SortedMap<NodeId, Vec<usize>>,
     /// How much later inputs come than in the original run.
@@ -60,10 +58,8 @@ pub(super) struct Rerun {
 
 impl Rerun {
     pub(super) fn new(architecture: Architecture, seed: u64, events_max: u64) -> Self {
-        let recording = Recording::new(architecture, seed);
-        let mut history = History::default();
-        let replay = Replay::new(&recording, &mut history);
-        Self { recording, replay, history, by_client: SortedMap::new(), delay: Span::ZERO, events_max }
+        let runner = Runner::new(Recording::new(architecture, seed), &mut ());
+        Self { runner, by_client: SortedMap::new(), delay: Span::ZERO, events_max }
     }
 
     /// Continues to the moment of an input and repeats it. Leaves out inputs that are impossible in this run.
@@ -80,20 +76,20 @@ impl Rerun {
             }
             // It follows the newest view, even if this run is without an earlier one.
             (Input::View { view, to }, _) => {
-                let epoch = self.replay.sim().newest_view().map_or(view.epoch, |newest| newest.epoch + 1);
+                let epoch = self.runner.sim().newest_view().map_or(view.epoch, |newest| newest.epoch + 1);
                 Input::View { view: View { epoch, ..view.clone() }, to: to.clone() }
             }
             (input, _) => input.clone(),
         };
-        let _refused = self.replay.act(&mut self.recording, input, &mut self.history);
+        let _refused = self.runner.act(input, &mut ());
     }
 
     /// Continues to the moment of an input, and waits for the answers that came before it.
     fn advance_before(&mut self, step: &RepeatedInput) {
         let due = Moment { time: step.at.time + self.delay, ..step.at };
-        while self.replay.next_moment(&self.recording).is_some_and(|next| next <= due) && self.step(due.time) {}
+        while self.runner.has_step_by(due) && self.step(due.time) {}
         if !self.is_cut_short() {
-            self.replay.advance_to_moment(due, &self.recording, &mut self.history);
+            self.runner.advance_to(due, &mut ());
         }
         for operation in &step.after {
             while self.outcome(*operation).is_none() && self.step(due.time + PATIENCE) {}
@@ -103,8 +99,8 @@ impl Rerun {
 
     /// Executes the next event, if it is due by this instant.
     pub(super) fn step(&mut self, until: Time) -> bool {
-        let is_due = self.replay.next_moment(&self.recording).is_some_and(|next| next.time <= until);
-        is_due && !self.is_cut_short() && self.replay.step(&self.recording, &mut self.history)
+        let is_due = self.runner.has_step_by(until);
+        is_due && !self.is_cut_short() && self.runner.step(&mut ())
     }
 
     /// Whether the replay has stopped because it took too many events.
@@ -113,17 +109,17 @@ impl Rerun {
     }
 
     pub(super) fn world(&self) -> &World<Node> {
-        self.replay.sim().world()
+        self.runner.world()
     }
 
     /// Returns the run up to now, for the judge.
     pub(super) fn run(&self) -> Run<'_> {
-        Run::so_far(&self.recording, &self.replay, &self.history)
+        Run::so_far(&self.runner)
     }
 
     /// Returns an operation of this run, with its index in the history.
     fn operation(&self, wanted: OperationRef) -> Option<(usize, &Operation)> {
-        let operations = self.history.operations();
+        let operations = self.runner.history().operations();
         let indexed = self.by_client.get(&wanted.client).map_or(&[][..], Vec::as_slice);
         let newer = self.not_indexed().filter(|index| operations[*index].client() == wanted.client);
         let index = indexed.iter().copied().chain(newer).nth(wanted.nth)?;
@@ -133,19 +129,19 @@ impl Rerun {
     /// Returns the reference that finds an operation of this run in other runs.
     pub(super) fn reference(&mut self, index: usize) -> OperationRef {
         self.index_operations();
-        let client = self.history.operations()[index].client();
+        let client = self.runner.history().operations()[index].client();
         let nth = self.by_client.get(&client).map_or(0, |own| own.partition_point(|other| *other < index));
         OperationRef { client, nth }
     }
 
     /// Returns the newest operations, which `by_client` doesn't have yet.
     fn not_indexed(&self) -> Range<usize> {
-        self.by_client.values().map(Vec::len).sum()..self.history.operations().len()
+        self.by_client.values().map(Vec::len).sum()..self.runner.history().operations().len()
     }
 
     fn index_operations(&mut self) {
         for index in self.not_indexed() {
-            self.by_client.entry(self.history.operations()[index].client()).or_default().push(index);
+            self.by_client.entry(self.runner.history().operations()[index].client()).or_default().push(index);
         }
     }
 
@@ -180,37 +176,38 @@ pub(super) struct Original {
 impl Original {
     /// Replays a recording up to an anomaly.
     pub(super) fn new(recording: &Recording, anomaly: &Anomaly) -> Self {
-        let mut run = Rerun::new(recording.architecture.clone(), recording.seed, u64::MAX);
-        run.recording = recording.clone();
+        let runner = Runner::new(recording.clone(), &mut ());
+        let mut run = Rerun { runner, by_client: SortedMap::new(), delay: Span::ZERO, events_max: u64::MAX };
         let mut answers = Answers::new(recording.architecture.servers);
         let (mut steps, mut ended, mut events) = (Vec::new(), Vec::new(), 0);
         // Later events and inputs of the same instant don't count.
-        while !shows(&run, anomaly) && run.replay.next_moment(recording).is_some_and(|next| next.time <= anomaly.at) {
-            if let Some((at, input)) = run.replay.next_input(recording).filter(|(_, input)| !input.makes_requests()) {
+        while !shows(&run, anomaly) && run.runner.has_step_by(anomaly.at) {
+            if let Some((at, input)) = &run.runner.next_input().filter(|(_, input)| !input.makes_requests()) {
                 let about = match input {
                     Input::Message { id, .. } => describe(run.world(), *id),
                     _ => None,
                 };
                 steps.push(RepeatedInput { at: *at, input: input.clone(), after: core::mem::take(&mut ended), about });
             }
-            answers.now = run.replay.next_moment(recording).unwrap_or_default();
-            run.replay.step(recording, &mut (&mut run.history, &mut answers));
-            for event in events..run.history.events().len() {
-                match run.history.events()[event] {
+            answers.now = run.runner.next_moment().unwrap_or_default();
+            run.runner.step(&mut answers);
+            for event in events..run.runner.history().events().len() {
+                match run.runner.history().events()[event] {
                     HistoryEvent::Returned(index) => ended.push(run.reference(index)),
                     HistoryEvent::Called(index) => {
-                        let Some(input) = run.replay.sim().call_of(&run.history.operations()[index].request) else {
+                        let Some(input) = run.runner.sim().call_of(&run.runner.history().operations()[index].request)
+                        else {
                             continue;
                         };
-                        let (at, after) = (run.replay.moment(), core::mem::take(&mut ended));
+                        let (at, after) = (run.world().moment(), core::mem::take(&mut ended));
                         steps.push(RepeatedInput { at, input, after, about: None });
                     }
                 }
             }
-            events = run.history.events().len();
+            events = run.runner.history().events().len();
         }
         if !shows(&run, anomaly) {
-            run.replay.advance_to(anomaly.at, recording, &mut (&mut run.history, &mut answers));
+            run.runner.advance_to(anomaly.at, &mut answers);
         }
         Self { steps, run, answers }
     }
@@ -221,7 +218,7 @@ fn shows(run: &Rerun, anomaly: &Anomaly) -> bool {
     if run.world().now() < anomaly.at {
         return false;
     }
-    let Some(subject) = run.history.operations().get(anomaly.subject) else { return false };
+    let Some(subject) = run.runner.history().operations().get(anomaly.subject) else { return false };
     match anomaly.kind {
         AnomalyKind::WrongAnswer => subject.ended.is_some(),
         AnomalyKind::LostWrite => replicas::has_lost(&run.run(), anomaly.subject),

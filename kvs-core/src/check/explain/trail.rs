@@ -6,10 +6,10 @@ use crate::op::Value;
 use crate::process::NodeId;
 use crate::request::Write;
 use crate::server::{Message, Node, Server};
-use crate::sharding::Place;
+use crate::sharding::Ownership;
 use crate::sim::{Input, Recording, Replay, Sim};
 use crate::sorted::SortedSet;
-use crate::storage::Storage;
+use crate::storage::StorageRef;
 use crate::time::Time;
 use crate::world::{Loss, MessageStatus, Moment, Observer, Sequence, World, WorldEvent};
 use crate::zoo::Architecture;
@@ -244,7 +244,7 @@ fn newest_epoch(sim: &Sim) -> u32 {
 fn is_elsewhere(world: &World<Node>, node: NodeId, write: &Write, epoch: u32) -> bool {
     let is_current = |server: &&Server| server.shard_map().is_some_and(|map| map.view().epoch >= epoch);
     let sharding = world.node(node).as_server().filter(is_current).and_then(Server::sharding);
-    sharding.is_some_and(|sharding| sharding.place(&write.key) == Place::Elsewhere)
+    sharding.is_some_and(|sharding| sharding.ownership(&write.key) == Ownership::Elsewhere)
 }
 
 /// Returns the servers that are up and store the key of a write, but don't show the write.
@@ -279,11 +279,11 @@ fn has_on_disk(world: &World<Node>, node: NodeId, write: &Write) -> bool {
 /// longer the newest version.
 fn has(world: &World<Node>, node: NodeId, write: &Write) -> bool {
     let storage = || Some(world.node(node).as_server().filter(|_| world.is_up(node))?.storage());
-    if let Some(Storage::Transactions(records)) = storage() {
+    if let Some(StorageRef::Transactions(records)) = storage() {
         return records.get(&write.key).is_some_and(|record| record.has_committed(write.value.as_ref()));
     }
     let is_deleted = || match storage()? {
-        Storage::Lattice(store) => store.get(&write.key).map(|stored| stored.values().is_empty()),
+        StorageRef::Lattice(store) => store.get(&write.key).map(|stored| stored.values().is_empty()),
         _ => None,
     };
     match write.value {

@@ -143,14 +143,14 @@ use crate::server::{ClerkMessage, Message, Node, Request, Response, Server};
 use crate::sorted::{SortedMap, SortedSet};
 use crate::time::Time;
 use crate::world::{Observer, World, WorldEvent};
-use crate::zoo::Architecture;
+use crate::zoo::{Architecture, Role};
 
 /// Whether a store has stopped by design, because no server that may lead has the state any more. A user's program must
 /// survive only one crash: it may need the memory of all other servers.
 pub fn is_stuck(architecture: &Architecture, world: &World<Node>) -> bool {
     let has_lost_memory = architecture.program.is_some() && world.crashes() > 1;
     has_lost_memory
-        || primary_backup::is_stuck(architecture, world)
+        || architecture.groups().any(|servers| primary_backup::is_stuck(architecture, world, &servers))
         || architecture.groups().any(|servers| vr::is_stuck(world, &servers))
         || lacks_damaged_server(architecture, world)
 }
@@ -161,7 +161,7 @@ fn lacks_damaged_server(architecture: &Architecture, world: &World<Node>) -> boo
     let are_enough = architecture.groups().all(|servers| servers.len() >= 3);
     let goes_on_without = architecture.is_ordered() && are_enough && has_fixed_servers;
     let is_out = |node: &NodeId| {
-        let is_only = Some(*node) == architecture.view_service().or(architecture.timestamp_server());
+        let is_only = matches!(architecture.role(*node), Role::ViewService | Role::TimestampServer);
         world.disk(*node).has_rotted() && (!goes_on_without || (is_only && !world.is_up(*node)))
     };
     architecture.server_ids().any(|node| is_out(&node))
@@ -224,7 +224,7 @@ trait Invariant: CloneBoxed + Send + Sync {
     }
 
     /// A node that is no client has taken a step.
-    fn look(&mut self, _change: &Change<'_>) -> Found {
+    fn look(&mut self, _change: &SteppedNode<'_>) -> Found {
         Ok(())
     }
 
@@ -269,7 +269,7 @@ struct Facts {
 }
 
 /// A node after a step.
-struct Change<'a> {
+struct SteppedNode<'a> {
     node: NodeId,
     /// Whether the node has just started, and has forgotten what was not on its disk.
     has_started: bool,
@@ -277,7 +277,7 @@ struct Change<'a> {
     world: &'a World<Node>,
 }
 
-impl<'a> Change<'a> {
+impl<'a> SteppedNode<'a> {
     /// Returns the server, if the node is one.
     fn server(&self) -> Option<&'a Server> {
         self.now.as_server()
@@ -288,22 +288,22 @@ impl<'a> Change<'a> {
 ///
 /// A copy of the whole node would be simpler, but then the simulator would have to copy the node for each step.
 #[derive(Clone)]
-struct Past<T>(SortedMap<NodeId, T>);
+struct PreviousStates<T>(SortedMap<NodeId, T>);
 
-impl<T> Default for Past<T> {
+impl<T> Default for PreviousStates<T> {
     fn default() -> Self {
         Self(SortedMap::new())
     }
 }
 
-impl<T: Clone> Past<T> {
+impl<T: Clone> PreviousStates<T> {
     /// Returns the state after a node's last step, even if it has crashed since.
     fn get(&self, node: NodeId) -> Option<&T> {
         self.0.get(&node)
     }
 
     /// Remembers the present state. Returns the one after the node's previous step; None if it has just started.
-    fn replace(&mut self, change: &Change<'_>, now: T) -> Option<T> {
+    fn replace(&mut self, change: &SteppedNode<'_>, now: T) -> Option<T> {
         self.0.insert(change.node, now).filter(|_| !change.has_started)
     }
 }
@@ -342,24 +342,24 @@ impl Invariants {
         let servers = 0..architecture.servers;
         let of_all = |invariant: Option<Box<dyn Invariant>>| Some((servers.clone(), invariant?));
         let of_store = [
-            boxed(Some(requests::Watch::default())),
-            boxed(local::Watch::new(architecture)),
-            boxed(gossip::Watch::new(architecture)),
-            boxed(sharding::Watch::new(architecture)),
-            boxed(groups::Watch::new(architecture)),
-            boxed(primary_backup::Watch::new(architecture)),
-            boxed(abd::Watch::new(architecture)),
-            boxed(notices::Watch::new(architecture)),
-            boxed(versioned::Watch::new(architecture)),
-            boxed(transactions::Watch::new(architecture)),
+            boxed(Some(requests::RequestInvariants::default())),
+            boxed(local::LocalInvariants::new(architecture)),
+            boxed(gossip::GossipInvariants::new(architecture)),
+            boxed(sharding::ShardingInvariants::new(architecture)),
+            boxed(groups::GroupInvariants::new(architecture)),
+            boxed(abd::AbdInvariants::new(architecture)),
+            boxed(notices::NoticeInvariants::new(architecture)),
+            boxed(versioned::VersionedInvariants::new(architecture)),
+            boxed(transactions::TransactionInvariants::new(architecture)),
         ];
         let of_groups = architecture.groups().flat_map(|servers| {
             let of_group = [
-                boxed(raft::Watch::new(architecture, &servers)),
-                boxed(rabia::Watch::new(architecture, &servers)),
-                boxed(vr::Watch::new(architecture, &servers)),
-                boxed(paxos::Watch::new(architecture, &servers)),
-                boxed(ordered::Watch::new(architecture, &servers)),
+                boxed(primary_backup::PrimaryBackupInvariants::new(architecture, &servers)),
+                boxed(raft::RaftInvariants::new(architecture, &servers)),
+                boxed(rabia::RabiaInvariants::new(architecture, &servers)),
+                boxed(vr::VrInvariants::new(architecture, &servers)),
+                boxed(paxos::PaxosInvariants::new(architecture, &servers)),
+                boxed(ordered::OrderedInvariants::new(architecture, &servers)),
             ];
             of_group.into_iter().filter_map(move |invariant| Some((servers.clone(), invariant?)))
         });
@@ -380,7 +380,7 @@ impl Invariants {
         }
         let time = world.now();
         for (node, has_started) in self.stepped.drain(..).filter(|(node, _)| world.is_up(*node)) {
-            let change = Change { node, has_started, now: world.node(node), world };
+            let change = SteppedNode { node, has_started, now: world.node(node), world };
             let found = about(&mut self.all, true, node).try_for_each(|invariant| invariant.look(&change));
             found.map_err(|(id, what)| Violation { id, time, node, what })?;
         }

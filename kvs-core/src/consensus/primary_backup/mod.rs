@@ -45,9 +45,10 @@ use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
+use crate::command::KVStoreError;
 use crate::consensus::{ProtocolStatus, ReplicaContext, Slot, SlotState};
 use crate::process::{Event, Mark, NodeId, Protocol};
-use crate::request::Request;
+use crate::request::{Request, Response};
 use crate::sorted::SortedMap;
 use crate::storage::MachineSnapshot;
 use crate::storage::journal::Journal;
@@ -57,7 +58,7 @@ pub use chain::FINISHED;
 pub use lease::{LEASED, NO_LEASE};
 pub use message::{Message, Timer};
 pub use options::{AnsweredBy, Form, Options, Reads, Resends, Views};
-pub use view::{Member, View};
+pub use view::{Member, PrimaryView};
 pub use view_service::{STUCK, VIEW_CHANGED, ViewService};
 
 /// The server enters a new view.
@@ -121,9 +122,9 @@ pub struct PrimaryBackup {
     // In memory:
     /// The number of crashes so far.
     life: u32,
-    view: Arc<View>,
+    view: Arc<PrimaryView>,
     /// With external views: all known views, in order. The server enters them one by one.
-    known: Vec<Arc<View>>,
+    known: Vec<Arc<PrimaryView>>,
     /// With external views: the last view announced before this incarnation started. The incarnation is not a member of
     /// this view or earlier ones. None after a restart, until the first announcement arrives.
     born_in: Option<u32>,
@@ -166,7 +167,7 @@ impl PrimaryBackup {
             complete_in: 0,
             last_op: 0,
             life: 0,
-            view: Arc::new(View::none()),
+            view: Arc::new(PrimaryView::none()),
             known: Vec::new(),
             born_in: None,
             idle_until: 0,
@@ -228,7 +229,7 @@ impl PrimaryBackup {
                 Views::Service => self.servers.get(..=self.options.backups as usize).unwrap_or(&self.servers),
                 Views::External => &self.servers,
             };
-            self.view = Arc::new(View::first(members));
+            self.view = Arc::new(PrimaryView::first(members));
             self.known = [self.view.clone()].into();
             self.born_in = Some(0);
             self.is_in_place = self.leads();
@@ -273,7 +274,7 @@ impl PrimaryBackup {
     fn apply(&mut self, opn: u64, request: &Arc<Request>, cx: &mut Cx<'_>) {
         self.last_op = opn;
         if let Some(response) = cx.machine.execute(request)
-            && self.answers()
+            && self.answers(&response)
         {
             cx.answer(response);
         }
@@ -292,7 +293,7 @@ impl PrimaryBackup {
     // ---- status
 
     /// Returns the view that the server is in.
-    pub fn view(&self) -> &View {
+    pub fn view(&self) -> &PrimaryView {
         &self.view
     }
 
@@ -321,6 +322,11 @@ impl PrimaryBackup {
         self.view.backups.iter().any(|backup| self.is_me(*backup))
     }
 
+    /// Whether this incarnation of the server is in its view. Otherwise it is idle, and its state may be old.
+    pub fn is_member(&self) -> bool {
+        self.leads() || self.follows()
+    }
+
     /// Whether the server is primary and all its backups have the state, so that it replies to clients.
     pub fn is_in_place(&self) -> bool {
         self.leads() && self.is_in_place
@@ -331,16 +337,18 @@ impl PrimaryBackup {
     fn receivers(&self) -> impl Iterator<Item = NodeId> + use<> {
         let view = self.view.clone();
         let (from, upto) = match self.options.form {
-            Form::Chain => self.place().map_or((0, 0), |index| (index, (index + 1).min(view.backups.len()))),
+            Form::Chain => self.position().map_or((0, 0), |index| (index, (index + 1).min(view.backups.len()))),
             Form::PrimaryBackup if self.leads() => (0, view.backups.len()),
             Form::PrimaryBackup => (0, 0),
         };
         (from..upto).map(move |index| view.backups[index].node)
     }
 
-    /// Whether the server replies to the requests that it applies.
-    fn answers(&self) -> bool {
+    /// Whether the server sends the response to a request that it applies.
+    fn answers(&self, response: &Response) -> bool {
         match (self.options.form, self.options.answered_by) {
+            // A client goes to another shard only if the server that it has asked says so.
+            _ if response.result.refusal() == Some(KVStoreError::WrongShard) => self.leads(),
             (Form::PrimaryBackup, _) | (Form::Chain, AnsweredBy::Head) => self.leads(),
             (Form::Chain, AnsweredBy::Tail) => self.is_tail(),
         }
@@ -366,12 +374,12 @@ impl PrimaryBackup {
     }
 
     /// Whether the server has the state with which a view starts.
-    pub fn has_state_for(&self, view: &View) -> bool {
+    pub fn has_state_for(&self, view: &PrimaryView) -> bool {
         self.has_all_until() >= view.from
     }
 
     /// Returns the external view with this number, if the server knows it.
-    pub fn known(&self, number: u32) -> Option<&View> {
+    pub fn known(&self, number: u32) -> Option<&PrimaryView> {
         self.known.iter().find(|view| view.number == number).map(|view| &**view)
     }
 
@@ -396,7 +404,7 @@ impl PrimaryBackup {
     /// Returns a summary of the server's state for display.
     pub fn protocol_status(&self) -> ProtocolStatus {
         let role = if self.options.form == Form::Chain {
-            self.place_in_chain()
+            self.role_in_chain()
         } else if self.leads() {
             "primary"
         } else if self.follows() {

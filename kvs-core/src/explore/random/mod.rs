@@ -12,7 +12,7 @@ use super::{Breach, Finding, NO_REPLY, RunCheck};
 use crate::process::NodeId;
 use crate::server::program::{ProgramServer, Trouble};
 use crate::server::{Node, Traffic};
-use crate::sim::{Input, Links, Pattern, Recording, Replay};
+use crate::sim::{Input, Links, Pattern, Recording, Runner};
 use crate::time::{Span, Time};
 use crate::world::{LinkOptions, Observer};
 use crate::zoo::{Architecture, Claim, Guarantee};
@@ -82,7 +82,7 @@ impl Faults {
 
 /// The requests of a random run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Workload {
+pub struct RequestMix {
     /// The minimum number of steps in the fault phase, each with at most one request or fault. A run has fewer than twice as many.
     pub moves: u32,
     /// The number of keys.
@@ -95,7 +95,7 @@ pub struct Workload {
     pub named_percent: u32,
 }
 
-impl Default for Workload {
+impl Default for RequestMix {
     fn default() -> Self {
         Self { moves: 40, keys: 2, reads_percent: 40, deletes_percent: 10, named_percent: 50 }
     }
@@ -107,7 +107,7 @@ pub struct Hunt {
     /// The architecture under test.
     pub architecture: Architecture,
     /// The requests.
-    pub workload: Workload,
+    pub workload: RequestMix,
     /// The kinds of fault that may occur.
     pub faults: Faults,
     /// The only guarantee to break, whether or not the store claims it. None to break any guarantee that the store claims.
@@ -144,10 +144,10 @@ impl Hunt {
             };
             // In the same time, short runs find about as many mistakes as long ones. Most of these are in replies to reads.
             let workload =
-                Workload { moves: 10, keys: 1, reads_percent: 60, deletes_percent: 0, ..Workload::default() };
+                RequestMix { moves: 10, keys: 1, reads_percent: 60, deletes_percent: 0, ..RequestMix::default() };
             return Self { architecture, workload, faults, goal: None, watches_inside: false, judges_liveness: true };
         }
-        let workload = Workload::default();
+        let workload = RequestMix::default();
         Self { architecture, workload, faults, goal: None, watches_inside: true, judges_liveness: true }
     }
 
@@ -182,9 +182,9 @@ impl Hunt {
 
     /// Like [`Self::world`], with an observer of the run.
     pub fn world_seen_by(&self, seed: u64, observer: &mut dyn Observer<Node>) -> Option<Finding> {
-        let mut life = Life::new(self, seed, observer);
+        let mut life = RandomRun::new(self, seed, observer);
         let result = life.faults().and_then(|()| life.peace());
-        let finding = life.into_finding(result)?;
+        let finding = Finding::new(result.err()?, &life.runner);
         if finding.breach.name() == NO_REPLY {
             return Some(self.single_request(seed, &finding).unwrap_or(finding));
         }
@@ -198,20 +198,19 @@ impl Hunt {
         let mut calls = finding.recording.inputs().iter().rev().map(|(_, input)| input);
         let call = calls.find(|input| matches!(input, Input::Call { .. }))?;
         let mut observer = ();
-        let mut life = Life::new(self, seed, &mut observer);
-        let result = life.ask_once(call.clone());
-        life.into_finding(result).filter(|single| single.breach.name() == NO_REPLY)
+        let mut life = RandomRun::new(self, seed, &mut observer);
+        let breach = life.ask_once(call.clone()).err()?;
+        (breach.name() == NO_REPLY).then(|| Finding::new(breach, &life.runner))
     }
 }
 
 /// One random run.
-pub struct Life<'a> {
+pub struct RandomRun<'a> {
     hunt: &'a Hunt,
     random: Random,
     /// The kinds of fault in this run.
     has: Faults,
-    recording: Recording,
-    replay: Replay,
+    runner: Runner,
     watch: RunCheck,
     observer: &'a mut dyn Observer<Node>,
     servers: Vec<NodeId>,
@@ -225,7 +224,7 @@ pub struct Life<'a> {
     is_partly_announced: bool,
 }
 
-impl<'a> Life<'a> {
+impl<'a> RandomRun<'a> {
     /// Starts the run of a seed.
     pub fn new(hunt: &'a Hunt, seed: u64, observer: &'a mut dyn Observer<Node>) -> Self {
         let mut random = Random::new(seed);
@@ -253,7 +252,7 @@ impl<'a> Life<'a> {
             Some(goal) => RunCheck::for_goal(&hunt.architecture, goal),
             None => RunCheck::new(&hunt.architecture, hunt.watches_inside),
         };
-        let replay = Replay::new(&recording, &mut (&mut watch, &mut *observer));
+        let runner = Runner::new(recording, &mut (&mut watch, &mut *observer));
         let service = hunt.architecture.service();
         let servers: Vec<_> = hunt.architecture.server_ids().filter(|server| Some(*server) != service).collect();
         let damaged = Random::new(!seed).pick(&servers, NodeId(0));
@@ -263,8 +262,7 @@ impl<'a> Life<'a> {
             hunt,
             random,
             has,
-            recording,
-            replay,
+            runner,
             watch,
             observer,
             servers,
@@ -276,41 +274,31 @@ impl<'a> Life<'a> {
         }
     }
 
-    /// All inputs so far.
-    pub fn recording(&self) -> &Recording {
-        &self.recording
+    /// The run so far.
+    pub fn runner(&self) -> &Runner {
+        &self.runner
     }
 
-    /// The simulated cluster.
-    pub fn replay(&self) -> &Replay {
-        &self.replay
-    }
-
-    /// The checks and their history.
+    /// The checks.
     pub fn watch(&self) -> &RunCheck {
         &self.watch
     }
 
-    fn into_finding(self, result: Result<(), Breach>) -> Option<Finding> {
-        let at = self.now();
-        result.err().map(|breach| Finding { breach, recording: self.recording, at })
-    }
-
     fn now(&self) -> Time {
-        self.replay.moment().time
+        self.runner.now()
     }
 
     fn step(&mut self) -> Result<bool, Breach> {
-        let stepped = self.replay.step(&self.recording, &mut (&mut self.watch, &mut *self.observer));
-        self.watch.after_step(&self.recording, &self.replay)?;
+        let stepped = self.runner.step(&mut (&mut self.watch, &mut *self.observer));
+        self.watch.after_step(&self.runner)?;
         Ok(stepped)
     }
 
     fn act(&mut self, input: Input) -> Result<(), Breach> {
         let mut observers = (&mut self.watch, &mut *self.observer);
         // An input that does not apply now, such as a crash of a server that is down, is refused.
-        let _refused = self.replay.act(&mut self.recording, input, &mut observers);
-        self.watch.after_step(&self.recording, &self.replay)
+        let _refused = self.runner.act(input, &mut observers);
+        self.watch.after_step(&self.runner)
     }
 
     /// Changes all links, except for those to the services of users' programs.
@@ -336,7 +324,7 @@ impl<'a> Life<'a> {
         const LONGEST: Span = Span::from_secs(2);
         let (until, servers) = (self.now() + LONGEST, self.servers.clone());
         let is_ready = |life: &Self, server: NodeId| {
-            life.replay.sim().world().node(server).as_program().is_none_or(ProgramServer::is_ready)
+            life.runner.world().node(server).as_program().is_none_or(ProgramServer::is_ready)
         };
         while self.now() < until && !servers.iter().all(|server| is_ready(self, *server)) && self.step()? {}
         Ok(())
@@ -356,7 +344,7 @@ impl<'a> Life<'a> {
         // Users' programs mostly break when requests overlap.
         if self.random.one_in(3) || self.hunt.architecture.program.is_some() {
             let every = Span::from_ms(u64::from(self.random.pick(&[20_u32, 100, 400], 100)));
-            let Workload { keys, reads_percent, .. } = self.hunt.workload;
+            let RequestMix { keys, reads_percent, .. } = self.hunt.workload;
             self.act(Input::Traffic(Some(Traffic { every, keys: keys.clamp(1, Traffic::KEYS_MAX), reads_percent })))?;
         }
         let moves = self.hunt.workload.moves;

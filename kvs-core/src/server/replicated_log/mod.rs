@@ -28,7 +28,7 @@ use crate::routing::view::View;
 use crate::sharding;
 use crate::sorted::SortedMap;
 use crate::storage::smr::SubscriptionId;
-use crate::storage::{Known, Machine, MachineState, Sessions, Storage};
+use crate::storage::{Known, Machine, MachineState, Sessions, StorageRef};
 
 /// The protocol by which servers agree on an order of requests.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -92,6 +92,19 @@ impl Agreement {
             Self::PrimaryBackup(server) => server.is_in_place(),
             Self::Rabia(_) | Self::MultiPaxos(_) => true,
         }
+    }
+
+    /// Whether the server hands keys over to other groups. Its machine has executed only what is decided: in a chain, it is the tail.
+    fn hands_over(&self) -> bool {
+        match self {
+            Self::PrimaryBackup(server) => server.completes(),
+            _ => self.orders_requests(),
+        }
+    }
+
+    /// Whether the server is neither primary nor backup, so that its machine executes nothing.
+    pub fn is_idle(&self) -> bool {
+        matches!(self, Self::PrimaryBackup(server) if !server.is_member())
     }
 
     /// Returns how many slots the machine has executed, which is also the number of the first slot not yet executed if
@@ -159,7 +172,7 @@ impl ServerProgram for ReplicatedLog {
         }
     }
 
-    fn storage(&self) -> Storage<'_> {
+    fn storage(&self) -> StorageRef<'_> {
         self.machine.storage()
     }
 

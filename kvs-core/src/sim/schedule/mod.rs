@@ -16,6 +16,7 @@
 #![doc = include_str!("language.md")]
 
 mod captions;
+mod error;
 mod from_recording;
 mod front;
 mod parse;
@@ -39,9 +40,9 @@ use crate::version::{Version, Versioned};
 use crate::world::Moment;
 use crate::zoo::{Architecture, Guarantee, Names};
 
-pub use front::{Answer, Front, Level};
-pub use parse::{ParseError, ParseProblem};
-pub use run::{ExpectedVerdict, Failure, Limits, Outcome, Problem, Runner, Shown, Words};
+pub use error::{ParseError, ParseProblem};
+pub use front::{ChallengeSpec, Front, QuizAnswer};
+pub use run::{ExpectedVerdict, Failure, Interpreter, Problem, RunLimits, ScheduleOutcome, Shown, Words};
 
 /// A parsed schedule: a store, and what happens in its simulation.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -85,7 +86,7 @@ pub enum Statement {
     At { time: Time, events: Option<u32> },
     Settle,
     Say(String),
-    Ask { question: String, answers: Vec<Answer> },
+    Ask { question: String, answers: Vec<QuizAnswer> },
     ExpectHeld { node: NodeId, key: Key, values: Vec<Value> },
     ExpectAgree(bool),
     ExpectUp { node: NodeId, up: bool },
@@ -157,19 +158,19 @@ impl Schedule {
     }
 
     /// Runs the schedule to its end, or to the first line that fails.
-    pub fn run(&self, observer: &mut dyn crate::world::Observer<crate::server::Node>) -> Outcome {
-        self.run_within(Limits::TOOL, observer)
+    pub fn run(&self, observer: &mut dyn crate::world::Observer<crate::server::Node>) -> ScheduleOutcome {
+        self.run_within(RunLimits::TOOL, observer)
     }
 
     /// Like [`run`](Self::run), but fails when it exceeds these limits.
     pub fn run_within(
         &self,
-        limits: Limits,
+        limits: RunLimits,
         observer: &mut dyn crate::world::Observer<crate::server::Node>,
-    ) -> Outcome {
-        let mut runner = Runner::new(self, observer).within(limits);
-        while runner.next_line(observer) {}
-        runner.finish()
+    ) -> ScheduleOutcome {
+        let mut interpreter = Interpreter::new(self, observer).within(limits);
+        while interpreter.next_line(observer) {}
+        interpreter.finish()
     }
 
     /// Converts a recording to a schedule that repeats it exactly.

@@ -13,11 +13,11 @@ const PROBES: u64 = 7;
 
 /// The filter of a table. An empty filter matches every key.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Filter {
+pub(super) struct BloomFilter {
     words: Vec<u64>,
 }
 
-impl Filter {
+impl BloomFilter {
     /// Returns the hash from which the bits of a key are derived.
     pub(super) fn hash(key: &Key) -> u64 {
         xxh64(key.as_str().as_bytes(), 0)
@@ -27,7 +27,7 @@ impl Filter {
         let words = (hashes.len() as u64 * BITS_A_KEY).div_ceil(64);
         let mut filter = Self { words: (0..words).map(|_| 0).collect() };
         for hash in hashes {
-            for (word, bit) in places(*hash, words) {
+            for (word, bit) in bits_of(*hash, words) {
                 if let Some(word) = filter.words.get_mut(word) {
                     *word |= bit;
                 }
@@ -38,12 +38,12 @@ impl Filter {
 
     pub(super) fn may_hold(&self, key: &Key) -> bool {
         let words = self.words.len() as u64;
-        places(Self::hash(key), words).all(|(word, bit)| self.words.get(word).is_none_or(|word| word & bit != 0))
+        bits_of(Self::hash(key), words).all(|(word, bit)| self.words.get(word).is_none_or(|word| word & bit != 0))
     }
 }
 
 /// Returns the bits of a key. Each probe combines the two halves of one hash (Kirsch and Mitzenmacher, 2006).
-fn places(hash: u64, words: u64) -> impl Iterator<Item = (usize, u64)> {
+fn bits_of(hash: u64, words: u64) -> impl Iterator<Item = (usize, u64)> {
     let (first, second) = (hash & 0xffff_ffff, hash >> 32 | 1);
     (0..PROBES).map(move |probe| {
         let bit = first.wrapping_add(probe.wrapping_mul(second)) % (words * 64).max(1);
@@ -58,11 +58,11 @@ mod tests {
     #[test]
     fn no_false_negatives_and_few_false_positives() {
         let key = |number: u32| Key::new(&format!("key-{number}")).expect("short");
-        let hashes: Vec<u64> = (0..2_000).map(|number| Filter::hash(&key(number))).collect();
-        let filter = Filter::new(&hashes);
+        let hashes: Vec<u64> = (0..2_000).map(|number| BloomFilter::hash(&key(number))).collect();
+        let filter = BloomFilter::new(&hashes);
         assert!((0..2_000).all(|number| filter.may_hold(&key(number))));
         let false_positives = (2_000..12_000).filter(|number| filter.may_hold(&key(*number))).count();
         assert!(false_positives < 300, "{false_positives} of 10000");
-        assert!(Filter::default().may_hold(&key(0)));
+        assert!(BloomFilter::default().may_hold(&key(0)));
     }
 }

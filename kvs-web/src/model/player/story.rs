@@ -1,7 +1,7 @@
 //! The part of a run's trace and history that is kept. It ends at or after the present.
 
 use kvs_core::server::Node;
-use kvs_core::sim::{Entry, Input, RecentHistory, Trace};
+use kvs_core::sim::{Input, RecentHistory, Trace, TraceEntry};
 use kvs_core::time::Time;
 use kvs_core::world::{Observer, WorldEvent};
 
@@ -45,7 +45,7 @@ impl Story {
         &self.history
     }
 
-    pub(super) fn trace(&self) -> &[Entry] {
+    pub(super) fn trace(&self) -> &[TraceEntry] {
         self.trace.entries()
     }
 
@@ -71,8 +71,8 @@ impl Story {
 
     /// Returns the step that made a trace entry; None if it is not kept.
     pub(super) fn step_of(&self, entry: usize) -> Option<u64> {
-        let place = self.steps.partition_point(|extent| extent.entries <= entry);
-        (entry >= self.first_entry && place < self.steps.len()).then_some(self.first_step + place as u64)
+        let index = self.steps.partition_point(|extent| extent.entries <= entry);
+        (entry >= self.first_entry && index < self.steps.len()).then_some(self.first_step + index as u64)
     }
 
     pub(super) fn record_input(&mut self, time: Time, input: Input) {

@@ -4,13 +4,13 @@ use kvs_core::time::Time;
 use kvs_core::zoo::catalog;
 use yew::prelude::*;
 
-use super::turns::Group;
+use super::Embedded;
+use super::turns::PanelGroup;
 use super::{App, Msg};
 use crate::model::Selection;
 use crate::model::command::Command;
 use crate::model::player::Player;
 use crate::model::share;
-use crate::ui::element::Embedded;
 use crate::ui::panels::more::More;
 use crate::ui::panels::strip;
 use crate::ui::panels::{disk, guarantees, notice, operations, program, transport};
@@ -31,7 +31,7 @@ impl App {
         html! {
             <div class="page compact" data-testid="embedded">
                 <notice::Notice message={self.notice.clone()} on_dismiss={ctx.link().callback(|()| Msg::Notice(None))} />
-                if has_program { { self.turns.show(Group::Program, || html! {
+                if has_program { { self.turns.show(PanelGroup::Program, || html! {
                     <program::ProgramPanel store={store.clone()} send={send.clone()} />
                 }) } }
                 { self.stage(ctx, &send, close) }
@@ -45,7 +45,7 @@ impl App {
                     <guarantees::Guarantees store={store.clone()} {on_point}>{ self.stops_switch(ctx) }</guarantees::Guarantees>
                 </More>
                 </> }
-                { self.turns.show(Group::Share, || {
+                { self.turns.show(PanelGroup::Share, || {
                     let link = store.read(|player| format!("{}#{}", embedded.page, share::link(player)));
                     html! { <p class="origin">{ title }{ " in the " }<a href={link} target="_blank" rel="noopener" data-testid="open-page">{ "KVS Zoo Playground" }</a></p> }
                 }) }

@@ -1,12 +1,13 @@
 //! Messages to [`App`](super::App).
 
+use kvs_core::process::NodeId;
+use kvs_core::world::Sequence;
 use web_sys::KeyboardEvent;
 use yew::AttrValue;
 
-use super::picture::Touched;
 use crate::model::Selection;
 use crate::model::command::Command;
-use crate::model::guide::Step;
+use crate::model::guide::GuideStep;
 use crate::model::open_lesson::Lesson;
 use crate::model::player::Changes;
 use crate::model::player::script::Lit;
@@ -17,7 +18,7 @@ pub enum Msg {
     /// Apply a command.
     Command(Command),
     /// Another action of the user, or what a worker has found out.
-    Step(Step),
+    Step(GuideStep),
     /// A frame of the animation, at the page's time in milliseconds.
     Frame(f64),
     /// Select a node, link or message.
@@ -65,4 +66,17 @@ pub enum Open {
     History,
     /// The help.
     Help,
+}
+
+/// A part of the picture.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Touched {
+    /// A node.
+    Node(NodeId),
+    /// A link.
+    Link(NodeId, NodeId),
+    /// A message.
+    Message(Sequence),
+    /// The background.
+    Ground,
 }

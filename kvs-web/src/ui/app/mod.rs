@@ -29,26 +29,24 @@ use yew::prelude::*;
 
 pub use address::Arrival;
 pub(crate) use address::name_page;
-pub(crate) use listeners::prefers_reduced_motion;
-pub use message::{Msg, Open};
-pub use picture::Touched;
+pub use message::{Msg, Open, Touched};
 
 use crate::model::Selection;
 use crate::model::command::Command;
-use crate::model::guide::{Guide, GuidedPlayer};
+use crate::model::compare::{AlternateFate, ChangedMessage};
+use crate::model::guide::{Guide, GuideStep, GuidedPlayer};
 use crate::model::player::{Changes, CommandError, Player};
 use crate::model::sentence;
-use crate::ui::element::Embedded;
 use crate::ui::focus::{self, By};
-use crate::ui::frame::{self, FrameLoop};
+use crate::ui::frame::{self, FrameLoop, prefers_reduced_motion};
 use crate::ui::panels::anomaly::recall_stops;
 use crate::ui::real;
-use crate::ui::store::Store;
+use crate::ui::shared_player::SharedPlayer;
 use address::Elsewhere;
 use listeners::listeners;
-use memory::Memory;
+use memory::MemoryMonitor;
 use picture::Picture;
-use turns::{Group, TURNS, Turns};
+use turns::{PanelGroup, TURNS, Turns};
 
 /// Minimum time between two updates of a panel while the run plays. The picture is redrawn in every frame.
 const PANELS_EVERY_MS: f64 = 120.0;
@@ -69,6 +67,19 @@ pub enum Place {
     Chapter(Box<Embedded>),
     /// On the front page, as the dare.
     Front,
+}
+
+/// The properties of an embedded playground.
+#[derive(Clone, PartialEq)]
+pub struct Embedded {
+    /// The player, shared with the script that created it.
+    pub store: SharedPlayer,
+    /// The address of the playground's own page.
+    pub page: AttrValue,
+    /// The element that contains the app. Key events are handled there only.
+    pub root: Element,
+    /// Called after every change.
+    pub on_change: Callback<Changes>,
 }
 
 /// Properties of [`App`].
@@ -96,7 +107,7 @@ impl AppProps {
 
 /// The root component of a run.
 pub struct App {
-    store: Store,
+    store: SharedPlayer,
     selection: Selection,
     pointed: Vec<usize>,
     open: Option<Open>,
@@ -111,7 +122,7 @@ pub struct App {
     is_in_sight: bool,
     /// The element to show and focus after the next render, as a selector.
     next_focus: Option<&'static str>,
-    memory: Memory,
+    memory: MemoryMonitor,
     /// Whether the user has done anything yet. Until then, the page hides panels that a newcomer doesn't need.
     has_begun: bool,
     _listeners: Vec<EventListener>,
@@ -126,9 +137,9 @@ impl Component for App {
         let store = match place {
             Place::Chapter(embedded) => embedded.store.clone(),
             Place::Page(arrival) => {
-                Store::new(GuidedPlayer::new(Player::new(arrival.start.recording.clone()), Guide::None))
+                SharedPlayer::new(GuidedPlayer::new(Player::new(arrival.start.recording.clone()), Guide::None))
             }
-            Place::Front => Store::new(GuidedPlayer::dare()),
+            Place::Front => SharedPlayer::new(GuidedPlayer::dare()),
         };
         store.guided_mut(|run| {
             run.is_still = prefers_reduced_motion();
@@ -163,7 +174,7 @@ impl Component for App {
             address_timer: None,
             is_in_sight: true,
             next_focus: None,
-            memory: Memory::default(),
+            memory: MemoryMonitor::default(),
             has_begun,
             _listeners: listeners(ctx),
         }
@@ -210,7 +221,17 @@ impl Component for App {
     }
 }
 
+/// Returns the callback that asks what would happen if a message had another fate.
+fn what_if(ctx: &Context<App>) -> Callback<(ChangedMessage, AlternateFate)> {
+    ctx.link().callback(|(changed, fate)| Msg::Step(GuideStep::WhatIf(changed, fate)))
+}
+
 impl App {
+    /// Whether the user follows a lesson. The page then shows only the picture and the lesson's text.
+    fn is_reading(&self) -> bool {
+        self.store.guided(|run| run.guide.is_reading())
+    }
+
     /// Handles a message. Returns whether the page must render again.
     fn receive(&mut self, ctx: &Context<Self>, msg: Msg) -> bool {
         match msg {
@@ -361,7 +382,7 @@ impl App {
         if draws_panels {
             self.turns.next();
             // At the beginning of a frame, when the browser need not compute the layout again.
-            if self.turns.is_due(Group::Below) && self.find(".below").is_some_and(|below| !is_in_view(&below)) {
+            if self.turns.is_due(PanelGroup::Below) && self.find(".below").is_some_and(|below| !is_in_view(&below)) {
                 self.turns.next();
             }
         }
@@ -396,7 +417,7 @@ impl App {
         let is_time = draws_panels || has_paused;
         if is_time {
             self.panels_drawn_ms = now_ms;
-            if self.turns.is_due(Group::Time) {
+            if self.turns.is_due(PanelGroup::Time) {
                 if let Some(words) = self.store.write(|player| self.memory.check(player)) {
                     self.notice = Some(words.into());
                 }
@@ -434,7 +455,7 @@ impl App {
 
     /// Finds an element inside this component. The page may contain several.
     fn find(&self, selector: &str) -> Option<Element> {
-        focus::near(&self.picture.place.cast()?, selector)
+        focus::near(&self.picture.canvas.cast()?, selector)
     }
 
     /// Scrolls to an element if it is out of sight.
@@ -450,7 +471,7 @@ fn is_in_view(element: &Element) -> bool {
     const READABLE_PX: f64 = 40.0;
     let height = web_sys::window().and_then(|window| window.inner_height().ok()?.as_f64()).unwrap_or(f64::MAX);
     let children = element.children();
-    (0..children.length()).filter_map(|place| children.item(place)).any(|child| {
+    (0..children.length()).filter_map(|index| children.item(index)).any(|child| {
         let bounds = child.get_bounding_client_rect();
         bounds.bottom() > READABLE_PX && bounds.top() < height - READABLE_PX
     })

@@ -5,14 +5,14 @@ use wasm_bindgen::JsCast;
 use web_sys::{Element, EventTarget, HtmlElement};
 use yew::prelude::*;
 
-use super::turns::Group;
-use super::{App, Msg, Open};
+use super::turns::PanelGroup;
+use super::{App, Msg, Open, what_if};
 use crate::model::Selection;
-use crate::model::compare::{AlternateFate, ChangedMessage, ComparisonLink};
-use crate::model::guide::{Guide, Step};
+use crate::model::compare::ComparisonLink;
+use crate::model::guide::{Guide, GuideStep};
 use crate::model::player::Player;
 use crate::ui::compare::what_if_dialog::WhatIfDialog;
-use crate::ui::panels::anomaly::{self, AnomalyCard};
+use crate::ui::panels::anomaly;
 use crate::ui::panels::caption::Caption;
 use crate::ui::panels::dare::DareTask;
 use crate::ui::panels::{
@@ -33,6 +33,7 @@ impl App {
         let show = |control: &'static str| ctx.link().callback(move |_: MouseEvent| Msg::Show(control));
         let is_open = |open: Open| self.open == Some(open);
         let exhibit = self.store.read(|player| catalog::exhibit_of(player.architecture().kind));
+        let (summary, experiment) = self.store.read(|player| player.architecture().introduction());
         let (is_free, is_trying) = (!self.is_reading(), self.store.guided(|run| run.guide.is_trying()));
         let (lesson_file, level_file, has_guide) = self.store.guided(|run| {
             let guide = &run.guide;
@@ -56,7 +57,7 @@ impl App {
                     if has_menus { <>
                     <button popovertarget="more">{ "More" }<span aria-hidden="true">{ " ▾" }</span></button>
                     <div id="more" class="menu" popover="auto" onfocusout={close_when_left}>
-                        { self.turns.show(Group::Comparison, || {
+                        { self.turns.show(PanelGroup::Comparison, || {
                             let link = self.store.read(|player| ComparisonLink::with(player.architecture()).encode());
                             html! { <a class="button" href={format!("#{link}")} data-testid="open-comparison">{ "Compare stores side by side" }</a> }
                         }) }
@@ -76,44 +77,44 @@ impl App {
                 if is_open(Open::History) { <history::HistoryDialog on_close={shut(Open::History)} /> }
                 if is_open(Open::Help) { <help::Help on_close={shut(Open::Help)} /> }
                 if let Some(what_if) = self.store.guided(|run| run.what_if.clone()) {
-                    <WhatIfDialog {what_if} on_decide={on_step.reform(Step::Decide)} />
+                    <WhatIfDialog {what_if} on_decide={on_step.reform(GuideStep::Decide)} />
                 }
                 <RealProcesses store={self.store.clone()} on_change={ctx.link().callback(Msg::Changed)} on_notice={ctx.link().callback(|notice| Msg::Notice(Some(notice)))} />
                 <main>
                     <div class="left">
                         if !has_guide { <div class="about">
-                            <p>{ exhibit.summary }</p>
-                            <p class="try"><b>{ "Try " }</b>{ exhibit.try_this }</p>
+                            <p>{ summary }</p>
+                            if let Some(experiment) = experiment { <p class="try"><b>{ "Try " }</b>{ experiment }</p> }
                         </div> }
                         if is_in_level { <level::ChallengeBanner store={self.store.clone()} on_step={on_step.clone()} /> }
                         { self.stage(ctx, &send, close) }
                         if !is_free { { self.words(ctx) } }
-                        if is_free { { self.turns.show(Group::Time, || html! {
+                        if is_free { { self.turns.show(PanelGroup::Time, || html! {
                             <transport::Transport store={self.store.clone()} send={send.clone()} has_begun={shows_all} />
                         }) } }
                     </div>
-                    if has_program { { self.turns.show(Group::Program, || html! {
+                    if has_program { { self.turns.show(PanelGroup::Program, || html! {
                         <program::ProgramPanel store={self.store.clone()} send={send.clone()} />
                     }) } }
                     if is_free { <div class="right">
                         { self.words(ctx) }
-                        { self.turns.show(Group::Requests, || html! { <>
+                        { self.turns.show(PanelGroup::Requests, || html! { <>
                         if is_open(Open::Options) { <options::Options store={self.store.clone()} send={send.clone()} on_search={(!has_program && !is_in_level).then(|| show("[data-testid=search]"))} /> }
                         <operations::Operations store={self.store.clone()} send={send.clone()} />
                         if self.store.read(|player| player.architecture().sharding.is_some()) {
                             <shards::Shards store={self.store.clone()} send={send.clone()} />
                         }
-                        <guarantees::Guarantees store={self.store.clone()} on_point={on_point.clone()} on_judged={if is_in_level { on_step.reform(Step::Judged) } else { Callback::default() }}
+                        <guarantees::Guarantees store={self.store.clone()} on_point={on_point.clone()} on_judged={if is_in_level { on_step.reform(GuideStep::Judged) } else { Callback::default() }}
                             search={(shows_all && !has_program && !is_in_level).then(|| send.clone())}
                             intro={self.store.read(guarantees_text)} says_after_ok={!is_in_level && !is_trying}>
                             if shows_all { { self.stops_switch(ctx) } }
                         </guarantees::Guarantees>
                         </> }) }
-                        if shows_all { { self.turns.show(Group::Servers, || html! { <>
+                        if shows_all { { self.turns.show(PanelGroup::Servers, || html! { <>
                         <disk::Disks store={self.store.clone()} send={send.clone()} selected={self.selection} />
                         <inspector::Inspector store={self.store.clone()} send={send.clone()} selected={self.selection} on_select={on_select.clone()} on_what_if={what_if(ctx)} />
                         </> }) } }
-                        if shows_all { { self.turns.show(Group::Share, || html! {
+                        if shows_all { { self.turns.show(PanelGroup::Share, || html! {
                             <share_panel::SharePanel store={self.store.clone()} lesson={lesson_file} />
                         }) } }
                     </div> }
@@ -134,26 +135,15 @@ impl App {
         }
     }
 
-    /// Whether the user follows a lesson. The page then shows only the picture and the lesson's text.
-    pub(super) fn is_reading(&self) -> bool {
-        self.store.guided(|run| run.guide.is_reading())
-    }
-
     /// Returns the lesson's text.
     pub(super) fn words(&self, ctx: &Context<Self>) -> Html {
         let (lesson, is_playing) = self.store.guided(|run| (run.guide.lesson().cloned(), run.player.is_playing()));
         let Some(lesson) = lesson else { return Html::default() };
-        let on_step = ctx.link().callback(|step| Msg::Step(Step::Lesson(step)));
+        let on_step = ctx.link().callback(|step| Msg::Step(GuideStep::Lesson(step)));
         html! { <>
             <Caption {lesson} {is_playing} {on_step} />
             if self.is_reading() { { self.anomaly_card(ctx) } }
         </> }
-    }
-
-    /// Returns the explanation of a broken guarantee.
-    pub(super) fn anomaly_card(&self, ctx: &Context<Self>) -> Html {
-        let (send, on_step) = (ctx.link().callback(Msg::Command), ctx.link().callback(Msg::Step));
-        html! { <AnomalyCard store={self.store.clone()} {send} {on_step} is_embedded={ctx.props().embedded().is_some()} /> }
     }
 
     /// Returns the switch "Stop when a guarantee breaks" for the panel of guarantees. Empty while the explanation is shown, which has the same one.
@@ -166,7 +156,7 @@ impl App {
 
     /// Returns the timeline and the event log.
     fn below(&self, ctx: &Context<Self>) -> Html {
-        self.turns.show(Group::Below, || {
+        self.turns.show(PanelGroup::Below, || {
             let send = ctx.link().callback(Msg::Command);
             html! {
                 <div class="below">
@@ -196,11 +186,6 @@ impl App {
             }) }</select>
         }
     }
-}
-
-/// Returns the callback that asks what would happen if a message had another fate.
-pub(super) fn what_if(ctx: &Context<App>) -> Callback<(ChangedMessage, AlternateFate)> {
-    ctx.link().callback(|(changed, fate)| Msg::Step(Step::WhatIf(changed, fate)))
 }
 
 /// Closes a menu when the focus leaves it.

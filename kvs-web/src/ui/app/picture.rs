@@ -10,40 +10,26 @@ use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{Element, Event, HtmlElement};
 use yew::prelude::*;
 
-use super::keys::key_in_picture;
-use super::page::what_if;
-use super::turns::Group;
-use super::{App, Msg, Place};
+use super::turns::PanelGroup;
+use super::{App, Msg, Place, Touched, what_if};
 use crate::model::Selection;
 use crate::model::command::Command;
 use crate::model::guide::GuidedPlayer;
 use crate::model::picture::layout::Layout;
-use crate::model::picture::scene::{View, message_place, messages_max, scene};
+use crate::model::picture::scene::{SceneState, message_position, messages_max, scene};
 use crate::model::player::Player;
 use crate::model::player::script::Lit;
-use crate::ui::focus::By;
+use crate::ui::focus::{By, focus_on};
 use crate::ui::painter::Painter;
+use crate::ui::panels::anomaly::AnomalyCard;
 use crate::ui::panels::popover;
 use crate::ui::panels::strip::Strip;
 use crate::ui::panels::transport::clock;
 
-/// A part of the picture.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Touched {
-    /// A node.
-    Node(NodeId),
-    /// A link.
-    Link(NodeId, NodeId),
-    /// A message.
-    Message(Sequence),
-    /// The background.
-    Ground,
-}
-
 /// The picture's element, how it is drawn, and where the keyboard is in it.
 pub(super) struct Picture {
     /// The element. The painter owns its contents.
-    pub(super) place: NodeRef,
+    pub(super) canvas: NodeRef,
     painter: Option<Painter>,
     layout: Layout,
     /// The part that the text refers to.
@@ -58,7 +44,7 @@ pub(super) struct Picture {
 impl Picture {
     pub(super) fn new(player: &Player) -> Self {
         Self {
-            place: NodeRef::default(),
+            canvas: NodeRef::default(),
             painter: None,
             layout: Layout::new(player.architecture(), 800.0, 500.0),
             lit: Lit::Nothing,
@@ -77,8 +63,8 @@ impl Picture {
         }
     }
 
-    fn view(&self, run: &GuidedPlayer, selection: Selection) -> View {
-        View {
+    fn view(&self, run: &GuidedPlayer, selection: Selection) -> SceneState {
+        SceneState {
             selection,
             lit: self.lit.clone(),
             still: run.is_still,
@@ -89,25 +75,29 @@ impl Picture {
     }
 
     fn paint(&mut self, run: &GuidedPlayer, selection: Selection) -> Result<(), JsValue> {
-        let Some(place) = self.place.cast::<HtmlElement>().filter(|_| !run.player.is_seeking()) else { return Ok(()) };
-        let (width, height) = (f64::from(place.client_width()), f64::from(place.client_height()));
+        let Some(canvas) = self.canvas.cast::<HtmlElement>().filter(|_| !run.player.is_seeking()) else {
+            return Ok(());
+        };
+        let (width, height) = (f64::from(canvas.client_width()), f64::from(canvas.client_height()));
         if !self.layout.suits(run.player.architecture(), width, height) {
             self.layout = Layout::new(run.player.architecture(), width, height);
         }
         let picture = scene(&run.player, &self.layout, self.view(run, selection));
-        self.painter.get_or_insert_with(|| Painter::new(place.into())).paint(picture)
+        self.painter.get_or_insert_with(|| Painter::new(canvas.into())).paint(picture)
     }
 
-    /// Returns the place of the selected part's popover, and how far that part extends above and below its center, in pixels.
-    fn popover_place(&self, run: &GuidedPlayer, selection: Selection) -> Option<((i32, i32), i32)> {
-        let (place, reach) = match selection {
-            Selection::Node(node) => (self.layout.place_of(node), self.layout.server.1 / 2.0 + 8.0),
-            Selection::Message(id) => (message_place(&run.player, &self.layout, self.view(run, selection), id)?, 18.0),
+    /// Returns the position of the selected part's popover, and how far that part extends above and below its center, in pixels.
+    fn popover_position(&self, run: &GuidedPlayer, selection: Selection) -> Option<((i32, i32), i32)> {
+        let (position, reach) = match selection {
+            Selection::Node(node) => (self.layout.position_of(node), self.layout.server.1 / 2.0 + 8.0),
+            Selection::Message(id) => {
+                (message_position(&run.player, &self.layout, self.view(run, selection), id)?, 18.0)
+            }
             Selection::Link(..) | Selection::Nothing => return None,
         };
         #[expect(clippy::cast_possible_truncation, reason = "some pixels")]
         let reach = reach as i32;
-        Some((popover::percentages(place, self.layout.width, self.layout.height), reach))
+        Some((popover::percentages(position, self.layout.width, self.layout.height), reach))
     }
 }
 
@@ -142,21 +132,21 @@ impl App {
         html! {
             <>
             <div class={classes!("stage", self.store.guided(GuidedPlayer::is_asking).then_some("asking"))} data-testid="stage">
-                <div class="canvas" ref={self.picture.place.clone()} {onclick} {onpointerdown} {onkeydown} {onfocusin}></div>
+                <div class="canvas" ref={self.picture.canvas.clone()} {onclick} {onpointerdown} {onkeydown} {onfocusin}></div>
                 if let Some(time) = self.store.read(Player::destination) {
                     <p class="travelling" role="status">{ format!("Going to {}…", clock(time)) }</p>
                 }
                 if !is_reading && self.store.read(Player::is_idle) {
                     <p class="idle" data-testid="idle">{ "No message in flight: time runs faster" }</p>
                 }
-                if let Some((at, reach)) = self.store.guided(|run| self.picture.popover_place(run, self.selection)) {
+                if let Some((at, reach)) = self.store.guided(|run| self.picture.popover_position(run, self.selection)) {
                     <popover::Popover store={self.store.clone()} send={send.clone()} selected={self.selection} on_close={close} {at} {reach} {on_what_if} />
                 }
             </div>
             if !is_reading { { self.anomaly_card(ctx) } }
             if !is_reading && !is_dare { <div class="start">
                 if is_fresh { { self.first_steps(ctx) } }
-                if !is_fresh || has_messages { { self.turns.show(Group::Messages, || html! {
+                if !is_fresh || has_messages { { self.turns.show(PanelGroup::Messages, || html! {
                     <Strip store={self.store.clone()} selected={self.selection} {on_pick} {drawn_max} />
                 }) } }
             </div> }
@@ -164,9 +154,15 @@ impl App {
         }
     }
 
+    /// Returns the explanation of a broken guarantee.
+    pub(super) fn anomaly_card(&self, ctx: &Context<Self>) -> Html {
+        let (send, on_step) = (ctx.link().callback(Msg::Command), ctx.link().callback(Msg::Step));
+        html! { <AnomalyCard store={self.store.clone()} {send} {on_step} is_embedded={ctx.props().embedded().is_some()} /> }
+    }
+
     /// Suggests what to do in a new run, where later the messages in flight are listed.
     fn first_steps(&self, ctx: &Context<Self>) -> Html {
-        let step = |(number, (words, control)): (u32, Step)| {
+        let step = |(number, (words, control)): (u32, Suggestion)| {
             let onclick = ctx.link().callback(move |_: MouseEvent| Msg::Press(control));
             html! { <li data-number={number.to_string()}><button {onclick}>{ words }</button></li> }
         };
@@ -200,10 +196,10 @@ impl App {
 }
 
 /// A suggestion, and the control that does it, as a selector.
-type Step = (&'static str, &'static str);
+type Suggestion = (&'static str, &'static str);
 
 /// Returns the first steps to suggest. In a gossip store, they show a stale read.
-fn first_steps(player: &Player) -> Vec<Step> {
+fn first_steps(player: &Player) -> Vec<Suggestion> {
     let architecture = player.architecture();
     let send = if architecture.program.is_some() { "Send a request" } else { "Put a value" };
     let is_gossip = architecture.gossip().is_some() && architecture.sharding.is_none();
@@ -212,7 +208,7 @@ fn first_steps(player: &Player) -> Vec<Step> {
 }
 
 /// Returns the part of the picture that an event belongs to.
-pub(super) fn touched(event: &Event) -> Option<Touched> {
+fn touched(event: &Event) -> Option<Touched> {
     let target = event.target()?.dyn_into::<Element>().ok()?;
     let found = target.closest("[data-message], [data-node], [data-link]").ok().flatten();
     let Some(found) = found else { return Some(Touched::Ground) };
@@ -224,4 +220,27 @@ pub(super) fn touched(event: &Event) -> Option<Touched> {
         return Some(Touched::Node(node));
     }
     Some(Touched::Link(number("data-a")?, number("data-b")?))
+}
+
+/// Handles a key in the picture: Enter and Space activate the focused element, Up and Down move the focus among its siblings.
+fn key_in_picture(event: &KeyboardEvent) -> Option<Msg> {
+    let msg = match event.key().as_str() {
+        "Enter" | " " => match touched(event)? {
+            Touched::Ground => return None,
+            touched => Some(Msg::Touched(touched, By::Key)),
+        },
+        key @ ("ArrowDown" | "ArrowUp") => {
+            let target = event.target()?.dyn_into::<Element>().ok()?.closest("[role=button]").ok()??;
+            let siblings = target.parent_element()?.children();
+            let next =
+                if key == "ArrowDown" { target.next_element_sibling() } else { target.previous_element_sibling() };
+            let around = if key == "ArrowDown" { siblings.item(0) } else { siblings.item(siblings.length() - 1) };
+            focus_on(&next.or(around)?);
+            None
+        }
+        _ => return None,
+    };
+    event.prevent_default();
+    event.stop_propagation();
+    msg
 }

@@ -7,14 +7,14 @@ use super::more::More;
 use crate::model::Selection;
 use crate::model::command::Command;
 use crate::model::compare::ComparisonLink;
-use crate::model::disk_view::{self, File, Part, Platter, Row};
+use crate::model::disk_view::{self, File, FilePart, FileRow, Platter};
 use crate::model::player::Player;
 use crate::model::power_loss::{aftermath, fate_words};
-use crate::ui::store::Store;
+use crate::ui::shared_player::SharedPlayer;
 
 #[derive(Clone, Properties, PartialEq)]
 pub struct DisksProps {
-    pub store: Store,
+    pub store: SharedPlayer,
     pub send: Callback<Command>,
     pub selected: Selection,
     /// Whether to link to the comparison of storage engines.
@@ -75,7 +75,7 @@ fn writers(player: &Player) -> Vec<NodeId> {
 
 #[derive(Properties, PartialEq)]
 struct DiskCardProps {
-    store: Store,
+    store: SharedPlayer,
     send: Callback<Command>,
     node: NodeId,
     is_open: bool,
@@ -134,13 +134,13 @@ fn file(file: &File) -> Html {
     }
 }
 
-fn part(part: &Part) -> Html {
-    use disk_view::Place;
-    let (sign, words) = part.place.words();
-    let class = match part.place {
-        Place::Synced => "synced",
-        Place::Unsynced => "unsynced",
-        Place::Old => "old",
+fn part(part: &FilePart) -> Html {
+    use disk_view::Location;
+    let (sign, words) = part.location.words();
+    let class = match part.location {
+        Location::Synced => "synced",
+        Location::Unsynced => "unsynced",
+        Location::Old => "old",
     };
     html! {
         <div class={classes!("part", class)}>
@@ -151,7 +151,7 @@ fn part(part: &Part) -> Html {
     }
 }
 
-fn row(row: &Row) -> Html {
+fn row(row: &FileRow) -> Html {
     html! {
         <li>
             if !row.head.is_empty() { <i>{ &row.head }</i> }
@@ -204,9 +204,9 @@ fn power_section(player: &Player, node: NodeId, send: &Callback<Command>) -> Htm
 /// Returns the run up to and including the last crash of a node. The crash's aftermath depends on nothing else.
 fn until_last_crash(player: &Player, node: NodeId) -> Option<Recording> {
     let done = &player.recording().inputs()[..player.inputs_done()];
-    let place = done.iter().rposition(|(_, input)| *input == Input::Crash(node))?;
+    let index = done.iter().rposition(|(_, input)| *input == Input::Crash(node))?;
     let mut recording = player.recording().clone();
-    recording.swap_tail(place + 1, Vec::new());
+    recording.swap_tail(index + 1, Vec::new());
     Some(recording)
 }
 

@@ -14,8 +14,8 @@ use crate::model::load::last_seconds;
 use crate::model::player::Player;
 use crate::model::share;
 use crate::model::work::load::{CurvePoint, LoadCurve, MEANING};
-use crate::model::work::{Order, Report};
-use crate::ui::store::Store;
+use crate::model::work::{Job, Report};
+use crate::ui::shared_player::SharedPlayer;
 use crate::ui::worker::Worker;
 
 /// The size of a chart in SVG units.
@@ -29,7 +29,7 @@ const SECONDS: u64 = 30;
 
 #[derive(Properties, PartialEq)]
 pub struct LoadProps {
-    pub store: Store,
+    pub store: SharedPlayer,
 }
 
 /// Shows how many requests were sent, answered and failed in each second, and the load curve.
@@ -61,7 +61,7 @@ fn seconds(player: &Player) -> Html {
     let longest = seconds.iter().filter_map(|second| second.percentile(99)).max().unwrap_or(Span::ZERO);
     let line = |class: &'static str, values: Vec<Option<f64>>| {
         let step = WIDTH / SECONDS as f64;
-        let at = |(place, value): (usize, Option<f64>)| Some(((place as f64 + 0.5) * step, HEIGHT * (1.0 - value?)));
+        let at = |(index, value): (usize, Option<f64>)| Some(((index as f64 + 0.5) * step, HEIGHT * (1.0 - value?)));
         html! { <polyline {class} points={points(values.into_iter().enumerate().filter_map(at))} /> }
     };
     let count = |count: u32| Some(f64::from(count) / f64::from(most.max(1)));
@@ -98,8 +98,8 @@ fn chart(title: &str, scale: &str, lines: Html) -> Html {
     }
 }
 
-fn points(places: impl Iterator<Item = (f64, f64)>) -> String {
-    places.map(|(x, y)| format!("{x:.1},{y:.1} ")).collect()
+fn points(positions: impl Iterator<Item = (f64, f64)>) -> String {
+    positions.map(|(x, y)| format!("{x:.1},{y:.1} ")).collect()
 }
 
 #[derive(Properties, PartialEq)]
@@ -118,7 +118,7 @@ pub fn LoadCurves(props: &LoadCurvesProps) -> Html {
         let (stores, measured, worker) = (props.stores.clone(), measured.clone(), worker.clone());
         Callback::from(move |_: MouseEvent| {
             let link = |store: &Architecture| share::encode(&Recording::new(store.clone(), 1), Time::ZERO);
-            let order = Order::Load(stores.iter().map(link).collect());
+            let order = Job::Load(stores.iter().map(link).collect());
             *measured.borrow_mut() = (stores.clone(), Vec::new(), None);
             let on_report = {
                 let (measured, changed) = (measured.clone(), changed.clone());
@@ -170,12 +170,12 @@ fn curve_chart(curves: &[LoadCurve]) -> Html {
     let x = |point: &CurvePoint| f64::from(point.rate) / f64::from(most) * (WIDTH - 20.0);
     let height = |ms: f64| HEIGHT * (1.0 - (ms.max(SHORTEST) / SHORTEST).log10() / (LONGEST / SHORTEST).log10());
     let curve = |curve: &LoadCurve| {
-        let place = |point: &CurvePoint, pick: fn((u32, u32)) -> u32| {
+        let position = |point: &CurvePoint, pick: fn((u32, u32)) -> u32| {
             Some((x(point), height(f64::from(pick(point.latency_ms?)))))
         };
-        let line = |pick: fn((u32, u32)) -> u32| points(curve.points.iter().filter_map(|point| place(point, pick)));
+        let line = |pick: fn((u32, u32)) -> u32| points(curve.points.iter().filter_map(|point| position(point, pick)));
         let dots = curve.points.iter().filter_map(|point| {
-            let (x, y) = place(point, |(median, _)| median)?;
+            let (x, y) = position(point, |(median, _)| median)?;
             let (median, slow) = point.latency_ms?;
             let says = format!(
                 "{}/s: {} answered, half within {median} ms, 99 % within {slow} ms",

@@ -7,12 +7,12 @@ use super::popover::what_if_buttons;
 use super::value_of;
 use crate::model::command::Command;
 use crate::model::compare::{AlternateFate, ChangedMessage};
-use crate::model::transcript::{self, FILTERS, Filter, Kind};
-use crate::ui::store::Store;
+use crate::model::transcript::{self, FILTERS, Filter, LineKind};
+use crate::ui::shared_player::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
 pub struct LogProps {
-    pub store: Store,
+    pub store: SharedPlayer,
     pub send: Callback<Command>,
     /// Asks what would have happened if a message had been lost, late or duplicated, or if its receiver had crashed.
     pub on_what_if: Callback<(ChangedMessage, AlternateFate)>,
@@ -122,16 +122,16 @@ pub fn Log(props: &LogProps) -> Html {
                         <li class="hint">{ "Nothing yet. Put a value, then press Play." }</li>
                     }
                     { for lines.into_iter().map(|line| {
-                        let (time, place) = (line.time, line.place);
+                        let (time, index) = (line.time, line.index);
                         let go = props.send.reform(move |_: MouseEvent| Command::Seek(time));
-                        let message = player.entry(place).and_then(|entry| ChangedMessage::about(entry, place));
-                        let is_open = *opened == Some(place);
+                        let message = player.entry(index).and_then(|entry| ChangedMessage::about(entry, index));
+                        let is_open = *opened == Some(index);
                         let open = {
                             let (opened, follows) = (opened.clone(), follows.clone());
                             Callback::from(move |_: MouseEvent| {
                                 // Stops following new lines, so that the opened line stays in place.
                                 *follows.borrow_mut() &= is_open;
-                                opened.set(Some(place).filter(|_| !is_open));
+                                opened.set(Some(index).filter(|_| !is_open));
                             })
                         };
                         html! {
@@ -159,12 +159,12 @@ pub fn Log(props: &LogProps) -> Html {
     })
 }
 
-fn class(kind: Kind) -> &'static str {
+fn class(kind: LineKind) -> &'static str {
     match kind {
-        Kind::Fault => "fault",
-        Kind::Did => "did",
-        Kind::Told => "told",
-        Kind::Mark => "mark",
-        Kind::Other => "",
+        LineKind::Fault => "fault",
+        LineKind::Did => "did",
+        LineKind::Told => "told",
+        LineKind::Mark => "mark",
+        LineKind::Other => "",
     }
 }

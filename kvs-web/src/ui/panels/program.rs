@@ -15,12 +15,12 @@ use crate::model::command::Command;
 use crate::model::embed::EmbedError;
 use crate::model::player::Player;
 use crate::model::sentence;
-use crate::ui::program::{Challenge, Editor, OnChange, open_editor};
-use crate::ui::store::Store;
+use crate::ui::program::{Editor, OnChange, ProgramChallenge, open_editor};
+use crate::ui::shared_player::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
 pub struct ProgramPanelProps {
-    pub store: Store,
+    pub store: SharedPlayer,
     pub send: Callback<Command>,
 }
 
@@ -28,19 +28,19 @@ pub struct ProgramPanelProps {
 const AFTER_MS: u32 = 250;
 
 /// An open editor, and the function that it calls after an edit.
-struct Open {
+struct OpenEditor {
     editor: Editor,
     _on_change: Closure<OnChange>,
 }
 
-/// A program, and the place of its challenge.
-type Shown = (Rc<str>, Option<usize>);
+/// A program, and the index of its challenge.
+type ShownProgram = (Rc<str>, Option<usize>);
 
 /// The task that a cluster belongs to, and which other versions of its program there are.
 #[derive(Clone, PartialEq)]
-struct Versions {
-    task: Option<Challenge>,
-    /// The place of the challenge. None for the user's own task.
+struct ProgramVersions {
+    task: Option<ProgramChallenge>,
+    /// The index of the challenge. None for the user's own task.
     present: Option<usize>,
     /// Whether the user has written another program for this task.
     has_other: bool,
@@ -48,13 +48,13 @@ struct Versions {
     has_changed: bool,
 }
 
-impl Versions {
-    fn new(challenges: &[Challenge], now: &Architecture) -> Self {
+impl ProgramVersions {
+    fn new(challenges: &[ProgramChallenge], now: &Architecture) -> Self {
         let present = challenges.iter().position(|challenge| challenge.is_of(now));
-        let task = Challenge::of(challenges, now);
+        let task = ProgramChallenge::of(challenges, now);
         let shown = now.program.as_ref().map_or("", Program::as_str);
         let has_other = task.as_ref().is_some_and(|task| task.has_other(shown));
-        let has_changed = present.is_some_and(|place| challenges[place].start() != now);
+        let has_changed = present.is_some_and(|index| challenges[index].start() != now);
         Self { task, present, has_other, has_changed }
     }
 }
@@ -63,8 +63,8 @@ impl Versions {
 #[derive(Default)]
 struct Edits {
     /// The program that the editor sent to the run last. The user may have typed more since.
-    sent: Option<Shown>,
-    /// The newest program, if the run doesn't have it yet, and the place of its challenge.
+    sent: Option<ShownProgram>,
+    /// The newest program, if the run doesn't have it yet, and the index of its challenge.
     pending: Option<(Program, Option<usize>)>,
     /// Sends the newest program.
     timer: Option<Timeout>,
@@ -72,13 +72,13 @@ struct Edits {
 
 /// Sends the newest program to the run, unless the run has it.
 fn send_pending(edits: &RefCell<Edits>, send: &Callback<Command>) -> Option<Program> {
-    let (program, place) = edits.borrow_mut().pending.take()?;
-    edits.borrow_mut().sent = Some((program.as_str().into(), place));
+    let (program, index) = edits.borrow_mut().pending.take()?;
+    edits.borrow_mut().sent = Some((program.as_str().into(), index));
     send.emit(Command::Program(program.clone()));
     Some(program)
 }
 
-impl Drop for Open {
+impl Drop for OpenEditor {
     fn drop(&mut self) {
         self.editor.close();
     }
@@ -87,20 +87,20 @@ impl Drop for Open {
 /// The editor for the program of the user's own store. Each edit repeats the run with the new program.
 #[component]
 pub fn ProgramPanel(props: &ProgramPanelProps) -> Html {
-    let place = use_node_ref();
-    let open = use_mut_ref(|| None::<Open>);
+    let container = use_node_ref();
+    let open = use_mut_ref(|| None::<OpenEditor>);
     let is_too_long = use_state(|| false);
-    let challenges = use_memo((), |()| Challenge::all());
+    let challenges = use_memo((), |()| ProgramChallenge::all());
     let (text, stopped) = props.store.read(|player| (text(player), stopped(player)));
     let architecture = props.store.read(|player| player.architecture().clone());
     let workload = architecture.workload();
     // Not in each frame of a run that plays.
-    let task = use_memo(architecture, |now| Versions::new(&challenges, now));
+    let task = use_memo(architecture, |now| ProgramVersions::new(&challenges, now));
     let present = task.present;
     let passed = use_state(|| None::<usize>);
     let edits = use_mut_ref(Edits::default);
     {
-        let (place, open, edits, text) = (place.clone(), open.clone(), edits.clone(), text.clone());
+        let (container, open, edits, text) = (container.clone(), open.clone(), edits.clone(), text.clone());
         let (send, store, is_too_long) = (props.send.clone(), props.store.clone(), is_too_long.clone());
         let (challenges, edits, left) = (challenges.clone(), edits.clone(), edits.clone());
         use_effect_with((), move |()| {
@@ -108,7 +108,7 @@ pub fn ProgramPanel(props: &ProgramPanelProps) -> Html {
                 let program = Program::new(&text);
                 is_too_long.set(program.is_none());
                 let now = store.read(|player| player.architecture().clone());
-                if let (Some(_), Some(task)) = (&program, Challenge::of(&challenges, &now)) {
+                if let (Some(_), Some(task)) = (&program, ProgramChallenge::of(&challenges, &now)) {
                     task.remember(&text, &before);
                 }
                 let present = challenges.iter().position(|each| each.is_of(&now));
@@ -119,9 +119,9 @@ pub fn ProgramPanel(props: &ProgramPanelProps) -> Html {
                 let mut edits = edits.borrow_mut();
                 (edits.pending, edits.timer) = (program.map(|program| (program, present)), Some(timer));
             });
-            if let Some(element) = place.cast::<Element>() {
+            if let Some(element) = container.cast::<Element>() {
                 let editor = open_editor(&element, &text, &on_change);
-                *open.borrow_mut() = editor.map(|editor| Open { editor, _on_change: on_change });
+                *open.borrow_mut() = editor.map(|editor| OpenEditor { editor, _on_change: on_change });
             }
             move || drop((open.borrow_mut().take(), left.take()))
         });
@@ -134,7 +134,7 @@ pub fn ProgramPanel(props: &ProgramPanelProps) -> Html {
             }
             // Another run is open, for example by a link, by Undo or by the next challenge.
             edits.take();
-            if let Some(Open { editor, .. }) = &*open.borrow() {
+            if let Some(OpenEditor { editor, .. }) = &*open.borrow() {
                 editor.set_text(&shown.0);
             }
         });
@@ -142,24 +142,24 @@ pub fn ProgramPanel(props: &ProgramPanelProps) -> Html {
     {
         let stopped = stopped.clone();
         use_effect_with(stopped, move |stopped| {
-            if let Some(Open { editor, .. }) = &*open.borrow() {
-                let (line, why) = stopped.as_deref().map_or((None, ""), |(_, why)| place_of(why));
+            if let Some(OpenEditor { editor, .. }) = &*open.borrow() {
+                let (line, why) = stopped.as_deref().map_or((None, ""), |(_, why)| position_of(why));
                 editor.mark(line, why);
             }
         });
     }
-    let on_passed = present.map(|place| {
+    let on_passed = present.map(|index| {
         let (challenges, passed) = (challenges.clone(), passed.clone());
         Callback::from(move |()| {
-            challenges[place].solve();
-            passed.set(Some(place));
+            challenges[index].solve();
+            passed.set(Some(index));
         })
     });
     let newest = {
         let send = props.send.clone();
         Callback::from(move |()| send_pending(&edits, &send))
     };
-    let on_next = present.map(|place| place + 1).filter(|next| *next < challenges.len()).map(|next| {
+    let on_next = present.map(|index| index + 1).filter(|next| *next < challenges.len()).map(|next| {
         let (challenges, send) = (challenges.clone(), props.send.clone());
         Callback::from(move |_: MouseEvent| challenges::begin(&challenges, Some(next), &send))
     });
@@ -175,7 +175,7 @@ pub fn ProgramPanel(props: &ProgramPanelProps) -> Html {
                 { versions(&task, &text, &newest, &props.send) }
             </header>
             <Challenges challenges={challenges.clone()} {present} passed={*passed} send={props.send.clone()} />
-            <div class="editor" ref={place} data-testid="editor"></div>
+            <div class="editor" ref={container} data-testid="editor"></div>
             <p class="trouble" role="status" data-testid="program-trouble">{ says }</p>
             <SearchPanel store={props.store.clone()} send={props.send.clone()} {newest} on_passed={on_passed} on_next={on_next} />
             { protocol(workload) }
@@ -185,12 +185,12 @@ pub fn ProgramPanel(props: &ProgramPanelProps) -> Html {
 
 /// Buttons that replace the program by another version.
 fn versions(
-    task: &Versions,
+    task: &ProgramVersions,
     shown: &Rc<str>,
     newest: &Callback<(), Option<Program>>,
     send: &Callback<Command>,
 ) -> Html {
-    let compose = |begin: fn(&Challenge, &str) -> Architecture| {
+    let compose = |begin: fn(&ProgramChallenge, &str) -> Architecture| {
         let (task, shown, newest, send) = (task.clone(), shown.clone(), newest.clone(), send.clone());
         move |_: MouseEvent| {
             let newest = newest.emit(());
@@ -204,7 +204,7 @@ fn versions(
         if task.has_other || task.has_changed {
             <div class="verbs small">
                 if task.has_other {
-                    <button class="quiet" data-testid="own-program" onclick={compose(Challenge::go_back)}
+                    <button class="quiet" data-testid="own-program" onclick={compose(ProgramChallenge::go_back)}
                         title="Shows the program that you had here before. The present one is kept: click again to return to it.">{ "Back to my program" }</button>
                 }
                 if task.has_changed {
@@ -284,7 +284,7 @@ fn stopped(player: &Player) -> Option<Rc<(String, String)>> {
 }
 
 /// Splits `line 3: TypeError: …` into the line and the rest.
-fn place_of(why: &str) -> (Option<u32>, &str) {
+fn position_of(why: &str) -> (Option<u32>, &str) {
     let parts = why.strip_prefix("line ").and_then(|rest| rest.split_once(": "));
     match parts.and_then(|(line, rest)| Some((line.parse().ok()?, rest))) {
         Some((line, rest)) => (Some(line), rest),

@@ -5,12 +5,12 @@ use kvs_core::sim::Input;
 use yew::prelude::*;
 
 use crate::model::command::Command;
-use crate::model::keyspace::{Dot, Keyspace, Share, Stretch, standing_by};
-use crate::ui::store::Store;
+use crate::model::keyspace::{Keyspace, RingKey, ShardShare, Stretch, standing_by};
+use crate::ui::shared_player::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
 pub struct ShardsProps {
-    pub store: Store,
+    pub store: SharedPlayer,
     pub send: Callback<Command>,
 }
 
@@ -28,7 +28,7 @@ pub fn Shards(props: &ShardsProps) -> Html {
     let shown =
         props.store.read(|player| Keyspace::new(player).map(|keyspace| (keyspace, standing_by(player), joins(player))));
     let Some((keyspace, waiting, joins)) = shown else { return html! {} };
-    let chosen = picked.filter(|place| *place < keyspace.shards.len());
+    let chosen = picked.filter(|index| *index < keyspace.shards.len());
     let fill = props.send.reform(|_: MouseEvent| Command::Input(Input::Fill(FILL)));
     html! {
         <section class="panel shards" aria-labelledby="shards-title" data-testid="shards">
@@ -39,10 +39,10 @@ pub fn Shards(props: &ShardsProps) -> Html {
             <div class="ring-and-legend">
                 { ring(&keyspace, chosen) }
                 <ul class="legend">
-                    { for keyspace.shards.iter().enumerate().map(|(place, share)| {
-                        let toggled = if chosen == Some(place) { None } else { Some(place) };
+                    { for keyspace.shards.iter().enumerate().map(|(index, share)| {
+                        let toggled = if chosen == Some(index) { None } else { Some(index) };
                         let onclick = { let picked = picked.clone(); move |_: MouseEvent| picked.set(toggled) };
-                        row(place, share, chosen, onclick)
+                        row(index, share, chosen, onclick)
                     }) }
                 </ul>
             </div>
@@ -67,12 +67,12 @@ fn joins(player: &crate::model::player::Player) -> Vec<Option<Input>> {
     standing_by(player).values().map(|nodes| player.sim().change_of_members(nodes, true).ok()).collect()
 }
 
-fn row(place: usize, share: &Share, chosen: Option<usize>, onclick: impl Fn(MouseEvent) + 'static) -> Html {
+fn row(index: usize, share: &ShardShare, chosen: Option<usize>, onclick: impl Fn(MouseEvent) + 'static) -> Html {
     let part = share.part.map(|part| format!("{:.0} % of ring", part * 100.0));
     let gained = if share.gained > 0 { format!(" (+{})", share.gained) } else { String::new() };
     html! {
         <li>
-            <button class={classes!("quiet", format!("shard-{}", place % 8))} aria-pressed={(chosen == Some(place)).to_string()} {onclick}>
+            <button class={classes!("quiet", format!("shard-{}", index % 8))} aria-pressed={(chosen == Some(index)).to_string()} {onclick}>
                 <i class="swatch" aria-hidden="true"></i><b>{ share.name.to_string() }</b>
                 <span>{ counted(share.keys) }{ gained }</span>
                 if let Some(part) = part { <small>{ part }</small> }
@@ -89,7 +89,7 @@ fn ring(keyspace: &Keyspace, chosen: Option<usize>) -> Html {
         let class = classes!("arc", format!("shard-{}", stretch.shard % 8), fades(stretch.shard));
         html! { <path {class} d={path(stretch)}><title>{ keyspace.shards[stretch.shard].name.to_string() }</title></path> }
     };
-    let dot = |dot: &Dot| {
+    let dot = |dot: &RingKey| {
         let (x, y) = point(dot.at, KEYS);
         let class =
             classes!("key", format!("shard-{}", dot.shard % 8), fades(dot.shard), dot.has_moved.then_some("moved"));

@@ -1,6 +1,6 @@
 use std::borrow::Cow;
 
-use kvs_core::sim::{History, Replay, Trace, export};
+use kvs_core::sim::{History, Runner, Trace, export};
 use yew::prelude::*;
 
 use super::clipboard::{download, use_copied};
@@ -9,11 +9,11 @@ use crate::model::guide::GuidedPlayer;
 use crate::model::lesson_draft;
 use crate::model::player::Player;
 use crate::model::share::{lines_to_paste, link};
-use crate::ui::store::Store;
+use crate::ui::shared_player::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
 pub struct SharePanelProps {
-    pub store: Store,
+    pub store: SharedPlayer,
     /// The file of the lesson that the user has left to explore.
     pub lesson: Option<&'static str>,
 }
@@ -73,7 +73,7 @@ pub fn SharePanel(props: &SharePanelProps) -> Html {
 
 #[derive(Properties, PartialEq)]
 struct SaveLessonProps {
-    store: Store,
+    store: SharedPlayer,
 }
 
 /// Saves the run as a lesson that the user can edit.
@@ -155,9 +155,7 @@ fn history(player: &Player) -> Cow<'_, History> {
     if let Some(history) = player.history().whole() {
         return Cow::Borrowed(history);
     }
-    let mut history = History::default();
-    let mut replay = Replay::new(player.recording(), &mut history);
-    replay.advance_to(player.now(), player.recording(), &mut history);
+    let (_, history) = Runner::until(player.recording().clone(), player.now()).finish();
     Cow::Owned(history)
 }
 

@@ -6,7 +6,7 @@ use kvs_core::op::RequestId;
 use kvs_core::process::NodeId;
 use kvs_core::request::Write;
 use kvs_core::server::Message;
-use kvs_core::sim::{Entry, What};
+use kvs_core::sim::{TraceEntry, What};
 use serde::{Deserialize, Serialize};
 
 use super::{Artist, line, shape, translate};
@@ -31,12 +31,12 @@ pub struct Leg {
     /// Its receiver.
     pub to: NodeId,
     /// Its role in the explanation.
-    pub tone: Tone,
+    pub tone: LegRole,
 }
 
 /// The role of a message in an explanation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Tone {
+pub enum LegRole {
     /// It was correct.
     Fine,
     /// It was never sent or never arrived.
@@ -45,7 +45,7 @@ pub enum Tone {
     Wrong,
 }
 
-impl Tone {
+impl LegRole {
     /// The CSS class.
     pub fn word(self) -> &'static str {
         match self {
@@ -62,22 +62,22 @@ impl Spotlight {
     /// have, except for those that are missing.
     pub fn new(explanation: &Explanation, player: &Player) -> Self {
         let path = &explanation.path;
-        let evidence = Evidence::new(explanation, player);
+        let evidence = SentMessages::new(explanation, player);
         if let (AnomalyKind::Divergence, [client, server, ..]) = (explanation.anomaly.kind, &*path.nodes) {
-            let request = evidence.hops(*client, *server, Tone::Fine, |message| evidence.is_request(message));
-            let missing = explanation.lacking.iter().map(|to| Leg { from: *server, to: *to, tone: Tone::Missing });
+            let request = evidence.hops(*client, *server, LegRole::Fine, |message| evidence.is_request(message));
+            let missing = explanation.lacking.iter().map(|to| Leg { from: *server, to: *to, tone: LegRole::Missing });
             return Self { nodes: Vec::new(), legs: request.into_iter().chain(missing).collect() };
         }
         let is_unsent = matches!(explanation.gap, Some(Gap::Unsent { .. }));
         let last = path.nodes.len().saturating_sub(2);
-        let legs = path.nodes.windows(2).enumerate().flat_map(|(place, ends)| {
+        let legs = path.nodes.windows(2).enumerate().flat_map(|(index, ends)| {
             let (from, to) = (ends[0], ends[1]);
             match path.gap {
-                _ if place == last => evidence.hops(from, to, Tone::Wrong, |message| evidence.is_response(message)),
-                Some(gap) if gap == (from, to) => [Leg { from, to, tone: Tone::Missing }].into(),
-                None if is_unsent && place > 0 => [Leg { from, to, tone: Tone::Missing }].into(),
-                _ if place == 0 => evidence.hops(from, to, Tone::Fine, |message| evidence.is_request(message)),
-                _ => evidence.hops(from, to, Tone::Fine, |message| evidence.carries_write(message)),
+                _ if index == last => evidence.hops(from, to, LegRole::Wrong, |message| evidence.is_response(message)),
+                Some(gap) if gap == (from, to) => [Leg { from, to, tone: LegRole::Missing }].into(),
+                None if is_unsent && index > 0 => [Leg { from, to, tone: LegRole::Missing }].into(),
+                _ if index == 0 => evidence.hops(from, to, LegRole::Fine, |message| evidence.is_request(message)),
+                _ => evidence.hops(from, to, LegRole::Fine, |message| evidence.carries_write(message)),
             }
         });
         Self { nodes: Vec::new(), legs: legs.collect() }
@@ -95,8 +95,8 @@ impl Spotlight {
 }
 
 /// The messages of a run up to an anomaly, and what they can have to do with it.
-struct Evidence<'a> {
-    trace: &'a [Entry],
+struct SentMessages<'a> {
+    trace: &'a [TraceEntry],
     /// The request whose answer is wrong, or whose write is lost.
     asked: Option<RequestId>,
     /// The request of the missing write. For an answer without one, the same as `asked`.
@@ -105,7 +105,7 @@ struct Evidence<'a> {
     write: Option<Write>,
 }
 
-impl<'a> Evidence<'a> {
+impl<'a> SentMessages<'a> {
     fn new(explanation: &Explanation, player: &'a Player) -> Self {
         let subject = explanation.anomaly.subject;
         let operation = |number: usize| player.history().operation(number);
@@ -139,7 +139,7 @@ impl<'a> Evidence<'a> {
     }
 
     /// Returns the messages that led from one node to another, in order, directly or through others. Empty if there were none.
-    fn hops(&self, from: NodeId, to: NodeId, tone: Tone, is_one: impl Fn(&Message) -> bool) -> Vec<Leg> {
+    fn hops(&self, from: NodeId, to: NodeId, tone: LegRole, is_one: impl Fn(&Message) -> bool) -> Vec<Leg> {
         let mut reached: Vec<Leg> = Vec::new();
         for entry in self.trace {
             let What::Delivered { from: sender, to: receiver, message, .. } = &entry.what else { continue };
@@ -184,34 +184,34 @@ impl Artist<'_> {
     pub(super) fn legs(&self) -> Vec<Element> {
         let legs = self.view.spotlight.iter().flat_map(|spotlight| &spotlight.legs);
         let mut badges = Vec::new();
-        legs.enumerate().map(|(place, leg)| self.leg(place, leg, &mut badges)).collect()
+        legs.enumerate().map(|(index, leg)| self.leg(index, leg, &mut badges)).collect()
     }
 
     /// An arrow whose number doesn't cover those of the arrows before it.
-    fn leg(&self, place: usize, leg: &Leg, badges: &mut Vec<Point>) -> Element {
+    fn leg(&self, index: usize, leg: &Leg, badges: &mut Vec<Point>) -> Element {
         let lane = self.lane(leg.from, leg.to, ASIDE, INSET);
         let is_free = |badge: &Point| badges.iter().all(|other| badge.distance(*other) > 2.0 * BADGE);
-        let mut badge_places = BADGE_PLACES.iter().map(|part| lane.start.towards(lane.end, *part));
-        let badge_place = badge_places.find(is_free).unwrap_or(lane.start);
-        badges.push(badge_place);
+        let mut badge_positions = BADGE_PLACES.iter().map(|part| lane.start.towards(lane.end, *part));
+        let badge_position = badge_positions.find(is_free).unwrap_or(lane.start);
+        badges.push(badge_position);
         let angle = number(lane.direction.1.atan2(lane.direction.0).to_degrees());
         let at = |part: f64| translate(lane.start.towards(lane.end, part));
         let way = line("way", lane.start, lane.end).with("pathLength", "1");
         let end = match leg.tone {
             // A cut link already has a cross.
-            Tone::Missing if self.world().is_cut(leg.from, leg.to) => None,
-            Tone::Missing => Some(shape("sign", CROSS).with("transform", at(0.62))),
-            Tone::Fine | Tone::Wrong => {
+            LegRole::Missing if self.world().is_cut(leg.from, leg.to) => None,
+            LegRole::Missing => Some(shape("sign", CROSS).with("transform", at(0.62))),
+            LegRole::Fine | LegRole::Wrong => {
                 Some(shape("head", HEAD).with("transform", format!("{} rotate({angle})", at(1.0))))
             }
         };
         let badge = element("g")
             .with("class", "badge")
-            .with("transform", translate(badge_place))
+            .with("transform", translate(badge_position))
             .child(element("circle").at("r", BADGE))
-            .child(element("text").with("dy", "4.5").text((place + 1).to_string()));
+            .child(element("text").with("dy", "4.5").text((index + 1).to_string()));
         element("g")
-            .key(place.to_string())
+            .key(index.to_string())
             .with("class", format!("leg {}", leg.tone.word()))
             .child(way)
             .children(end)
