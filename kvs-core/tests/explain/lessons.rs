@@ -244,6 +244,11 @@ const PITFALLS: &[(&str, &str)] = &[
         "zoo sharded fencing=off\nisolate S4\nview S1 = S1 | S2 = S2 | S3 = S3 | S4 = S4 -> S2\nC1: put k2=1 -> S4 expect ok\nC2: get k2 -> S2 expect none",
         "S2 doesn't store k2",
     ),
+    // S1 owns x by neither shard map.
+    (
+        "zoo sharded fencing=off\nisolate S1\nview S1 = S1 | S2 = S2 | S3 = S3 -> S2\nC1: put x=1 expect ok\nC2: get x -> S1 expect none",
+        "S1 doesn't store x",
+    ),
 ];
 
 #[test]

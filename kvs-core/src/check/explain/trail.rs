@@ -1,10 +1,12 @@
 //! Follows one write through a run: which servers had it, which messages carried it, and what happened to both.
 
+use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use crate::op::Value;
 use crate::process::NodeId;
 use crate::request::Write;
+use crate::routing::view::View;
 use crate::server::{Message, Node, Server};
 use crate::sharding::Ownership;
 use crate::sim::{Input, Recording, Replay, Sim};
@@ -39,8 +41,8 @@ pub(super) struct WriteTrail {
     pub(super) has_logs: bool,
     /// Whether the stores of servers show that a key was deleted.
     pub(super) has_tombstones: bool,
-    /// The epoch of the newest shard map at the end.
-    epoch: u32,
+    /// The newest view at the end.
+    newest_view: Option<Arc<View>>,
     /// The world at the end of the trail.
     pub(super) world: World<Node>,
 }
@@ -196,7 +198,7 @@ impl WriteTrail {
             forgettings,
             has_tombstones: recording.architecture.gossip().is_some(),
             has_logs: recording.architecture.is_ordered(),
-            epoch: newest_epoch(replay.sim()),
+            newest_view: replay.sim().newest_view().cloned(),
             world,
         }
     }
@@ -227,7 +229,7 @@ impl WriteTrail {
 
     /// Whether a server knows at the end that the key belongs to another shard.
     pub(super) fn is_elsewhere(&self, node: NodeId) -> bool {
-        is_elsewhere(&self.world, node, &self.write, self.epoch)
+        is_elsewhere(&self.world, node, &self.write, self.newest_view.as_ref())
     }
 
     /// Returns the values that a server shows at the end under the key of the write. None if it is down.
@@ -236,21 +238,19 @@ impl WriteTrail {
     }
 }
 
-fn newest_epoch(sim: &Sim) -> u32 {
-    sim.newest_view().map_or(0, |view| view.epoch)
-}
-
-/// Whether a server knows that the key of a write belongs to another shard, by a shard map of at least this epoch.
-fn is_elsewhere(world: &World<Node>, node: NodeId, write: &Write, epoch: u32) -> bool {
-    let is_current = |server: &&Server| server.shard_map().is_some_and(|map| map.view().epoch >= epoch);
-    let sharding = world.node(node).as_server().filter(is_current).and_then(Server::sharding);
+/// Whether a server knows that the key of a write belongs to another shard, by its own shard map and by the newest view.
+fn is_elsewhere(world: &World<Node>, node: NodeId, write: &Write, newest: Option<&Arc<View>>) -> bool {
+    let is_no_owner = |server: &&Server| {
+        server.shard_map().zip(newest).is_none_or(|(map, view)| !map.of(view.clone()).owns(node, &write.key))
+    };
+    let sharding = world.node(node).as_server().filter(is_no_owner).and_then(Server::sharding);
     sharding.is_some_and(|sharding| sharding.ownership(&write.key) == Ownership::Elsewhere)
 }
 
 /// Returns the servers that are up and store the key of a write, but don't show the write.
 pub(super) fn lacking(world: &World<Node>, write: &Write) -> Vec<NodeId> {
     let lacks = |node: &NodeId| shown(world, *node, write).is_some_and(|values| !write.is_in(&values));
-    world.node_ids().filter(lacks).filter(|node| !is_elsewhere(world, *node, write, 0)).collect()
+    world.node_ids().filter(lacks).filter(|node| !is_elsewhere(world, *node, write, None)).collect()
 }
 
 /// Whether a server that has crashed can show the write again, thanks to its disk.
@@ -309,7 +309,7 @@ fn note(copies: &mut Vec<Holding>, sim: &Sim, write: &Write, node: NodeId, forge
         (None, true) => copies.push(Holding {
             node,
             began: world.now(),
-            is_misplaced: is_elsewhere(world, node, write, newest_epoch(sim)),
+            is_misplaced: is_elsewhere(world, node, write, sim.newest_view()),
             ended: None,
         }),
         (Some(open), false) => {
