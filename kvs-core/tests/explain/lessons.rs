@@ -249,6 +249,11 @@ const PITFALLS: &[(&str, &str)] = &[
         "zoo sharded fencing=off\nisolate S1\nview S1 = S1 | S2 = S2 | S3 = S3 -> S2\nC1: put x=1 expect ok\nC2: get x -> S1 expect none",
         "S1 doesn't store x",
     ),
+    // With a journal, the held copy of x=1 would overwrite x=2.
+    (
+        "zoo local dedupe=off\nC1: put x=1\nhold Request C1->S1 #1\nrun 1s\nC1: put x=2 expect ok\nrun 1s\ncrash S1",
+        "S1 crashed and lost x=2",
+    ),
 ];
 
 #[test]

@@ -10,7 +10,7 @@ use super::rules::Rule;
 use super::twin::{Translation, counterpart};
 use crate::check::{Anomaly, AnomalyKind, Budget, Judge};
 use crate::op::{Outcome, Value};
-use crate::sim::{Input, Recording};
+use crate::sim::{Fate, Input, Recording};
 use crate::time::Time;
 use crate::zoo::catalog::{EXHIBITS, Exhibit};
 use crate::zoo::{Architecture, Guarantee};
@@ -244,9 +244,11 @@ fn survives(run: &Rerun, write: OperationRef) -> bool {
         return false;
     }
     let mut later = run.clone();
-    let restarts = run.world().node_ids().map(Input::Restart);
-    for input in [Input::Traffic(None), Input::HealAll].into_iter().chain(restarts) {
-        // A server that is up can't restart.
+    let restarts = run.world().node_ids().flat_map(|node| [Input::Resume(node), Input::Restart(node)]);
+    // A late copy of an old request can overwrite the write.
+    let releases = run.world().in_flight().into_iter().map(|(id, ..)| Input::Message { id, fate: Fate::Release });
+    for input in [Input::Traffic(None), Input::HealAll].into_iter().chain(restarts).chain(releases) {
+        // A server that is up can't restart, and only held messages can be released.
         let _refused = later.runner.act(input, &mut ());
     }
     let until = run.world().now() + PATIENCE;
