@@ -254,6 +254,11 @@ const PITFALLS: &[(&str, &str)] = &[
         "zoo local dedupe=off\nC1: put x=1\nhold Request C1->S1 #1\nrun 1s\nC1: put x=2 expect ok\nrun 1s\ncrash S1",
         "S1 crashed and lost x=2",
     ),
+    // A2 has received the write, but x belongs to shard B.
+    (
+        "zoo sharded-causal fencing=off replicated-into=second-store\nC1: put x=1 -> A1\nrun 500ms\nC2: get x -> A2 expect none",
+        "A2 doesn't store x",
+    ),
 ];
 
 #[test]

@@ -117,6 +117,9 @@ impl Gap {
 
     /// Returns why a server has never shown a write.
     fn before(trail: &WriteTrail, node: NodeId, writer: Option<NodeId>) -> Option<Self> {
+        if trail.is_elsewhere(node) {
+            return Some(Self::Elsewhere { node });
+        }
         let to_node = || trail.carriers.iter().filter(|carrier| carrier.to == node);
         if let Some(last) = to_node().rfind(|carrier| matches!(carrier.fate, MessageFate::Delivered(_))) {
             let forgettings = trail.forgettings.iter().filter(|(lost, at, _)| *lost == node && *at > last.sent);
@@ -130,7 +133,6 @@ impl Gap {
         }
         match to_node().next_back() {
             Some(last) => Some(Self::Missing(last.into())),
-            None if trail.is_elsewhere(node) => Some(Self::Elsewhere { node }),
             None if trail.was_sent_before => None,
             None => Self::unsent(trail, node, writer),
         }
