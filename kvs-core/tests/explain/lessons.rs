@@ -259,6 +259,11 @@ const PITFALLS: &[(&str, &str)] = &[
         "zoo sharded-causal fencing=off replicated-into=second-store\nC1: put x=1 -> A1\nrun 500ms\nC2: get x -> A2 expect none",
         "A2 doesn't store x",
     ),
+    // B1 has sent x=1 to B2, in a reply that B2 passed on.
+    (
+        "zoo sharded-causal anti-entropy=off\nleave B2\nrun 1s\nC1: put x=1 expect ok\nC3: get x -> B2 expect 1\njoin B2\nC2: get x -> B2 expect none",
+        "earlier.",
+    ),
 ];
 
 #[test]

@@ -133,7 +133,7 @@ impl Gap {
         }
         match to_node().next_back() {
             Some(last) => Some(Self::Missing(last.into())),
-            None if trail.was_sent_before => None,
+            None if trail.sent_otherwise.contains(&node) => None,
             None => Self::unsent(trail, node, writer),
         }
     }

@@ -33,8 +33,8 @@ pub(super) struct WriteTrail {
     pub(super) copies: Vec<Holding>,
     /// The messages between servers that carried it, in the order in which they were sent.
     pub(super) carriers: Vec<Carrier>,
-    /// Whether servers had sent the same value for an earlier write. Then no sentence can say that it wasn't sent.
-    pub(super) was_sent_before: bool,
+    /// The servers that were sent the same value for an earlier write, or in a reply to pass on. No sentence can say that it wasn't sent to them.
+    pub(super) sent_otherwise: SortedSet<NodeId>,
     /// The crashes and wipes by which servers lost what they had received, with their times.
     pub(super) forgettings: Vec<(NodeId, Time, Forgetting)>,
     /// Whether servers keep writes in logs before they execute them.
@@ -97,6 +97,7 @@ struct Recorder<'a> {
     write: &'a Write,
     servers: u32,
     carriers: Vec<Carrier>,
+    sent_otherwise: SortedSet<NodeId>,
     /// The servers that have done something since the last look at their stores.
     acted: Vec<NodeId>,
 }
@@ -130,6 +131,11 @@ impl Recorder<'_> {
             known.fate = fate;
         } else if from.0 < self.servers && to.0 < self.servers && message.carries(self.write) {
             self.carriers.push(Carrier { id, from, to, sent: now, fate });
+        } else if let (Some(response), Some(value)) = (message.as_response(), &self.write.value) {
+            let items = response.result.items().iter().flat_map(|item| &item.values);
+            if to.0 < self.servers && items.chain(response.result.values().unwrap_or_default()).any(|it| it == value) {
+                self.sent_otherwise.insert(to);
+            }
         }
     }
 }
@@ -138,7 +144,13 @@ impl WriteTrail {
     /// Follows a write that was called at `since`, up to a moment.
     pub(super) fn new(recording: &Recording, write: Write, since: Time, until: Moment) -> Self {
         let servers = recording.architecture.servers;
-        let mut recorder = Recorder { write: &write, servers, carriers: Vec::new(), acted: Vec::new() };
+        let mut recorder = Recorder {
+            write: &write,
+            servers,
+            carriers: Vec::new(),
+            sent_otherwise: SortedSet::new(),
+            acted: Vec::new(),
+        };
         let mut replay = Replay::new(recording, &mut recorder);
         let (mut copies, mut forgettings) = (Vec::new(), Vec::new());
         while replay.next_moment(recording).is_some_and(|next| next <= until) {
@@ -171,9 +183,10 @@ impl WriteTrail {
                 note(&mut copies, replay.sim(), &write, node, why);
             }
         }
-        let Recorder { mut carriers, .. } = recorder;
+        let Recorder { mut carriers, mut sent_otherwise, .. } = recorder;
         // An earlier write can have had the same value.
-        let was_sent_before = write.value.is_some() && carriers.iter().any(|carrier| carrier.sent < since);
+        let earlier = carriers.iter().filter(|carrier| write.value.is_some() && carrier.sent < since);
+        sent_otherwise.extend(earlier.map(|carrier| carrier.to));
         carriers.retain(|carrier| carrier.sent >= since);
         copies.retain(|copy| match &copy.ended {
             Some((_, HoldingEnd::Replaced(_))) => copy.began >= since,
@@ -194,7 +207,7 @@ impl WriteTrail {
             write,
             copies,
             carriers,
-            was_sent_before,
+            sent_otherwise,
             forgettings,
             has_tombstones: recording.architecture.gossip().is_some(),
             has_logs: recording.architecture.is_ordered(),
