@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::PathBuf;
 
-use kvs_core::check::explain::{Change, Explanation, RULES};
+use kvs_core::check::explain::{Explanation, RULES, Remedy};
 use kvs_core::check::{Anomaly, Budget};
 use kvs_core::explore::{Faults, Hunt, shrink};
 use kvs_core::sim::Recording;
@@ -110,8 +110,8 @@ const MUTANTS: &[(&str, &str, &str)] = &[
 /// Returns what prevents the anomaly: an option with its value, or a store.
 fn prevented_by(explanation: &Explanation) -> String {
     match explanation.prevention.as_ref().map(|prevention| prevention.change) {
-        Some(Change::Rule(rule)) => format!("{}={}", rule.option, rule.on),
-        Some(Change::Store(exhibit)) => exhibit.name.into(),
+        Some(Remedy::Rule(rule)) => format!("{}={}", rule.option, rule.on),
+        Some(Remedy::Store(exhibit)) => exhibit.name.into(),
         None => "nothing".into(),
     }
 }
@@ -180,6 +180,89 @@ const CASES: &[(&str, &str, &str)] = &[
         "C1 read x=old from S1, although C2 was told x=new was saved 96 ms earlier: S1 was cut off from S2 and S3, and S1 \
          answered without asking whether it had been replaced.",
         "primary-reads=in-order",
+    ),
+];
+
+#[test]
+fn headlines_say_only_what_the_trace_shows() {
+    for (schedule, part) in PITFALLS {
+        let run = Schedule::parse(schedule).expect("a valid schedule").run(&mut ());
+        assert_eq!(run.failure, None, "{schedule}");
+        let (found, mut defects) = explain(&run.recording, run.end).expect(schedule);
+        defects.retain(|defect| !defect.starts_with("no cause: "));
+        assert!(found.headline().contains(part) && defects.is_empty(), "{}\n{defects:?}", found.headline());
+    }
+}
+
+/// Schedules that suggest a false statement, each with a part of the true headline.
+const PITFALLS: &[(&str, &str)] = &[
+    // The first x=1 was replaced, not the missing one.
+    (
+        "zoo replicated\nC1: put x=1\nsettle\nC1: put x=2\nsettle\nC1: put x=1 expect ok\nC2: get x -> R3 expect 2",
+        "ms earlier.",
+    ),
+    // R2 was still up when R1 sent the write.
+    (
+        "zoo replicated direct-mail=on rumors=off\npause R2\nC1: put x=1 expect ok\ncrash R2\nrun 100ms\nrestart R2\nC2: get x expect none",
+        "R2 was down and missed the message",
+    ),
+    // The disk has the character 1, but not the value.
+    (
+        "zoo local journal=on disk=lying\nC1: put x=10\nrun 5s\nhold Request C2->S1\nC2: put x=3\nC1: put x=1 expect ok\ncrash S1\nrestart S1\nC1: get x expect 10",
+        "S1 crashed",
+    ),
+    // A crash alone doesn't say what became of the write.
+    (
+        "zoo replicated direct-mail=on\nhold Mail\nC1: put x=1 expect ok\ncrash R1\nrestart R1\nC1: get x expect none",
+        "R1 crashed and lost x=1",
+    ),
+    // The read found another key.
+    (
+        "zoo sharded-replicated\nC1: put y=1\nsettle\nC1: put x=2 expect ok\nC2: mget x y\nrun 1s",
+        "C2 read nothing for x",
+    ),
+    // Replicas of other shards lack nothing.
+    ("zoo sharded-replicated rumors=off anti-entropy=off\nC1: put x=1\nrun 100s", "B2 and B3 lack x=1"),
+    // The server has lost the key, and refuses the second write for that reason.
+    (
+        "zoo versioned engine=embedded log-sync=off\nseed 27\ntraffic every 20ms keys 2 reads 40%\nat 135.779ms\ncrash S1\nat 136ms\nrestart S1\nrun 200ms",
+        "no order",
+    ),
+    // The owner took the write. It is the read that went to the wrong server.
+    ("zoo sharded fencing=off\nC1: put x=1 expect ok\nC2: get x -> S1 expect none", "S1 doesn't store x"),
+    // R1, which confirmed the write, stored it in the right place.
+    ("zoo replicated replicas=2 replicated-into=second-store\nC1: put x=1\nrun 200s", "R2 stored the update"),
+    // Raft needs a fifth server for the same crash, and links that lose as much.
+    ("zoo replicated replicas=5 loss=5%\nC1: put x=1 -> R5 expect ok\ncrash R5", "R5 crashed"),
+    // R2 did apply the deletion. The repeated write came after it.
+    (
+        "zoo abd one-coordinator=off retry-after=2s\ndrop next Response R1->C1\nC1: put x=1 -> R1\nrun 300ms\nC2: get x expect 1\nC2: delete x -> R3 expect ok\nrun 3s\nwipe R1\nC2: get x -> R2 expect 1",
+        "earlier.",
+    ),
+    // S4 owns k2, but doesn't have the new shard map yet.
+    (
+        "zoo sharded fencing=off\nisolate S4\nview S1 = S1 | S2 = S2 | S3 = S3 | S4 = S4 -> S2\nC1: put k2=1 -> S4 expect ok\nC2: get k2 -> S2 expect none",
+        "S2 doesn't store k2",
+    ),
+    // S1 owns x by neither shard map.
+    (
+        "zoo sharded fencing=off\nisolate S1\nview S1 = S1 | S2 = S2 | S3 = S3 -> S2\nC1: put x=1 expect ok\nC2: get x -> S1 expect none",
+        "S1 doesn't store x",
+    ),
+    // With a journal, the held copy of x=1 would overwrite x=2.
+    (
+        "zoo local dedupe=off\nC1: put x=1\nhold Request C1->S1 #1\nrun 1s\nC1: put x=2 expect ok\nrun 1s\ncrash S1",
+        "S1 crashed and lost x=2",
+    ),
+    // A2 has received the write, but x belongs to shard B.
+    (
+        "zoo sharded-causal fencing=off replicated-into=second-store\nC1: put x=1 -> A1\nrun 500ms\nC2: get x -> A2 expect none",
+        "A2 doesn't store x",
+    ),
+    // B1 has sent x=1 to B2, in a reply that B2 passed on.
+    (
+        "zoo sharded-causal anti-entropy=off\nleave B2\nrun 1s\nC1: put x=1 expect ok\nC3: get x -> B2 expect 1\njoin B2\nC2: get x -> B2 expect none",
+        "earlier.",
     ),
 ];
 

@@ -3,9 +3,9 @@
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
-use super::contradiction::{answered, found};
+use super::contradiction::{answered, knew};
 use super::words::list;
-use super::{Change, Contradiction, Delay, Explanation, Forgetting, Gap, MissingMessage, Rule, Unsent};
+use super::{Contradiction, Delay, Explanation, Forgetting, Gap, KnownBy, MissingMessage, Remedy, Rule, Unsent};
 use crate::check::transactions::Phenomenon;
 use crate::process::NodeId;
 use crate::sim::Operation;
@@ -29,11 +29,22 @@ impl Explanation {
         clauses.join(", and ")
     }
 
-    /// Returns the missing rule that made the anomaly possible.
+    /// Returns the missing rule that made the anomaly possible, if the run shows the consequence that the rule names.
     fn rule(&self) -> Option<&Rule> {
         match self.prevention.as_ref().map(|prevention| &prevention.change) {
-            Some(Change::Rule(rule)) => Some(rule),
+            Some(Remedy::Rule(rule)) if self.shows_consequence(rule) => Some(rule),
             _ => None,
+        }
+    }
+
+    /// Whether the run shows the consequence that a rule names. Some rules prevent other mistakes, too.
+    fn shows_consequence(&self, rule: &Rule) -> bool {
+        let write = &self.operations[self.missed];
+        match rule.option {
+            "fencing" => self.is_misplaced,
+            "file-lines" => write.op().puts().iter().any(|(_, value)| value.as_str().contains(',')),
+            "read-writes-back" => matches!(self.contradiction, Contradiction::Missed { known: KnownBy::Read(_), .. }),
+            _ => !rule.without.contains("confirmed {W}") || answered(write).is_some(),
         }
     }
 
@@ -45,11 +56,17 @@ impl Explanation {
     /// Describes what happened because the store doesn't follow a rule.
     fn without(&self, rule: &Rule) -> String {
         let name = |node: Option<NodeId>| node.map_or_else(|| "a server".to_string(), |node| self.name(node).into());
+        let dropper = if let Some(Gap::Replaced { node, .. }) = self.gap { Some(node) } else { None };
+        let confirmer = self.answered(self.missed).filter(|_| self.operations[self.missed].op().is_write());
         let answered = match (&self.contradiction, &self.gap) {
-            (Contradiction::Lost { .. }, Some(Gap::Forgotten { nodes })) => {
+            (Contradiction::Lost { .. }, Some(Gap::Forgotten { nodes })) if rule.is_about_disks() => {
                 self.names(nodes.iter().map(|(node, _)| node))
             }
-            (_, Some(Gap::Replaced { node, .. })) => self.name(*node).into(),
+            _ if self.architecture.servers == 1 => self.name(NodeId(0)).into(),
+            (Contradiction::Lost { .. }, _) => name(dropper),
+            (Contradiction::Diverged { .. }, _) => name(self.lacking.first().copied()),
+            // Any of the answers can be the wrong one.
+            (Contradiction::NoOrder { .. } | Contradiction::Returned { .. }, _) => name(None),
             _ => name(self.answered(self.anomaly.subject)),
         };
         if let (Some(Gap::Replaced { now, .. }), "dedupe") = (&self.gap, rule.option)
@@ -63,28 +80,18 @@ impl Explanation {
         let crashed = if let [one] = *self.crashed { self.name(one).into() } else { "a crashed server".to_string() };
         rule.without
             .replace("{S}", &answered)
-            .replace("{A}", &name(self.answered(self.missed)))
+            .replace("{A}", &name(confirmer))
+            .replace("{D}", &name(dropper))
+            .replace("{L}", &name(self.leader))
             .replace("{X}", &crashed)
             .replace("{W}", &self.written(self.missed))
             .replace("{C}", self.client(self.anomaly.subject))
     }
 
-    /// Whether the client of one write had read or written the values of another one before.
-    fn knew(&self, writer: usize, other: usize) -> bool {
-        let (mine, puts) = (&self.operations[writer], self.operations[other].op().puts());
-        let shows = |operation: &Operation| {
-            let found = found(operation, &[]);
-            found.iter().any(|(key, values)| puts.iter().any(|put| put.0 == key && values.contains(put.1)))
-        };
-        let is_before = |operation: &&Operation| answered(operation).is_some_and(|(at, _)| at <= mine.called);
-        let of_client = |operation: &&Operation| operation.client() == mine.client();
-        self.operations[other].client() == mine.client()
-            || self.operations.iter().filter(of_client).filter(is_before).any(shows)
-    }
-
     /// Says that clients wrote without seeing each other's write, if that is so.
     fn concurrent(&self, writes: &[usize]) -> Option<String> {
-        let is_pair = |(one, other): (usize, usize)| !self.knew(one, other) && !self.knew(other, one);
+        let is_pair =
+            |(one, other): (usize, usize)| !knew(&self.operations, one, other) && !knew(&self.operations, other, one);
         let mut pairs =
             writes.iter().enumerate().flat_map(|(index, one)| writes[..index].iter().map(|other| (*one, *other)));
         let writers: Vec<String> = writes.iter().map(|write| self.client(*write).into()).collect();
@@ -98,7 +105,7 @@ impl Explanation {
         let ([value], None) = (&**found, &self.gap) else { return None };
         let is_put = |operation: &Operation| operation.op().puts().contains(&(key, value));
         let put = self.operations.iter().position(is_put)?;
-        let is_blind = self.operations[*write].op().puts().is_empty() && !self.knew(*write, put);
+        let is_blind = self.operations[*write].op().puts().is_empty() && !knew(&self.operations, *write, put);
         is_blind.then(|| format!("{} deleted {key} without having seen {key}={value}", self.client(*write)))
     }
 
@@ -112,7 +119,7 @@ impl Explanation {
             _ if self.gap.is_some() => return None,
             _ if is_allowed && is_strict => "isolation",
             _ if self.answers.repeat_timestamps(&involved) => {
-                let server = self.architecture.timestamp_server()?;
+                let server = self.architecture.timestamp_server().filter(|server| self.crashed.contains(server))?;
                 let name = self.name(server);
                 let is_wiped = self.wiped.contains(&server);
                 let fault = if is_wiped { format!("the disk of {name} was wiped") } else { format!("{name} crashed") };
@@ -129,7 +136,7 @@ impl Explanation {
     /// For a lost write: says that only one server had it, if the others could have had it, too.
     fn only_copy(&self) -> Option<String> {
         let is_only = self.had_it.len() == 1 && matches!(self.gap, Some(Gap::Forgotten { .. }));
-        (is_only && self.architecture.gossip().is_some())
+        (is_only && matches!(self.contradiction, Contradiction::Lost { .. }) && self.architecture.gossip().is_some())
             .then(|| format!("no other server had {} yet", self.written(self.missed)))
     }
 
@@ -144,7 +151,7 @@ impl Explanation {
                     Delay::Lost(Loss::Random) => {
                         format!("the network lost the message with {write} from {from} to {to}")
                     }
-                    Delay::Lost(Loss::Down) => format!("{to} was down when {from} sent it {write}"),
+                    Delay::Lost(Loss::Down) => format!("{to} was down and missed the message with {write} from {from}"),
                     Delay::Lost(Loss::Cut) => format!("the link between {link} was cut"),
                     Delay::Lost(Loss::Dropped) => format!("the message with {write} from {from} to {to} was dropped"),
                     Delay::Lost(Loss::Overload) => format!("{to} had too many messages to take {write} from {from}"),
@@ -158,7 +165,7 @@ impl Explanation {
                 let (all, node) = (self.names(holders), self.name(*node));
                 match (why, &**holders) {
                     (_, [_, _, _, _, ..]) => {
-                        format!("none of the {} servers with {write} had sent it to {node} yet", holders.len())
+                        format!("no server with {write} had sent it to {node} yet")
                     }
                     (_, []) => format!("{node} answered before any server had {write}"),
                     (Unsent::NotYet, _) => format!("{all} had not sent {write} to {node} yet"),
@@ -172,7 +179,7 @@ impl Explanation {
             Gap::Rejected { node, now } => {
                 let node = self.name(*node);
                 match &**now {
-                    [value] if !self.architecture.is_one_copy() => {
+                    [value] if !self.architecture.is_one_copy() || self.architecture.abd().is_some() => {
                         format!("{node} kept {}={value} when it received {write}", self.key())
                     }
                     _ => format!("{node} had received {write}, but not applied it yet"),
@@ -194,7 +201,7 @@ impl Explanation {
         let crashes = match &*crashed {
             [] => None,
             // The other clause says the rest.
-            _ if self.rule().is_some() || self.had_it.len() == 1 && self.architecture.gossip().is_some() => {
+            _ if self.rule().is_some() || self.only_copy().is_some() => {
                 Some(format!("{} crashed", self.names(&crashed)))
             }
             _ => Some(format!("{} crashed and lost {}", self.names(&crashed), self.written(self.missed))),
@@ -208,7 +215,7 @@ impl Explanation {
     }
 
     /// Returns the key of the missing write.
-    fn key(&self) -> String {
+    pub(super) fn key(&self) -> String {
         self.operations[self.missed].op().written().map(ToString::to_string).unwrap_or_default()
     }
 }

@@ -15,6 +15,9 @@ use crate::time::Time;
 use crate::version::Version;
 use crate::zoo::{Architecture, Guarantee};
 
+/// How many of the newest writes of a key are examined, besides those that prove the anomaly. Each one takes a pass over the history.
+const RECENT_WRITES: usize = 32;
+
 /// A contradiction. Operations are indices into the history.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Contradiction {
@@ -29,7 +32,7 @@ pub enum Contradiction {
         /// The write that it lacks.
         write: usize,
         /// How that write was known.
-        known: Evidence,
+        known: KnownBy,
     },
     /// A read of several keys found one write, but not an earlier one.
     Mixed {
@@ -128,7 +131,7 @@ pub enum Contradiction {
 
 /// How it was known, before a read began, that a write had taken effect.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Evidence {
+pub enum KnownBy {
     /// The client of the write got an acknowledgment.
     Acknowledged,
     /// This earlier read had found it.
@@ -148,12 +151,16 @@ fn is_refused(operation: &Operation) -> bool {
 
 /// Returns the values that an operation found, by key. `others` are further keys to look up in a read of all keys.
 pub(super) fn found(operation: &Operation, others: &[Key]) -> Vec<(Key, Vec<Value>)> {
-    let Some((_, response)) = answered(operation) else { return Vec::new() };
+    answered(operation).map(|(_, response)| found_in(operation.op(), response, others)).unwrap_or_default()
+}
+
+/// Returns the values in the response to a request, as [`found`] does.
+pub(super) fn found_in(op: &KVSOperation, response: &KVSResponse, others: &[Key]) -> Vec<(Key, Vec<Value>)> {
     let item = |key: &Key| {
         let item = response.items().iter().find(|item| item.key == *key);
         (key.clone(), item.map(|item| item.values.clone()).unwrap_or_default())
     };
-    match (operation.op(), response) {
+    match (op, response) {
         (KVSOperation::Get(key), _) => {
             response.values().map(|found| (key.clone(), found.to_vec())).into_iter().collect()
         }
@@ -179,9 +186,26 @@ pub(super) fn found(operation: &Operation, others: &[Key]) -> Vec<(Key, Vec<Valu
     }
 }
 
+/// Whether the client of one write had read or written the values of another one before.
+pub(super) fn knew(operations: &[Operation], writer: usize, other: usize) -> bool {
+    let (mine, puts) = (&operations[writer], operations[other].op().puts());
+    let shows = |operation: &Operation| {
+        let found = found(operation, &[]);
+        found.iter().any(|(key, values)| puts.iter().any(|put| put.0 == key && values.contains(put.1)))
+    };
+    let is_before = |operation: &&Operation| answered(operation).is_some_and(|(at, _)| at <= mine.called);
+    let of_client = |operation: &&Operation| operation.client() == mine.client();
+    operations[other].client() == mine.client() || operations.iter().filter(of_client).filter(is_before).any(shows)
+}
+
 impl Contradiction {
-    /// Finds the contradiction behind an anomaly.
-    pub(super) fn of(operations: &[Operation], anomaly: &Anomaly, architecture: &Architecture) -> Self {
+    /// Finds the contradiction behind an anomaly. If its subject is a write, `was_saved` tells whether a server ever stored it.
+    pub(super) fn of(
+        operations: &[Operation],
+        anomaly: &Anomaly,
+        architecture: &Architecture,
+        was_saved: impl Fn() -> bool,
+    ) -> Self {
         let (subject, asked) = (anomaly.subject, &operations[anomaly.subject]);
         if let Some(mistake) = Mistake::of(architecture.workload(), architecture.task.isolation, operations, subject) {
             return Self::Mistake(mistake);
@@ -190,8 +214,11 @@ impl Contradiction {
             AnomalyKind::LostWrite => Self::Lost { write: subject },
             AnomalyKind::Divergence => Self::Diverged { write: subject },
             AnomalyKind::WrongAnswer => {
-                let found =
-                    if asked.op().is_write() { of_write(operations, subject) } else { of_read(operations, anomaly) };
+                let found = if asked.op().is_write() {
+                    of_write(operations, subject, was_saved)
+                } else {
+                    of_read(operations, anomaly)
+                };
                 found.unwrap_or_else(|| Self::NoOrder { last: subject, operations: anomaly.operations.clone() })
             }
         }
@@ -221,10 +248,10 @@ impl Contradiction {
 }
 
 /// Finds what contradicts the answer to a write. Only writes that name versions can get a wrong answer.
-fn of_write(operations: &[Operation], subject: usize) -> Option<Contradiction> {
+fn of_write(operations: &[Operation], subject: usize, was_saved: impl Fn() -> bool) -> Option<Contradiction> {
     let asked = &operations[subject];
     if is_refused(asked) {
-        return Some(Contradiction::RefusedButSaved { write: subject });
+        return was_saved().then_some(Contradiction::RefusedButSaved { write: subject });
     }
     let (_, KVSResponse::PutAt(made)) = answered(asked)? else { return None };
     let is_same = |other: &Operation| {
@@ -232,10 +259,12 @@ fn of_write(operations: &[Operation], subject: usize) -> Option<Contradiction> {
             && matches!(answered(other), Some((_, KVSResponse::PutAt(version))) if version == made)
     };
     let other = operations.iter().enumerate().find(|(index, other)| *index != subject && is_same(other));
-    Some(match other {
-        Some((other, _)) => Contradiction::SameVersion { write: subject, other },
-        None => Contradiction::WrongVersion { write: subject, made: *made },
-    })
+    let is_next =
+        matches!(asked.op(), KVSOperation::PutIf(_, _, old) if old.number.checked_add(1) == Some(made.number));
+    match other {
+        Some((other, _)) => Some(Contradiction::SameVersion { write: subject, other }),
+        None => (!is_next).then_some(Contradiction::WrongVersion { write: subject, made: *made }),
+    }
 }
 
 fn of_read(operations: &[Operation], anomaly: &Anomaly) -> Option<Contradiction> {
@@ -308,8 +337,8 @@ fn missed(operations: &[Operation], anomaly: &Anomaly, found: &[(Key, Vec<Value>
             }),
             false => existed.is_some_and(|existed| existed <= since),
         };
-        for (write, is_found) in writes(key, values) {
-            if is_found || write == read {
+        for (newer, (write, is_found)) in writes(key, values).into_iter().rev().enumerate() {
+            if is_found || write == read || (newer >= RECENT_WRITES && !anomaly.operations.contains(&write)) {
                 continue;
             }
             let implied = if is_causal { implied(operations, anomaly, write) } else { None };
@@ -341,10 +370,10 @@ fn missed(operations: &[Operation], anomaly: &Anomaly, found: &[(Key, Vec<Value>
     }
     // What the client itself had seen or written says most about a guarantee for its session.
     let is_own = |missed: &Contradiction| match missed {
-        Contradiction::Missed { write, known: Evidence::Acknowledged, .. } => {
+        Contradiction::Missed { write, known: KnownBy::Acknowledged, .. } => {
             operations[*write].client() == asked.client()
         }
-        Contradiction::Missed { known: Evidence::Read(other), .. } => operations[*other].client() == asked.client(),
+        Contradiction::Missed { known: KnownBy::Read(other), .. } => operations[*other].client() == asked.client(),
         _ => false,
     };
     let is_about_session = matches!(anomaly.guarantee, Guarantee::ReadYourWrites | Guarantee::MonotonicReads);
@@ -373,23 +402,23 @@ fn known_before(
     key: &Key,
     anomaly: &Anomaly,
     is_old: impl Fn(Time) -> bool,
-) -> Option<Evidence> {
+) -> Option<KnownBy> {
     let (write, asked) = (Write::of(operations[index].op(), key)?, &operations[anomaly.subject]);
     let is_saved = answered(&operations[index]).is_some_and(|(at, _)| at <= asked.called);
-    let acknowledged = (is_saved && is_old(operations[index].called)).then_some(Evidence::Acknowledged);
+    let acknowledged = (is_saved && is_old(operations[index].called)).then_some(KnownBy::Acknowledged);
     // For a delete, a read proves nothing: it also finds nothing if nothing was written.
     let reads = operations.iter().enumerate().filter(|_| write.value.is_some()).filter_map(|(read, operation)| {
         let (at, _) = answered(operation).filter(|(at, _)| *at <= asked.called)?;
         let has_it = found(operation, &[]).iter().any(|(other, values)| other == key && write.is_in(values));
         (has_it && is_old(operation.called)).then_some((operation.client() != asked.client(), at, read))
     });
-    let read = reads.min().map(|(_, _, read)| Evidence::Read(read));
+    let read = reads.min().map(|(_, _, read)| KnownBy::Read(read));
     let is_monotonic = anomaly.guarantee == Guarantee::MonotonicReads;
     if is_monotonic { read.or(acknowledged) } else { acknowledged.or(read) }
 }
 
 /// Returns how the client of a wrong answer could know of a write through another write that depends on it.
-fn implied(operations: &[Operation], anomaly: &Anomaly, index: usize) -> Option<Evidence> {
+fn implied(operations: &[Operation], anomaly: &Anomaly, index: usize) -> Option<KnownBy> {
     let asked = &operations[anomaly.subject];
     if operations[index].client() == asked.client() {
         return None;
@@ -406,7 +435,7 @@ fn implied(operations: &[Operation], anomaly: &Anomaly, index: usize) -> Option<
             let is_found = found.iter().any(|(key, values)| {
                 !values.is_empty() && Write::of(writer, key).is_some_and(|write| write.is_in(values))
             });
-            (effect > index && is_found).then_some(Evidence::Implied { read, effect })
+            (effect > index && is_found && knew(operations, effect, index)).then_some(KnownBy::Implied { read, effect })
         })
     });
     effects.last()

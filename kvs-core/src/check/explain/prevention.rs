@@ -5,12 +5,12 @@
 
 use alloc::vec::Vec;
 
-use super::rerun::{OperationRef, PATIENCE, Rerun, Step};
+use super::rerun::{OperationRef, PATIENCE, RepeatedInput, Rerun};
 use super::rules::Rule;
-use super::twin::Translation;
+use super::twin::{Translation, counterpart};
 use crate::check::{Anomaly, AnomalyKind, Budget, Judge};
 use crate::op::{Outcome, Value};
-use crate::sim::{Input, Recording};
+use crate::sim::{Fate, Input, Recording};
 use crate::time::Time;
 use crate::zoo::catalog::{EXHIBITS, Exhibit};
 use crate::zoo::{Architecture, Guarantee};
@@ -21,12 +21,14 @@ const OTHER_SEEDS: usize = 8;
 const SEEDS_MAX: u64 = 16;
 /// The number of further seeds with which a change must keep the guarantee.
 const FURTHER_SEEDS: u64 = 32;
+/// Judging a run compares pairs of operations. So many pairs take about as long as one event.
+const PAIRS_PER_EVENT: u64 = 200;
 
 /// A change of the store with which the same requests and faults don't lead to the anomaly.
 #[derive(Clone, Debug)]
 pub struct Prevention {
     /// The change.
-    pub change: Change,
+    pub change: Remedy,
     /// The run of the changed store.
     pub recording: Recording,
     /// The instant in that run that corresponds to the anomaly.
@@ -41,7 +43,7 @@ pub struct Prevention {
 
 /// A change that prevents an anomaly.
 #[derive(Clone, Copy, Debug)]
-pub enum Change {
+pub enum Remedy {
     /// The same store follows this rule.
     Rule(Rule),
     /// Another store.
@@ -50,7 +52,7 @@ pub enum Change {
 
 /// The operations whose outcomes are compared.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Asked {
+pub(super) struct ComparedOperations {
     /// The operation that got the wrong answer.
     pub(super) subject: OperationRef,
     /// The operation whose write is missing.
@@ -62,9 +64,9 @@ pub(super) struct Asked {
 /// The anomaly to prevent.
 pub(super) struct Case<'a> {
     recording: &'a Recording,
-    steps: &'a [Step],
+    steps: &'a [RepeatedInput],
     anomaly: &'a Anomaly,
-    asked: Asked,
+    asked: ComparedOperations,
     /// The answer, if it is wrong in any run: several values, or an older one than a confirmed write.
     wrong: Option<&'a Outcome>,
     /// The number of events that further replays may take.
@@ -74,9 +76,9 @@ pub(super) struct Case<'a> {
 impl<'a> Case<'a> {
     pub(super) fn new(
         recording: &'a Recording,
-        steps: &'a [Step],
+        steps: &'a [RepeatedInput],
         anomaly: &'a Anomaly,
-        asked: Asked,
+        asked: ComparedOperations,
         wrong: Option<&'a Outcome>,
         events: u64,
     ) -> Self {
@@ -100,24 +102,27 @@ impl<'a> Case<'a> {
                 && further_seeds(seed)
                     .all(|seed| self.replay(&changed, seed).is_none_or(|run| self.is_kept(&run, self.asked)))
             {
-                return Some(Prevention::new(Change::Rule(rule), run, self.asked));
+                return Some(Prevention::new(Remedy::Rule(rule), run, self.asked));
             }
         }
-        if !architecture.workload().has_keys() || architecture.transactions().is_some() {
+        let is_about_versions =
+            architecture.versioned().is_some() && self.anomaly.kind == AnomalyKind::WrongAnswer && self.wrong.is_none();
+        if is_about_versions || !architecture.workload().has_keys() || architecture.transactions().is_some() {
             // No other store has such requests.
             return None;
         }
         stores(self.anomaly.guarantee).filter(|exhibit| exhibit.kind != architecture.kind).find_map(|exhibit| {
-            let other = Architecture { clients: architecture.clients, ..exhibit.architecture() };
+            let other = counterpart(architecture, exhibit)?;
             let there = Translation::new(architecture, &other);
             let same = |operation| there.operation(operation);
-            let Asked { subject, write, known } = self.asked;
-            let asked = Asked { subject: same(subject), write: same(write), known: known.map(same) };
+            let ComparedOperations { subject, write, known } = self.asked;
+            let asked = ComparedOperations { subject: same(subject), write: same(write), known: known.map(same) };
             let mut replay = |seed| self.finish(there.run(self.steps, seed, self.events)?, asked);
             let run = replay(seed)?;
-            let others: Vec<Rerun> = further_seeds(seed).filter_map(replay).collect();
-            let is_kept = others.iter().chain([&run]).all(|run| self.is_kept(run, asked));
-            is_kept.then(|| Prevention::new(Change::Store(exhibit), run, asked))
+            let others: Vec<Rerun> = further_seeds(seed).map_while(replay).collect();
+            let is_kept =
+                others.len() >= OTHER_SEEDS && others.iter().chain([&run]).all(|run| self.is_kept(run, asked));
+            is_kept.then(|| Prevention::new(Remedy::Store(exhibit), run, asked))
         })
     }
 
@@ -156,7 +161,8 @@ impl<'a> Case<'a> {
             return true;
         }
         let (architecture, seed, steps) = (&self.recording.architecture, self.recording.seed, self.steps);
-        let others: Vec<Step> = steps.iter().filter(|step| !matches!(step.input, Input::Cut(_))).cloned().collect();
+        let others: Vec<RepeatedInput> =
+            steps.iter().filter(|step| !matches!(step.input, Input::Cut(_))).cloned().collect();
         (0..=OTHER_SEEDS as u64).any(|more| {
             let mut run = Rerun::new(architecture.clone(), seed.wrapping_add(more), self.events);
             others.iter().for_each(|step| run.repeat(step));
@@ -165,19 +171,20 @@ impl<'a> Case<'a> {
     }
 
     /// Continues a replay to the instant that corresponds to the anomaly. None if that takes too many events.
-    fn finish(&mut self, mut run: Rerun, asked: Asked) -> Option<Rerun> {
+    fn finish(&mut self, mut run: Rerun, asked: ComparedOperations) -> Option<Rerun> {
         let until = self.anomaly.at + run.delay;
         if self.anomaly.kind == AnomalyKind::WrongAnswer {
             while run.outcome(asked.subject).is_none() && run.step(until + PATIENCE) {}
         } else {
             while run.step(until) {}
         }
-        self.events = self.events.saturating_sub(run.world().events());
+        let judging = (run.runner.history().operations().len() as u64).pow(2) / PAIRS_PER_EVENT;
+        self.events = self.events.saturating_sub(run.world().events() + judging);
         (!run.is_cut_short()).then_some(run)
     }
 
     /// Whether a run breaks the guarantee that the anomaly breaks.
-    fn is_broken(&self, run: &Rerun, asked: Asked) -> bool {
+    fn is_broken(&self, run: &Rerun, asked: ComparedOperations) -> bool {
         match self.anomaly.kind {
             AnomalyKind::LostWrite => run.has_lost(asked.subject),
             AnomalyKind::WrongAnswer | AnomalyKind::Divergence => {
@@ -190,7 +197,7 @@ impl<'a> Case<'a> {
 
     /// Whether the client gets the wrong answer again. The guarantee can hold all the same, because it says nothing about concurrent writes, and ends
     /// with the session of a client.
-    fn is_repeated(&self, run: &Rerun, asked: Asked) -> bool {
+    fn is_repeated(&self, run: &Rerun, asked: ComparedOperations) -> bool {
         let values = |outcome: Option<&Outcome>| match outcome {
             Some(Outcome::Ok(response)) => response.values().map(<[Value]>::to_vec),
             _ => None,
@@ -203,11 +210,12 @@ impl<'a> Case<'a> {
     }
 
     /// Whether the store of a run guarantees what the anomaly breaks, under the faults of the run, and has broken none of its guarantees.
-    fn is_kept(&self, run: &Rerun, asked: Asked) -> bool {
+    fn is_kept(&self, run: &Rerun, asked: ComparedOperations) -> bool {
         let (judge, run_now) = (&mut Judge::new(run.runner.architecture()), run.run());
         let claim = judge.claim(&run_now, self.anomaly.guarantee);
         let holds = match self.anomaly.kind {
             AnomalyKind::LostWrite => survives(run, asked.subject),
+            AnomalyKind::Divergence if !run.is_everywhere(asked.subject) => false,
             _ => !self.is_broken(run, asked),
         };
         claim.is_some_and(|(_, ended_by)| ended_by.is_empty())
@@ -218,7 +226,7 @@ impl<'a> Case<'a> {
 }
 
 impl Prevention {
-    fn new(change: Change, run: Rerun, asked: Asked) -> Self {
+    fn new(change: Remedy, run: Rerun, asked: ComparedOperations) -> Self {
         Self {
             change,
             at: run.world().now(),
@@ -236,9 +244,11 @@ fn survives(run: &Rerun, write: OperationRef) -> bool {
         return false;
     }
     let mut later = run.clone();
-    let restarts = run.world().node_ids().map(Input::Restart);
-    for input in [Input::Traffic(None), Input::HealAll].into_iter().chain(restarts) {
-        // A server that is up can't restart.
+    let restarts = run.world().node_ids().flat_map(|node| [Input::Resume(node), Input::Restart(node)]);
+    // A late copy of an old request can overwrite the write.
+    let releases = run.world().in_flight().into_iter().map(|(id, ..)| Input::Message { id, fate: Fate::Release });
+    for input in [Input::Traffic(None), Input::HealAll].into_iter().chain(restarts).chain(releases) {
+        // A server that is up can't restart, and only held messages can be released.
         let _refused = later.runner.act(input, &mut ());
     }
     let until = run.world().now() + PATIENCE;

@@ -4,14 +4,18 @@
 //! all later inputs are delayed, so that a slower store isn't mistaken for a safer one.
 
 use alloc::vec::Vec;
+use core::ops::Range;
 
 use super::answers::Answers;
+use super::trail::lacking;
 use crate::check::{Anomaly, AnomalyKind, Run, replicas};
 use crate::op::Outcome;
 use crate::process::NodeId;
+use crate::request::Write;
 use crate::routing::view::View;
 use crate::server::Node;
 use crate::sim::{HistoryEvent, Input, Operation, Pattern, Recording, Runner};
+use crate::sorted::SortedMap;
 use crate::time::{Span, Time};
 use crate::world::{MessageStatus, Moment, Sequence, World};
 use crate::zoo::Architecture;
@@ -21,7 +25,7 @@ pub(super) const PATIENCE: Span = Span::from_secs(2);
 
 /// An input, with the information needed to repeat it in a run that has diverged.
 #[derive(Clone, Debug)]
-pub(super) struct Step {
+pub(super) struct RepeatedInput {
     pub(super) at: Moment,
     pub(super) input: Input,
     /// The operations that had ended since the previous input.
@@ -36,13 +40,6 @@ pub(super) struct OperationRef {
     pub(super) nth: usize,
 }
 
-impl OperationRef {
-    pub(super) fn of(operations: &[Operation], index: usize) -> Self {
-        let client = operations[index].client();
-        Self { client, nth: operations[..index].iter().filter(|other| other.client() == client).count() }
-    }
-}
-
 /// The message whose fate an input changes: its kind and link, and its index among the messages with the same kind and link.
 /// Identifies the message in other runs, where it has another ID.
 pub(super) type About = Option<(Pattern, usize)>;
@@ -51,6 +48,8 @@ pub(super) type About = Option<(Pattern, usize)>;
 #[derive(Clone)]
 pub(super) struct Rerun {
     pub(super) runner: Runner,
+    /// The operations of each client, as indices into the history.
+    by_client: SortedMap<NodeId, Vec<usize>>,
     /// How much later inputs come than in the original run.
     pub(super) delay: Span,
     /// The number of events after which the replay stops.
@@ -59,11 +58,16 @@ pub(super) struct Rerun {
 
 impl Rerun {
     pub(super) fn new(architecture: Architecture, seed: u64, events_max: u64) -> Self {
-        Self { runner: Runner::new(Recording::new(architecture, seed), &mut ()), delay: Span::ZERO, events_max }
+        let runner = Runner::new(Recording::new(architecture, seed), &mut ());
+        Self { runner, by_client: SortedMap::new(), delay: Span::ZERO, events_max }
     }
 
     /// Continues to the moment of an input and repeats it. Leaves out inputs that are impossible in this run.
-    pub(super) fn repeat(&mut self, step: &Step) {
+    pub(super) fn repeat(&mut self, step: &RepeatedInput) {
+        if self.is_cut_short() {
+            return;
+        }
+        self.index_operations();
         self.advance_before(step);
         let input = match (&step.input, &step.about) {
             (Input::Message { id, fate }, Some((pattern, index))) => {
@@ -81,7 +85,7 @@ impl Rerun {
     }
 
     /// Continues to the moment of an input, and waits for the answers that came before it.
-    fn advance_before(&mut self, step: &Step) {
+    fn advance_before(&mut self, step: &RepeatedInput) {
         let due = Moment { time: step.at.time + self.delay, ..step.at };
         while self.runner.has_step_by(due) && self.step(due.time) {}
         if !self.is_cut_short() {
@@ -115,13 +119,41 @@ impl Rerun {
 
     /// Returns an operation of this run, with its index in the history.
     fn operation(&self, wanted: OperationRef) -> Option<(usize, &Operation)> {
-        let operations = self.runner.history().operations().iter().enumerate();
-        operations.filter(|(_, operation)| operation.client() == wanted.client).nth(wanted.nth)
+        let operations = self.runner.history().operations();
+        let indexed = self.by_client.get(&wanted.client).map_or(&[][..], Vec::as_slice);
+        let newer = self.not_indexed().filter(|index| operations[*index].client() == wanted.client);
+        let index = indexed.iter().copied().chain(newer).nth(wanted.nth)?;
+        Some((index, &operations[index]))
+    }
+
+    /// Returns the reference that finds an operation of this run in other runs.
+    pub(super) fn reference(&mut self, index: usize) -> OperationRef {
+        self.index_operations();
+        let client = self.runner.history().operations()[index].client();
+        let nth = self.by_client.get(&client).map_or(0, |own| own.partition_point(|other| *other < index));
+        OperationRef { client, nth }
+    }
+
+    /// Returns the newest operations, which `by_client` doesn't have yet.
+    fn not_indexed(&self) -> Range<usize> {
+        self.by_client.values().map(Vec::len).sum()..self.runner.history().operations().len()
+    }
+
+    fn index_operations(&mut self) {
+        for index in self.not_indexed() {
+            self.by_client.entry(self.runner.history().operations()[index].client()).or_default().push(index);
+        }
     }
 
     /// Whether a write was acknowledged and is gone from all servers.
     pub(super) fn has_lost(&self, write: OperationRef) -> bool {
         self.operation(write).is_some_and(|(index, _)| replicas::has_lost(&self.run(), index))
+    }
+
+    /// Whether all running replicas of its key show a write.
+    pub(super) fn is_everywhere(&self, write: OperationRef) -> bool {
+        let write = self.operation(write).and_then(|(_, it)| Write::of(it.op(), it.op().written()?));
+        write.is_some_and(|write| lacking(self.world(), &write).is_empty())
     }
 
     /// Returns how an operation has ended, if it has.
@@ -134,7 +166,7 @@ impl Rerun {
 pub(super) struct Original {
     /// The inputs. Each request is one of them, whether the user or the client's random traffic made it. So a replay with a change has the
     /// same requests.
-    pub(super) steps: Vec<Step>,
+    pub(super) steps: Vec<RepeatedInput>,
     /// The run at the anomaly.
     pub(super) run: Rerun,
     /// Which server answered each request.
@@ -145,7 +177,7 @@ impl Original {
     /// Replays a recording up to an anomaly.
     pub(super) fn new(recording: &Recording, anomaly: &Anomaly) -> Self {
         let runner = Runner::new(recording.clone(), &mut ());
-        let mut run = Rerun { runner, delay: Span::ZERO, events_max: u64::MAX };
+        let mut run = Rerun { runner, by_client: SortedMap::new(), delay: Span::ZERO, events_max: u64::MAX };
         let mut answers = Answers::new(recording.architecture.servers);
         let (mut steps, mut ended, mut events) = (Vec::new(), Vec::new(), 0);
         // Later events and inputs of the same instant don't count.
@@ -155,18 +187,20 @@ impl Original {
                     Input::Message { id, .. } => describe(run.world(), *id),
                     _ => None,
                 };
-                steps.push(Step { at: *at, input: input.clone(), after: core::mem::take(&mut ended), about });
+                steps.push(RepeatedInput { at: *at, input: input.clone(), after: core::mem::take(&mut ended), about });
             }
             answers.now = run.runner.next_moment().unwrap_or_default();
             run.runner.step(&mut answers);
-            let operations = run.runner.history().operations();
-            for event in &run.runner.history().events()[events..] {
-                match event {
-                    HistoryEvent::Returned(index) => ended.push(OperationRef::of(operations, *index)),
+            for event in events..run.runner.history().events().len() {
+                match run.runner.history().events()[event] {
+                    HistoryEvent::Returned(index) => ended.push(run.reference(index)),
                     HistoryEvent::Called(index) => {
-                        let Some(input) = run.runner.sim().call_of(&operations[*index].request) else { continue };
-                        let (at, after) = (run.runner.world().moment(), core::mem::take(&mut ended));
-                        steps.push(Step { at, input, after, about: None });
+                        let Some(input) = run.runner.sim().call_of(&run.runner.history().operations()[index].request)
+                        else {
+                            continue;
+                        };
+                        let (at, after) = (run.world().moment(), core::mem::take(&mut ended));
+                        steps.push(RepeatedInput { at, input, after, about: None });
                     }
                 }
             }

@@ -1,13 +1,15 @@
 //! Follows one write through a run: which servers had it, which messages carried it, and what happened to both.
 
+use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use crate::op::Value;
 use crate::process::NodeId;
 use crate::request::Write;
+use crate::routing::view::View;
 use crate::server::{Message, Node, Server};
 use crate::sharding::Ownership;
-use crate::sim::{Input, Recording, Replay};
+use crate::sim::{Input, Recording, Replay, Sim};
 use crate::sorted::SortedSet;
 use crate::storage::StorageRef;
 use crate::time::Time;
@@ -24,33 +26,41 @@ pub enum Forgetting {
 }
 
 /// The history of one write in one run.
-pub(super) struct Trail {
+pub(super) struct WriteTrail {
     /// The write.
-    write: Write,
+    pub(super) write: Write,
     /// The periods in which servers had the write in the store that answers reads.
-    pub(super) copies: Vec<Copy>,
+    pub(super) copies: Vec<Holding>,
     /// The messages between servers that carried it, in the order in which they were sent.
     pub(super) carriers: Vec<Carrier>,
+    /// The servers that were sent the same value for an earlier write, or in a reply to pass on. No sentence can say that it wasn't sent to them.
+    pub(super) sent_otherwise: SortedSet<NodeId>,
     /// The crashes and wipes by which servers lost what they had received, with their times.
     pub(super) forgettings: Vec<(NodeId, Time, Forgetting)>,
     /// Whether servers keep writes in logs before they execute them.
     pub(super) has_logs: bool,
+    /// Whether the stores of servers show that a key was deleted.
+    pub(super) has_tombstones: bool,
+    /// The newest view at the end.
+    newest_view: Option<Arc<View>>,
     /// The world at the end of the trail.
     pub(super) world: World<Node>,
 }
 
 /// A period in which a server had the write in the store that answers reads.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Copy {
+pub(super) struct Holding {
     pub(super) node: NodeId,
     pub(super) began: Time,
+    /// Whether the key belonged to another shard when the period began.
+    pub(super) is_misplaced: bool,
     /// When and how the period ended. None if it continues.
-    pub(super) ended: Option<(Time, End)>,
+    pub(super) ended: Option<(Time, HoldingEnd)>,
 }
 
 /// Why a server no longer shows the write.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum End {
+pub(super) enum HoldingEnd {
     /// It crashed or its disk was wiped.
     Forgotten(Forgetting),
     /// It shows these values instead.
@@ -87,6 +97,7 @@ struct Recorder<'a> {
     write: &'a Write,
     servers: u32,
     carriers: Vec<Carrier>,
+    sent_otherwise: SortedSet<NodeId>,
     /// The servers that have done something since the last look at their stores.
     acted: Vec<NodeId>,
 }
@@ -120,15 +131,26 @@ impl Recorder<'_> {
             known.fate = fate;
         } else if from.0 < self.servers && to.0 < self.servers && message.carries(self.write) {
             self.carriers.push(Carrier { id, from, to, sent: now, fate });
+        } else if let (Some(response), Some(value)) = (message.as_response(), &self.write.value) {
+            let items = response.result.items().iter().flat_map(|item| &item.values);
+            if to.0 < self.servers && items.chain(response.result.values().unwrap_or_default()).any(|it| it == value) {
+                self.sent_otherwise.insert(to);
+            }
         }
     }
 }
 
-impl Trail {
-    /// Follows a write up to a moment.
-    pub(super) fn new(recording: &Recording, write: Write, until: Moment) -> Self {
+impl WriteTrail {
+    /// Follows a write that was called at `since`, up to a moment.
+    pub(super) fn new(recording: &Recording, write: Write, since: Time, until: Moment) -> Self {
         let servers = recording.architecture.servers;
-        let mut recorder = Recorder { write: &write, servers, carriers: Vec::new(), acted: Vec::new() };
+        let mut recorder = Recorder {
+            write: &write,
+            servers,
+            carriers: Vec::new(),
+            sent_otherwise: SortedSet::new(),
+            acted: Vec::new(),
+        };
         let mut replay = Replay::new(recording, &mut recorder);
         let (mut copies, mut forgettings) = (Vec::new(), Vec::new());
         while replay.next_moment(recording).is_some_and(|next| next <= until) {
@@ -149,8 +171,8 @@ impl Trail {
                 }
                 // A server can crash first, and lose what is on its disk later.
                 if why == Forgetting::Wiped
-                    && let Some(Copy { ended: Some((at, End::Forgotten(why))), .. }) =
-                        copies.iter_mut().rfind(|copy: &&mut Copy| copy.node == node)
+                    && let Some(Holding { ended: Some((at, HoldingEnd::Forgotten(why))), .. }) =
+                        copies.iter_mut().rfind(|copy: &&mut Holding| copy.node == node)
                     && recovers(&recording.architecture, &before, &write, node)
                 {
                     (*at, *why) = (world.now(), Forgetting::Wiped);
@@ -158,10 +180,19 @@ impl Trail {
             }
             for node in recorder.acted.drain(..).filter(|node| node.0 < servers) {
                 let why = forgetting.filter(|(forgetful, _)| *forgetful == node).map(|(_, why)| why);
-                note(&mut copies, world, &write, node, why);
+                note(&mut copies, replay.sim(), &write, node, why);
             }
         }
-        let Recorder { mut carriers, .. } = recorder;
+        let Recorder { mut carriers, mut sent_otherwise, .. } = recorder;
+        // An earlier write can have had the same value.
+        let earlier = carriers.iter().filter(|carrier| write.value.is_some() && carrier.sent < since);
+        sent_otherwise.extend(earlier.map(|carrier| carrier.to));
+        carriers.retain(|carrier| carrier.sent >= since);
+        copies.retain(|copy| match &copy.ended {
+            Some((_, HoldingEnd::Replaced(_))) => copy.began >= since,
+            Some((at, HoldingEnd::Forgotten(_))) => *at >= since,
+            None => true,
+        });
         let world = replay.sim().world().clone();
         for (id, status, _) in world.in_flight() {
             if let Some(carrier) = carriers.iter_mut().find(|carrier| carrier.id == id) {
@@ -172,7 +203,17 @@ impl Trail {
                 };
             }
         }
-        Self { write, copies, carriers, forgettings, has_logs: recording.architecture.is_ordered(), world }
+        Self {
+            write,
+            copies,
+            carriers,
+            sent_otherwise,
+            forgettings,
+            has_tombstones: recording.architecture.gossip().is_some(),
+            has_logs: recording.architecture.is_ordered(),
+            newest_view: replay.sim().newest_view().cloned(),
+            world,
+        }
     }
 
     /// Returns the servers that ever had the write, even if no read has found it there, or if they only passed it on.
@@ -188,11 +229,6 @@ impl Trail {
         self.write.value.is_none()
     }
 
-    /// Whether a server that is up lacks the write at the end.
-    pub(super) fn lacks(&self, node: NodeId) -> bool {
-        self.shown(node).is_some_and(|values| !self.write.is_in(&values))
-    }
-
     /// Whether a server that is up has the write on its disk at the end.
     pub(super) fn remembers(&self, node: NodeId) -> bool {
         self.world.is_up(node) && has_on_disk(&self.world, node, &self.write)
@@ -206,14 +242,28 @@ impl Trail {
 
     /// Whether a server knows at the end that the key belongs to another shard.
     pub(super) fn is_elsewhere(&self, node: NodeId) -> bool {
-        let sharding = self.world.node(node).as_server().and_then(Server::sharding);
-        sharding.is_some_and(|sharding| sharding.ownership(&self.write.key) == Ownership::Elsewhere)
+        is_elsewhere(&self.world, node, &self.write, self.newest_view.as_ref())
     }
 
     /// Returns the values that a server shows at the end under the key of the write. None if it is down.
     pub(super) fn shown(&self, node: NodeId) -> Option<Vec<Value>> {
         shown(&self.world, node, &self.write)
     }
+}
+
+/// Whether a server knows that the key of a write belongs to another shard, by its own shard map and by the newest view.
+fn is_elsewhere(world: &World<Node>, node: NodeId, write: &Write, newest: Option<&Arc<View>>) -> bool {
+    let is_no_owner = |server: &&Server| {
+        server.shard_map().zip(newest).is_none_or(|(map, view)| !map.of(view.clone()).owns(node, &write.key))
+    };
+    let sharding = world.node(node).as_server().filter(is_no_owner).and_then(Server::sharding);
+    sharding.is_some_and(|sharding| sharding.ownership(&write.key) == Ownership::Elsewhere)
+}
+
+/// Returns the servers that are up and store the key of a write, but don't show the write.
+pub(super) fn lacking(world: &World<Node>, write: &Write) -> Vec<NodeId> {
+    let lacks = |node: &NodeId| shown(world, *node, write).is_some_and(|values| !write.is_in(&values));
+    world.node_ids().filter(lacks).filter(|node| !is_elsewhere(world, *node, write, None)).collect()
 }
 
 /// Whether a server that has crashed can show the write again, thanks to its disk.
@@ -226,13 +276,16 @@ fn recovers(architecture: &Architecture, world: &World<Node>, write: &Write, nod
     world.restart(node, &mut ()) && has(&world, node, write)
 }
 
-/// Whether a server's disk has the value of a write in any form, or for a deletion, the key.
+/// Whether a server's disk has the key and the value of a write, in any form.
 fn has_on_disk(world: &World<Node>, node: NodeId, write: &Write) -> bool {
-    let text = write.value.as_ref().map_or(write.key.as_str(), Value::as_str).as_bytes();
     let disk = world.disk(node);
-    disk.files()
-        .filter_map(|file| disk.read(file))
-        .any(|bytes| bytes.windows(text.len().max(1)).any(|part| part == text))
+    let has = |text: &str| {
+        // Binary files have the length before a text, and JSON has quotes. Without them, `10` would contain `1`.
+        let forms = [postcard::to_allocvec(text).ok(), serde_json::to_vec(text).ok()];
+        let mut files = disk.files().filter_map(|file| disk.read(file));
+        files.any(|bytes| forms.iter().flatten().any(|form| bytes.windows(form.len()).any(|part| part == form)))
+    };
+    has(write.key.as_str()) && write.value.as_ref().is_none_or(|value| has(value.as_str()))
 }
 
 /// Whether a server has the write in the store that answers reads: the value, or for a deletion, a tombstone. With transactions, also if it is no
@@ -261,14 +314,22 @@ pub(super) fn shown(world: &World<Node>, node: NodeId, write: &Write) -> Option<
 }
 
 /// Records whether a server has the write now. `forgetting` is the reason if it has just crashed.
-fn note(copies: &mut Vec<Copy>, world: &World<Node>, write: &Write, node: NodeId, forgetting: Option<Forgetting>) {
+fn note(copies: &mut Vec<Holding>, sim: &Sim, write: &Write, node: NodeId, forgetting: Option<Forgetting>) {
+    let world = sim.world();
     let has_it = has(world, node, write);
     let open = copies.iter_mut().rev().find(|copy| copy.node == node && copy.ended.is_none());
     match (open, has_it) {
-        (None, true) => copies.push(Copy { node, began: world.now(), ended: None }),
+        (None, true) => copies.push(Holding {
+            node,
+            began: world.now(),
+            is_misplaced: is_elsewhere(world, node, write, sim.newest_view()),
+            ended: None,
+        }),
         (Some(open), false) => {
-            let end =
-                forgetting.map_or_else(|| End::Replaced(shown(world, node, write).unwrap_or_default()), End::Forgotten);
+            let end = forgetting.map_or_else(
+                || HoldingEnd::Replaced(shown(world, node, write).unwrap_or_default()),
+                HoldingEnd::Forgotten,
+            );
             open.ended = Some((world.now(), end));
         }
         _ => {}

@@ -1,12 +1,14 @@
 //! Repeats the requests and faults of a run in another store.
 
+use alloc::string::ToString;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use super::rerun::{About, OperationRef, Rerun, Step};
+use super::rerun::{About, OperationRef, RepeatedInput, Rerun};
 use crate::process::NodeId;
 use crate::server::{Call, Message};
 use crate::sim::{Input, Links, Pattern};
+use crate::zoo::catalog::Exhibit;
 use crate::zoo::{Architecture, Role, Sites};
 
 /// Groups the servers of a store into sites. Servers with different roles can share a site.
@@ -16,6 +18,16 @@ fn sites(architecture: &Architecture) -> Sites {
     // Replicas of different shards can share a site, those of one shard can't.
     let replicas = architecture.sharding.as_ref().map(|shards| shards.replicas as usize).filter(|count| *count > 1);
     Sites::new(architecture, replicas.or(most).unwrap_or(1))
+}
+
+/// Returns another store with the same clients and links, and enough replicas for the faults of every site. None if it can't have so many.
+pub(super) fn counterpart(architecture: &Architecture, exhibit: &Exhibit) -> Option<Architecture> {
+    let mut other = Architecture { clients: architecture.clients, links: architecture.links, ..exhibit.architecture() };
+    let needed = sites(architecture).servers().len();
+    if needed > sites(&other).servers().len() {
+        other.set("replicas", &needed.to_string()).and_then(|()| other.validate()).ok()?;
+    }
+    Some(other)
 }
 
 /// Translates the inputs of one store into inputs of another.
@@ -31,7 +43,7 @@ impl<'a> Translation<'a> {
     }
 
     /// Repeats the steps in the other store. Returns None if a step is impossible there.
-    pub(super) fn run(&self, steps: &[Step], seed: u64, events_max: u64) -> Option<Rerun> {
+    pub(super) fn run(&self, steps: &[RepeatedInput], seed: u64, events_max: u64) -> Option<Rerun> {
         let mut run = Rerun::new(self.to.clone(), seed, events_max);
         for step in steps {
             let after = step.after.iter().map(|operation| self.operation(*operation)).collect();
@@ -40,7 +52,7 @@ impl<'a> Translation<'a> {
                 if matches!(input, Input::Call { .. }) && run.runner.sim().check(&input).is_err() {
                     return None;
                 }
-                run.repeat(&Step { at: step.at, input, after: after.take().unwrap_or_default(), about });
+                run.repeat(&RepeatedInput { at: step.at, input, after: after.take().unwrap_or_default(), about });
             }
         }
         Some(run)
@@ -101,7 +113,7 @@ impl<'a> Translation<'a> {
     }
 
     /// Translates an input, with the message that it is about. None if the other store has nothing like it.
-    fn translate(&self, step: &Step) -> Option<Vec<(Input, About)>> {
+    fn translate(&self, step: &RepeatedInput) -> Option<Vec<(Input, About)>> {
         if let (Input::Message { .. }, Some((pattern, index))) = (&step.input, &step.about) {
             let patterns = self.patterns(pattern).into_iter();
             return Some(patterns.map(|pattern| (step.input.clone(), Some((pattern, *index)))).collect());
