@@ -220,6 +220,7 @@ const on = {
     "add: ({ message }) => void values.add(message)",
     'add({ message }) {\n    values.add(message);\n    if (me === "n0") for (const to of servers) if (to !== me) send(to, { type: "add", message });\n  }',
   )],
+  "keys and values that must be whole numbers": ["store", solutions.store.replace("  if (me ===", "  for (const name of ['key', 'value', 'from', 'to']) require('assert')(Number.isInteger(body[name] ?? 0));\n$&")],
   "all values every 5 seconds": ["broadcast", gossip],
 };
 

@@ -70,7 +70,7 @@ impl Life<'_> {
                 _ => {}
             }
         }
-        let key = Key::new(&format!("k{}", self.random.below(keys.max(1)) + 1)).ok()?;
+        let key = self.hunt.architecture.workload().key(self.random.below(keys.max(1)) + 1)?;
         let is_sharded = self.hunt.architecture.sharding.is_some() && self.hunt.architecture.transactions().is_none();
         if is_sharded && self.random.one_in(8) {
             let all = (1..=keys.clamp(1, 8)).filter_map(|number| Key::new(&format!("k{number}")).ok());
@@ -88,7 +88,7 @@ impl Life<'_> {
         let value = self.new_value()?;
         if self.hunt.architecture.workload() == program::Workload::LinKv && self.random.one_in(2) {
             // Mostly the value that the key has.
-            let last = Value::new(&format!("w{}", self.values.saturating_sub(1))).ok()?;
+            let last = self.value(self.values.saturating_sub(1))?;
             return Some(KVSOperation::Cas(key, last, value));
         }
         if self.hunt.architecture.versioned().is_some() && self.random.one_in(3) {
@@ -100,9 +100,7 @@ impl Life<'_> {
 
     /// Returns a request of a workload in which requests are not about one key.
     pub(super) fn request(&mut self, reads: bool) -> Option<KVSOperation> {
-        // No client's random traffic has numbers with this last digit, and at most eight clients follow the servers.
-        let last_digit = (self.hunt.architecture.servers + 8) % 10;
-        let request = self.hunt.architecture.workload().request(reads, (self.values + 1) * 10 + last_digit)?;
+        let request = self.hunt.architecture.workload().request(reads, self.unique_number(self.values + 1))?;
         self.values += 1;
         Some(request)
     }
@@ -143,7 +141,19 @@ impl Life<'_> {
 
     pub(super) fn new_value(&mut self) -> Option<Value> {
         self.values += 1;
-        Value::new(&format!("w{}", self.values)).ok()
+        self.value(self.values)
+    }
+
+    /// Returns the value of the write with this index: in `lin-kv` a whole number, as in Maelstrom.
+    fn value(&self, index: u32) -> Option<Value> {
+        let is_number = self.hunt.architecture.workload() == program::Workload::LinKv;
+        let (prefix, number) = if is_number { ("", self.unique_number(index)) } else { ("w", index) };
+        Value::new(&format!("{prefix}{number}")).ok()
+    }
+
+    /// Returns a number whose last digit no client's random traffic uses. At most eight clients follow the servers.
+    fn unique_number(&self, index: u32) -> u32 {
+        index * 10 + (self.hunt.architecture.servers + 8) % 10
     }
 
     pub(super) fn draw(&mut self) -> Option<Input> {

@@ -7,7 +7,7 @@ use crate::check::invariants::Violation;
 use crate::check::{SPREADING, catching_up_time, is_stuck, settling_time};
 use crate::choice::Probability;
 use crate::explore::{Breach, NO_REPLY};
-use crate::op::{KVSOperation, Key, Outcome};
+use crate::op::{KVSOperation, Outcome};
 use crate::process::NodeId;
 use crate::server::Call;
 use crate::sim::{Fate, Input, Operation};
@@ -239,7 +239,7 @@ impl Life<'_> {
 
     /// Returns a write or a read, which all stores support.
     pub(super) fn simple_operation(&mut self, writes: bool) -> Option<KVSOperation> {
-        let key = Key::new("k1").ok()?;
+        let key = self.hunt.architecture.workload().key(1)?;
         if let Some(request) = self.request(!writes) {
             return Some(request);
         }

@@ -727,12 +727,13 @@ impl Client {
         if request.is_some() {
             return request;
         }
-        let key = Key::new(&format!("k{key}")).ok()?;
+        let key = self.workload.key(key)?;
         if is_read {
             return Some(KVSOperation::Get(key));
         }
-        let value = Value::new(&format!("{}.{}", me.0, self.values_invented)).ok()?;
-        Some(KVSOperation::Put(key, value))
+        let is_number = self.workload == Workload::LinKv;
+        let value = if is_number { format!("{number}") } else { format!("{}.{}", me.0, self.values_invented) };
+        Some(KVSOperation::Put(key, Value::new(&value).ok()?))
     }
 
     fn on_fill(&mut self, Fill { keys, clients, place }: Fill, cx: &mut Context<'_, Node>) {

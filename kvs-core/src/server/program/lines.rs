@@ -140,6 +140,8 @@ pub(super) fn request(request: &Request, from: NodeId, me: NodeId, cluster: Clus
             format!(r#","offsets":{{{}:{offset}}}"#, Json::from(log.as_str()))
         }
         KVSOperation::Keyless(Keyless::Committed(log)) => format!(r#","keys":[{}]"#, Json::from(log.as_str())),
+        // The name of a log is text, even if it has only digits.
+        KVSOperation::Keyless(Keyless::Send(log, _)) => format!(r#","key":{}"#, Json::from(log.as_str())),
         _ => String::new(),
     };
     let fields: &[(&str, &str)] = match &request.op {
@@ -150,12 +152,12 @@ pub(super) fn request(request: &Request, from: NodeId, me: NodeId, cluster: Clus
         KVSOperation::Keyless(Keyless::Broadcast(value)) => &[("message", value.as_str())],
         KVSOperation::Keyless(Keyless::Add(value)) if cluster.workload.counts() => &[("delta", value.as_str())],
         KVSOperation::Keyless(Keyless::Add(value)) => &[("element", value.as_str())],
-        KVSOperation::Keyless(Keyless::Send(log, value)) => &[("key", log.as_str()), ("msg", value.as_str())],
+        KVSOperation::Keyless(Keyless::Send(_, value)) => &[("msg", value.as_str())],
         _ => &[],
     };
     let fields: String = fields.iter().map(|(name, text)| format!(r#","{name}":{}"#, json(text))).collect();
     let (from, me, id) = (cluster.name(from), cluster.name(me), number(request.id));
-    Some(format!(r#"{{"src":"{from}","dest":"{me}","body":{{"type":"{kind}"{fields}{others},"msg_id":{id}}}}}"#))
+    Some(format!(r#"{{"src":"{from}","dest":"{me}","body":{{"type":"{kind}"{others}{fields},"msg_id":{id}}}}}"#))
 }
 
 /// Returns an operation of a transaction, such as `["r",1,null]`.

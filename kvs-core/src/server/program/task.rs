@@ -83,6 +83,12 @@ impl Workload {
         matches!(self, Self::GCounter | Self::PnCounter)
     }
 
+    /// Returns the key with this number. Maelstrom's keys have only digits, and many programs rely on that.
+    pub(crate) fn key(self, number: u32) -> Option<Key> {
+        let prefix = if matches!(self, Self::LinKv | Self::Kafka) { "" } else { "k" };
+        Key::new(&format!("{prefix}{number}")).ok()
+    }
+
     /// Returns a request: a read, or one that writes something that follows from this number. None if each request is about one key.
     pub fn request(self, reads: bool, number: u32) -> Option<KVSOperation> {
         if self.has_transactions() {
@@ -131,7 +137,7 @@ impl Workload {
     fn about_log(reads: bool, number: u32) -> Option<Keyless> {
         // Numbers that follow each other must not lead to the same log or kind of request each time.
         let mixed = number.wrapping_mul(0x9e37_79b1) >> 16;
-        let log = Key::new(if mixed.is_multiple_of(2) { "k1" } else { "k2" }).ok()?;
+        let log = Self::Kafka.key(1 + mixed % 2)?;
         let is_offset = (mixed >> 1).is_multiple_of(8);
         // Most clients poll a log from its beginning.
         let offset = if (mixed >> 4).is_multiple_of(4) { u64::from((mixed >> 6) % 8) } else { 0 };

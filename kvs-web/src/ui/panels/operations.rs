@@ -220,7 +220,7 @@ fn keyless(
         KVSOperation::Keyless(match workload {
             Workload::Echo => Keyless::Echo(value),
             Workload::Broadcast => Keyless::Broadcast(value),
-            Workload::Kafka => Keyless::Send(key("k1"), value),
+            Workload::Kafka => Keyless::Send(key("1"), value),
             Workload::TxnListAppend => {
                 let append = |name| KVOperation::Keyless(Keyless::Append(key(name), value.clone()));
                 return KVSOperation::Batch([append("1"), append("2")].into());
@@ -240,7 +240,7 @@ fn keyless(
         _ => "Add",
     };
     let read = || match workload {
-        Workload::Kafka => KVSOperation::Keyless(Keyless::Poll(key("k1"), 0)),
+        Workload::Kafka => KVSOperation::Keyless(Keyless::Poll(key("1"), 0)),
         _ if workload.has_transactions() => {
             KVSOperation::Batch(["1", "2"].map(|name| KVOperation::Get(key(name))).into())
         }
