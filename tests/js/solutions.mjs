@@ -221,6 +221,9 @@ const on = {
     'add({ message }) {\n    values.add(message);\n    if (me === "n0") for (const to of servers) if (to !== me) send(to, { type: "add", message });\n  }',
   )],
   "keys and values that must be whole numbers": ["store", solutions.store.replace("  if (me ===", "  for (const name of ['key', 'value', 'from', 'to']) require('assert')(Number.isInteger(body[name] ?? 0));\n$&")],
+  "logs that rely on Maelstrom's names and offsets": ["kafka", solutions.kafka
+    .replace("let offset = 0;", "$& require('assert')(key === String(+key));")
+    .replace("msgs[key] = [];", "$& require('assert')(from === 0 || await get(key + ' ' + (from - 1)));")],
   "all values every 5 seconds": ["broadcast", gossip],
 };
 
@@ -247,6 +250,7 @@ const on = {
 `, /got the ID \d+/],
   "a list with duplicates": ["broadcast", solutions.broadcast.replace("new Set()", "[]").replace("values.add(message)", "values.push(message, message)"), /twice/],
   "forwarding without an end": ["broadcast", solutions.broadcast.replace("void values.add(message)", "{\n    values.add(message);\n    send(me === \"n0\" ? \"n1\" : \"n0\", { type: \"add\", message });\n  }"), /forwarded|more than 1000 messages/],
+  "polls that ignore their offset": ["kafka", solutions.kafka.replace("= [from]", "= [0]"), /Offsets must grow/],
   "all values every 11 seconds": ["broadcast", gossip.replace("5000", "11000"), /lacks/],
   "an addition that is repeated": ["counter", `let sum = 0;
 const on = {

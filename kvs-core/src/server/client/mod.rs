@@ -18,7 +18,7 @@ use super::program::Workload;
 use super::{Message, Node, Subscription, Timer};
 use crate::command::KVStoreError;
 use crate::lattice::{Max, Merge, VectorClock};
-use crate::op::{ClientId, KVSOperation, KVSResponse, Kept, Key, Outcome, RequestId, Value};
+use crate::op::{ClientId, KVSOperation, KVSResponse, Kept, Key, Keyless, Outcome, RequestId, Value};
 use crate::options::{CLIENTS, Needs, choices, options};
 use crate::process::{Context, Event, EventOf, Mark, NodeId};
 use crate::request::{Request, Response, Seen};
@@ -209,6 +209,9 @@ pub struct Client {
     #[serde(skip)]
     workload: Workload,
     values_invented: u32,
+    /// The log and the offset of the last message that a poll has returned.
+    #[serde(skip)]
+    polled: Option<(Key, u64)>,
     /// The subscriptions to changes.
     pub(super) subscriptions: Vec<Subscription>,
     pub(super) subscriptions_made: u32,
@@ -241,6 +244,7 @@ impl Client {
             traffic: None,
             workload: Workload::ReadWrite,
             values_invented: 0,
+            polled: None,
             subscriptions: Vec::new(),
             subscriptions_made: 0,
             clerk,
@@ -542,6 +546,9 @@ impl Client {
         for Kept { key, context, .. } in response.result.items() {
             self.contexts.entry(key.clone()).or_default().merge(context);
         }
+        if let (KVSOperation::Keyless(Keyless::Poll(log, _)), Some(last)) = (op, response.result.items().last()) {
+            self.polled = last.key.as_str().parse().ok().map(|offset| (log.clone(), offset));
+        }
         self.seen.updates.merge(&response.seen.updates);
         self.seen.time = self.seen.time.max(response.seen.time);
         let Some(new) = &response.seen.versions else { return };
@@ -720,6 +727,11 @@ impl Client {
 
     /// Makes a read or a write of the key with this number, as random traffic does.
     fn invent_operation(&mut self, key: u32, is_read: bool, me: NodeId) -> Option<KVSOperation> {
+        // As in Maelstrom, a client commits only an offset that it has polled, and never polls beyond the end of a log.
+        if let Some((log, offset)) = self.polled.take() {
+            let op = if is_read { Keyless::Poll(log, offset.saturating_add(1)) } else { Keyless::Commit(log, offset) };
+            return Some(KVSOperation::Keyless(op));
+        }
         // At most ten clients, whose numbers follow each other, so that each value is sent only once.
         let number = (self.values_invented + 1) * 10 + me.0 % 10;
         let request = self.workload.request(is_read, number);

@@ -138,14 +138,12 @@ impl Workload {
         // Numbers that follow each other must not lead to the same log or kind of request each time.
         let mixed = number.wrapping_mul(0x9e37_79b1) >> 16;
         let log = Self::Kafka.key(1 + mixed % 2)?;
-        let is_offset = (mixed >> 1).is_multiple_of(8);
-        // Most clients poll a log from its beginning.
-        let offset = if (mixed >> 4).is_multiple_of(4) { u64::from((mixed >> 6) % 8) } else { 0 };
+        let is_offset = (mixed >> 1).is_multiple_of(4);
+        // Requests with other offsets depend on what a client has polled, so the client makes them.
         Some(match (reads, is_offset) {
             (true, true) => Keyless::Committed(log),
-            (true, false) => Keyless::Poll(log, offset),
-            (false, true) => Keyless::Commit(log, offset),
-            (false, false) => Keyless::Send(log, Value::new(&format!("{number}")).ok()?),
+            (true, false) => Keyless::Poll(log, 0),
+            (false, _) => Keyless::Send(log, Value::new(&format!("{number}")).ok()?),
         })
     }
 
