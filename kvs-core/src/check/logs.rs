@@ -110,6 +110,9 @@ fn wrong_commit(operations: &[Operation], index: usize, log: &Key) -> Option<Mis
         KVSOperation::Keyless(Keyless::Commit(other, offset)) if other == log => Some((write, *offset)),
         _ => None,
     });
+    if found.is_some_and(|found| saved.clone().any(|(_, offset)| format!("{offset}") == found.as_str())) {
+        return None;
+    }
     let is_none = found.is_none_or(|found| found.as_str() == "0");
     if is_none {
         let is_old = |write: usize| {
@@ -118,9 +121,7 @@ fn wrong_commit(operations: &[Operation], index: usize, log: &Key) -> Option<Mis
         let (write, offset) = saved.find(|(write, offset)| *offset > 0 && is_old(*write))?;
         return Some(Mistake::Late { read: index, write, value: Value::new(&format!("{offset}")).ok()? });
     }
-    let found = found?;
-    let is_known = saved.any(|(_, offset)| format!("{offset}") == found.as_str());
-    (!is_known).then(|| Mistake::Invented { read: index, value: found.clone() })
+    Some(Mistake::Invented { read: index, value: found?.clone() })
 }
 
 #[cfg(test)]
@@ -210,5 +211,7 @@ mod tests {
         assert_eq!(after(&["0"], Span::ZERO), "");
         assert_eq!(after(&[], Span::from_secs(20)), "a read lacks 3, which was confirmed long before");
         assert_eq!(after(&["4"], Span::ZERO), "a read returned 4, which no client had sent");
+        let back_to_zero = (Keyless::Commit(log(), 0), KVSResponse::PutOk);
+        assert_eq!(judged(&[commit, back_to_zero, listed(&["0"])], Span::from_secs(20)), "");
     }
 }

@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 use super::contradiction::{self, answered};
 use super::{Change, Contradiction, Evidence, Explanation, Prevention, Rule};
 use crate::check::{Mistake, sum_words};
-use crate::op::{KVSOperation, KVSResponse, Key, Outcome, Value};
+use crate::op::{KVSOperation, KVSResponse, Key, Keyless, Outcome, Value};
 use crate::process::NodeId;
 use crate::time::Span;
 use crate::transaction::TransactionOp;
@@ -290,8 +290,10 @@ impl Explanation {
             }
             Mistake::Late { read, write, value } | Mistake::Missed { read, write, value } => {
                 let (client, writer, before) = (self.client(*read), self.client(*write), before(*write));
+                let is_offset = matches!(self.operations[*read].op(), KVSOperation::Keyless(Keyless::Committed(_)));
+                let kind = if is_offset { "the committed offset " } else { "" };
                 format!(
-                    "{client}'s read{} lacks {value}, although {writer} was told {before} that it was saved",
+                    "{client}'s read{} lacks {kind}{value}, although {writer} was told {before} that it was saved",
                     at(*read)
                 )
             }
