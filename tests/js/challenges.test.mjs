@@ -64,6 +64,11 @@ test("survivor: a store that recovers nothing after a crash is found", () => {
   console.log(`survivor: run ${found.seed}`);
 });
 
+test("the smallest run keeps the fast links to the services", () => {
+  const found = judge(...programOf("kafka", solutions.kafka.replace("let offset = 0;", "process.exit();")), 1, 10);
+  assert.match(found.schedule, /^seed \d+\nlinks N0 N1 N2 \| KV /m);
+});
+
 test("a reply without a newline is named", () => {
   const program = `require("readline").createInterface({ input: process.stdin }).on("line", (line) => {
     const { src, dest, body } = JSON.parse(line);

@@ -177,7 +177,17 @@ fn apply(candidate: &Candidate, recording: &Recording) -> Option<Recording> {
     let mut inputs = recording.inputs().to_vec();
     let mut architecture = recording.architecture.clone();
     let is_task = architecture.program.is_some();
+    let restores_service_links = |at: usize| {
+        matches!(
+            recording.inputs().get(..=at),
+            Some([(_, Input::LinksBetween(..))] | [.., (_, Input::LinksEverywhere(_)), (_, Input::LinksBetween(..))])
+        )
+    };
     match *candidate {
+        // Services must stay fast and reliable. Otherwise the smaller run could fail for a reason that no test contains.
+        Candidate::Without { from: at, .. } | Candidate::Rounder(at, _) if is_task && restores_service_links(at) => {
+            return None;
+        }
         // A user's program was written for this cluster.
         Candidate::WithoutServer(_) | Candidate::WithoutClient(_) | Candidate::ReliableLinks if is_task => return None,
         Candidate::Without { from, until } => {
