@@ -69,6 +69,16 @@ test("the smallest run keeps the fast links to the services", () => {
   assert.match(found.schedule, /^seed \d+\nlinks N0 N1 N2 \| KV /m);
 });
 
+test("a partition lasts long enough for a second leader", () => {
+  // A server leads once it has had no heartbeat for 4 s.
+  const splitBrain = `let heard = Date.now();
+setInterval(() => me === "n0" && servers.forEach((to) => send(to, { type: "heartbeat" })), 100);
+${solutions.store.replace("me === servers[0]", "$& || Date.now() > heard + 4000").replace("  init:", "  heartbeat: () => void (heard = Date.now()),\n$&")}`;
+  // A repeated write would be another mistake.
+  const program = programOf("store", splitBrain)[0].replace("setInterval(sendIt, 200)", "0");
+  assert.match(judge(program, "workload=lin-kv", 1, RUNS)?.says.join(" ") ?? "passed", /linearizab/);
+});
+
 test("a reply without a newline is named", () => {
   const program = `require("readline").createInterface({ input: process.stdin }).on("line", (line) => {
     const { src, dest, body } = JSON.parse(line);

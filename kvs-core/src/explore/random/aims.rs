@@ -15,6 +15,9 @@ impl Life<'_> {
     pub(super) fn aim(&mut self) -> Result<(), Breach> {
         let task = &self.hunt.architecture.task;
         let (asks_often, is_always_available) = (task.workload == Workload::UniqueIds, task.is_always_available());
+        if task.workload == Workload::LinKv && self.random.one_in(4) {
+            return self.outlast_an_election();
+        }
         if self.has.crashes && self.random.one_in(4) {
             return self.forget_a_write();
         }
@@ -26,12 +29,7 @@ impl Life<'_> {
 
     /// A client asks a server that can't reach the others. It must answer.
     fn ask_alone(&mut self) -> Result<(), Breach> {
-        let alone = self.random.pick(&self.servers, NodeId(0));
-        let others: Vec<NodeId> = self.servers.iter().copied().filter(|server| *server != alone).collect();
-        if others.is_empty() {
-            return Ok(());
-        }
-        self.divide(&[alone], &others)?;
+        let Some(alone) = self.isolate_a_server()? else { return Ok(()) };
         self.ask(false, alone)?;
         if let Some(operation) = self.unanswered(0).next() {
             return Err(self.no_reply(
@@ -42,12 +40,28 @@ impl Life<'_> {
         self.act(Input::HealAll)
     }
 
+    /// Sends requests for long enough to elect a leader, and then again while one server can't reach the others. Other runs end their faults
+    /// before the first election, because the Raft of Maelstrom's guide has an election timeout of 2 to 4 s.
+    fn outlast_an_election(&mut self) -> Result<(), Breach> {
+        self.run_traffic(Span::from_ms(500), Span::from_secs(5))?;
+        if self.hunt.faults.partitions
+            && let Some(alone) = self.isolate_a_server()?
+        {
+            self.run_traffic(Span::from_ms(500), Span::from_secs(5))?;
+            self.ask(true, alone)?;
+            self.act(Input::HealAll)?;
+        }
+        Ok(())
+    }
+
     /// Sends so many requests that random IDs from a small range collide.
     fn ask_often(&mut self) -> Result<(), Breach> {
-        const LENGTH: Span = Span::from_secs(12);
-        let every = Span::from_ms(20);
-        self.act(Input::Traffic(Some(Traffic { every, keys: 1, reads_percent: 0 })))?;
-        let until = self.now() + LENGTH;
+        self.run_traffic(Span::from_ms(20), Span::from_secs(12))
+    }
+
+    fn run_traffic(&mut self, every: Span, length: Span) -> Result<(), Breach> {
+        self.act(Input::Traffic(Some(Traffic { every, keys: 1, reads_percent: 50 })))?;
+        let until = self.now() + length;
         while self.now() < until && self.step()? {}
         Ok(())
     }
@@ -72,6 +86,16 @@ impl Life<'_> {
         self.divide(rest, &asked)?;
         self.ask(true, *reader)?;
         self.act(Input::HealAll)
+    }
+
+    /// Cuts a random server off from the others, and returns it. None if there is only one.
+    fn isolate_a_server(&mut self) -> Result<Option<NodeId>, Breach> {
+        let alone = self.random.pick(&self.servers, NodeId(0));
+        let others: Vec<NodeId> = self.servers.iter().copied().filter(|server| *server != alone).collect();
+        if others.is_empty() {
+            return Ok(None);
+        }
+        self.divide(&[alone], &others).map(|()| Some(alone))
     }
 
     fn divide(&mut self, some: &[NodeId], others: &[NodeId]) -> Result<(), Breach> {
