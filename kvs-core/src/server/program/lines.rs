@@ -245,7 +245,9 @@ fn no_message(line: &str) -> String {
     if text.len() < line.len() {
         text.push('…');
     }
-    format!("the text `{text}` on the standard output is no message. Print other text with console.error")
+    format!(
+        "the text `{text}` on the standard output is no message. Print other text to the standard error, in JavaScript with console.error"
+    )
 }
 
 /// Returns why Maelstrom would refuse a message that can be sent here.
