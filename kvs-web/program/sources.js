@@ -16,6 +16,7 @@ const ASYNCIFY = [
   ...["bulk-memory", "sign-ext", "nontrapping-float-to-int", "mutable-globals", "reference-types", "multivalue"].map((name) => `--enable-${name}`),
 ];
 
+const GO = "Go, from https://go.dev/dl";
 /** Where CPython for WASI is, with its library in the same file. */
 const PYTHON = "https://github.com/vmware-labs/webassembly-language-runtimes/releases";
 
@@ -29,6 +30,7 @@ const isProject = (folder) => PROJECTS.some((name) => has(folder, name)) || isGo
 /** Returns the files and folders that are programs: the path itself, or what is in this folder. */
 export function programsIn(path) {
   if (!existsSync(path)) throw new Unusable(`there is no file or folder ${path}`);
+  if (has(path, "go.mod") && !isGoPackage(path)) return goCommands(path);
   if (!isFolder(path) || isProject(path)) return [path];
   const paths = readdirSync(path).sort().map((name) => join(path, name));
   const found = paths.filter((each) => (isFolder(each) ? isProject(each) : PROGRAM.test(each)));
@@ -72,6 +74,13 @@ function isGoPackage(folder) {
   return false;
 }
 
+/** Returns the folders of the programs in a module of Go, such as `cmd/echo`. */
+function goCommands(folder) {
+  const found = run("go", ["list", "-e", "-f", '{{if eq .Name "main"}}{{.Dir}}{{end}}', "./..."], folder, GO).trim();
+  if (!found) throw new Unusable(`there is no package main in ${folder}`);
+  return found.split("\n");
+}
+
 /** Runs a command. Returns what it prints. */
 function run(command, words, folder, source, variables = {}) {
   const { error, status, stdout, stderr } = spawnSync(command, words, { cwd: folder, encoding: "utf8", env: { ...process.env, ...variables }, maxBuffer: 1 << 28 });
@@ -99,7 +108,7 @@ function compile(command, options, path, source, variables) {
 }
 
 /** Some libraries, such as logrus, know systems without terminals only by the name `appengine`. */
-const compileGo = (path) => compile("go", ["build", "-tags=appengine"], path, "Go, from https://go.dev/dl", { GOOS: "wasip1", GOARCH: "wasm" });
+const compileGo = (path) => compile("go", ["build", "-tags=appengine"], path, GO, { GOOS: "wasip1", GOARCH: "wasm" });
 
 function compileCargo(folder) {
   const lines = run("cargo", ["build", "--release", "--target=wasm32-wasip1", "--message-format=json-render-diagnostics"], folder, "Rust, from https://rustup.rs");

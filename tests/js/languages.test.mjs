@@ -160,7 +160,7 @@ function write(name, text) {
 
 test("goroutines, tickers and timeouts follow the simulated time", { skip: missing.go }, () => {
   write("right/go.mod", "module right\n\ngo 1.21\n");
-  write("right/main.go", broadcast);
+  write("right/cmd/broadcast/main.go", broadcast);
   assert.deepEqual(kvsZoo(folder, "judge", "right", "--challenge", "lossy", "--seeds", "10"), { status: 0, stdout: "passed\n", stderr: "" });
 });
 
