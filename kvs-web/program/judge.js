@@ -39,6 +39,8 @@ const CHUNK = 10;
 const [REAL_RUNS, REAL_THREADS] = [20, 5];
 /** The names of Maelstrom's services. A program that contains one of them can use all. */
 const SERVICES = ["lin-kv", "seq-kv", "lww-kv", "lin-tso"];
+/** A frequent reason why a read misses a write. The run doesn't show it, because it needs no fault. */
+const STALE_READS = "A possible cause: a read from seq-kv can stay stale until the same server writes something there.";
 
 /** Prints what is wrong with the command, and exits with status 2. */
 function refuse(why) {
@@ -189,6 +191,7 @@ for (const path of paths) {
   if (process.stderr.isTTY) process.stderr.write("\r\x1b[K");
   failed += failure ? 1 : 0;
   const says = failure?.says.map((text) => text.replace(/\bline (\d+)(?=: )/, (_, line) => place(+line)));
+  if (says && /although the sum is| lacks (?!the committed)/.test(says[0]) && Buffer.from(program).includes("seq-kv")) says.push(STALE_READS);
   if (paths.length > 1) {
     console.log(failure ? `${name.padEnd(width)}  failed  run ${failure.seed}: ${says[0]}` : `${name.padEnd(width)}  passed`);
   } else if (failure) {

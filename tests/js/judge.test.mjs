@@ -72,6 +72,11 @@ test("judging a folder prints a table, and a program may have several files", ()
   assert.match(cid, /^cid\.js {2}failed {2}run 1: .* gets no reply, although no fault prevents it/);
 });
 
+test("stale reads are named if a program that uses seq-kv misses a write", () => {
+  write("stale.js", judge("challenge", "crash").stdout.replaceAll("lin-kv", "seq-kv"));
+  assert.match(judge("judge", "stale.js", "--challenge", "counter", "--seeds", "10").stdout, /seq-kv can stay stale/);
+});
+
 test("a file requires others by names relative to its own folder", () => {
   for (const folder of ["a", "b"]) {
     write(`nested/${folder}/index.js`, 'module.exports = require("./helper") + require("../end");\n');
