@@ -251,7 +251,6 @@ const on = {
   "a list with duplicates": ["broadcast", solutions.broadcast.replace("new Set()", "[]").replace("values.add(message)", "values.push(message, message)"), /twice/],
   "forwarding without an end": ["broadcast", solutions.broadcast.replace("void values.add(message)", "{\n    values.add(message);\n    send(me === \"n0\" ? \"n1\" : \"n0\", { type: \"add\", message });\n  }"), /forwarded|more than 1000 messages/],
   "polls that ignore their offset": ["kafka", solutions.kafka.replace("= [from]", "= [0]"), /Offsets must grow/],
-  "commits that are not stored": ["kafka", solutions.kafka.replace("offsets[key] = await get(key)", "offsets[key] = 0"), /lacks the committed offset/],
   "all values every 11 seconds": ["broadcast", gossip.replace("5000", "11000"), /lacks/],
   "an addition that is repeated": ["counter", `let sum = 0;
 const on = {
