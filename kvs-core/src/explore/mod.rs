@@ -292,17 +292,17 @@ impl Observer<Node> for RunCheck {
 
 /// Replays a recording up to an instant and returns the first violation: of a guarantee or, with `watches_inside`, also of an invariant.
 pub fn first_breach(recording: &Recording, until: Time, watches_inside: bool) -> Option<Finding> {
-    first_found(RunCheck::new(&recording.architecture, watches_inside), recording, until)
+    first_found(&mut RunCheck::new(&recording.architecture, watches_inside), recording, until)
 }
 
 /// Replays a recording up to an instant and returns the first violation of this guarantee, whether or not the store claims it.
 pub fn first_breach_of(goal: Guarantee, recording: &Recording, until: Time) -> Option<Finding> {
-    first_found(RunCheck::for_goal(&recording.architecture, goal), recording, until)
+    first_found(&mut RunCheck::for_goal(&recording.architecture, goal), recording, until)
 }
 
-fn first_found(mut watch: RunCheck, recording: &Recording, until: Time) -> Option<Finding> {
+fn first_found(watch: &mut RunCheck, recording: &Recording, until: Time) -> Option<Finding> {
     const STEPS_MAX: u32 = 1_000_000;
-    let mut replay = Replay::new(recording, &mut watch);
+    let mut replay = Replay::new(recording, watch);
     let found = |breach, replay: &Replay| {
         let at = replay.moment().time;
         Some(Finding { breach, recording: recording.clone(), at })
@@ -314,9 +314,9 @@ fn first_found(mut watch: RunCheck, recording: &Recording, until: Time) -> Optio
         if replay.next_moment(recording).is_none_or(|next| next.time > until) {
             break;
         }
-        replay.step(recording, &mut watch);
+        replay.step(recording, watch);
     }
-    replay.advance_to(until, recording, &mut watch);
+    replay.advance_to(until, recording, watch);
     match watch.judge(recording, &replay) {
         Err(breach) => found(breach, &replay),
         Ok(()) => None,

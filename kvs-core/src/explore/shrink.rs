@@ -2,7 +2,7 @@
 
 use alloc::vec::Vec;
 
-use super::{Breach, Finding, Progress, first_breach, first_breach_of};
+use super::{Breach, Finding, Progress, RunCheck, first_found};
 use crate::choice::Probability;
 use crate::process::NodeId;
 use crate::routing::view::{Shard, View};
@@ -31,6 +31,8 @@ pub fn shrink(finding: &Finding, may_go_on: &mut impl FnMut(&Progress) -> bool) 
 pub struct Shrink {
     best: Finding,
     tried: u64,
+    /// The messages between servers in all attempts.
+    messages: u32,
     candidates: Vec<Candidate>,
     /// Whether an attempt of the current round succeeded.
     has_shrunk: bool,
@@ -71,7 +73,8 @@ impl Shrink {
     pub fn new(finding: Finding) -> Self {
         let mut best = finding;
         best.recording.truncate(Moment { time: best.at, events: u32::MAX });
-        let mut shrink = Self { best, tried: 0, candidates: Vec::new(), has_shrunk: false, phase: Phase::Smaller };
+        let mut shrink =
+            Self { best, tried: 0, messages: 0, candidates: Vec::new(), has_shrunk: false, phase: Phase::Smaller };
         shrink.begin_round();
         shrink
     }
@@ -81,9 +84,11 @@ impl Shrink {
         &self.best
     }
 
-    /// Whether shrinking has finished.
+    /// Whether shrinking has finished. It ends early for a user's program that sends so many messages that it would take minutes.
     pub fn is_done(&self) -> bool {
+        const MESSAGES_MAX: u32 = 300_000;
         self.phase == Phase::Done
+            || (self.best.recording.architecture.program.is_some() && self.messages > MESSAGES_MAX)
     }
 
     /// Returns the number of attempts and of remaining inputs.
@@ -140,11 +145,13 @@ impl Shrink {
         };
         let Some(recording) = apply(&candidate, &self.best.recording) else { return };
         self.tried += 1;
-        let found = match self.best.breach {
-            Breach::Invariant(_) => first_breach(&recording, self.best.at, true),
-            Breach::Claim(..) => first_breach(&recording, self.best.at, false),
-            Breach::Goal(goal, _) => first_breach_of(goal, &recording, self.best.at),
+        let mut check = match self.best.breach {
+            Breach::Invariant(_) => RunCheck::new(&recording.architecture, true),
+            Breach::Claim(..) => RunCheck::new(&recording.architecture, false),
+            Breach::Goal(goal, _) => RunCheck::for_goal(&recording.architecture, goal),
         };
+        let found = first_found(&mut check, &recording, self.best.at);
+        self.messages = self.messages.saturating_add(check.messages);
         let Some(found) = found else { return };
         if found.breach.name() != self.best.breach.name() {
             return;
