@@ -64,6 +64,26 @@ test("survivor: a store that recovers nothing after a crash is found", () => {
   console.log(`survivor: run ${found.seed}`);
 });
 
+test("the smallest run keeps the fast links to the services", () => {
+  const found = judge(...programOf("kafka", solutions.kafka.replace("let offset = 0;", "process.exit();")), 1, 10);
+  assert.match(found.schedule, /^seed \d+\nlinks N0 N1 N2 \| KV /m);
+});
+
+test("a partition lasts long enough for a second leader", () => {
+  // A server leads once it has had no heartbeat for 4 s.
+  const splitBrain = `let heard = Date.now();
+setInterval(() => me === "n0" && servers.forEach((to) => send(to, { type: "heartbeat" })), 100);
+${solutions.store.replace("me === servers[0]", "$& || Date.now() > heard + 4000").replace("  init:", "  heartbeat: () => void (heard = Date.now()),\n$&")}`;
+  // A repeated write would be another mistake.
+  const program = programOf("store", splitBrain)[0].replace("setInterval(sendIt, 200)", "0");
+  assert.match(judge(program, "workload=lin-kv", 1, RUNS)?.says.join(" ") ?? "passed", /linearizab/);
+});
+
+test("a lost commit of an offset is named", () => {
+  const program = challenge("kafka").start.replace("Object.assign(committed, offsets);", "");
+  assert.match(judge(program, "workload=kafka replicas=1 faults=none", 1, 1_000)?.says[0] ?? "passed", /lacks the committed offset/);
+});
+
 test("a reply without a newline is named", () => {
   const program = `require("readline").createInterface({ input: process.stdin }).on("line", (line) => {
     const { src, dest, body } = JSON.parse(line);

@@ -288,17 +288,17 @@ impl Observer<Node> for RunCheck {
 
 /// Replays a recording up to an instant and returns the first violation: of a guarantee or, with `watches_inside`, also of an invariant.
 pub fn first_breach(recording: &Recording, until: Time, watches_inside: bool) -> Option<Finding> {
-    first_found(RunCheck::new(&recording.architecture, watches_inside), recording, until)
+    first_found(&mut RunCheck::new(&recording.architecture, watches_inside), recording, until)
 }
 
 /// Replays a recording up to an instant and returns the first violation of this guarantee, whether or not the store claims it.
 pub fn first_breach_of(goal: Guarantee, recording: &Recording, until: Time) -> Option<Finding> {
-    first_found(RunCheck::for_goal(&recording.architecture, goal), recording, until)
+    first_found(&mut RunCheck::for_goal(&recording.architecture, goal), recording, until)
 }
 
-fn first_found(mut watch: RunCheck, recording: &Recording, until: Time) -> Option<Finding> {
+fn first_found(watch: &mut RunCheck, recording: &Recording, until: Time) -> Option<Finding> {
     const STEPS_MAX: u32 = 1_000_000;
-    let mut runner = Runner::new(recording.clone(), &mut watch);
+    let mut runner = Runner::new(recording.clone(), watch);
     for _ in 0..STEPS_MAX {
         if let Err(breach) = watch.after_step(&runner) {
             return Some(Finding::new(breach, &runner));
@@ -306,9 +306,9 @@ fn first_found(mut watch: RunCheck, recording: &Recording, until: Time) -> Optio
         if !runner.has_step_by(until) {
             break;
         }
-        runner.step(&mut watch);
+        runner.step(watch);
     }
-    runner.advance_to(until, &mut watch);
+    runner.advance_to(until, watch);
     Some(Finding::new(watch.judge(&runner).err()?, &runner))
 }
 

@@ -153,7 +153,7 @@ impl Gap {
             let last = trail.copies.iter().rfind(|copy| copy.node == holder);
             match last.and_then(|copy| copy.ended.as_ref()) {
                 Some((_, HoldingEnd::Forgotten(Forgetting::Crashed))) if !trail.remembers(holder) => {
-                    crashed.push(holder)
+                    crashed.push(holder);
                 }
                 // It had nothing to send any more.
                 Some((_, HoldingEnd::Forgotten(Forgetting::Wiped))) => {}

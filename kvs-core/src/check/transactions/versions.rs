@@ -122,7 +122,7 @@ impl Versions {
                 self.reads.push((version, reader));
                 match transactions[writer as usize].outcome {
                     CommitStatus::Aborted => {
-                        add(IsolationAnomaly::of_read(Phenomenon::AbortedRead, writer, reader, *key))
+                        add(IsolationAnomaly::of_read(Phenomenon::AbortedRead, writer, reader, *key));
                     }
                     // Another transaction has read its value, so it took effect.
                     CommitStatus::Unknown => self.counts[writer as usize] = true,
@@ -157,7 +157,7 @@ impl Versions {
                 let writer = self.writes[version as usize].writer;
                 match transactions[writer as usize].outcome {
                     CommitStatus::Aborted => {
-                        add(IsolationAnomaly::of_read(Phenomenon::AbortedRead, writer, *reader, key))
+                        add(IsolationAnomaly::of_read(Phenomenon::AbortedRead, writer, *reader, key));
                     }
                     CommitStatus::Unknown => self.counts[writer as usize] = true,
                     CommitStatus::Committed => {}

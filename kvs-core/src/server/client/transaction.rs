@@ -119,7 +119,7 @@ impl Coordinator {
             KVSOperation::Transaction(TransactionOp::Begin) => self.open = Some(OpenTransaction::default()),
             KVSOperation::Transaction(_) => {}
             _ if self.open.is_none() => {
-                self.open = Some(OpenTransaction { is_single: true, ..OpenTransaction::default() })
+                self.open = Some(OpenTransaction { is_single: true, ..OpenTransaction::default() });
             }
             _ => {}
         }
