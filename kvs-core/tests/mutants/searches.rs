@@ -112,6 +112,8 @@ fn every_safety_option_is_caught_by_a_test() {
     let mut caught: BTreeSet<String> = found.filter_map(|search| search.store.rsplit(' ').next()).map(name).collect();
     caught.extend(crate::MUTANTS.into_iter().flatten().map(|mutant| mutant.off.0.to_owned()));
     caught.extend(crate::rules::RULES.into_iter().filter_map(|(_, off)| off).map(name));
+    // These tests run a schedule twice: after `{head}` alone, and with an option.
+    caught.extend(include_str!("../paxos.rs").split("{head} ").skip(1).map(name));
     // A lesson expects what breaks before its fix, and tests play all lessons.
     for entry in fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../lessons")).expect("a folder") {
         let path = entry.expect("an entry").path();
