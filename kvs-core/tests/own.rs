@@ -25,6 +25,10 @@ struct Server {
 impl Server {
     fn read(&mut self, input: &str) -> String {
         let [now, _wall, _random, line] = input.splitn(4, ' ').collect::<Vec<_>>().try_into().expect("four parts");
+        if self.program == "hasty" {
+            let message = json!({ "src": "n0", "dest": "c0", "body": { "type": "init_ok" } });
+            return format!("out {message}\nwake {}", now.parse::<u64>().expect("a number") + 1_000);
+        }
         if line.is_empty() {
             if let Some((to, id)) = self.asked.pop() {
                 let reply = json!({ "src": self.me, "dest": to, "body": { "type": "init_ok", "in_reply_to": id } });
@@ -413,6 +417,13 @@ fn programs_that_name_the_servers_of_earlier_releases_get_them() {
     assert_eq!(names("for (const to of ['n1', 'n2', 'n3'])", ""), "N1 N2");
     assert_eq!(names("for (const to of ['n0', 'n1', 'n2', 'n3'])", ""), "N0 N1");
     assert_eq!(names("for (const to of ['n1', 'n2', 'n3'])", "service=lin-kv"), "N1 N2");
+}
+
+#[test]
+fn a_program_that_sends_every_millisecond_stops_in_the_smallest_run_too() {
+    let found = first_of("hasty", "replicas=1 faults=none", 1).expect("it stops");
+    let what = shrink(&found, &mut |_| true).what();
+    assert!(what.contains("every millisecond"), "{what}");
 }
 
 #[test]

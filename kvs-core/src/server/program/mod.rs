@@ -148,12 +148,22 @@ struct MessageLoad {
     since: Instant,
     last: Instant,
     messages: u32,
+    /// When a timer last sent a message, and how many timers in a row have done so within 1 ms of each other.
+    burst: (Instant, u32),
 }
 
 impl MessageLoad {
     const PERIOD: Span = Span::from_ms(100);
     /// Servers that repeat messages regularly stay far below. Those that forward each message they get soon exceed any number.
     const MESSAGES_MAX: u32 = 1_000;
+
+    /// Counts a timer that sent a message. Returns false if timers have done so without a pause: a single run would then take a minute.
+    fn add_timer(&mut self, now: Instant) -> bool {
+        const BURST_MAX: u32 = 200;
+        let (last, count) = self.burst;
+        self.burst = (now, if now.since(last) <= Span::from_ms(1) { count + 1 } else { 0 });
+        self.burst.1 < BURST_MAX
+    }
 
     /// Counts a message. Returns false if there are too many.
     fn add(&mut self, now: Instant) -> bool {
@@ -188,7 +198,7 @@ impl ProgramServer {
     pub fn new(program: Program, cluster: ProgramCluster) -> Self {
         let past = PastInputs::of(&program);
         let (asked, shown) = (SortedMap::new(), Arc::default());
-        let load = MessageLoad { since: Instant::START, last: Instant::START, messages: 0 };
+        let load = MessageLoad { since: Instant::START, last: Instant::START, messages: 0, burst: (Instant::START, 0) };
         let (setup, held) = (Setup::Init, VecDeque::new());
         Self { program, cluster, past, asked, wakes_at: None, stopped: None, shown, load, setup, held, reading: None }
     }
@@ -284,6 +294,10 @@ impl ProgramServer {
         };
         let output = self.past.take(&self.program, &input);
         self.apply_output(&output, cx);
+        let timer_has_sent = input.line.is_empty() && output.lines().any(|line| line.starts_with("out "));
+        if timer_has_sent && !self.load.add_timer(cx.now()) && self.stopped.is_none() {
+            self.stop("it sends messages every millisecond. Is the interval of a timer 0?".into(), cx);
+        }
     }
 
     /// Carries out what the program did in a step: see [`Executor`].
