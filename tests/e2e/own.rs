@@ -49,6 +49,45 @@ async fn a_program_error_names_its_line_and_links_contain_the_program() {
 }
 
 #[tokio::test]
+async fn a_program_for_wasi_can_be_dropped_and_its_link_asks_for_the_file() {
+    /// A module whose `_start` calls `proc_exit(7)`, section by section.
+    const MODULE: [&[u8]; 7] = [
+        b"\0asm\x01\0\0\0",
+        b"\x01\x08\x02\x60\x01\x7f\0\x60\0\0",
+        b"\x02\x24\x01\x16wasi_snapshot_preview1\x09proc_exit\0\0",
+        b"\x03\x02\x01\x01",
+        b"\x05\x03\x01\0\x01",
+        b"\x07\x13\x02\x06memory\x02\0\x06_start\0\x01",
+        b"\x0a\x08\x01\x06\0\x41\x07\x10\0\x0b",
+    ];
+    const EDITOR: &str = "document.querySelector('[data-testid=editor]')";
+    read(WIDE, "own", |page| {
+        Box::pin(async move {
+            let drop = format!(
+                "const dataTransfer = new DataTransfer();
+                 dataTransfer.items.add(new File([Uint8Array.from({:?})], 'node.wasm'));
+                 {EDITOR}.dispatchEvent(new DragEvent('drop', {{ dataTransfer }}))",
+                MODULE.concat()
+            );
+            // The browser must not keep the file, because that of another reader doesn't have it either.
+            page.script("Object.defineProperty(window, 'caches', { value: undefined })").await;
+            page.script(&drop).await;
+            page.until("the engine has read the module", &format!("return {SAYS}?.includes('asyncify')")).await;
+            page.until("the address names the program", "return location.hash.includes('code=')").await;
+            let link = page.address().await;
+            page.go("about:blank").await;
+            page.go(&link).await;
+            page.until(
+                "it asks for the file",
+                &format!("return {EDITOR}?.shadowRoot?.textContent.includes('Drop the program')"),
+            )
+            .await;
+        })
+    })
+    .await;
+}
+
+#[tokio::test]
 async fn the_search_finds_a_wrong_reply_and_explains_it() {
     read(WIDE, "own", |page| {
         Box::pin(async move {
