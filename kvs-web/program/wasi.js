@@ -89,7 +89,7 @@ function compile(program) {
   source.isGo = isGo(source.bytes);
   source.arguments = argumentsOf(source.bytes) ?? ARGUMENTS;
   const bytes = source.isGo ? pausable(source.bytes) : source.bytes;
-  if (!bytes) throw new Refusal("this release of Go is not supported. Go 1.22 to 1.27 are");
+  if (!bytes) throw new Refusal("this release of Go is not supported. Go 1.22 to 1.26 are");
   source.module = limited(open(bytes), PAGES_MAX);
   return source;
 }

@@ -191,7 +191,7 @@ test("an unknown release of Go is refused in a sentence", { skip: missing.go }, 
   const { fromModule, startEngine } = await import(pathToFileURL(join(package_, "playground_engine.js")));
   const engine = await startEngine(false, new WebAssembly.Module(readFileSync(join(package_, "playground_engine.wasm"))));
   engine.recall(fromModule(bytes), [1n], []);
-  assert.match(engine.step(1n, 2n, "0 0 1 {}"), /^stop this release of Go is not supported\. Go 1\.22 to 1\.27 are/);
+  assert.match(engine.step(1n, 2n, "0 0 1 {}"), /^stop this release of Go is not supported\. Go 1\.22 to 1\.26 are/);
 });
 
 test("packages, types and a top-level await are bundled, and errors name the place in the source", () => {
