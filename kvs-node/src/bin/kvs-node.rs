@@ -227,8 +227,10 @@ fn run_cluster(options: &Options, processes: usize, data: &Path) -> Result<()> {
     let secret = options.secret.as_ref().map_or(String::new(), |secret| format!(" --secret {}", secret.display()));
     print(format_args!("Try: kvs --server {}{secret} put x 1\n", cluster.addresses().join(",")))?;
     let store = cluster.architecture();
-    if let Some(service) = store.server_ids().find_map(|server| cluster.process_of(store.view_service(server)?))
-        && cluster.nodes(service).len() > 1
+    // A timestamp server must not die either.
+    if store.timestamp_server().is_none()
+        && let Some(service) = store.server_ids().find_map(|server| cluster.process_of(store.view_service(server)?))
+        && cluster.nodes(service).iter().any(|node| store.takes_requests(*node))
     {
         let (names, processes) = (cluster.names(service), store.groups().next().map_or(0, |group| group.len()));
         log(format_args!(
