@@ -269,12 +269,13 @@ impl Layout {
             x: MARGIN + across * (index % columns) as f64 + cell.0 / 2.0,
             y: MARGIN + down * (index / columns) as f64 + cell.1 / 2.0,
         };
+        let nodes = architecture.shard_size().unwrap_or_default() as usize;
         // The largest useful distance between the outermost servers, in widths and heights of a server, but at least so many pixels.
-        let (seats, spread, least) = if self.has_tiers() {
-            let (seats, (across, down)) = self.seats_in_tiers(architecture.shard_size().unwrap_or_default() as usize);
+        let (seats, spread, least) = if architecture.paxos().is_some() {
+            let (seats, (across, down)) = self.seats_in_tiers(nodes);
             (seats, (across * 1.6, down * 2.2), (across * 50.0, down * 60.0))
         } else {
-            (seats(shards.replicas as usize, cell.1 > cell.0 * 0.8), (2.2, 3.2), (90.0, 90.0))
+            (seats(nodes, cell.1 > cell.0 * 0.8), (2.2, 3.2), (90.0, 90.0))
         };
         // The largest size that fits.
         let sizes = [
