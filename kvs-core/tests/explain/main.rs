@@ -110,6 +110,17 @@ fn random_runs_are_explained_without_a_false_statement() {
     );
 }
 
+/// In the first two runs, the changed store gives another stale answer in some timings. In the third, a deletion overlaps the read.
+#[test]
+fn rare_runs_are_explained_without_a_false_statement() {
+    for seed in [20_003_399, 20_005_749, 20_008_523] {
+        let found = runs::run(seed, &runs::stores("")).expect("an anomaly");
+        let told = Told::by(&Explanation::new(&found.recording, &found.anomaly).expect("an explanation"));
+        let defects = judge(&found.recording, &found.anomaly, &told).defects;
+        assert_eq!(defects.first().map(|defect| &defect.why), None, "seed {seed}");
+    }
+}
+
 /// Traffic can be replaced by the requests that it made: the run stays the same.
 #[test]
 fn explicit_requests_lead_to_the_same_anomaly() {

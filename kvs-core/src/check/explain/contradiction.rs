@@ -332,7 +332,7 @@ fn missed(operations: &[Operation], anomaly: &Anomaly, found: &[(Key, Vec<Value>
         let is_old = |since: Time| match values.is_empty() {
             true => operations.iter().filter(deletes).all(|deletion| {
                 is_refused(deletion)
-                    || deletion.called >= asked.called
+                    || answered(asked).is_some_and(|(at, _)| deletion.called >= at)
                     || answered(deletion).is_some_and(|(at, _)| at <= since)
             }),
             false => existed.is_some_and(|existed| existed <= since),
@@ -381,6 +381,19 @@ fn missed(operations: &[Operation], anomaly: &Anomaly, found: &[(Key, Vec<Value>
         .into_iter()
         .max_by_key(|(write, missed)| (is_about_session && is_own(missed), *write))
         .map(|(_, missed)| missed)
+}
+
+/// Whether a read found only what is older than a write of one key, which was confirmed before the read began.
+pub(super) fn is_stale(operations: &[Operation], read: &Operation, write: &Operation) -> bool {
+    let Some(key) = write.op().written() else { return false };
+    let is_older = |value| existed(operations, key, value).is_some_and(|at| at <= write.called);
+    let is_missing = |values| Write::of(write.op(), key).is_some_and(|write| !write.is_in(values));
+    let found = found(read, &[]);
+    let is_confirmed = !is_refused(write) && answered(write).is_some_and(|(at, _)| at <= read.called);
+    is_confirmed
+        && found.iter().any(|(other, values)| {
+            other == key && !values.is_empty() && is_missing(values) && values.iter().all(is_older)
+        })
 }
 
 /// Returns when a value certainly existed: its write was acknowledged, or a read had found it.

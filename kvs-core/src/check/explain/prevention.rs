@@ -5,6 +5,7 @@
 
 use alloc::vec::Vec;
 
+use super::contradiction::is_stale;
 use super::rerun::{OperationRef, PATIENCE, RepeatedInput, Rerun};
 use super::rules::Rule;
 use super::twin::{Translation, counterpart};
@@ -195,9 +196,15 @@ impl<'a> Case<'a> {
         }
     }
 
-    /// Whether the client gets the wrong answer again. The guarantee can hold all the same, because it says nothing about concurrent writes, and ends
+    /// Whether the client gets the wrong answer again, or another stale one. The guarantee can hold all the same, because it says nothing about concurrent writes, and ends
     /// with the session of a client.
     fn is_repeated(&self, run: &Rerun, asked: ComparedOperations) -> bool {
+        if let (Some((_, read)), Some((_, write))) = (run.operation(asked.subject), run.operation(asked.write))
+            && self.wrong.is_some()
+            && is_stale(run.runner.history().operations(), read, write)
+        {
+            return true;
+        }
         let values = |outcome: Option<&Outcome>| match outcome {
             Some(Outcome::Ok(response)) => response.values().map(<[Value]>::to_vec),
             _ => None,

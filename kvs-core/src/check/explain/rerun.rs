@@ -118,7 +118,7 @@ impl Rerun {
     }
 
     /// Returns an operation of this run, with its index in the history.
-    fn operation(&self, wanted: OperationRef) -> Option<(usize, &Operation)> {
+    pub(super) fn operation(&self, wanted: OperationRef) -> Option<(usize, &Operation)> {
         let operations = self.runner.history().operations();
         let indexed = self.by_client.get(&wanted.client).map_or(&[][..], Vec::as_slice);
         let newer = self.not_indexed().filter(|index| operations[*index].client() == wanted.client);
