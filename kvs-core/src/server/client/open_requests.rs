@@ -7,11 +7,12 @@ use serde::Serialize;
 
 use super::{Call, Client};
 use crate::choice::{Choose, Purpose, Stream};
-use crate::op::ClientId;
+use crate::op::{ClientId, KVSOperation, Value};
 use crate::process::{Context, Effect, Event, EventOf, NodeId};
 use crate::server;
 use crate::server::Node;
 use crate::server::open_traffic::{Message, OpenTraffic, Timer};
+use crate::server::program::Workload;
 use crate::sorted::SortedMap;
 use crate::time::{Instant, Span};
 
@@ -23,6 +24,9 @@ pub(super) struct OpenRequests {
     /// Its random numbers. They depend on nothing else, so that a run with a change has the same requests.
     #[serde(skip)]
     random: Stream,
+    /// The number of its puts. Their values don't depend on other traffic either.
+    #[serde(skip)]
+    puts: u32,
     /// By session. One without an open request serves for the next request.
     sessions: SortedMap<u32, Session>,
     idle: Vec<u32>,
@@ -43,6 +47,7 @@ impl OpenRequests {
         Self {
             traffic: None,
             random: Stream::new(seed, Purpose::Requests { client: client.0 }),
+            puts: 0,
             sessions: SortedMap::new(),
             idle: Vec::new(),
             last_session: ClientId::FIRST_OPEN_SESSION - 1,
@@ -149,7 +154,13 @@ impl Client {
         let op = self.invent_operation(if is_popular { 1 } else { key }, is_read, cx.me());
         let Some(open) = &mut self.open else { return };
         open.await_arrival(cx);
-        let Some(op) = op else { return };
+        let Some(mut op) = op else { return };
+        if let KVSOperation::Put(_, value) = &mut op
+            && self.workload != Workload::LinKv
+        {
+            open.puts += 1;
+            *value = Value::abridged(&format!("{}-{}", cx.me().0, open.puts));
+        }
         let session = open.idle.pop().unwrap_or_else(|| {
             open.last_session += 1;
             let client = Self::new(self.options.clone(), self.router.clone()).in_session(open.last_session);
