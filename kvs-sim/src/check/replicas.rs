@@ -8,6 +8,7 @@ use kvs_core::choice::Odometer;
 use kvs_core::disk::Disk;
 use kvs_core::op::{KVSOperation, Key, Outcome, Value};
 use kvs_core::process::{Clocks, Context, Event, NodeId, Process as _};
+use kvs_core::request::Write;
 use kvs_core::routing::view::Shard;
 use kvs_core::server::{Message, Node, ReadContext, ReplicatedLog, Server};
 use kvs_core::sharding;
@@ -458,6 +459,7 @@ pub(super) fn is_kept(run: &Run<'_>, key: &Key, value: &Value) -> bool {
             Message::Sharding(sharding::Message::Handoff { parcels, .. }) => {
                 parcels.iter().any(|(k, parcel)| k == key && parcel.values().contains(value))
             }
+            Message::Program(message) => message.carries(&Write { key: key.clone(), value: Some(value.clone()) }),
             // A copy of the request itself may still arrive.
             Message::Sharding(sharding::Message::Proxy(request)) => request.op.puts().contains(&(key, value)),
             message => message.as_request().is_some_and(|request| request.op.puts().contains(&(key, value))),
