@@ -1,6 +1,8 @@
-use alloc::string::String;
+use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
+use super::LogCommand;
+use crate::op::RequestId;
 use crate::time::Span;
 
 /// A summary of a node's protocol state for display: its role, its ballot and the end of its log.
@@ -28,10 +30,20 @@ pub struct Slot {
     pub number: u64,
     /// The command as text, such as `put k=x` or `no-op`; empty if this node does not know it.
     pub command: String,
+    /// The requests in the command.
+    pub requests: Vec<RequestId>,
     /// The ballot or term in which the command was accepted; empty if there is none.
     pub ballot: String,
     /// The slot's progress, as far as this node knows.
     pub state: SlotState,
+}
+
+impl Slot {
+    /// Describes a slot with a command.
+    pub(super) fn of(number: u64, command: &LogCommand, ballot: String, state: SlotState) -> Self {
+        let requests = command.requests().iter().map(|request| request.id).collect();
+        Self { number, command: command.to_string(), requests, ballot, state }
+    }
 }
 
 /// The progress of a slot.

@@ -157,17 +157,14 @@ impl Guarantee {
                 "Replicas that can reach each other end up with equal data, which has every acknowledged write unless \
                  another write has won over it or a fault has erased it."
             }
-            Self::Durability => {
-                "An acknowledged write is kept until a delete or another write replaces it, which with last write wins \
-                 can be an earlier one."
-            }
+            Self::Durability => "An acknowledged write is kept until a delete or another write replaces it.",
             Self::Replies => "Every reply follows the rules of the chosen workload.",
             Self::StrictSerializability => {
                 "Transactions behave as if each ran alone, at one instant between its begin and its commit."
             }
             Self::SnapshotIsolation => {
-                "A transaction reads one snapshot, in this strong variant that of its beginning, and commits only if \
-                 no other one has since changed a key that it writes."
+                "A transaction reads the data as it was at its beginning, and commits only if no other one has since \
+                 changed a key that it writes."
             }
             Self::ReadCommitted => {
                 "A transaction reads only committed values, of transactions that the store orders before it."

@@ -15,11 +15,11 @@ use crate::{RUNS, is_reduced, run};
 /// The marks that occur only if a safety option is off.
 const UNSAFE_MARKS: [&str; 6] = [
     "could not hand over the keys: deletes its copy anyway",
-    "gave up an operation: a gap in the sequence numbers",
-    "the key exists: asks for its version, to overwrite it",
+    "gave up an operation that a backup had not acknowledged",
+    "found that the key exists, and went on to overwrite it",
     "version checked: stores the value later",
-    "version conflict on retry: takes the write for its own",
-    "version conflict: overwrites the new version with the same value",
+    "took a refused retry for the success of its write",
+    "got a version conflict, and overwrote the new version unread",
 ];
 
 /// Returns what all runs have reached, or those of one kind of store.

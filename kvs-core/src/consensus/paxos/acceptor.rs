@@ -261,12 +261,7 @@ impl Acceptor {
     pub fn protocol_status(&self) -> ProtocolStatus {
         let newest = self.durable.accepted.iter().rev().take(ProtocolStatus::SLOTS_MAX).rev();
         let slots = newest
-            .map(|(slot, value)| Slot {
-                number: *slot,
-                command: value.value.to_string(),
-                ballot: value.ballot.to_string(),
-                state: SlotState::Accepted,
-            })
+            .map(|(slot, value)| Slot::of(*slot, &value.value, value.ballot.to_string(), SlotState::Accepted))
             .collect();
         ProtocolStatus {
             role: "acceptor",

@@ -421,11 +421,9 @@ impl Leader {
     pub(super) fn slots(&self) -> Vec<Slot> {
         let newest = self.log.iter().rev().take(ProtocolStatus::SLOTS_MAX).rev();
         newest
-            .map(|(slot, proposal)| Slot {
-                number: *slot,
-                command: proposal.command.to_string(),
-                ballot: self.ballot.to_string(),
-                state: if proposal.is_chosen { SlotState::Chosen } else { SlotState::Proposed },
+            .map(|(slot, proposal)| {
+                let state = if proposal.is_chosen { SlotState::Chosen } else { SlotState::Proposed };
+                Slot::of(*slot, &proposal.command, self.ballot.to_string(), state)
             })
             .collect()
     }

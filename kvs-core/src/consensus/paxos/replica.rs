@@ -1,4 +1,4 @@
-use alloc::string::{String, ToString};
+use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -248,6 +248,9 @@ impl Replica {
     /// Answers a read once all slots before `slot` are executed.
     fn on_read_at(&mut self, slot: u64, request: &Arc<Request>, cx: &mut ReplicaContext<'_, Paxos>) {
         if slot <= self.enforcer.next() {
+            if self.config.reads == ReadMode::Local {
+                cx.mark(READ_ALONE, u64::from(request.id.sequence));
+            }
             cx.read(request);
         } else {
             self.reads.insert(request.id.client.sender(), (slot, request.clone()));
@@ -274,16 +277,11 @@ impl Replica {
     pub fn protocol_status(&self) -> ProtocolStatus {
         let executed = self.executed.iter().map(|(slot, command)| (*slot, command, SlotState::Applied));
         let waiting = self.enforcer.waiting().iter().map(|(slot, command)| (*slot, command, SlotState::Chosen));
-        let slot = |(number, command, state): (u64, &LogCommand, SlotState)| Slot {
-            number,
-            command: command.to_string(),
-            ballot: String::new(),
-            state,
-        };
+        let slot = |(number, command, state)| Slot::of(number, command, String::new(), state);
         let mut slots: Vec<Slot> = executed.chain(waiting).map(slot).collect();
         let missing = self.enforcer.next();
         if self.enforcer.has_gap() && self.config.safety.gap_buffer == GapBuffer::Kept {
-            let hole = Slot { number: missing, command: String::new(), ballot: String::new(), state: SlotState::Hole };
+            let hole = Slot { command: String::new(), ..slot((missing, &LogCommand::Noop, SlotState::Hole)) };
             let index = slots.iter().position(|slot| slot.number > missing).unwrap_or(slots.len());
             slots.insert(index, hole);
         }

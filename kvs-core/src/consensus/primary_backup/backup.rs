@@ -2,6 +2,7 @@
 
 use alloc::sync::Arc;
 
+use super::options::JOINED_WITHOUT_STATE;
 use super::{Cx, GAP, INSTALLED, Message, PrimaryBackup};
 use crate::process::NodeId;
 use crate::request::Request;
@@ -73,6 +74,8 @@ impl PrimaryBackup {
         if let Some(state) = state {
             cx.machine.install(state);
             cx.mark(INSTALLED, u64::from(self.view.number));
+        } else if self.view.number > 1 {
+            cx.mark(JOINED_WITHOUT_STATE, u64::from(self.view.number));
         }
         (self.complete_in, self.last_op, self.asked_after) = (complete_in, opn, None);
         self.recent.clear();

@@ -40,7 +40,6 @@ mod view;
 mod view_service;
 mod views;
 
-use alloc::string::ToString;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -53,7 +52,7 @@ pub use view::{Member, PrimaryView};
 pub use view_service::{STUCK, VIEW_CHANGED, ViewService};
 
 use crate::command::KVStoreError;
-use crate::consensus::{ProtocolStatus, ReplicaContext, Slot, SlotState};
+use crate::consensus::{LogCommand, ProtocolStatus, ReplicaContext, Slot, SlotState};
 use crate::process::{Event, Mark, NodeId, Protocol};
 use crate::request::{Request, Response};
 use crate::sorted::SortedMap;
@@ -82,7 +81,7 @@ pub const REPEATED: Mark = Mark("repeated request: sends the known reply");
 /// The journal is damaged.
 pub const LOST_STATE: Mark = Mark("its disk is damaged: begins without its state");
 /// The primary gave up an operation. Its number stays unused.
-pub const BURNT: Mark = Mark("gave up an operation: a gap in the sequence numbers");
+pub const BURNT: Mark = Mark("gave up an operation that a backup had not acknowledged");
 
 /// A journal record between checkpoints.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -417,11 +416,8 @@ impl PrimaryBackup {
             // Applied here, but not known to be applied at all servers.
             Form::Chain => SlotState::Accepted,
         };
-        let slot = |number: u64, view: u32, request: &Arc<Request>, state| Slot {
-            number,
-            command: request.op.to_string(),
-            ballot: format!("view {view}"),
-            state,
+        let slot = |number: u64, view: u32, request: &Arc<Request>, state| {
+            Slot::of(number, &LogCommand::Op(request.clone()), format!("view {view}"), state)
         };
         let is_done = |number: u64| self.options.form == Form::PrimaryBackup || !self.pending.contains_key(&number);
         let done = self.recent.iter().filter(|(number, ..)| is_done(*number));

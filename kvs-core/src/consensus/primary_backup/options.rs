@@ -11,6 +11,7 @@ const CHAIN: &[Condition] = &[Condition::Is("form", "chain")];
 
 // The marks of rules that are switched off.
 pub(super) const READ_FROM_MEMORY: Mark = Mark("answered a read from its own memory");
+pub(super) const JOINED_WITHOUT_STATE: Mark = Mark("became a backup without getting the primary's state");
 pub(super) const IGNORED_VIEW: Mark = Mark("accepted a message from another view");
 
 options! {
@@ -45,15 +46,15 @@ options! {
         pub fences_views: bool = true,
         /// On: a new primary must have the state, and copies it to its backups before it replies. Off: acknowledged
         /// writes can be lost.
-        #[option(SAFETY.named("state-transfer", "Transfer state"))]
+        #[option(SAFETY.named("state-transfer", "Transfer state").marked(JOINED_WITHOUT_STATE))]
         pub transfers_state: bool = true,
         /// Through the backups: like writes. Primary's memory: can be stale after a view change. A lease prevents that,
         /// if clocks run at nearly the same speed. Any server's memory: can be stale.
         #[option(SAFETY.named("primary-reads", "Reads").marked(READ_FROM_MEMORY))]
         pub reads: Reads = Reads::InOrder,
-        /// The primary resends an operation until all backups acknowledge it, or sends it once. Sent once, a lost
-        /// message leaves a gap.
-        #[option(SAFETY.named("resend", "Send operations"))]
+        /// The primary resends an operation until all backups acknowledge it, or sends it once. Sent once, a lost or
+        /// late message leaves a gap.
+        #[option(SAFETY.named("resend", "Send operations").marked(super::BURNT))]
         pub resends: Resends = Resends::UntilAcknowledged,
         /// For lease reads: how long after its last ping the server that answers reads can't be replaced.
         #[option(SAFETY.named("lease", "Lease duration").between(10, 60_000).only_with(LEASES))]

@@ -29,7 +29,7 @@ mod pending;
 mod stragglers;
 mod tick;
 
-use alloc::string::{String, ToString};
+use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -521,18 +521,13 @@ impl Rabia {
     /// Returns a summary of the replica's state for display.
     pub fn protocol_status(&self) -> ProtocolStatus {
         let applied = self.decided.iter().rev().take(ProtocolStatus::SLOTS_MAX - 1).rev();
-        let applied = applied.map(|(number, command)| Slot {
-            number: *number,
-            command: command.to_string(),
-            ballot: String::new(),
-            state: SlotState::Applied,
-        });
+        let applied = applied.map(|(number, command)| Slot::of(*number, command, String::new(), SlotState::Applied));
         let mut slots: Vec<Slot> = applied.collect();
         let phase = self.agreement.phase();
         if let Some(Said::Proposal(command)) = self.said.first() {
             let ballot = if phase == 0 { String::new() } else { format!("phase {phase}") };
             let state = if phase == 0 { SlotState::Proposed } else { SlotState::Accepted };
-            slots.push(Slot { number: self.slot, command: command.to_string(), ballot, state });
+            slots.push(Slot::of(self.slot, command, ballot, state));
         }
         let ballot = if self.said.is_empty() { String::new() } else { format!("slot {}", self.slot) };
         ProtocolStatus { role: "replica", ballot, slots, ..ProtocolStatus::default() }

@@ -443,12 +443,7 @@ impl Raft {
             _ if index <= self.commit => SlotState::Chosen,
             _ => SlotState::Accepted,
         };
-        let slot = |(number, entry): (u64, &Entry)| Slot {
-            number,
-            command: entry.command.to_string(),
-            ballot: entry.term.to_string(),
-            state: state(number),
-        };
+        let slot = |(number, it): (u64, &Entry)| Slot::of(number, &it.command, it.term.to_string(), state(number));
         let slots = self.log.iter().rev().take(ProtocolStatus::SLOTS_MAX).rev().map(slot).collect();
         let votes = match &self.role {
             RaftRole::PreCandidate(votes) | RaftRole::Candidate(votes) => {

@@ -73,7 +73,7 @@ mod recovery;
 mod tests;
 mod view_change;
 
-use alloc::string::ToString;
+use alloc::string::String;
 use alloc::sync::Arc;
 
 pub use message::{LogEntries, Message, Timer};
@@ -83,7 +83,7 @@ use serde::{Deserialize, Serialize};
 use self::normal::Acknowledged;
 use self::recovery::RecoveryProgress;
 use self::view_change::{Offer, ViewChangeProgress};
-use super::{ProtocolStatus, ReplicaContext, Slot, SlotState};
+use super::{LogCommand, ProtocolStatus, ReplicaContext, Slot, SlotState};
 use crate::process::{Event, Mark, NodeId, Protocol};
 use crate::quorum::majority;
 use crate::request::Request;
@@ -334,11 +334,9 @@ impl Vr {
             Status::ViewChange(_) => "changing",
             Status::Recovering(_) => "recovering",
         };
-        let slot = |(number, request): (u64, &Arc<Request>)| Slot {
-            number,
-            command: request.op.to_string(),
-            ballot: alloc::string::String::new(),
-            state: if number <= self.commit { SlotState::Applied } else { SlotState::Accepted },
+        let slot = |(number, request): (u64, &Arc<Request>)| {
+            let state = if number <= self.commit { SlotState::Applied } else { SlotState::Accepted };
+            Slot::of(number, &LogCommand::Op(request.clone()), String::new(), state)
         };
         let shown = self.last_op().saturating_sub(ProtocolStatus::SLOTS_MAX as u64);
         let slots = (shown + 1..).zip(self.after(shown)).map(slot).collect();

@@ -67,7 +67,7 @@ pub use options::Options;
 use registers::{Record, Registers};
 use serde::Serialize;
 
-use self::options::{SKIPPED_QUERY, SKIPPED_WRITE_BACK};
+use self::options::{REPLIED_ALONE, SKIPPED_QUERY, SKIPPED_WRITE_BACK};
 use super::{Message as AnyMessage, Node, OUTDATED, RECOVERED, ServerProgram, Timer as AnyTimer};
 use crate::command::KVStoreError;
 use crate::op::{KVSOperation, KVSResponse, Kept, Key, Sender, Value};
@@ -340,6 +340,9 @@ impl Abd {
     #[track_caller]
     fn reply(&mut self, request: &Request, result: KVSResponse, cx: &mut Context<'_, Node>) {
         self.operations.remove(&request.id.client.sender());
+        if !self.options.asks_majority && self.servers.len() > 1 {
+            cx.mark(REPLIED_ALONE, u64::from(request.id.sequence));
+        }
         let response = Response { id: request.id, result, seen: Seen::default() };
         cx.durably().send(request.id.client.node, AnyMessage::Response(response.into()));
     }

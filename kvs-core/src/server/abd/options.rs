@@ -5,6 +5,7 @@ use crate::time::Span;
 
 // The marks of rules that are switched off.
 pub(super) const SKIPPED_WRITE_BACK: Mark = Mark("returned a value without storing it at a majority first");
+pub(super) const REPLIED_ALONE: Mark = Mark("replied without waiting for any other replica");
 pub(super) const SKIPPED_QUERY: Mark = Mark("chose the tag of a write without asking the other replicas");
 
 options! {
@@ -28,7 +29,7 @@ options! {
         pub writes_ask: bool = true,
         /// On: a coordinator waits for replies from a majority. Off: it replies alone, and the other replicas may not
         /// have the value.
-        #[option(SAFETY.named("ask-majority", "Wait for a majority"))]
+        #[option(SAFETY.named("ask-majority", "Wait for a majority").marked(REPLIED_ALONE))]
         pub asks_majority: bool = true,
         /// On: a client retries a write at the replica that gave it its tag. Off: it tries the next replica, and the
         /// write can happen twice.

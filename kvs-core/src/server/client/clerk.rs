@@ -46,15 +46,15 @@ options! {
         pub assumes_no_copies: bool = true,
         /// A retry can be refused because an earlier attempt has succeeded. Unknown: the client reports the outcome as
         /// unknown. Taken for success: it may mistake another client's write for its own.
-        #[option(SAFETY.named("recovery", "Refused after a retry"))]
+        #[option(SAFETY.named("recovery", "Refused after a retry").marked(TAKEN_FOR_SUCCESS))]
         pub recovery: Recovery = Recovery::Unknown,
         /// A put that creates a key must fail if the key exists. “Overwrite” asks for the version and replaces the
         /// value.
-        #[option(SAFETY.named("create", "Create an existing key"))]
+        #[option(SAFETY.named("create", "Create an existing key").marked(OVERWRITES))]
         pub create: Create = Create::Fails,
         /// The client gets an error and can read again, or it sends the same value with the new version and overwrites
         /// what it hasn't read.
-        #[option(SAFETY.named("retry", "Version conflict"))]
+        #[option(SAFETY.named("retry", "Version conflict").marked(PUT_ON_TOP))]
         pub on_mismatch: OnMismatch = OnMismatch::Told,
     }
 }
@@ -105,11 +105,11 @@ pub const NEVER_THERE: Mark = Mark("no such key on the only attempt: the write d
 /// Another copy may arrive after the key has reached the expected version.
 pub const MAY_STILL_ARRIVE: Mark = Mark("no such version yet: another copy of the request may still succeed");
 /// Not safe: the clerk may mistake another client's write for its own.
-pub const TAKEN_FOR_SUCCESS: Mark = Mark("version conflict on retry: takes the write for its own");
+pub const TAKEN_FOR_SUCCESS: Mark = Mark("took a refused retry for the success of its write");
 /// Not safe: the clerk overwrites an existing key.
-pub const OVERWRITES: Mark = Mark("the key exists: asks for its version, to overwrite it");
+pub const OVERWRITES: Mark = Mark("found that the key exists, and went on to overwrite it");
 /// Not safe: the clerk overwrites a newer version.
-pub const PUT_ON_TOP: Mark = Mark("version conflict: overwrites the new version with the same value");
+pub const PUT_ON_TOP: Mark = Mark("got a version conflict, and overwrote the new version unread");
 
 /// The state of a clerk.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

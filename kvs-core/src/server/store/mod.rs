@@ -33,6 +33,7 @@ const JOURNAL: &[Condition] = &[Condition::Is("journal", "on")];
 
 // The marks of rules that are switched off.
 const CONFIRMED_EARLY: Mark = Mark("confirmed a write before its disk had it");
+const KEPT_APART: Mark = Mark("put what another replica sent into a second store, which reads never use");
 const READ_SNAPSHOT: Mark = Mark("answered a read from an outdated snapshot");
 
 options! {
@@ -63,12 +64,12 @@ options! {
         /// On: a replica that lost its memory numbers its writes under a new ID. Off: it reuses old version numbers.
         #[option(SAFETY.named("new-incarnation", "New ID after a crash").needs(Needs::MergedValues))]
         pub new_incarnation: bool = true,
-        /// On: a write replaces the client's earlier write. Off: it replaces only what the client has read, so deleting
-        /// an own write may have no effect.
+        /// On: a write replaces the client's earlier write. Off: it replaces only what the client has read, so its
+        /// own earlier writes can stay, even after a deletion.
         #[option(SAFETY.named("own-writes", "Replace own writes").needs(Needs::Siblings))]
         pub replaces_own_writes: bool = true,
         /// The store that answers reads; or a second store that reads never use.
-        #[option(SAFETY.named("replicated-into", "Store updates in").needs(Needs::MergedValues))]
+        #[option(SAFETY.named("replicated-into", "Store updates in").needs(Needs::MergedValues).marked(KEPT_APART))]
         pub replicated_into: ReplicatedInto = ReplicatedInto::Store,
         /// How reads work in stores that track dependencies.
         pub causal_reads: CausalReads = CausalReads::default(),
@@ -422,6 +423,11 @@ impl Store {
             // retry would become a second write, newer than any write made since.
             let dormant = self.options.journal.then(|| gossip.dormant().clone());
             let mut outgoing = cx.durably_if(self.options.syncs_first());
+            if self.second_store.is_some()
+                && matches!(&event, Event::Receive { message, .. } if !message.items().is_empty())
+            {
+                outgoing.mark(KEPT_APART, 0);
+            }
             gossip.step(event, self.second_store.as_deref_mut().unwrap_or(store), &mut outgoing.part());
             if dormant.is_some_and(|dormant| *gossip.dormant() != dormant) {
                 self.checkpoint(cx);
