@@ -57,7 +57,7 @@ fn run_explains_an_anomaly() {
     run.stdin.take().expect("it listens").write_all(schedule.as_bytes()).expect("it reads all of it");
     let output = run.wait_with_output().expect("it ends");
     let told = out(&output);
-    for piece in ["-: anomaly at ", "This stale read breaks linearizability", "prevents it", "Try it: zoo "] {
+    for piece in ["-: anomaly at ", "This stale read breaks linearizability", "prevents the anomaly", "Try it: zoo "] {
         assert!(output.status.success() && told.contains(piece), "{piece}: {told}");
     }
 }

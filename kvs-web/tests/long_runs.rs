@@ -7,6 +7,7 @@ use kvs_core::process::NodeId;
 use kvs_core::server::{Call, Traffic};
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::catalog;
+use kvs_sim::check::explain::HopRole;
 use kvs_sim::check::{Anomaly, AnomalyKind, Judge};
 use kvs_sim::{History, Input, Links, Recording, Replay};
 use kvs_web::model::anomaly::Explained;
@@ -188,7 +189,12 @@ fn the_page_says_at_once_what_happened_and_a_worker_adds_why() {
     let fix = whole.remedy.and_then(|remedy| remedy.twin).expect("a run with the fix");
     let (fixed, at) = kvs_web::model::share::decode(&fix.run).expect("a link");
     assert_eq!(kvs_web::model::player::violations(&fixed, at), []);
-    assert_eq!((partial.outcome, partial.legs, partial.guarantee), (whole.outcome, whole.legs, whole.guarantee));
+    assert_eq!((partial.outcome, partial.guarantee), (whole.outcome, whole.guarantee));
+    // The worker adds the message that is missing.
+    assert_eq!(
+        (&*partial.legs, whole.legs[1].0),
+        (&[0, 2].map(|index| whole.legs[index].clone())[..], HopRole::Missing)
+    );
 }
 
 #[test]
@@ -199,7 +205,10 @@ fn a_worker_explains_a_long_run() {
     let partial = Explained::at_once(&player, &anomaly);
     assert!(partial.is_partial && partial.is_long && partial.legs.is_empty(), "{partial:?}");
     let whole = explained_by_worker(&player, &anomaly);
-    assert!(whole.headline.starts_with("C1 read nothing from R2, although C1 was told x=1 was saved"), "{whole:?}");
+    assert!(
+        whole.headline.starts_with("C1 found no value for x at R2, although C1 was told x=1 was saved"),
+        "{whole:?}"
+    );
     assert_eq!((whole.legs.len(), whole.is_long, whole.is_partial), (3, true, false));
 }
 
@@ -213,7 +222,7 @@ fn a_stale_read_is_explained_and_can_be_replayed() {
     let broken = player.broken().expect("something has broken").clone();
     let explained = Explained::new(&player, &broken.anomaly);
     assert!(
-        explained.headline.starts_with("C1 read nothing from R2, although C1 was told x=1 was saved"),
+        explained.headline.starts_with("C1 found no value for x at R2, although C1 was told x=1 was saved"),
         "{explained:?}"
     );
     assert!(explained.headline.contains(explained.outcome.trim_end_matches('.')), "{explained:?}");

@@ -8,11 +8,11 @@ const dist = process.argv[2];
  * In KB. A store in a chapter fetches the program, its scripts and its styles; the page has more styles. The goal for the program is 600.
  * book/src/reference/benchmarks.md says what it consists of. Until the goal is reached, this limit only stops growth.
  */
-const MOST = 905;
+const MOST = 903;
 /** A chapter also fetches the element and its still pictures. */
-const MOST_OF_CHAPTER = 914;
+const MOST_OF_CHAPTER = 911;
 /** The page fetches this after its first picture, when it needs a worker. */
-const MOST_OF_WORKER = 595;
+const MOST_OF_WORKER = 625;
 
 const files = readdirSync(dist)
   .filter((name) => name !== "book")

@@ -34,13 +34,17 @@ async fn a_stale_read_pauses_the_run_is_explained_and_can_be_replayed() {
             read_stale(&page).await;
             is_explained(&page).await;
             let said = page.text("[data-testid=anomaly] [role=status]").await;
-            assert!(said.starts_with("C1 read nothing from R2, although C1 was told x=1 was saved"), "{said}");
+            assert!(said.starts_with("C1 found no value for x at R2, although C1 was told x=1 was saved"), "{said}");
             assert!(page.text("[data-testid=broken-guarantee]").await.contains("read-your-writes"));
             assert_eq!(page.text("[data-testid=breaches]").await, "A client got a wrong answer.");
-            assert_eq!(page.script("return document.querySelectorAll('.cluster.spotlit .leg').length").await, 3);
 
             let is_complete = "return document.querySelector('[data-testid=compare-twin]') !== null";
             page.until("the fix is known", is_complete).await;
+            page.until(
+                "the missing message is drawn",
+                "return document.querySelectorAll('.spotlit .leg').length === 3",
+            )
+            .await;
             assert!(page.text("[data-testid=prevention]").await.contains("prevent"));
             assert_eq!(page.script("return window.heights.size").await, 1, "nothing moves meanwhile");
             page.script("document.querySelector('[data-testid=reasons] li').focus(); return true").await;

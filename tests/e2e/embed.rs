@@ -425,7 +425,7 @@ async fn a_figure_has_no_controls_and_explains_a_stale_read() {
                  script.type = 'module'; script.src = 'kvs/kvs-zoo.js'; document.head.append(script); return true";
             page.script(paste).await;
             alive(&page, "figure").await;
-            let is_explained = "find('.anomaly .headline').textContent.startsWith('C1 read nothing from R3')";
+            let is_explained = "find('.anomaly .headline').textContent.startsWith('C1 found no value for x at R3')";
             until(&page, "figure", "the moment explains itself", is_explained).await;
             let hidden =
                 "['.transport', '.anomaly .verbs', '.more'].every((part) => find(part).getClientRects().length === 0)";

@@ -73,7 +73,7 @@ async fn two_clicks_cause_the_stale_read_and_raft_prevents_it_in_the_same_frame(
                 // On the front page, a click on a message cuts the link below it.
                 page.click("[data-testid=dare] .message[aria-label*='to Tokyo']").await;
                 page.click("[data-testid=dare-read]").await;
-                dare_says(&page, "Bob read nothing from Tokyo").await;
+                dare_says(&page, "Bob found no value for meet at Tokyo").await;
                 dare_says(&page, "the link between Berlin and Tokyo was cut").await;
                 page.click("[data-testid=dare-raft]").await;
                 dare_says(&page, "That costs time").await;

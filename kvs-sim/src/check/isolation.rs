@@ -6,10 +6,11 @@ use alloc::vec::Vec;
 
 use kvs_check::numbers::{Numbers, number};
 use kvs_check::transactions::{
-    CycleStep, Dependency, IsolationAnomaly, IsolationLevel, MicroOp, Phenomenon, Transaction, check,
+    CommitStatus, CycleStep, Dependency, IsolationAnomaly, IsolationLevel, MicroOp, Phenomenon, Transaction, check,
 };
 use kvs_check::{Budget, Verdict};
 use kvs_core::op::{Key, Value};
+use kvs_core::transaction::Timestamp;
 use kvs_core::zoo::{Architecture, Guarantee, Names};
 
 use super::observed::{Access, ObservedTransaction, transactions};
@@ -22,6 +23,28 @@ pub(super) struct NotIsolated {
     pub(super) proof: Proof,
     /// Says who read what and who changed it, without the name of the anomaly.
     pub(super) story: String,
+    /// The writes that the anomaly's reads missed, or that lost to other writes.
+    pub(super) misses: Vec<Miss>,
+}
+
+/// A committed write that a read didn't find, or that counts as older than another write.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Miss {
+    pub(super) key: Key,
+    pub(super) write: Part,
+    /// The read, or the other write.
+    pub(super) by: Part,
+    /// Whether time had the opposite order: the write was committed before the reader began, or after the other write.
+    pub(super) is_inverted: bool,
+}
+
+/// An operation of a transaction.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Part {
+    /// Its index in the history.
+    pub(super) operation: usize,
+    /// The last operation of the transaction, and the commit timestamp, if its client was told one.
+    pub(super) commit: Option<(usize, Timestamp)>,
 }
 
 /// The isolation levels that stores with transactions can guarantee, weakest first.
@@ -78,11 +101,15 @@ pub(super) fn judge(
         numbered.push(Transaction { began: one.began, outcome: one.outcome, timestamp: one.timestamp, requests });
     }
     check(&numbered, level, budget).map(|anomaly| {
-        let found = Found { involved: anomaly.transactions(), anomaly, all: &all, keys: &keys, names };
+        let mut found = Found { involved: anomaly.transactions(), anomaly, all: &all, keys: &keys, names };
+        if level.implies(IsolationLevel::StrongSnapshot) {
+            found.prefer_stale_read();
+        }
         let (kind, story) = (found.anomaly.kind, found.lost_update().unwrap_or_else(|| found.story()));
         let operations = found.involved.iter().flat_map(|number| &found.transaction(*number).operations);
         let proof = Proof { operations: operations.copied().collect(), what: format!("{}: {story}", kind.title()) };
-        NotIsolated { kind, proof, story }
+        let misses = found.anomaly.steps.iter().filter_map(|step| found.miss(step)).collect();
+        NotIsolated { kind, proof, story, misses }
     })
 }
 
@@ -118,6 +145,43 @@ impl Found<'_> {
         Some((read, write))
     }
 
+    /// Whether a transaction had committed when another one had an event.
+    fn had_committed(&self, number: u32, event: u32) -> bool {
+        matches!(self.transaction(number).outcome, CommitStatus::Committed { ended } if ended < event)
+    }
+
+    /// Reduces a cycle to one of its reads, if that one is stale by itself. Anomalies with well-known names stay.
+    fn prefer_stale_read(&mut self) {
+        let is_stale = |step: &&CycleStep| {
+            self.missed(step).is_some() && self.had_committed(step.to, self.transaction(step.from).began)
+        };
+        if let Some(&stale) = self.anomaly.steps.iter().find(is_stale)
+            && !matches!(self.anomaly.kind, Phenomenon::LostUpdate | Phenomenon::WriteSkew)
+        {
+            self.anomaly.kind = Phenomenon::StaleRead;
+            self.anomaly.steps = vec![stale, CycleStep { from: stale.to, to: stale.from, why: Dependency::Time }];
+        }
+    }
+
+    fn miss(&self, step: &CycleStep) -> Option<Miss> {
+        let (key, from, to) = (self.key(step)?, self.transaction(step.from), self.transaction(step.to));
+        let part = |of: &ObservedTransaction<'_>, access: &Access<'_>| Part {
+            operation: access.operation,
+            commit: of.operations.last().copied().zip(of.timestamp),
+        };
+        let (write, by, is_inverted) = match step.why {
+            Dependency::Changed(_) => {
+                let is_inverted = self.had_committed(step.to, from.last_event);
+                (part(from, from.write(key)?), part(to, to.write(key)?), is_inverted)
+            }
+            _ => {
+                let (read, write) = self.missed(step)?;
+                (part(to, write), part(from, read), self.had_committed(step.to, from.began))
+            }
+        };
+        Some(Miss { key: key.clone(), write, by, is_inverted })
+    }
+
     /// Whether this is the most frequent anomaly, which takes only one sentence.
     fn is_simply_stale(&self) -> bool {
         self.anomaly.kind == Phenomenon::StaleRead && self.anomaly.steps.len() == 2
@@ -138,11 +202,15 @@ impl Found<'_> {
             None => format!("that {key} has no value"),
         };
         if let Some((seen, write)) = self.missed(step) {
-            let wrote = write.value.map_or_else(|| "deleted it".into(), |value| format!("changed it to {value}"));
+            let (old, wrote) = match write.value {
+                None => ("", "deleted it".into()),
+                Some(value) if write.value == seen.value => (" from an old version", format!("set it to {value} anew")),
+                Some(value) => ("", format!("changed it to {value}")),
+            };
             return if self.is_simply_stale() {
-                format!("{first} read {}, although {second} had {wrote} earlier", read(seen.value))
+                format!("{first} read {}{old}, although {second} had {wrote} earlier", read(seen.value))
             } else {
-                format!("{first} read {} without seeing that {second} {wrote}", read(seen.value))
+                format!("{first} read {}{old} without seeing that {second} {wrote}", read(seen.value))
             };
         }
         let written = self.transaction(step.from).write(key).and_then(|write| write.value);
@@ -179,7 +247,7 @@ impl Found<'_> {
             return None;
         }
         let (key, (read, _)) = (self.key(first)?, self.missed(first)?);
-        let read = read.value.map_or_else(|| format!("nothing for {key}"), |value| format!("{key}={value}"));
+        let read = read.value.map_or_else(|| format!("no value for {key}"), |value| format!("{key}={value}"));
         let wrote = self.transaction(first.from).write(key)?.value;
         let wrote = wrote.map_or_else(|| format!("deleted {key}"), |value| format!("wrote {key}={value}"));
         let (name, lost) = (self.name(first.from), self.change(last.from, key));

@@ -30,6 +30,8 @@ pub(crate) struct ObservedTransaction<'a> {
 
 /// A read or a write of a transaction.
 pub(crate) struct Access<'a> {
+    /// The operation, as an index into the history.
+    pub(crate) operation: usize,
     pub(crate) is_write: bool,
     pub(crate) key: &'a Key,
     /// None: it deleted the key, or found no value.
@@ -56,7 +58,7 @@ pub(crate) fn transactions(history: &History, events: usize) -> Vec<ObservedTran
             all[current].called(index, op, is_open);
         } else if let Some(ended) = &operation.ended {
             is_open &= !matches!(op, KVSOperation::Transaction(TransactionOp::Commit | TransactionOp::Abort));
-            all[current].returned(op, &ended.outcome, (!is_open).then_some(moment));
+            all[current].returned(index, op, &ended.outcome, (!is_open).then_some(moment));
         }
         all[current].last_event = moment;
         last.insert(client, (current, is_open));
@@ -80,7 +82,7 @@ impl<'a> ObservedTransaction<'a> {
 
     fn called(&mut self, operation: usize, op: &'a KVSOperation, is_open: bool) {
         self.operations.push(operation);
-        let write = |key, value| Access { is_write: true, key, value, timestamp: None };
+        let write = |key, value| Access { operation, is_write: true, key, value, timestamp: None };
         match op {
             KVSOperation::Put(key, value) => self.accesses.push(write(key, Some(value))),
             KVSOperation::Delete(key) => self.accesses.push(write(key, None)),
@@ -92,8 +94,8 @@ impl<'a> ObservedTransaction<'a> {
     }
 
     /// `end` is the index of this event if it ends the transaction.
-    fn returned(&mut self, op: &'a KVSOperation, outcome: &'a Outcome, end: Option<u32>) {
-        let read = |key, value, timestamp| Access { is_write: false, key, value, timestamp };
+    fn returned(&mut self, operation: usize, op: &'a KVSOperation, outcome: &'a Outcome, end: Option<u32>) {
+        let read = |key, value, timestamp| Access { operation, is_write: false, key, value, timestamp };
         match (outcome, op) {
             (Outcome::Ok(KVSResponse::GetAt(found)), KVSOperation::Get(key)) => {
                 self.accesses.push(read(key, Some(&found.value), Some(found.version.number)));

@@ -1,12 +1,15 @@
 //! Checks the facts of an explanation against the trace, and replays their experiments as any recording is replayed.
 
-use kvs_core::op::Outcome;
+use kvs_core::consensus::ProtocolStatus;
+use kvs_core::op::{KVSResponse, Outcome};
 use kvs_core::process::NodeId;
 use kvs_core::time::Time;
 use kvs_sim::check::AnomalyKind;
-use kvs_sim::check::explain::{Ending, Experiment, Explanation, Fact, Gap, Removal, Statement};
-use kvs_sim::world::Sequence;
-use kvs_sim::{Input, Operation, Recording, Runner, Trace, TraceEvent};
+use kvs_sim::check::explain::{
+    Ending, Event, EventKind, Experiment, Explanation, Fact, Possession, Remnant, Stamp, Statement,
+};
+use kvs_sim::world::{Loss, Sequence};
+use kvs_sim::{Input, Operation, Recording, Runner, Trace, TraceEntry, TraceEvent};
 
 use crate::runs::{Found, first_anomaly};
 
@@ -26,54 +29,160 @@ pub(crate) fn check(found: &Found, explanation: &Explanation, name: &str) {
 }
 
 fn is_in_trace(fact: &Fact, run: &Runner, trace: &Trace) -> bool {
-    let has = |is_it: &dyn Fn(Time, &TraceEvent) -> bool| trace.entries().iter().any(|it| is_it(it.time, &it.what));
-    let is_cited = |id: &Sequence| fact.evidence.messages.contains(id);
-    match &fact.statement {
+    let is_stated = match &fact.statement {
         Statement::Fault { at, input, .. } => run.inputs().iter().any(|(when, it)| (when.time, it) == (*at, input)),
         Statement::Option { option, value, mark } => {
             let is_marked = |(at, node, mark)| {
-                has(&|time, event| match *event {
-                    TraceEvent::Marked { node: by, mark: left, .. } => (time, by, left) == (at, node, mark),
+                has(trace, at, |event| match *event {
+                    TraceEvent::Marked { node: by, mark: left, .. } => (by, left) == (node, mark),
                     _ => false,
                 })
             };
             run.architecture().option(option.name) == Some(*value) && mark.is_none_or(is_marked)
         }
-        Statement::Stopped { gap: Gap::Undelivered(sender, receiver, loss), .. } => has(&|_, event| match event {
-            TraceEvent::Lost { id, from, to, why, .. } => {
-                is_cited(id) && (from, to, &Some(*why)) == (sender, receiver, loss)
-            }
-            TraceEvent::Sent { id, from, to, .. } => is_cited(id) && (from, to, &None) == (sender, receiver, loss),
-            _ => false,
-        }),
-        Statement::Stopped { write, gap: Gap::Unapplied(node, at, kept) } => {
-            let has_arrived = has(&|time, event| match event {
-                TraceEvent::Delivered { id, to, .. } => is_cited(id) && (to, &time) == (node, at),
-                _ => false,
-            });
-            let then = Runner::until(run.recording().clone(), *at);
-            let (key, server) =
-                (run.history().operations()[*write].op().written(), then.world().node(*node).as_server());
-            let is_shown = key.zip(server).is_none_or(|(key, server)| server.storage().kept(key).values == *kept);
-            has_arrived && (kept.is_empty() || is_shown)
-        }
-        Statement::Stopped { write, gap: Gap::Removed(ends) } => ends.iter().all(|(node, at, why)| {
-            let has_crashed = has(&|time, event| time == *at && *event == TraceEvent::Crashed { node: *node });
-            !shows(run, *write, *node, *at) && (has_crashed || *why != Removal::Crashed)
-        }),
-        Statement::Stopped { write, gap: Gap::Unused(node, since) } => shows(run, *write, *node, *since),
         _ => true,
-    }
+    };
+    is_stated && fact.event().is_none_or(|event| has_happened(event, &fact.evidence.messages, run, trace))
 }
 
-/// Whether a server shows the value of a write at the end of an instant.
-fn shows(run: &Runner, write: usize, node: NodeId, at: Time) -> bool {
-    let (op, then) = (run.history().operations()[write].op(), Runner::until(run.recording().clone(), at));
-    let server = then.world().node(node).as_server().filter(|_| then.world().is_up(node));
-    server.is_some_and(|server| match (op.puts().first(), op.written()) {
-        (Some((key, value)), _) => server.storage().kept(key).values.contains(value),
-        (None, key) => key.is_none_or(|key| server.storage().kept(key).values.is_empty()),
-    })
+fn has(trace: &Trace, at: Time, is_it: impl Fn(&TraceEvent) -> bool) -> bool {
+    trace.entries().iter().any(|entry| entry.time == at && is_it(&entry.what))
+}
+
+/// Checks an event by the values that servers show in the run itself, so it can't tell equal values apart.
+fn has_happened(event: &Event, cited: &[Sequence], run: &Runner, trace: &Trace) -> bool {
+    let Event { at, node, write, ref kind } = *event;
+    let operations = run.history().operations();
+    let (op, before) = (operations[write].op(), |at: Time| at.shifted(-1));
+    let key = op.puts().first().map(|(key, _)| *key).or(op.written());
+    let state = |node: NodeId, at: Time| {
+        let then = Runner::until(run.recording().clone(), at);
+        then.world().is_up(node).then(|| then.world().node(node).clone())
+    };
+    let status = |node, at| state(node, at).and_then(|it| it.protocol_status()).unwrap_or_default();
+    let shows = |write: usize, node, at| {
+        let values = state(node, at).zip(key).and_then(|(state, key)| {
+            let server = state.as_server()?;
+            let leaving = server.sharding().map(|sharding| sharding.leaving().kept(key).values);
+            Some([server.storage().kept(key).values, leaving.unwrap_or_default()].concat())
+        });
+        // A deletion can be one of several siblings, or be of all keys.
+        key.is_none()
+            || values
+                .is_some_and(|values| operations[write].op().puts().iter().all(|(_, value)| values.contains(value)))
+    };
+    let logs = |node, at| status(node, at).slots.iter().any(|slot| slot.requests.contains(&operations[write].id));
+    let is_long = |node, at| status(node, at).slots.len() == ProtocolStatus::SLOTS_MAX;
+    let holds = |node, at| shows(write, node, at) || logs(node, at) || is_long(node, at);
+    let is_unique = !op.puts().is_empty() && operations.iter().filter(|it| it.op().puts() == op.puts()).count() == 1;
+    let lacks = |node, at| !is_unique || !shows(write, node, at);
+    let sends = || {
+        has(
+            trace,
+            at,
+            |it| matches!(*it, TraceEvent::Sent { from, .. } | TraceEvent::Lost { from, .. } if from == node),
+        )
+    };
+    match kind {
+        EventKind::Stored => shows(write, node, at),
+        EventKind::Stamped { stamp: Stamp::Tag(tag), .. } => {
+            let stored = state(node, at).and_then(|it| it.as_server()?.abd()?.tags().get(key?).copied());
+            tag.replica == node && stored == Some(*tag)
+        }
+        EventKind::Stamped { .. } => has(trace, at, |it| matches!(*it, TraceEvent::Delivered { to, .. } if to == node)),
+        EventKind::Committed(timestamp) => operations.iter().filter(|it| it.client() == node).any(|it| {
+            let ended = it.ended.as_ref().filter(|ended| ended.at == at).map(|ended| &ended.outcome);
+            matches!(ended, Some(Outcome::Ok(KVSResponse::PutAt(version))) if version.number == *timestamp)
+        }),
+        EventKind::ReadAsOf { server, .. } => {
+            has(trace, at, |it| matches!(*it, TraceEvent::Delivered { from, to, .. } if (from, to) == (node, *server)))
+        }
+        EventKind::Confirmed { holders, .. } => {
+            let is_alone = || run.architecture().server_ids().all(|other| other == node || lacks(other, at));
+            sends() && (!holders.is_empty() || is_alone())
+        }
+        EventKind::Retried => {
+            has(trace, at, |it| match it {
+                TraceEvent::Sent { message, .. } => {
+                    message.as_request().is_some_and(|it| it.id == operations[write].id)
+                }
+                _ => false,
+            }) && operations[write].called < at
+                && operations[write].ended.as_ref().is_none_or(|ended| ended.at > at)
+        }
+        EventKind::Undelivered { senders, count, loss, .. } => {
+            let is_it = |entry: &&TraceEntry| match entry.what {
+                TraceEvent::Lost { id, from, to, why, .. } if *loss == Some(why) => {
+                    cited.contains(&id) && to == node && senders.contains(&from)
+                }
+                TraceEvent::Sent { id, from, to, .. } if loss.is_none() => {
+                    cited.contains(&id) && to == node && senders.contains(&from)
+                }
+                _ => false,
+            };
+            let found: Vec<_> = trace.entries().iter().filter(is_it).collect();
+            found.len() == cited.len() && cited.len() <= *count && found[0].time == at
+        }
+        EventKind::Unapplied { message: (sender, _), kept, .. } => {
+            let is_it = |it: &TraceEvent| match *it {
+                TraceEvent::Delivered { id, from, to, .. } => cited == [id] && (from, to) == (*sender, node),
+                _ => false,
+            };
+            has(trace, at, is_it) && lacks(node, at) && kept.iter().all(|kept| shows(*kept, node, at))
+        }
+        EventKind::Crashed { since, is_wiped, restart, is_logged, .. } => {
+            let is_back = |at| {
+                has(trace, at, |it| *it == TraceEvent::Booted { node })
+                    && lacks(node, at)
+                    && (!is_logged || holds(node, at))
+            };
+            has(trace, *since, |it| *it == TraceEvent::Crashed { node })
+                && (*is_logged || holds(node, before(*since)))
+                && *is_wiped == run.inputs().iter().any(|(when, it)| when.time == at && *it == Input::Wipe(node))
+                && restart.is_none_or(is_back)
+        }
+        EventKind::Replaced { by, .. } => {
+            holds(node, before(at)) && lacks(node, at) && by.iter().all(|by| shows(*by, node, at))
+        }
+        EventKind::Skipped { .. } => holds(node, at) && lacks(node, at),
+        EventKind::CutOff { senders, .. } => has(trace, at, |it| match *it {
+            TraceEvent::Lost { from, to, why: Loss::Cut, .. } => to == node && senders.contains(&from),
+            _ => false,
+        }),
+        EventKind::Truncated(_) => holds(node, before(at)) && !logs(node, at),
+        EventKind::Elected { is_lacking, voter, rival, .. } => {
+            let mut lacking = voter.iter().chain(is_lacking.then_some(&node));
+            status(node, at).leads
+                && !status(node, before(at)).leads
+                && rival != &Some(node)
+                && lacking.all(|it| lacks(*it, at))
+        }
+        EventKind::Conflict { slot, earlier: (first, then, _), .. } => {
+            let command =
+                |node, at| status(node, at).slots.into_iter().find(|it| it.number == *slot).map(|it| it.requests);
+            command(node, at).zip(command(*first, *then)).is_some_and(|(one, other)| one != other)
+        }
+        EventKind::Acquired => {
+            let owns = |at| state(node, at).and_then(|it| Some(it.as_server()?.shard_map()?.owns(node, key?)));
+            owns(at) == Some(true) && owns(before(at)) != Some(true)
+        }
+        EventKind::HandedOver(_) => sends() && lacks(node, at),
+        EventKind::Answered { had, copies, .. } => {
+            let is_so = match *had {
+                Possession::Applied(write, since) => shows(write, node, since),
+                Possession::Logged(_) => lacks(node, at) && holds(node, at),
+                _ => lacks(node, at),
+            };
+            let is_true = |(other, remnant): &(NodeId, Remnant)| match remnant {
+                Remnant::Kept => shows(write, *other, at),
+                Remnant::Logged => holds(*other, at) && lacks(*other, at),
+                Remnant::Superseded => state(*other, at).is_some() && lacks(*other, at),
+                Remnant::Down => state(*other, at).is_none(),
+                Remnant::Lost | Remnant::Wiped => lacks(*other, at),
+            };
+            sends() && is_so && copies.iter().all(is_true)
+        }
+    }
 }
 
 /// Whether an experiment differs from the run in what its fact says.
@@ -86,7 +195,7 @@ fn has_the_change(fact: &Fact, run: &Runner, experiment: &Experiment) -> bool {
             ..
         } => {
             count(&experiment.recording, input) < count(run.recording(), input)
-                && (experiment.is_reduced || store == other)
+                && (!experiment.also_without.is_empty() || store == other)
         }
         Statement::Option { option, value, .. } => other.option(option.name) != Some(*value),
         Statement::NoFault => {
@@ -117,6 +226,7 @@ fn ends_as_told(found: &Found, run: &Runner, experiment: &Experiment) -> bool {
         // Open traffic can overtake equal requests, and a clerk adds the versions that it knows.
         Ending::Replies(_) if has_open_traffic || run.architecture().versioned().is_some() => true,
         Ending::Replies(replies) => replies.iter().all(|(index, told)| outcome(same(*index)) == *told),
+        Ending::Unsent(index) => has_open_traffic || same(*index).is_none(),
         Ending::Recurs => found.anomaly.kind != AnomalyKind::WrongAnswer || anomaly().is_some(),
         Ending::Kept => {
             let is_lost =

@@ -17,7 +17,7 @@ use kvs_core::op::{KVSOperation, Value};
 use kvs_core::process::NodeId;
 use kvs_core::time::Time;
 use kvs_core::zoo::{catalog, options};
-use kvs_sim::check::explain::{Explanation, Gap, Statement};
+use kvs_sim::check::explain::{Explanation, Statement};
 use kvs_sim::schedule::Schedule;
 use kvs_sim::world::Moment;
 use kvs_sim::{Input, Recording, Runner, Trace, TraceEvent};
@@ -55,11 +55,7 @@ fn random_runs(count: usize) -> impl Iterator<Item = (u64, Found)> {
 /// Returns the facts without their values and times.
 fn gist(explanation: &Explanation) -> Vec<String> {
     let facts = explanation.facts.iter().map(|fact| match &fact.statement {
-        Statement::Stopped { gap: Gap::Removed(ends), .. } => {
-            format!("{:?}", Vec::from_iter(ends.iter().map(|(node, _, why)| (node, std::mem::discriminant(why)))))
-        }
-        Statement::Stopped { gap: Gap::Unapplied(node, ..) | Gap::Unused(node, _), .. } => format!("at {node}"),
-        Statement::Stopped { gap, .. } => format!("{gap:?}"),
+        Statement::Event(event) => format!("{:?} at {}", std::mem::discriminant(&event.kind), event.node),
         Statement::Fault { input, .. } => format!("{input:?}"),
         Statement::Option { option, value, .. } => format!("{} is {value}", option.name),
         Statement::BetterOption(option, value) => format!("set {} to {value}", option.name),
@@ -160,7 +156,7 @@ fn rules_missed(recording: Recording, until: Time) -> Vec<&'static str> {
 
 #[test]
 fn a_rule_leaves_its_mark_only_if_it_is_off() {
-    const WEAKENED: [&str; 18] = [
+    const WEAKENED: [&str; 25] = [
         "raft vote-once=off pre-vote=off election-timeout=100ms",
         "raft vote-for-whole-logs=off pre-vote=off election-timeout=100ms",
         "raft commit-own-term=off batch=1 pre-vote=off election-timeout=100ms",
@@ -173,6 +169,13 @@ fn a_rule_leaves_its_mark_only_if_it_is_off() {
         "vr recovery-quorum=off",
         "primary-backup primary-reads=local",
         "primary-backup view-fencing=off loss=25%",
+        "primary-backup resend=once loss=25%",
+        "versioned recovery=false-recovery reply-loss=25%",
+        "versioned create=overwrites",
+        "versioned retry=blind",
+        "replicated replicated-into=second-store",
+        "primary-backup state-transfer=off",
+        "abd ask-majority=off",
         "abd read-writes-back=off",
         "abd write-asks-first=off",
         "local journal=on sync-before-reply=off",

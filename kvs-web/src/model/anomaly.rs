@@ -12,7 +12,7 @@ use crate::model::picture::scene::Spotlight;
 use crate::model::player::Player;
 use crate::model::share;
 
-/// The most events and inputs of a run that the main thread replays at all. Two replays take some milliseconds.
+/// The most events and inputs of a run that the main thread replays at all. A replay takes some milliseconds.
 const SHORT_MAX: u64 = 10_000;
 /// The most events and inputs of a run that is replayed at all. In a worker, this takes a few seconds.
 const EXPLAINED_MAX: u64 = 1_000_000;
@@ -28,7 +28,7 @@ pub struct Explained {
     pub headline: String,
     /// The guarantee that is broken, and whether the store claims it.
     pub guarantee: String,
-    /// Where the missing write stopped, and the causes.
+    /// The events that led to it, and its causes.
     pub reasons: Vec<Reason>,
     /// The option or store that prevents it.
     pub remedy: Option<Reason>,

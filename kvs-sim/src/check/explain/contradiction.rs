@@ -7,12 +7,12 @@ use kvs_check::transactions::Phenomenon;
 use kvs_core::op::{KVSOperation, Key, Value};
 use kvs_core::process::NodeId;
 use kvs_core::request::Write;
-use kvs_core::storage::Values;
 use kvs_core::time::Time;
-use kvs_core::zoo::{Architecture, Guarantee, Names, StorageOptions};
+use kvs_core::zoo::{Guarantee, Names};
 
 use super::rerun::is_open;
 use super::trail::shown;
+use crate::check::isolation::Miss;
 use crate::check::{Anomaly, AnomalyKind, Mistake, Run, answered, isolation, replicas};
 use crate::{HistoryEvent, Operation};
 
@@ -42,7 +42,7 @@ pub enum Contradiction {
     /// The reply breaks the rule of the workload.
     Mistake(Mistake),
     /// Transactions were not isolated from each other. The check says who read what.
-    NotIsolated(Phenomenon, String),
+    NotIsolated(Phenomenon, String, Vec<Miss>),
     /// Nothing is known but the operations of the proof.
     Unspecified,
 }
@@ -72,7 +72,7 @@ impl Contradiction {
             && let Some((_, found)) =
                 isolation::broken(run.history, told.map_or(run.events, |it| it + 1), &Names::new(store))
         {
-            return Self::NotIsolated(found.kind, found.story);
+            return Self::NotIsolated(found.kind, found.story, found.misses);
         }
         if let Some(mistake) = Mistake::of(store.workload(), store.task.isolation, operations, subject) {
             return Self::Mistake(mistake);
@@ -104,28 +104,6 @@ impl Contradiction {
             Self::Missed { write, known: KnownBy::Read(read), .. } => vec![write, read],
             Self::Missed { write, known: KnownBy::Effect { read, effect }, .. } => vec![write, read, effect],
             _ => Vec::new(),
-        }
-    }
-
-    /// Returns two writes of which the first doesn't replace the second, because its client had not seen that one.
-    pub(super) fn unaware(
-        &self,
-        read: usize,
-        operations: &[Operation],
-        store: &Architecture,
-    ) -> Option<(usize, usize)> {
-        let key = self.key().filter(|_| store.storage == StorageOptions::Lattice(Values::MvRegister))?;
-        let values = found(&operations[read], key)?;
-        let recent = |value| writers(operations, key, value).rev().take(RECENT_WRITES);
-        let is_unaware = |one, other| !knew(operations, one, other);
-        match (self, values) {
-            (Self::Siblings(_), [one, other, ..]) => recent(one)
-                .flat_map(|one| recent(other).map(move |other| (one, other)))
-                .find(|(one, other)| is_unaware(*one, *other) && is_unaware(*other, *one)),
-            (Self::Missed { write, .. }, [kept]) if matches!(operations[*write].op(), KVSOperation::Delete(_)) => {
-                recent(kept).find(|kept| is_unaware(*write, *kept)).map(|kept| (*write, kept))
-            }
-            _ => None,
         }
     }
 }

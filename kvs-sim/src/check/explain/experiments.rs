@@ -4,16 +4,17 @@ use alloc::string::ToString;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
+use kvs_check::transactions::Phenomenon;
 use kvs_check::{Budget, Verdict};
 use kvs_core::custom::CustomParts;
 use kvs_core::op::{KVSResponse, Outcome};
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::{Architecture, ClaimChange, Kind, Names, OptionSpec, OptionValue, StoreKind, catalog};
 
-use super::contradiction::signs;
+use super::contradiction::{signs, writers};
 use super::record::Record;
 use super::rerun::{OperationRef, Rerun, Step};
-use super::{Contradiction, Ending, Experiment};
+use super::{Contradiction, Ending, Experiment, Miss};
 use crate::check::{Anomaly, AnomalyKind, Judge, Mistake, isolation, replicas};
 use crate::world::{Moment, Timing};
 use crate::{Input, Recording};
@@ -54,6 +55,8 @@ pub(super) struct Lab<'a> {
     contradiction: &'a Contradiction,
     /// The operations that prove the anomaly and had ended, in the order of their calls.
     pub(super) witnesses: Vec<usize>,
+    /// The read that lacked a write, if that is known.
+    stale_read: Option<usize>,
     /// The steps of the run. They wait only for witnesses, so that the others keep their timing.
     pub(super) steps: Vec<Step>,
     pub(super) suspects: Vec<Suspect>,
@@ -63,7 +66,13 @@ pub(super) struct Lab<'a> {
 }
 
 impl<'a> Lab<'a> {
-    pub(super) fn new(record: &'a Record, anomaly: &'a Anomaly, contradiction: &'a Contradiction, events: u64) -> Self {
+    pub(super) fn new(
+        record: &'a Record,
+        anomaly: &'a Anomaly,
+        contradiction: &'a Contradiction,
+        stale_read: Option<usize>,
+        events: u64,
+    ) -> Self {
         let (run, store) = (&record.run, record.run.runner.architecture());
         let mut witnesses = [&[anomaly.subject], &*anomaly.operations, &*contradiction.operations()].concat();
         witnesses.retain(|index| run.operations().get(*index).is_some_and(|operation| operation.ended.is_some()));
@@ -80,7 +89,7 @@ impl<'a> Lab<'a> {
         let faults = (0..steps.len()).filter(|index| is_fault(&steps[*index].input)).map(Suspect::Step);
         let suspects = faults.chain(changed_options(store)).collect();
         let events = if store.program.is_some() { events / PROGRAM_EVENTS } else { events };
-        Self { record, anomaly, contradiction, witnesses, steps, suspects, events, is_exhausted: false }
+        Self { record, anomaly, contradiction, witnesses, stale_read, steps, suspects, events, is_exhausted: false }
     }
 
     pub(super) fn store(&self) -> &'a Architecture {
@@ -94,6 +103,17 @@ impl<'a> Lab<'a> {
 
     pub(super) fn count_recurrences(&mut self, without: &[usize]) -> Option<u64> {
         (0..SEEDS).map(|nth| Some(u64::from(self.recurrence(without, self.seed(nth), None)?.is_some()))).sum()
+    }
+
+    /// Whether the guarantee breaks with any of many seeds, without these suspects.
+    pub(super) fn ever_breaks(&mut self, without: &[usize]) -> Option<bool> {
+        for nth in 0..2 * SEEDS {
+            let run = self.play_without(without, self.seed(nth), None)?;
+            if self.is_broken(&run) {
+                return Some(true);
+            }
+        }
+        Some(false)
     }
 
     /// Returns the first run, of a number of seeds, that has the anomaly without these suspects.
@@ -119,15 +139,20 @@ impl<'a> Lab<'a> {
     }
 
     pub(super) fn play_without(&mut self, without: &[usize], seed: u64, timing: Option<Arc<Timing>>) -> Option<Rerun> {
-        let (mut store, mut skipped) = (self.store().clone(), Vec::new());
+        let mut store = self.store().clone();
         for suspect in without {
-            match self.suspects[*suspect] {
-                Suspect::Step(index) => skipped.push(index),
-                // The option can have gone with another one.
-                Suspect::Option(option, default) => store = with_option(&store, option, default).unwrap_or(store),
+            // The option can have gone with another one.
+            if let Suspect::Option(option, default) = self.suspects[*suspect] {
+                store = with_option(&store, option, default).unwrap_or(store);
             }
         }
-        self.play(Recording::new(store, seed), &skipped, timing)
+        self.play(Recording::new(store, seed), &self.steps_of(without), timing)
+    }
+
+    /// Returns the steps of the faults among some suspects.
+    pub(super) fn steps_of(&self, suspects: &[usize]) -> Vec<usize> {
+        let step = |it: &usize| if let Suspect::Step(index) = self.suspects[*it] { Some(index) } else { None };
+        suspects.iter().filter_map(step).collect()
     }
 
     /// Repeats the steps, except for some, until the witnesses have ended and the anomaly is due.
@@ -164,7 +189,10 @@ impl<'a> Lab<'a> {
         };
         let replies = |of: &[usize]| Ending::Replies(of.iter().map(|it| (*it, outcome(*it).cloned())).collect());
         let subject = self.anomaly.subject;
-        let Some(index) = there(subject).filter(|_| outcome(subject).is_some()) else { return replies(&[subject]) };
+        let Some(index) = there(subject) else { return Ending::Unsent(subject) };
+        if outcome(subject).is_none() {
+            return replies(&[subject]);
+        }
         let recurs = match self.contradiction {
             Contradiction::Lost if differs(&subject) && !now.ended(index).is_some_and(|it| it.outcome.is_success()) => {
                 return replies(&[subject]);
@@ -185,8 +213,16 @@ impl<'a> Lab<'a> {
             Contradiction::Missed { key, write, .. } => {
                 there(*write).is_some_and(|write| !signs(run.operations(), index, key, write).is_empty())
             }
-            Contradiction::NotIsolated(kind, _) => {
-                isolation::broken(now.history, now.events, &Names::new(store)).is_some_and(|(_, it)| it.kind == *kind)
+            Contradiction::NotIsolated(kind, _, misses) => {
+                let is_same = |new: &Miss| misses.iter().any(|old| there(old.by.operation) == Some(new.by.operation));
+                let found = isolation::broken(now.history, now.events, &Names::new(store));
+                let is_unchanged = |miss: &Miss| {
+                    !differs(&miss.by.operation) && miss.write.commit.is_some_and(|(it, _)| !differs(&it))
+                };
+                let is_stale = *kind == Phenomenon::StaleRead && misses.iter().any(is_unchanged);
+                found.is_some_and(|(_, it)| {
+                    is_stale || (it.kind == *kind && (misses.is_empty() || it.misses.iter().any(is_same)))
+                })
             }
             Contradiction::Mistake(_) => {
                 Mistake::of(store.workload(), store.task.isolation, run.operations(), index).is_some()
@@ -214,11 +250,34 @@ impl<'a> Lab<'a> {
             (None, _) if self.is_broken(run) => Ending::Recurs,
             (None, _) => Ending::Allowed,
             // Replies to a transaction are many, and only those that differ say something.
+            _ if let Contradiction::NotIsolated(.., misses) = self.contradiction => {
+                let is_telling =
+                    |index: &usize| original.operations()[*index].op().key().is_some() || *index == subject;
+                let mut changed =
+                    misses.iter().map(|miss| miss.by.operation).filter(differs).chain(changed.iter().copied());
+                let is_refused = differs(&subject) && outcome(subject).is_some_and(Outcome::is_refused);
+                is_refused
+                    .then_some(subject)
+                    .or_else(|| changed.find(is_telling))
+                    .map_or(Ending::Gone, |index| replies(&[index]))
+            }
             (Some(first), _) if store.transactions().is_some() => replies(&[*first]),
+            _ if let Some(read) = self.stale_read.filter(|read| *read != subject) => replies(&[read, subject]),
             (_, Some(write)) => replies(&[*write, subject]),
             _ if differs(&subject) => replies(&[subject]),
             (Some(first), None) => replies(&[*first, subject]),
         }
+    }
+
+    /// Whether the stale read of a replay finds a value that a later request writes. Then the missing write may still
+    /// be missing.
+    pub(super) fn is_overwritten(&self, ending: &Ending) -> bool {
+        let (Contradiction::Missed { key, write, .. }, Ending::Replies(replies)) = (self.contradiction, ending) else {
+            return false;
+        };
+        let Some((_, Some(Outcome::Ok(response)))) = replies.last() else { return false };
+        let mut values = response.values().into_iter().flatten();
+        values.any(|value| writers(self.record.run.operations(), key, value).any(|writer| writer > *write))
     }
 
     /// Whether a replay breaks the guarantee that the anomaly breaks, with any reply.
@@ -231,7 +290,13 @@ impl<'a> Lab<'a> {
     pub(super) fn experiment(&self, run: Rerun, ending: Ending) -> Experiment {
         let is_broken =
             self.anomaly.kind == AnomalyKind::WrongAnswer && ending != Ending::Recurs && self.is_broken(&run);
-        Experiment { at: run.world().now(), recording: run.runner.finish().0, ending, is_reduced: false, is_broken }
+        Experiment {
+            at: run.world().now(),
+            recording: run.runner.finish().0,
+            ending,
+            also_without: Vec::new(),
+            is_broken,
+        }
     }
 }
 
@@ -282,7 +347,7 @@ fn changed_options(store: &Architecture) -> Vec<Suspect> {
         let is_no_worse = |reset: Architecture| {
             let changes = store.changes_of_claims(&reset);
             // If keys are placed otherwise, the faults hit other keys.
-            let is_comparable = option.group == "Safety" || reset.first_map() == store.first_map();
+            let is_comparable = reset.first_map() == store.first_map();
             is_comparable && (changes.is_empty() || changes.iter().any(ClaimChange::is_gain))
         };
         if plain.set(option.name, &value.to_string()).is_ok()

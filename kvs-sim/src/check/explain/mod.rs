@@ -2,7 +2,7 @@
 //!
 //! An explanation is data: what contradicts the reply ([`Contradiction`]), and a few [`Fact`]s, each with its evidence.
 //!
-//! - `trail` follows the missing write to the server that should have shown it.
+//! - `trail` follows the key through the run, and `story` picks the events that lead from the write to the reply.
 //! - `causes` takes faults and changed options away while the anomaly recurs. What remains are its causes. That
 //!   needs no knowledge of a protocol, so it also serves a user's own store.
 //! - `remedy` looks for an option or a store that guarantees what broke, and replays the run there.
@@ -10,32 +10,37 @@
 
 mod causes;
 mod contradiction;
+mod event;
 mod experiments;
 mod record;
 mod remedy;
 mod rerun;
+mod story;
 mod trail;
 mod words;
 
 use alloc::vec::Vec;
 
 pub use contradiction::{Contradiction, KnownBy};
+pub use event::{Event, EventKind, Possession, Remnant};
 use kvs_check::Budget;
 use kvs_core::op::Outcome;
 use kvs_core::process::{Mark, NodeId};
-use kvs_core::sorted::SortedSet;
+use kvs_core::sorted::{self, SortedSet};
 use kvs_core::time::Time;
 use kvs_core::zoo::catalog::StoreInfo;
 use kvs_core::zoo::{Architecture, Fault, Guarantee, Names, OptionSpec, OptionValue};
 pub use rerun::with_options;
 use serde::{Deserialize, Serialize};
-pub use trail::{Gap, Hop, HopRole, Removal};
+pub use trail::Stamp;
+
+pub use super::isolation::Miss;
 
 use self::causes::Causes;
 use self::experiments::Lab;
-use self::record::{Record, Sightings};
-use self::trail::Stop;
-use super::{Anomaly, Judge, Run};
+use self::record::{Record, Sightings, Transit};
+use self::story::Story;
+use super::{Anomaly, AnomalyKind, Judge, Run};
 use crate::world::Sequence;
 use crate::{Input, Operation, Pattern, Recording};
 
@@ -46,7 +51,7 @@ pub struct Explanation {
     pub anomaly: Anomaly,
     /// What contradicts the reply.
     pub contradiction: Contradiction,
-    /// Where the missing write stopped, then the causes, then the remedy: as far as each is known.
+    /// The events and faults in the order of time, then the other causes, then the remedy: as far as each is known.
     pub facts: Vec<Fact>,
     /// The way from the client that wrote to the client that got the wrong answer.
     pub path: Vec<Hop>,
@@ -60,10 +65,6 @@ pub struct Explanation {
     /// The operations of the run up to the anomaly.
     operations: Vec<Operation>,
     seen: Sightings,
-    /// The read whose server lacked the write.
-    read: Option<usize>,
-    /// The mark that this server left when it received the write and didn't apply it.
-    note: Option<Mark>,
 }
 
 /// A statement with its evidence.
@@ -80,23 +81,26 @@ pub struct Fact {
 /// The content of a fact. Operations are indices into the history.
 #[derive(Clone, Debug)]
 pub enum Statement {
-    /// A write didn't reach the reply, or is gone.
-    Stopped {
-        /// The write.
-        write: usize,
-        /// Where it stopped.
-        gap: Gap,
-    },
+    /// Something happened on the way from the write to the reply.
+    Event(Event),
     /// The client of the first write had not seen the second one, so the store doesn't let it replace that.
     Unaware(usize, usize),
     /// The anomaly needs this fault, or this change of the shard map.
     Fault {
         /// When it happened.
         at: Time,
+        /// When it was repaired, if that was before the anomaly.
+        until: Option<Time>,
         /// The fault.
         input: Input,
         /// The kind and link of the message, if the input is about a single one.
         message: Option<Pattern>,
+        /// If it is the loss of a disk: whether the anomaly also happens if the server only crashes.
+        is_crash_enough: bool,
+        /// If its server was down already: since when.
+        down_since: Option<Time>,
+        /// If it is a crash: what that did to the write.
+        loss: Option<Event>,
     },
     /// The anomaly needs this value of an option, which is not the default.
     Option {
@@ -131,6 +135,11 @@ pub struct Evidence {
     pub instants: Vec<Time>,
 }
 
+impl Evidence {
+    /// The most messages that are cited for one fact.
+    const MESSAGES_MAX: usize = 20;
+}
+
 /// A replay of the same requests with a change.
 #[derive(Clone, Debug)]
 pub struct Experiment {
@@ -140,8 +149,8 @@ pub struct Experiment {
     pub at: Time,
     /// How it ends.
     pub ending: Ending,
-    /// Whether it also lacks the faults and options that the anomaly doesn't need. They would break it in another way.
-    pub is_reduced: bool,
+    /// The other faults and options that it lacks, because with them, the anomaly comes about in another way.
+    pub also_without: Vec<Statement>,
     /// Whether another reply breaks the same guarantee.
     pub is_broken: bool,
 }
@@ -153,9 +162,11 @@ pub enum Ending {
     Recurs,
     /// These operations of the explained run have other outcomes. None: the client still waits.
     Replies(Vec<(usize, Option<Outcome>)>),
+    /// The client of this operation never sends it, because it waits for an earlier reply.
+    Unsent(usize),
     /// The replies are the same, but they are in an order that the guarantee allows.
     Allowed,
-    /// Without the anomaly. The replies can't be compared, because random traffic writes other values.
+    /// Without the anomaly. The replies can't be compared, because the requests differ, or end early.
     Gone,
     /// The write is not lost.
     Kept,
@@ -163,7 +174,48 @@ pub enum Ending {
     Converged,
 }
 
+/// A message, sent or missing, on the way from the client that wrote to the client that got the wrong answer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Hop {
+    /// The sender.
+    pub from: NodeId,
+    /// The receiver.
+    pub to: NodeId,
+    /// Its role.
+    pub role: HopRole,
+}
+
+/// The role of a message in an explanation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum HopRole {
+    /// It was correct.
+    Fine,
+    /// It was never sent or never arrived.
+    Missing,
+    /// It carried a wrong answer, or confirmed a write that was lost later.
+    Wrong,
+}
+
 impl Fact {
+    /// Returns the event that it tells.
+    pub fn event(&self) -> Option<&Event> {
+        match &self.statement {
+            Statement::Event(event) => Some(event),
+            Statement::Fault { loss, .. } => loss.as_ref(),
+            _ => None,
+        }
+    }
+
+    /// Returns its place among the facts: by time, a fault before its effects, and those without a time last.
+    fn place(&self) -> (Time, u8) {
+        match &self.statement {
+            Statement::Fault { at, .. } => (*at, 0),
+            Statement::Event(event) => (event.at, 1),
+            Statement::Option { mark: Some((at, ..)), .. } => (*at, 2),
+            _ => (Time::MAX, 0),
+        }
+    }
+
     /// Whether this is a fault or an option that the anomaly needs.
     pub fn is_cause(&self) -> bool {
         matches!(self.statement, Statement::Fault { .. } | Statement::Option { .. })
@@ -186,10 +238,11 @@ impl Explanation {
     /// Explains an anomaly of a recording. Returns None if the recording has no such operation.
     pub fn new(recording: &Recording, anomaly: &Anomaly) -> Option<Self> {
         let record = Record::new(recording, anomaly);
-        let (outline, stop) = Self::observe(recording, &record, anomaly)?;
-        let Self { anomaly, contradiction, operations, architecture, .. } = &outline;
-        let mut lab = Lab::new(&record, anomaly, contradiction, Self::EVENTS_MAX);
-        let Causes { facts: mut causes, reduced, unneeded } = lab.causes(stop.as_ref()).unwrap_or_default();
+        let outline = Self::observe(recording, &record, anomaly)?;
+        let Self { anomaly, contradiction, architecture, .. } = &outline;
+        let story = Story::of(&record, anomaly, contradiction);
+        let mut lab = Lab::new(&record, anomaly, contradiction, story.read(), Self::EVENTS_MAX);
+        let Causes { facts: mut causes, reduced, unneeded } = lab.causes(&story).unwrap_or_default();
         let remedy = reduced.as_ref().and_then(|needed| remedy::find(&mut lab, &causes, needed, &unneeded));
         if let Some(Fact { statement: Statement::BetterOption(better, _), .. }) = &remedy {
             // The remedy has the same experiment.
@@ -199,31 +252,37 @@ impl Explanation {
                 }
             }
         }
-        let unaware = contradiction.unaware(anomaly.subject, operations, architecture).map(|(one, other)| Fact {
-            statement: Statement::Unaware(one, other),
-            evidence: Evidence { operations: vec![one, other], ..Evidence::default() },
-            experiment: None,
-        });
         let is_complete = !lab.is_exhausted;
-        let stop = stop.map(|stop| stop.into_facts(&causes)).unwrap_or_default();
-        let mut named = record.run.runner.inputs().to_vec();
-        named.retain(|(_, input)| input.fault().is_none() || causes.iter().any(|fact| fact.blames(input)));
+        let named = record.run.runner.inputs().iter().filter_map(|(at, input)| {
+            let cause = causes.iter().find(|fact| fact.blames(input)).map(|fact| &fact.statement);
+            match (cause, input) {
+                (Some(Statement::Fault { is_crash_enough: true, .. }), Input::Wipe(node)) => {
+                    Some((*at, Input::Crash(*node)))
+                }
+                _ => (cause.is_some() || input.fault().is_none()).then(|| (*at, input.clone())),
+            }
+        });
+        let named: Vec<_> = named.collect();
         let ended_by = |run: &Run<'_>| claim(run, architecture, anomaly.guarantee);
         // Faults that aren't named count only if the claim would stand without them.
         let claim = ended_by(&Run { inputs: &named, ..record.run.run() }).filter(|faults| !faults.is_empty());
         let claim = claim.or_else(|| ended_by(&reduced.as_ref().unwrap_or(&record.run).run()));
-        let facts = stop.into_iter().chain(unaware).chain(causes).chain(remedy).collect();
-        Some(Self { facts, claim, is_complete, seen: record.seen, ..outline })
+        let mut facts = story.into_facts(&mut causes);
+        facts.extend(causes);
+        sorted::sort_by_key(&mut facts, Fact::place);
+        facts.extend(remedy);
+        let path = path(&record, anomaly, contradiction, &facts);
+        Some(Self { facts, path, claim, is_complete, seen: record.seen, ..outline })
     }
 
-    /// Finds only what happened, and the path: the explanation has no facts. Takes a few replays of the recording.
+    /// Finds only what happened: the explanation has no facts, and its path has no missing message. Takes one replay.
     pub fn outline(recording: &Recording, anomaly: &Anomaly) -> Option<Self> {
         let record = Record::new(recording, anomaly);
-        let (outline, _) = Self::observe(recording, &record, anomaly)?;
+        let outline = Self::observe(recording, &record, anomaly)?;
         Some(Self { seen: record.seen, ..outline })
     }
 
-    fn observe(recording: &Recording, record: &Record, anomaly: &Anomaly) -> Option<(Self, Option<Stop>)> {
+    fn observe(recording: &Recording, record: &Record, anomaly: &Anomaly) -> Option<Self> {
         let (architecture, run) = (&recording.architecture, record.run.run());
         run.operations().get(anomaly.subject)?;
         // The check that found the anomaly may have looked at one key only.
@@ -231,9 +290,8 @@ impl Explanation {
         let same = same.filter(|found| (found.subject, found.kind) == (anomaly.subject, anomaly.kind));
         let anomaly = Anomaly { at: anomaly.at, ..same.unwrap_or_else(|| anomaly.clone()) };
         let contradiction = Contradiction::of(&run, &anomaly);
-        let stop = trail::follow(recording, record, &anomaly, &contradiction);
-        let outline = Self {
-            path: trail::path(record, &anomaly, &contradiction, stop.as_ref()),
+        Some(Self {
+            path: path(record, &anomaly, &contradiction, &[]),
             claim: claim(&run, architecture, anomaly.guarantee),
             facts: Vec::new(),
             is_complete: false,
@@ -242,18 +300,48 @@ impl Explanation {
             names: Names::new(architecture),
             operations: run.operations().to_vec(),
             seen: Sightings::default(),
-            read: stop.as_ref().and_then(|stop| stop.read),
-            note: stop.as_ref().and_then(|stop| stop.note),
             anomaly,
             contradiction,
-        };
-        Some((outline, stop))
+        })
     }
 
     /// Returns the option or store that prevents the anomaly, if one was found.
     pub fn remedy(&self) -> Option<&Fact> {
         self.facts.last().filter(|fact| fact.is_remedy())
     }
+}
+
+/// Returns the messages that show an anomaly in a picture.
+fn path(record: &Record, anomaly: &Anomaly, found: &Contradiction, facts: &[Fact]) -> Vec<Hop> {
+    let events = || facts.iter().filter_map(Fact::event);
+    let answer = events().find_map(|event| match &event.kind {
+        EventKind::Answered { read, had, copies, .. } => Some((event, *read, *had, copies)),
+        _ => None,
+    });
+    let named = found.operations().first().copied().unwrap_or(anomaly.subject);
+    let (write, wrong) = answer.map_or((named, anomaly.subject), |(event, read, ..)| (event.write, read));
+    let id = |index: usize| record.run.operations()[index].id;
+    let hop = |Transit { from, to, .. }: Transit, role| Hop { from, to, role };
+    let request = record.seen.requests.get(&id(write)).map(|transit| hop(*transit, HopRole::Fine));
+    let lost = events().rev().find_map(|event| match &event.kind {
+        EventKind::Undelivered { senders, .. } => Some((*senders.first()?, event.node)),
+        _ => None,
+    });
+    let unsent = answer.and_then(|(answer, _, had, copies)| {
+        let has_arrived = |event: &Event| {
+            use EventKind::{Crashed, Replaced, Unapplied};
+            event.node == answer.node && matches!(event.kind, Crashed { .. } | Replaced { .. } | Unapplied { .. })
+        };
+        (matches!(had, Possession::Nothing | Possession::Foreign | Possession::Behind(..))
+            && !events().any(has_arrived))
+        .then_some(())?;
+        let holders = Vec::from_iter(copies.iter().filter(|(_, it)| it.exists()).map(|(node, _)| *node));
+        let first = request.map(|hop| hop.to).filter(|server| holders.contains(server));
+        Some((first.or(holders.first().copied())?, answer.node))
+    });
+    let missing = lost.or(unsent).map(|(from, to)| Hop { from, to, role: HopRole::Missing });
+    let reply = record.seen.answer(id(wrong), found.key()).filter(|_| anomaly.kind != AnomalyKind::Divergence);
+    [request, missing, reply.map(|(_, transit)| hop(*transit, HopRole::Wrong))].into_iter().flatten().collect()
 }
 
 /// Returns the faults of a run that end a store's claim about a guarantee. None if the store doesn't claim it.

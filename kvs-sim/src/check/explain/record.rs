@@ -3,12 +3,13 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_core::op::{Key, RequestId};
+use kvs_core::op::{KVSOperation, Key, RequestId};
 use kvs_core::process::{Mark, NodeId};
 use kvs_core::request::Response;
 use kvs_core::server::Node;
 use kvs_core::sorted::SortedMap;
 use kvs_core::time::{Span, Time};
+use kvs_core::transaction::{Action, Timestamp, TransactionOp};
 
 use super::rerun::{Rerun, Step, is_open};
 use crate::check::{Anomaly, AnomalyKind, replicas};
@@ -98,6 +99,8 @@ pub(super) struct Sightings {
     /// By request: the answers that reached its client.
     received: SortedMap<RequestId, Vec<(Answer, Transit)>>,
     pub(super) losses: Vec<(Time, Transit, Loss)>,
+    /// The reads of transactions that reached a server, with the timestamps as of which they read.
+    pub(super) snapshot_reads: Vec<(Moment, Transit, Key, Timestamp)>,
     /// Where nodes acted without a safety rule.
     pub(super) marks: Vec<(Moment, NodeId, Mark)>,
 }
@@ -132,6 +135,12 @@ impl Observer<Node> for Sightings {
                 let transit = Transit { id, from, to };
                 if let Some(request) = message.as_request().filter(|request| !self.received.contains_key(&request.id)) {
                     self.requests.insert(request.id, transit);
+                }
+                if let Some(KVSOperation::Transaction(TransactionOp::Command(command))) =
+                    message.as_request().map(|it| &it.op)
+                    && command.action == Action::Read
+                {
+                    self.snapshot_reads.push((self.now, transit, command.key.clone(), command.start));
                 }
                 match self.in_flight.remove(&id) {
                     Some(answer) if to.0 < self.servers => _ = self.known.insert((answer.response.id, to), answer),

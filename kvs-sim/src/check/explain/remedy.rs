@@ -11,26 +11,32 @@ use kvs_core::zoo::{Architecture, Kind, OptionValue, catalog};
 
 use super::experiments::{Lab, SEEDS, is_built_in, with_option};
 use super::rerun::{Rerun, Step};
-use super::{Ending, Evidence, Fact, Statement, claim};
-use crate::check::AnomalyKind;
+use super::{Ending, Evidence, Experiment, Fact, Statement, claim};
+use crate::check::{AnomalyKind, Run};
 use crate::{Input, Pattern, Recording, Sim};
 
 /// Returns the first change that prevents the anomaly. `needed` is a run with only the faults that it needs, and
-/// `unneeded` are the steps of the others.
+/// `unneeded` are the other suspects.
 pub(super) fn find(lab: &mut Lab<'_>, causes: &[Fact], needed: &Rerun, unneeded: &[usize]) -> Option<Fact> {
     let (store, guarantee) = (lab.store(), lab.anomaly.guarantee);
     let guarantees =
         |changed: &Architecture| claim(&needed.run(), changed, guarantee).is_some_and(|ended_by| ended_by.is_empty());
+    let remedy = |statement, experiment| Fact { statement, evidence: Evidence::default(), experiment };
     is_built_in(store).then_some(())?;
     // A store keeps its claims if a safety rule is off.
     let is_claimed = guarantees(store);
     let mut changes = Vec::new();
+    // If two options are at fault, each has its replay, and neither alone restores the guarantee.
+    let faulty = causes.iter().filter(|fact| matches!(fact.statement, Statement::Option { .. })).count();
+    (faulty < 2).then_some(())?;
     for fact in causes {
         if let (Statement::Option { option, .. }, Some(reset)) = (&fact.statement, &fact.experiment) {
             changes.extend(reset.recording.architecture.option(option.name).map(|default| (*option, default)));
         }
     }
-    for (option, present) in store.options().filter(|_| !is_claimed) {
+    // Beside an option that is at fault, other advice would point away from it.
+    let needs_more = !is_claimed && faulty == 0;
+    for (option, present) in store.options().filter(|_| needs_more) {
         match (option.kind, present) {
             (_, OptionValue::Switch(is_on)) => changes.push((option, OptionValue::Switch(!is_on))),
             (Kind::Choice(names), _) => changes.extend(names.iter().map(|it| (option, OptionValue::Choice(it.0)))),
@@ -40,38 +46,42 @@ pub(super) fn find(lab: &mut Lab<'_>, causes: &[Fact], needed: &Rerun, unneeded:
     // Less loss makes an anomaly rarer, and prevents none.
     for (option, value) in changes.into_iter().filter(|(option, _)| option.kind != Kind::Percent) {
         let Some(changed) = with_option(store, option, value).filter(guarantees) else { continue };
-        let statement = Statement::BetterOption(option, value);
-        if let found @ Some(_) = attempt(lab, &changed, &[], statement.clone()) {
-            return found;
-        }
         // Other faults of the run can be too much for any store.
-        if let Some(mut found) = (!unneeded.is_empty()).then(|| attempt(lab, &changed, unneeded, statement)).flatten() {
-            found.experiment.iter_mut().for_each(|experiment| experiment.is_reduced = true);
-            return Some(found);
+        let is_too_much = |suspect: &usize| {
+            let inputs = Vec::from_iter(
+                lab.steps_of(&[*suspect]).iter().map(|it| (lab.steps[*it].at, lab.steps[*it].input.clone())),
+            );
+            claim(&Run { inputs: &inputs, ..needed.run() }, &changed, guarantee).is_some_and(|it| !it.is_empty())
+        };
+        let too_much: Vec<usize> = unneeded.iter().copied().filter(is_too_much).collect();
+        let found = lab.without_fewest(&too_much, &|lab, without| attempt(lab, &changed, &lab.steps_of(without)))?;
+        if found.is_some() {
+            return Some(remedy(Statement::BetterOption(option, value), found));
         }
     }
-    let other = counterpart(store).filter(|other| !is_claimed && guarantees(other))?;
+    let other = counterpart(store).filter(|other| needs_more && guarantees(other))?;
     let sim = Sim::new(&other, 0, &mut ());
     let skipped: Vec<usize> = (0..lab.steps.len()).filter(|it| !is_portable(&lab.steps[*it], &sim)).collect();
     let is_essential = |step: &Step| step.input.makes_requests() || causes.iter().any(|fact| fact.blames(&step.input));
     (!skipped.iter().any(|index| is_essential(&lab.steps[*index]))).then_some(())?;
     let is_fault = |input: &Input| input.fault().is_some() || matches!(input, Input::View { .. });
     let left_out = skipped.iter().filter(|index| is_fault(&lab.steps[**index].input)).count();
-    attempt(lab, &other, &skipped, Statement::BetterStore { store: catalog::info(other.kind), left_out })
+    let experiment = attempt(lab, &other, &skipped)??;
+    Some(remedy(Statement::BetterStore { store: catalog::info(other.kind), left_out }, Some(experiment)))
 }
 
-/// Returns the fact that a change prevents the anomaly, if it does.
-fn attempt(lab: &mut Lab<'_>, changed: &Architecture, skipped: &[usize], statement: Statement) -> Option<Fact> {
+/// Returns a run of a changed store without some steps, if the change prevents the anomaly.
+fn attempt(lab: &mut Lab<'_>, changed: &Architecture, skipped: &[usize]) -> Option<Option<Experiment>> {
     let mut first = None;
     for nth in 0..SEEDS {
         let run = lab.play(Recording::new(changed.clone(), lab.seed(nth)), skipped, None)?;
         let ending = lab.ending(&run);
         if ending == Ending::Recurs || (lab.anomaly.kind == AnomalyKind::WrongAnswer && lab.is_broken(&run)) {
-            return None;
+            return Some(None);
         }
         first = first.or_else(|| Some(lab.experiment(run, ending)));
     }
-    Some(Fact { statement, evidence: Evidence::default(), experiment: first })
+    Some(first)
 }
 
 /// Returns a store with Raft that has the same nodes, links, disks and load, so that each fault hits the same node.

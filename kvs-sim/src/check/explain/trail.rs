@@ -1,139 +1,398 @@
-//! Follows one write through a run: which servers showed it, and which messages carried it.
+//! Follows one key through a run: which writes each node had when, and which messages carried one of these writes.
 //!
-//! A write is identified by its key and value, which all stores, journals and messages carry. If another request
-//! writes the same, the replay gives this one a value of its own, and checks that nothing else changes by that.
+//! Logs name a write by its request ID. Stores, journals and gossip keep only its value, and clients write `1` all the
+//! time. So the trail comes from a replay in which each write has a value of its own, and a deletion is one of them. It
+//! counts only if the run itself does the same at each step.
 
+use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_core::op::{KVSOperation, Key, Value};
+use kvs_core::consensus::primary_backup::PrimaryBackup;
+use kvs_core::consensus::{ProtocolStatus, Slot, SlotState};
+use kvs_core::lattice::{CausalVersion, HybridTimestamp};
+use kvs_core::op::{BatchOperation, KVSOperation, Key, KeyMove, MoveStep, RequestId, Value};
 use kvs_core::process::{Mark, NodeId};
 use kvs_core::request::Write;
-use kvs_core::server::Node;
+use kvs_core::server::abd::{self, Tag};
+use kvs_core::server::{Message, Node, Server};
+use kvs_core::sharding;
+use kvs_core::sorted::{SortedMap, SortedSet};
+use kvs_core::storage::{StorageRef, Stored};
 use kvs_core::time::Time;
-use serde::{Deserialize, Serialize};
+use kvs_core::zoo::Architecture;
 
-use super::contradiction::{self, write_of, writers};
+use super::contradiction::{found, write_of};
 use super::record::{Record, Transit};
-use super::{Contradiction, Evidence, Fact, Statement};
-use crate::check::{Anomaly, AnomalyKind, answered};
 use crate::world::{Loss, Moment, Observer, World, WorldEvent};
-use crate::{FaultKind, Input, Operation, Recording, Runner};
+use crate::{Input, Operation, Recording, Runner};
 
-/// How many of the last operations of a proof are examined. Each read among them takes a replay.
-const READS_MAX: usize = 4;
+/// The most events of a run whose logs are followed. A look at a log takes much longer than an event.
+const LOGGED_EVENTS_MAX: u64 = 200_000;
 
-/// Why a server didn't show a write when it answered, or why none shows it any more.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Gap {
-    /// The server has had it since this instant.
-    Unused(NodeId, Time),
-    /// These servers had it until these instants.
-    Removed(Vec<(NodeId, Time, Removal)>),
-    /// The server received it at this instant, and went on showing these values.
-    Unapplied(NodeId, Time, Vec<Value>),
-    /// The last message with it, from the first server to the second, was lost. None: it is still on its way.
-    Undelivered(NodeId, NodeId, Option<Loss>),
-    /// No message is known to have brought it to the server. These others have it.
-    Unreached(NodeId, Vec<NodeId>),
+/// The version of a value in a store in which the greatest one wins.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Stamp {
+    /// The tag of an ABD register.
+    Tag(Tag),
+    /// A timestamp.
+    Time(HybridTimestamp),
+    /// A Lamport timestamp.
+    Version(CausalVersion),
 }
 
-/// Why a server no longer shows a write.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Removal {
-    /// It crashed, or its disk was wiped.
-    Crashed,
-    /// It shows these values instead.
-    Replaced(Vec<Value>),
+/// What a node has of the key. One that is down has nothing. Writes are indices into the history.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct State {
+    pub(super) is_down: bool,
+    /// The writes that a read would find.
+    pub(super) writes: Vec<usize>,
+    pub(super) stamp: Option<Stamp>,
+    /// The slot in which the followed write waits to be applied.
+    pub(super) waits_in: Option<u64>,
+    /// Whether its log has the followed write, applied or not.
+    pub(super) is_in_log: bool,
+    pub(super) role: &'static str,
+    pub(super) leads: bool,
+    /// Whether its shard map gives the key to other servers.
+    pub(super) is_foreign: bool,
+    /// With primary-backup: the members of its view.
+    pub(super) view: Vec<NodeId>,
+    /// Whether its shard map has only one server for the key.
+    pub(super) has_one_owner: bool,
 }
 
-/// A message, sent or missing, on the way from the client that wrote to the client that got the wrong answer.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Hop {
-    /// The sender.
-    pub from: NodeId,
-    /// The receiver.
-    pub to: NodeId,
-    /// Its role.
-    pub role: HopRole,
-}
-
-/// The role of a message in an explanation.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum HopRole {
-    /// It was correct.
-    Fine,
-    /// It was never sent or never arrived.
-    Missing,
-    /// It carried a wrong answer, or confirmed a write that was lost later.
-    Wrong,
-}
-
-/// Where a write stopped.
-pub(super) struct Stop {
-    write: usize,
-    pub(super) gap: Gap,
-    evidence: Evidence,
-    /// The servers that show the write.
-    holders: Vec<NodeId>,
-    /// When a server first showed it.
-    pub(super) stored: Option<Time>,
-    /// The values that it replaced there.
-    replaced: Option<Vec<Value>>,
-    /// The read whose server lacked the write.
-    pub(super) read: Option<usize>,
-    /// The mark that the server left when it received the write and didn't apply it.
+/// A step that changed the state of a node.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Change {
+    pub(super) at: Moment,
+    pub(super) state: State,
+    /// The message that the node handled, with its kind.
+    pub(super) cause: Option<(Transit, &'static str)>,
+    /// The mark that it left, if that was the only one.
     pub(super) note: Option<Mark>,
-    /// Other values of the key or other copies of the write that are gone, each with its write.
-    sequels: Vec<(usize, (NodeId, Time, Removal))>,
 }
 
-impl Stop {
-    /// Whether a fault lies on the way of the write, or of the value that a server had instead.
-    pub(super) fn involves(&self, at: Time, fault: &Input) -> bool {
-        let mut others =
-            self.sequels.iter().filter(|(write, (.., why))| *write != self.write && *why == Removal::Crashed);
-        self.gap.involves(at, fault) || others.any(|(_, end)| Gap::Removed(vec![end.clone()]).involves(at, fault))
+/// A message that matters to the key.
+#[derive(Clone, Debug)]
+pub(super) struct Passage {
+    pub(super) transit: Transit,
+    pub(super) kind: &'static str,
+    pub(super) content: Content,
+    pub(super) sent: Moment,
+    /// When it arrived or was lost. None while it is on its way.
+    pub(super) end: Option<(Moment, Option<Loss>)>,
+    /// The wall clock of the receiver when it handled the message, and its only mark.
+    pub(super) clock: Time,
+    pub(super) note: Option<Mark>,
+    /// Whether the receiver had then served a later request of the followed write's client.
+    pub(super) is_overtaken: bool,
+}
+
+impl Passage {
+    pub(super) fn arrived(&self) -> Option<Moment> {
+        self.end.filter(|(_, loss)| loss.is_none()).map(|(at, _)| at)
+    }
+}
+
+/// Why a message matters.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Content {
+    /// It is a client's request about the key.
+    Request(RequestId),
+    /// It brings the followed write from one server to another.
+    Write,
+    /// It hands keys over to another shard.
+    Handoff,
+    /// It can be a replica's part of a quorum read.
+    Reply,
+}
+
+/// The execution of a slot.
+#[derive(Clone, Debug)]
+pub(super) struct Execution {
+    pub(super) at: Moment,
+    pub(super) node: NodeId,
+    pub(super) slot: u64,
+    pub(super) requests: Vec<RequestId>,
+}
+
+/// How the writes of a replay are told apart.
+#[derive(Clone, Copy)]
+struct Renaming {
+    /// Whether a value keeps its length, on which disk faults depend. Otherwise, it keeps its place in the order of
+    /// values, by which some stores break ties.
+    keeps_length: bool,
+    /// Whether deletions become puts.
+    has_deletions: bool,
+}
+
+/// What a node's log has shown.
+#[derive(Clone, Copy, Default)]
+struct LogView {
+    /// The slot with the followed write.
+    slot: Option<u64>,
+    /// The last slot that it has applied since it booted.
+    applied: Option<u64>,
+}
+
+/// The history of a key up to a moment, and the way of one of its writes.
+pub(super) struct Trail<'a> {
+    store: &'a Architecture,
+    pub(super) key: &'a Key,
+    /// The operations of the run.
+    operations: &'a [Operation],
+    /// The same operations, with a value of its own for each write.
+    pub(super) renamed: Vec<Operation>,
+    /// By renamed value: its write.
+    writers: SortedMap<Value, usize>,
+    /// The followed write, and its renamed content once it has begun.
+    write: (usize, Option<Write>),
+    /// The server that answered the followed write.
+    confirmer: Option<NodeId>,
+    /// By server: its changes, beginning with an empty state.
+    changes: Vec<Vec<Change>>,
+    /// In the order in which they were sent.
+    pub(super) passages: Vec<Passage>,
+    /// Two executions of one slot with different commands, in the order of time.
+    pub(super) conflicts: Vec<[Execution; 2]>,
+    /// By group and slot: the first execution.
+    executions: SortedMap<(Option<usize>, u64), Execution>,
+    logs: Vec<LogView>,
+    /// The step in progress: its moment, the servers that have acted, and the message and marks of the receiver.
+    now: Moment,
+    acted: SortedSet<NodeId>,
+    cause: Option<(Transit, &'static str)>,
+    marks: SortedSet<Mark>,
+}
+
+impl<'a> Trail<'a> {
+    /// Follows a key and one of its writes to the end of a run. None if its writes can't be told apart.
+    pub(super) fn new(record: &'a Record, key: &'a Key, write: usize) -> Option<Self> {
+        let run = &record.run.runner;
+        let is_too_long = run.architecture().is_ordered() && run.world().events() > LOGGED_EVENTS_MAX;
+        // What the variables of a program mean can't be seen from outside.
+        (!is_too_long && run.architecture().program.is_none()).then_some(())?;
+        [(true, true), (true, false), (false, false)].into_iter().find_map(|(keeps_length, has_deletions)| {
+            Self::replay(record, key, write, Renaming { keeps_length, has_deletions })
+        })
     }
 
-    /// Returns the facts. They don't mention the loss of a message or a copy by a fault that is known to be no cause.
-    pub(super) fn into_facts(mut self, causes: &[Fact]) -> Vec<Fact> {
-        let is_blamed = |gap: &Gap| {
-            let hits = |it: &Statement| matches!(it, Statement::Fault { at, input, .. } if gap.involves(*at, input));
-            causes.iter().any(|fact| hits(&fact.statement))
+    fn replay(record: &'a Record, key: &'a Key, write: usize, renaming: Renaming) -> Option<Self> {
+        let run = &record.run.runner;
+        let (store, operations) = (run.architecture(), run.history().operations());
+        let mut trail = Self {
+            store,
+            key,
+            operations,
+            renamed: Vec::new(),
+            writers: SortedMap::new(),
+            write: (write, None),
+            confirmer: record.seen.answer(operations[write].id, None).map(|(answer, _)| answer.server),
+            changes: vec![vec![Change::default()]; store.servers as usize],
+            passages: Vec::new(),
+            conflicts: Vec::new(),
+            executions: SortedMap::new(),
+            logs: vec![LogView::default(); store.servers as usize],
+            now: Moment::default(),
+            acted: SortedSet::new(),
+            cause: None,
+            marks: SortedSet::new(),
         };
-        if let Gap::Undelivered(_, to, Some(Loss::Cut | Loss::Down | Loss::Dropped)) = self.gap
-            && !causes.is_empty()
-            && !is_blamed(&self.gap)
-        {
-            (self.gap, self.evidence.messages) = (Gap::Unreached(to, self.holders), Vec::new());
+        let mut plain = Runner::new(run.recording().clone(), &mut ());
+        let mut renamed = Runner::new(rename(run, key, renaming), &mut trail);
+        let mut known = 0;
+        loop {
+            for (index, operation) in renamed.history().operations().iter().enumerate().skip(known) {
+                let content = write_of(operation, key);
+                trail.writers.extend(content.iter().filter_map(|it| Some((it.value.clone()?, index))));
+                trail.write.1 = if index == write { content } else { trail.write.1 };
+                known += 1;
+            }
+            trail.look(renamed.world(), plain.world())?;
+            if plain.replay().progress() >= run.replay().progress() {
+                break;
+            }
+            trail.now = plain.next_moment().filter(|now| renamed.next_moment() == Some(*now))?;
+            (plain.step(&mut ()) && renamed.step(&mut trail)).then_some(())?;
         }
-        let fact =
-            |write, gap, evidence| Fact { statement: Statement::Stopped { write, gap }, evidence, experiment: None };
-        let mut facts = vec![fact(self.write, self.gap, self.evidence)];
-        for (write, end) in self.sequels {
-            let (evidence, gap) = (Evidence { instants: vec![end.1], ..Evidence::default() }, Gap::Removed(vec![end]));
-            if write != self.write || is_blamed(&gap) {
-                facts.push(fact(write, gap, evidence));
+        trail.renamed = renamed.history().operations().to_vec();
+        (trail.renamed.len() == operations.len()).then_some(trail)
+    }
+
+    pub(super) fn write(&self) -> usize {
+        self.write.0
+    }
+
+    /// Returns the changes of a server up to a moment. There is at least one.
+    pub(super) fn changes(&self, node: NodeId, until: Moment) -> &[Change] {
+        let all = &self.changes[node.index()];
+        &all[..all.partition_point(|change| change.at <= until)]
+    }
+
+    pub(super) fn state(&self, node: NodeId, at: Moment) -> &State {
+        &self.changes[node.index()][self.changes(node, at).len() - 1].state
+    }
+
+    /// Returns the writes that a read found. None if it isn't a read of the key with a reply.
+    pub(super) fn found(&self, read: usize) -> Option<Vec<usize>> {
+        self.writers_of(found(&self.renamed[read], self.key)?)
+    }
+
+    /// Returns the first slot in which each request was executed. Empty unless all servers agree on a single log.
+    pub(super) fn slots(&self) -> SortedMap<RequestId, u64> {
+        let executions =
+            self.executions.values().rev().filter(|_| self.conflicts.is_empty() && !self.store.has_groups());
+        let mut slots = SortedMap::new();
+        executions.for_each(|it| slots.extend(it.requests.iter().map(|id| (*id, it.slot))));
+        slots
+    }
+
+    /// Returns the instance of the protocol that a server belongs to.
+    pub(super) fn group(&self, node: NodeId) -> Option<usize> {
+        self.store.groups().position(|group| group.contains(&node.0))
+    }
+
+    fn writers_of(&self, values: &[Value]) -> Option<Vec<usize>> {
+        values.iter().map(|value| self.writers.get(value).copied()).collect()
+    }
+
+    /// Notes the state of the servers that have acted. None if they don't show the same writes as in the run itself.
+    fn look(&mut self, world: &World<Node>, plain: &World<Node>) -> Option<()> {
+        let (cause, marks) = (self.cause.take(), core::mem::take(&mut self.marks));
+        let note = marks.first().copied().filter(|_| marks.len() == 1);
+        let RequestId { client, sequence } = self.operations[self.write.0].id;
+        if let Some((Transit { id, to, .. }, _)) = cause
+            && let Ok(index) = self.passages.binary_search_by_key(&id, |passage| passage.transit.id)
+        {
+            let passage = &mut self.passages[index];
+            (passage.clock, passage.note) = (world.now().shifted(world.clock_offset_us(to)), note);
+            passage.is_overtaken = world.node(to).as_server().is_some_and(|it| it.last_served(client) > sequence);
+        }
+        for node in core::mem::take(&mut self.acted) {
+            let state = self.state_of(world, node)?;
+            let values = |write: &usize| write_of(self.operations.get(*write)?, self.key)?.value;
+            let expected: SortedSet<Value> = state.writes.iter().filter_map(values).collect();
+            (expected == shown(plain, node, self.key).into_iter().flatten().collect()).then_some(())?;
+            if state != *self.state(node, self.now) {
+                let cause = cause.filter(|(transit, _)| transit.to == node);
+                self.changes[node.index()].push(Change { at: self.now, state, cause, note });
             }
         }
-        facts
+        Some(())
+    }
+
+    fn state_of(&mut self, world: &World<Node>, node: NodeId) -> Option<State> {
+        if !world.is_up(node) {
+            self.logs[node.index()].applied = None;
+            return Some(State { is_down: true, ..State::default() });
+        }
+        let (server, status) = (world.node(node).as_server(), world.node(node).protocol_status().unwrap_or_default());
+        let mut writes = self.writers_of(&shown(world, node, self.key).unwrap_or_default())?;
+        if writes.is_empty() {
+            writes.extend(server.and_then(|server| self.deletion(server, node)));
+        }
+        if let Node::Acceptor(acceptor) = &**world.node(node) {
+            self.logs[node.index()].slot.take_if(|slot| *slot < acceptor.truncated());
+        }
+        let view = server.and_then(Server::primary_backup).map(PrimaryBackup::view);
+        let map = server.and_then(Server::shard_map);
+        // With primary-backup, only the primary has requests that wait.
+        let id = self.operations[self.write.0].id;
+        let open = status.slots.iter().find(|slot| slot.state == SlotState::Proposed && slot.requests.contains(&id));
+        let open = open.filter(|_| view.is_some()).map(|slot| slot.number);
+        // In the log of another shard than the one that confirmed it, the write has no effect.
+        let is_home = self.confirmer.is_none_or(|confirmer| self.group(confirmer) == self.group(node));
+        let has_log = server.and_then(Server::applied).is_some() || matches!(**world.node(node), Node::Acceptor(_));
+        Some(State {
+            is_down: false,
+            writes,
+            stamp: server.and_then(|server| stamp(server, self.key)),
+            waits_in: if has_log { self.look_at_log(node, &status) } else { open }.filter(|_| is_home),
+            is_in_log: self.logs[node.index()].slot.is_some(),
+            role: status.role,
+            leads: status.leads,
+            view: Vec::from_iter(view.iter().flat_map(|it| it.primary.iter().chain(&*it.backups)).map(|it| it.node)),
+            has_one_owner: map.is_some_and(|map| map.shard_of(self.key).nodes.len() == 1),
+            is_foreign: map.is_some_and(|map| !map.owns(node, self.key)),
+        })
+    }
+
+    /// Returns the deletion because of which a server has no value, among those that have not become puts.
+    fn deletion(&self, server: &Server, node: NodeId) -> Option<usize> {
+        let deletes = |it: &Operation| write_of(it, self.key).is_some_and(|write| write.value.is_none());
+        let before = self.state(node, self.now).writes.first().copied();
+        let is_deleted = match server.storage() {
+            storage @ StorageRef::Lattice(_) => storage.holds(self.key),
+            _ => before.is_some(),
+        };
+        let is_unnamed = |index: &usize| self.writers.values().all(|write| write != index);
+        let last = || {
+            let called = self.operations.partition_point(|operation| operation.called <= self.now.time);
+            (0..called).rfind(|index| deletes(&self.operations[*index]) && is_unnamed(index))
+        };
+        is_deleted.then(|| before.filter(is_unnamed).or_else(last))?
+    }
+
+    /// Notes the slots that a node has applied. Returns the one in which the followed write waits.
+    fn look_at_log(&mut self, node: NodeId, ProtocolStatus { slots, .. }: &ProtocolStatus) -> Option<u64> {
+        let LogView { slot: before, applied } = self.logs[node.index()];
+        let done = || slots.iter().filter(|slot| slot.state == SlotState::Applied);
+        for Slot { number, requests, .. } in done() {
+            let execution = Execution { at: self.now, node, slot: *number, requests: requests.clone() };
+            let first = self.executions.entry((self.group(node), *number)).or_insert_with(|| execution.clone());
+            if first.requests != *requests && Some(*number) > applied {
+                self.conflicts.push([first.clone(), execution]);
+            }
+        }
+        let id = self.operations[self.write.0].id;
+        let seen = slots.iter().find(|slot| slot.state >= SlotState::Accepted && slot.requests.contains(&id));
+        // A status has only the newest slots.
+        let older = before.filter(|number| slots.first().is_some_and(|first| first.number > *number));
+        let view = LogView {
+            slot: seen.map(|slot| slot.number).or(older),
+            applied: done().map(|slot| slot.number).max().max(applied),
+        };
+        self.logs[node.index()] = view;
+        view.slot.filter(|_| seen.map_or(view.slot > view.applied, |slot| slot.state != SlotState::Applied))
+    }
+
+    fn content(&self, message: &Message) -> Option<Content> {
+        match (message, message.as_request()) {
+            (_, Some(request)) => match &request.op {
+                KVSOperation::Move(KeyMove { step: MoveStep::Install, .. }) => Some(Content::Handoff),
+                op => (op.keys().contains(self.key) || op.writes(self.key)).then_some(Content::Request(request.id)),
+            },
+            (Message::Abd(abd::Message::QueryReply { .. }), _) => Some(Content::Reply),
+            _ if self.write.1.as_ref().is_some_and(|write| message.carries(write)) => Some(Content::Write),
+            (Message::Sharding(sharding::Message::Handoff { .. }), _) => Some(Content::Handoff),
+            (Message::Program(_), _) => self.store.dynamo().map(|_| Content::Reply),
+            _ => None,
+        }
     }
 }
 
-impl Gap {
-    /// Whether a fault lies on the way of the write.
-    pub(super) fn involves(&self, at: Time, fault: &Input) -> bool {
-        let cuts = |from, to| matches!(fault, Input::Cut(links) if links.directions().contains(&(from, to)));
-        let stops = |node| matches!(fault, Input::Crash(it) | Input::Wipe(it) | Input::Pause(it) if *it == node);
-        match self {
-            Self::Removed(ends) => ends.iter().any(|(node, until, _)| stops(*node) && at >= *until),
-            Self::Undelivered(from, to, Some(Loss::Cut)) => cuts(*from, *to),
-            Self::Undelivered(_, to, Some(Loss::Down)) => stops(*to),
-            Self::Undelivered(_, _, Some(Loss::Dropped)) => matches!(fault, Input::DropNext(_) | Input::Message { .. }),
-            Self::Undelivered(_, _, Some(Loss::Random)) => fault.fault() == Some(FaultKind::Links),
-            Self::Unreached(node, holders) => holders.iter().any(|holder| stops(*holder) || cuts(*holder, *node)),
-            Self::Undelivered(..) | Self::Unused(..) | Self::Unapplied(..) => false,
+impl Observer<Node> for Trail<'_> {
+    fn saw(&mut self, _: Time, event: WorldEvent<'_, Node>) {
+        self.acted.extend(Some(event.node()).filter(|node| self.store.is_server(*node)));
+        let (transit, message, end) = match event {
+            WorldEvent::Sent { id, from, to, message, .. } => (Transit { id, from, to }, message, None),
+            WorldEvent::Lost { id, from, to, message, why } => (Transit { id, from, to }, message, Some(Some(why))),
+            WorldEvent::Delivered { id, from, to, message } => (Transit { id, from, to }, message, Some(None)),
+            WorldEvent::Marked { mark, .. } => return self.marks.extend([mark]),
+            _ => return,
+        };
+        let (kind, sent, end) = (message.kind(), self.now, end.map(|loss| (self.now, loss)));
+        if matches!(event, WorldEvent::Delivered { .. }) {
+            self.cause = Some((transit, kind));
+        }
+        match self.passages.binary_search_by_key(&transit.id, |passage| passage.transit.id) {
+            Ok(index) => self.passages[index].end = end,
+            Err(index) if let Some(content) = self.content(message).filter(|_| self.store.is_server(transit.to)) => {
+                let (clock, note, is_overtaken) = Default::default();
+                self.passages.insert(index, Passage { transit, kind, content, sent, end, clock, note, is_overtaken });
+            }
+            Err(_) => {}
         }
     }
 }
@@ -145,329 +404,59 @@ pub(super) fn shown(world: &World<Node>, node: NodeId, key: &Key) -> Option<Vec<
     Some(server.sharding().filter(|_| own.is_empty()).map_or(own, |sharding| sharding.leaving().kept(key).values))
 }
 
-/// Follows the write that the subject of an anomaly lacks or has lost. None if there is none, or if it can't be told
-/// where it stopped.
-pub(super) fn follow(recording: &Recording, record: &Record, anomaly: &Anomaly, found: &Contradiction) -> Option<Stop> {
-    let (operations, subject) = (record.run.operations(), anomaly.subject);
-    let follow = |write, key, read, node| follow_write(recording, record, write, key, read, node);
-    match found {
-        Contradiction::Missed { key, write, .. } => follow(*write, key, Some(subject), None),
-        Contradiction::Lost => follow(subject, operations[subject].op().written()?, None, None),
-        Contradiction::Diverged(key, [one, other]) => {
-            let only = |(_, values): &(NodeId, Vec<Value>), (node, lacking): &(NodeId, Vec<Value>)| {
-                let value = values.iter().find(|value| !lacking.contains(value))?;
-                Some((writers(operations, key, value).next_back()?, *node))
-            };
-            let (write, node) = only(one, other).max(only(other, one))?;
-            follow(write, key, None, Some(node))
-        }
-        // The replies don't tell which is wrong. If servers agree on an order, it is one whose server was behind.
-        Contradiction::Unspecified if recording.architecture.is_ordered() => {
-            let mut reads = anomaly.operations.iter().rev().take(READS_MAX).filter_map(|read| {
-                let (asked, key) = (&operations[*read], operations[*read].op().key()?);
-                let values = contradiction::found(asked, key)?;
-                let is_saved = |it: &Operation| answered(it).is_some_and(|(at, _)| at <= asked.called);
-                let write = operations.iter().rposition(|it| it.op().writes(key) && is_saved(it))?;
-                (!write_of(&operations[write], key)?.is_in(values)).then_some(())?;
-                // With any other value, the server may have applied the write and a later one in a single step.
-                follow(write, key, Some(*read), None).filter(|stop| stop.replaced.as_deref() == Some(values))
-            });
-            reads.find(|stop| matches!(stop.gap, Gap::Unapplied(..) | Gap::Undelivered(..) | Gap::Unreached(..)))
-        }
+fn stamp(server: &Server, key: &Key) -> Option<Stamp> {
+    match (server.abd(), server.storage()) {
+        (Some(abd), _) => abd.tags().get(key).copied().map(Stamp::Tag),
+        (_, StorageRef::Lattice(store)) => match &**store.get(key)? {
+            Stored::Lww(lww) => Some(Stamp::Time(lww.time)),
+            stored => stored.version().map(Stamp::Version),
+        },
         _ => None,
     }
 }
 
-/// Follows a write to the server that answered a read, or to a given server, or else to all that had it.
-fn follow_write(
-    recording: &Recording,
-    record: &Record,
-    write: usize,
-    key: &Key,
-    read: Option<usize>,
-    mut node: Option<NodeId>,
-) -> Option<Stop> {
-    let (operations, store, world) = (record.run.operations(), &recording.architecture, record.run.world());
-    let mut until = world.moment();
-    if let Some(read) = read {
-        let (answer, _) = record.seen.answer(operations[read].id, Some(key))?;
-        // The data and messages of a user's server have no known meaning.
-        world.node(answer.server).as_server()?;
-        (node, until) = (Some(answer.server), answer.at);
+/// Returns the recording of a run in which no two calls write the same value to a key.
+fn rename(run: &Runner, key: &Key, renaming: Renaming) -> Recording {
+    let mut counts = SortedMap::<Value, usize>::new();
+    for value in run.history().operations().iter().filter_map(|it| write_of(it, key)?.value) {
+        *counts.entry(value).or_default() += 1;
     }
-    let trail = Trail::new(recording, operations, write, key, until)?;
-    let confirmer = record.seen.answer(operations[write].id, None).map(|(answer, _)| answer.server);
-    // A user's process shows its values only if it chooses to, and has no messages that are known as deletions.
-    let is_custom = world.node(NodeId(0)).as_server().is_some_and(|server| server.custom().is_some());
-    // A write that lost to another one at once has gone nowhere.
-    if trail.holdings.is_empty() && store.gossip().is_some() {
-        node = Some(confirmer?);
-    } else if trail.holdings.is_empty() && store.dynamo().is_some() {
-        let refusers = || trail.carriers.iter().filter(|it| !it.kept.is_empty()).map(|it| it.transit.to);
-        node = Some(refusers().find(|it| Some(*it) == node).or(refusers().next())?);
-    } else if is_custom && (trail.holdings.is_empty() || trail.write.value.is_none()) {
-        return None;
-    }
-    let mut stop = Stop {
-        write,
-        gap: Gap::Removed(Vec::new()),
-        evidence: Evidence { operations: vec![write], ..Evidence::default() },
-        holders: trail.holders(),
-        stored: trail.holdings.first().map(|first| first.since),
-        replaced: trail.holdings.first().map(|first| first.before.clone()),
-        read,
-        note: None,
-        sequels: Vec::new(),
+    let mut fresh = |old: &str| {
+        if Value::new(old).is_ok_and(|old| counts.get(&old) == Some(&1)) {
+            return None;
+        }
+        let mut stem = String::from(old);
+        let is_shortened = renaming.keeps_length && stem.pop().is_some();
+        let short = ('!'..='~').filter(|_| is_shortened).map(|last| format!("{stem}{last}"));
+        let long = (0..=counts.len()).map(|number| format!("{old}\0{number}"));
+        let new = short.chain(long).filter_map(|new| Value::new(&new).ok()).find(|new| !counts.contains_key(new))?;
+        counts.insert(new.clone(), 0);
+        Some(new)
     };
-    let last = || store.server_ids().filter_map(|node| trail.holding(node));
-    let end = |it: &Holding| it.end.clone().map(|(at, why)| (it.node, at, why));
-    stop.gap = match node {
-        Some(node) => trail.gap(node, confirmer, &mut stop)?,
-        None => Gap::Removed(last().map(end).collect::<Option<Vec<_>>>().filter(|ends| !ends.is_empty())?),
-    };
-    let writer = |values: &[Value], at: Time| match values {
-        [value] => writers(operations, key, value).rfind(|it| operations[*it].called <= at),
-        _ => None,
-    };
-    // The server had other values instead. They explain its reply only if it still has them, or lost them in a crash.
-    let instead = match &stop.gap {
-        Gap::Unapplied(node, at, values) if !trail.has_logs => Some((*node, *at, values)),
-        Gap::Removed(ends) if let (Some(_), [(node, at, Removal::Replaced(values))]) = (node, &**ends) => {
-            Some((*node, *at, values))
-        }
-        _ => None,
-    };
-    if let Some((node, at, values)) = instead {
-        let was_read = read.and_then(|read| contradiction::found(&operations[read], key)) == Some(&**values);
-        if !was_read && trail.values(node) != &**values {
-            let own = trail.changes.iter().rev().filter(|(each, ..)| *each == node);
-            let (_, until, next) = own.take_while(|(.., shown)| shown.as_ref() != Some(values)).last()?;
-            next.is_none().then_some(())?;
-            stop.sequels.push((writer(values, at)?, (node, *until, Removal::Crashed)));
-        }
-        // If another server applied the same two writes in the opposite order, either server can be the wrong one.
-        if let Some(other) = last().find(|it| it.node != node && it.before == *values)
-            && let (Gap::Removed(_), Some(first)) = (&stop.gap, writer(values, other.since))
-            && let Some(value) = write_of(&operations[write], key).and_then(|write| write.value)
-            && store.is_one_copy()
-        {
-            stop.sequels.push((first, (other.node, other.since, Removal::Replaced(vec![value]))));
-        }
-    }
-    let lost =
-        last().filter_map(end).filter(|(it, _, why)| node.is_some_and(|node| node != *it) && *why == Removal::Crashed);
-    stop.sequels.extend(lost.map(|end| (write, end)));
-    if let Gap::Removed(ends) = &stop.gap {
-        stop.evidence.instants.extend(ends.iter().map(|(_, at, _)| *at));
-    }
-    Some(stop)
-}
-
-/// Returns the messages that show an anomaly in a picture.
-pub(super) fn path(record: &Record, anomaly: &Anomaly, found: &Contradiction, stop: Option<&Stop>) -> Vec<Hop> {
-    let id = |index: usize| record.run.operations()[index].id;
-    let write = stop.map(|stop| stop.write).or(found.operations().first().copied()).unwrap_or(anomaly.subject);
-    let hop = |Transit { from, to, .. }: Transit, role| Hop { from, to, role };
-    let request = record.seen.requests.get(&id(write)).map(|transit| hop(*transit, HopRole::Fine));
-    let missing = stop.and_then(|stop| match &stop.gap {
-        Gap::Undelivered(from, to, _) => Some((*from, *to)),
-        Gap::Unreached(node, holders) => {
-            let first = request.map(|hop| hop.to).filter(|server| holders.contains(server));
-            Some((first.or(holders.first().copied())?, *node))
-        }
-        _ => None,
-    });
-    let missing = missing.map(|(from, to)| Hop { from, to, role: HopRole::Missing });
-    let wrong = stop.and_then(|stop| stop.read).unwrap_or(anomaly.subject);
-    let reply = record.seen.answer(id(wrong), found.key()).filter(|_| anomaly.kind != AnomalyKind::Divergence);
-    [request, missing, reply.map(|(_, transit)| hop(*transit, HopRole::Wrong))].into_iter().flatten().collect()
-}
-
-/// A period in which a server showed the write.
-struct Holding {
-    node: NodeId,
-    since: Time,
-    /// The values that it showed until then.
-    before: Vec<Value>,
-    end: Option<(Time, Removal)>,
-}
-
-/// A message with the write.
-struct Carrier {
-    transit: Transit,
-    is_request: bool,
-    /// When it arrived, or why it was lost. None while it is on its way.
-    fate: Option<Result<Time, Loss>>,
-    /// The values of the receiver after it had handled the message, and the mark that it left in that step.
-    kept: Vec<Value>,
-    note: Option<Mark>,
-}
-
-/// The way of a write up to a moment.
-struct Trail<'a> {
-    operation: &'a Operation,
-    write: Write,
-    /// Whether a server may receive a write long before it applies it.
-    has_logs: bool,
-    servers: u32,
-    holdings: Vec<Holding>,
-    carriers: Vec<Carrier>,
-    /// The servers that have received the write. Only these can show or send a deletion, which has no value.
-    aware: Vec<NodeId>,
-    /// The servers that have acted since the last look at their values.
-    acted: Vec<NodeId>,
-    /// Each change of a server's values. None: it went down.
-    changes: Vec<(NodeId, Time, Option<Vec<Value>>)>,
-    /// The carrier that has arrived since the last look, as an index.
-    arrived: Option<usize>,
-}
-
-impl<'a> Trail<'a> {
-    /// Follows a write. None if it can't be told from another one.
-    fn new(recording: &Recording, operations: &'a [Operation], index: usize, key: &Key, until: Moment) -> Option<Self> {
-        let (operation, store) = (&operations[index], &recording.architecture);
-        let (mut write, mut recording) = (write_of(operation, key)?, recording.clone());
-        if let Some(value) = &mut write.value
-            && operations.iter().filter(|other| other.op().puts().contains(&(key, &*value))).count() > 1
-        {
-            *value = make_unique(&mut recording, operations, index)?;
-        }
-        let (holdings, carriers, aware, acted, changes, arrived) = Default::default();
-        let (servers, has_logs) = (store.servers, store.is_ordered());
-        let mut trail =
-            Self { operation, write, has_logs, servers, holdings, carriers, aware, acted, changes, arrived };
-        let mut runner = Runner::new(recording, &mut ());
-        while runner.has_step_by(until) && runner.step(&mut trail) {
-            trail.look(runner.world());
-        }
-        let is_same = |(new, old): (&Operation, &Operation)| {
-            let end = |operation: &Operation| operation.ended.as_ref().map(|ended| ended.at);
-            (new.id, new.called) == (old.id, old.called) && end(new).zip(end(old)).is_none_or(|(new, old)| new == old)
-        };
-        runner.history().operations().iter().zip(operations).all(is_same).then_some(trail)
-    }
-
-    fn note_step(&mut self, now: Time, node: NodeId) {
-        if now >= self.operation.called && node.0 < self.servers && !self.acted.contains(&node) {
-            self.acted.push(node);
-        }
-    }
-
-    /// Notes which of the servers that have acted begin or cease to show the write.
-    fn look(&mut self, world: &World<Node>) {
-        for node in core::mem::take(&mut self.acted) {
-            let values = shown(world, node, &self.write.key);
-            let may_have = self.write.value.is_some() || self.aware.contains(&node);
-            let has = may_have && values.as_ref().is_some_and(|values| self.write.is_in(values));
-            let before = self.values(node).to_vec();
-            if before != values.as_deref().unwrap_or_default() {
-                self.changes.push((node, world.now(), values.clone()));
-            }
-            match self.holdings.iter_mut().rfind(|holding| holding.node == node && holding.end.is_none()) {
-                None if has => self.holdings.push(Holding { node, since: world.now(), before, end: None }),
-                Some(open) if !has => {
-                    open.end = Some((world.now(), values.map_or(Removal::Crashed, Removal::Replaced)));
-                }
-                _ => {}
-            }
-        }
-        if let Some(index) = self.arrived.take() {
-            self.carriers[index].kept = self.values(self.carriers[index].transit.to).to_vec();
-        }
-    }
-
-    /// Returns the values of a server at the last look.
-    fn values(&self, node: NodeId) -> &[Value] {
-        let last = self.changes.iter().rfind(|(each, ..)| *each == node);
-        last.and_then(|(.., values)| values.as_deref()).unwrap_or_default()
-    }
-
-    fn holding(&self, node: NodeId) -> Option<&Holding> {
-        self.holdings.iter().rfind(|holding| holding.node == node)
-    }
-
-    fn holders(&self) -> Vec<NodeId> {
-        (0..self.servers).map(NodeId).filter(|node| self.holding(*node).is_some_and(|it| it.end.is_none())).collect()
-    }
-
-    /// Returns why a server doesn't show the write at the end.
-    fn gap(&self, node: NodeId, confirmer: Option<NodeId>, stop: &mut Stop) -> Option<Gap> {
-        if let Some(Holding { since, end, .. }) = self.holding(node) {
-            return match end.clone() {
-                None => Some(Gap::Unused(node, *since)),
-                Some((at, why)) => Some(Gap::Removed(vec![(node, at, why)])),
-            };
-        }
-        // Other servers only redirect a client's request.
-        let counts = |it: &&Carrier| it.transit.to == node && (!it.is_request || confirmer == Some(node));
-        let mut arrived = self.carriers.iter().filter(counts).filter(|carrier| matches!(carrier.fate, Some(Ok(_))));
-        // A log can accept later what it has rejected before.
-        let noted = arrived.clone().find(|carrier| carrier.note.is_some() && !self.has_logs);
-        let carrier = noted.or(arrived.next_back()).or(self.carriers.iter().rfind(counts));
-        let Some(Carrier { transit, fate, kept, note, .. }) = carrier else {
-            return (confirmer != Some(node)).then(|| Gap::Unreached(node, self.holders()));
-        };
-        stop.evidence.messages.push(transit.id);
-        stop.note = *note;
-        Some(match *fate {
-            // With a log, the server would apply the write later, whatever it shows now.
-            Some(Ok(at)) => Gap::Unapplied(node, at, if self.has_logs { Vec::new() } else { kept.clone() }),
-            fate => Gap::Undelivered(transit.from, node, fate.and_then(Result::err)),
-        })
-    }
-}
-
-impl Observer<Node> for Trail<'_> {
-    fn saw(&mut self, now: Time, event: WorldEvent<'_, Node>) {
-        let (transit, message, fate) = match event {
-            WorldEvent::Sent { id, from, to, message, .. } => (Transit { id, from, to }, message, None),
-            WorldEvent::Lost { id, from, to, message, why } => (Transit { id, from, to }, message, Some(Err(why))),
-            WorldEvent::Delivered { id, from, to, message } => (Transit { id, from, to }, message, Some(Ok(now))),
-            WorldEvent::Marked { node, mark, .. } if let Some(index) = self.arrived => {
-                let carrier = &mut self.carriers[index];
-                carrier.note = carrier.note.or((carrier.transit.to == node).then_some(mark));
-                return self.note_step(now, node);
-            }
-            _ => return self.note_step(now, event.node()),
-        };
-        self.note_step(now, event.node());
-        if let Some(index) = self.carriers.iter().rposition(|carrier| carrier.transit.id == transit.id) {
-            self.carriers[index].fate = fate;
-            if matches!(fate, Some(Ok(_))) {
-                self.arrived = Some(index);
-                self.aware.extend((!self.aware.contains(&transit.to)).then_some(transit.to));
-            }
-            return;
-        }
-        let request = message.as_request();
-        let may_send = self.write.value.is_some() || self.aware.contains(&transit.from);
-        let carries = request.map_or_else(|| may_send && message.carries(&self.write), |it| it.id == self.operation.id);
-        // A message that is new when it arrives was sent before its sender knew of the write.
-        if carries && !matches!(fate, Some(Ok(_))) {
-            self.carriers.push(Carrier { transit, is_request: request.is_some(), fate, kept: Vec::new(), note: None });
-        }
-    }
-}
-
-/// Gives a put a value that no other request writes, and returns it. None if the put is no input of the recording.
-fn make_unique(recording: &mut Recording, operations: &[Operation], index: usize) -> Option<Value> {
-    let (client, op) = (operations[index].client(), operations[index].op());
-    let (key, value) = op.puts().first().copied()?;
-    // It keeps its place in the order of values, by which some stores break ties.
-    let unique = Value::new(&format!("{}\0", value.as_str())).ok()?;
-    let is_same = |other: &KVSOperation| other.puts().first() == Some(&(key, value));
-    let nth = operations[..index].iter().filter(|other| other.client() == client && is_same(other.op())).count();
+    let mut recording = run.recording().clone();
     let mut inputs = recording.swap_tail(0, Vec::new());
-    let mut calls = inputs.iter_mut().filter_map(|(_, input)| match input {
-        Input::Call { client: caller, call } if *caller == client && is_same(&call.op) => Some(call),
-        _ => None,
-    });
-    match &mut Arc::make_mut(calls.nth(nth)?).op {
-        KVSOperation::Put(_, value) | KVSOperation::PutFor(_, value, _) | KVSOperation::PutIf(_, value, _) => {
-            *value = unique.clone();
+    for (_, input) in &mut inputs {
+        let Input::Call { call, .. } = input else { continue };
+        match &mut Arc::make_mut(call).op {
+            op if !op.writes(key) => {}
+            KVSOperation::Put(_, value) | KVSOperation::PutFor(_, value, _) | KVSOperation::PutIf(_, value, _) => {
+                *value = fresh(value.as_str()).unwrap_or_else(|| value.clone());
+            }
+            KVSOperation::Batch(batch) => {
+                for command in Arc::make_mut(batch) {
+                    if let BatchOperation::Put(written, value) = command
+                        && written == key
+                    {
+                        *value = fresh(value.as_str()).unwrap_or_else(|| value.clone());
+                    }
+                }
+            }
+            op @ KVSOperation::Delete(_) if renaming.has_deletions => {
+                *op = fresh("\0").map_or_else(|| op.clone(), |value| KVSOperation::Put(key.clone(), value));
+            }
+            _ => {}
         }
-        _ => return None,
     }
     recording.swap_tail(0, inputs);
-    Some(unique)
+    recording
 }

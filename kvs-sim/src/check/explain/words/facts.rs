@@ -1,4 +1,4 @@
-//! Says where a write stopped, what the anomaly needs, and what prevents it.
+//! Says what the anomaly needs, and what prevents it.
 
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
@@ -8,17 +8,12 @@ use kvs_core::environment::LinkOptions;
 use kvs_core::op::{KVSOperation, Outcome};
 use kvs_core::process::NodeId;
 use kvs_core::server::Message;
-use kvs_core::storage::{Timestamps, Values};
 use kvs_core::time::Span;
-use kvs_core::zoo::{Kind, OptionSpec, OptionValue, StorageOptions};
+use kvs_core::zoo::{Kind, OptionSpec, OptionValue};
 
 use super::{list, span, term, time, values};
-use crate::check::explain::{Contradiction, Ending, Explanation, Fact, Gap, Removal, Statement};
-use crate::world::Loss;
+use crate::check::explain::{Ending, Explanation, Fact, Statement};
 use crate::{Fate, Input, Links, Pattern};
-
-const FOLLOWER_RULE: &str = " A follower drops a write if it lacks an earlier one or follows another leader. Its next \
-                             heartbeat makes the leader send what it lacks.";
 
 impl Explanation {
     /// Says a fact, and how its experiment ends.
@@ -32,22 +27,28 @@ impl Explanation {
         rest.fold(self.state(fact), |text, next| format!("{text} {next}"))
     }
 
-    /// Says what a fault of this kind can do to this store, in any run.
+    /// Says the rule of the store behind an event, or what a fault of this kind can do to it in any run.
     fn effect(&self, fact: &Fact) -> Option<&'static str> {
-        let (Statement::Fault { input, .. }, store) = (&fact.statement, &self.architecture) else { return None };
-        let is_lww = store.storage == StorageOptions::Lattice(Values::Lww);
-        let has_wall_clocks = store.dynamo().is_some() || (is_lww && store.server.timestamps == Timestamps::WallClock);
+        let (input, store) = match &fact.statement {
+            Statement::Event(event) => return self.rule(event),
+            Statement::Fault { is_crash_enough: true, down_since: None, .. } => {
+                return Some("A crash that spares the disk causes the anomaly, too.");
+            }
+            Statement::Fault { input, .. } => (input, &self.architecture),
+            _ => return None,
+        };
+        let is_only_copy = store.transactions().is_some() && store.groups().all(|group| group.len() == 1);
         Some(match *input {
             Input::Wipe(node) if store.timestamp_server() == Some(node) => {
                 "Without its disk, the timestamp server counts from 1 again, so new transactions can get old snapshots."
             }
-            Input::Wipe(_) if store.transactions().is_some() && store.groups().all(|group| group.len() == 1) => {
-                "Each shard has only one server, so later transactions can miss what was committed on that disk."
-            }
-            Input::Clock { .. } if has_wall_clocks => {
-                "Servers stamp writes with their own clocks, so an older write can get the later timestamp and win."
+            Input::Wipe(_) if is_only_copy && fact.event().is_none() => {
+                "It is the only server of its shard, so the values and locks of that shard are gone."
             }
             Input::ClockSpeed { percent: ..=99, .. } => "With a slow clock, a server's timers fire late.",
+            Input::ClockSpeed { percent: 101.., .. } if store.raft().is_some() || store.vr().is_some() => {
+                "With a fast clock, a server gives up on its leader early, and starts elections."
+            }
             Input::ClockSpeed { percent: 101.., .. } => "With a fast clock, a server's timers fire early.",
             _ => return None,
         })
@@ -61,48 +62,93 @@ impl Explanation {
                 format!("with {}={}", option.name, experiment.recording.architecture.option(option.name)?)
             }
             Statement::NoFault => "without them".into(),
-            Statement::BetterOption(..) if experiment.is_reduced => {
-                "of the same requests and the faults that it needs".into()
-            }
+            Statement::BetterOption(..) if !experiment.also_without.is_empty() => "of the same requests".into(),
             Statement::BetterStore { left_out: 0, .. } | Statement::BetterOption(..) => {
                 "of the same requests and faults".into()
             }
             Statement::BetterStore { left_out, .. } => {
-                format!("of the same requests and faults, except for {left_out} that it can't have")
+                let steps = if *left_out == 1 { "step that is" } else { "steps that are" };
+                format!("of the same requests and faults, except for {left_out} {steps} not possible there")
             }
-            _ => "without that".into(),
+            Statement::Fault { input: Input::View { .. }, .. } => "without this change".into(),
+            _ => "without this fault".into(),
         };
-        let (others, rest) = match experiment.is_reduced && !fact.is_remedy() {
-            true => ("Other faults or options of this run lead to it, too. ", " and without those"),
-            false => ("", ""),
+        let others = experiment.also_without.iter().filter_map(|other| match other {
+            Statement::Fault { at, input, message, .. } => {
+                let of = match input {
+                    Input::Crash(node) | Input::Wipe(node) | Input::Pause(node) => format!(" of {}", self.name(*node)),
+                    _ => String::new(),
+                };
+                Some(format!("without the {}{of} at {}", self.fault(input, message.as_ref()).0, time(*at)))
+            }
+            Statement::Option { option, .. } => {
+                Some(format!("with {}={}", option.name, experiment.recording.architecture.option(option.name)?))
+            }
+            _ => None,
+        });
+        let others = match &*experiment.also_without {
+            all @ [Statement::Fault { at: first, .. }, _, .., Statement::Fault { at: last, .. }] => {
+                vec![format!("without {} other faults between {} and {}", all.len(), time(*first), time(*last))]
+            }
+            _ => others.collect(),
+        };
+        let change = match fact.is_remedy() && !others.is_empty() {
+            true => format!("{change}, but {}", list(others)),
+            false => list([vec![change], others].concat()),
         };
         let ending = match &experiment.ending {
-            Ending::Recurs if experiment.recording.seed == self.seed => "it also happens".into(),
-            Ending::Recurs => "it also happens, with other message delays".into(),
+            Ending::Recurs if experiment.recording.seed == self.seed => "the anomaly also happens".into(),
+            Ending::Recurs => "the anomaly also happens, with another seed".into(),
             Ending::Replies(replies) => {
                 let replies: Vec<String> = replies.iter().map(|(index, it)| self.gets(*index, it.as_ref())).collect();
-                replies.join(", and later ")
+                match &*replies {
+                    [one, other] if one == other => format!("{one} both times"),
+                    _ => replies.join(", and "),
+                }
+            }
+            Ending::Allowed if self.architecture.transactions().is_some() => {
+                format!(
+                    "the clients get the same values, but from versions that {} allows",
+                    term(self.anomaly.guarantee)
+                )
             }
             Ending::Allowed => {
                 format!("the replies are the same, but in an order that {} allows", term(self.anomaly.guarantee))
+            }
+            Ending::Unsent(index) => {
+                format!(
+                    "{} waits for an earlier reply, and never sends “{}”",
+                    self.client(*index),
+                    self.operations[*index].op()
+                )
             }
             Ending::Gone => "this anomaly is gone".into(),
             Ending::Kept => format!("{} is not lost", self.written(self.anomaly.subject)),
             Ending::Converged => "the replicas become equal".into(),
         };
         let waits = |(_, outcome): &(usize, Option<Outcome>)| !matches!(outcome, Some(Outcome::Ok(_)));
+        let finds_nothing = |(_, outcome): &(usize, Option<Outcome>)| {
+            matches!(outcome, Some(Outcome::Ok(response)) if response.values().is_some_and(<[_]>::is_empty))
+                && fact.is_remedy()
+        };
+        let changed = &experiment.recording.architecture;
+        let needs_others = changed.is_one_copy() || changed.is_example() || changed.sharding.is_some();
         let note = match &experiment.ending {
-            _ if fact.is_remedy() && experiment.is_reduced => {
-                " With all faults of this run, that is not enough.".into()
+            _ if fact.is_remedy() && !experiment.also_without.is_empty() => {
+                let faults = if experiment.also_without.len() == 1 { "that fault" } else { "those faults" };
+                format!(" The option doesn't protect against {faults}.")
             }
-            _ if experiment.is_broken => format!(" Another reply still breaks {}.", term(self.anomaly.guarantee)),
-            Ending::Replies(replies) if fact.is_remedy() && replies.iter().any(waits) => {
+            _ if experiment.is_broken => format!(" That run still breaks {}.", term(self.anomaly.guarantee)),
+            Ending::Replies(replies) if fact.is_remedy() && needs_others && replies.iter().any(waits) => {
                 " The price is availability.".into()
             }
-            Ending::Replies(replies) if replies.len() > 1 && waits(&replies[0]) => " That breaks no rule.".into(),
+            Ending::Unsent(_) if fact.is_remedy() && needs_others => " The price is availability.".into(),
+            Ending::Replies(replies) if replies.len() > 1 || replies.iter().any(finds_nothing) => {
+                format!(" That doesn't break {}.", term(self.anomaly.guarantee))
+            }
             _ => String::new(),
         };
-        Some(format!("{others}In a replay {change}{rest}, {ending}.{note}"))
+        Some(format!("In a replay {change}, {ending}.{note}"))
     }
 
     /// Returns the name of a fact's experiment: `Without the cut`.
@@ -112,35 +158,42 @@ impl Explanation {
             Statement::Option { option, .. } => format!("With the default of “{}”", option.label),
             Statement::BetterOption(option, value) => format!("With “{}” {}", option.label, label(option, *value)),
             Statement::BetterStore { store, .. } => store.title.into(),
-            Statement::NoFault | Statement::Stopped { .. } | Statement::Unaware(..) => "Without faults".into(),
+            Statement::NoFault | Statement::Event(_) | Statement::Unaware(..) => "Without faults".into(),
         }
     }
 
     /// Says a fact.
     pub(super) fn state(&self, fact: &Fact) -> String {
         match &fact.statement {
-            Statement::Stopped { write, gap } => self.gap(*write, gap),
+            Statement::Event(event) => self.event(event),
             Statement::Unaware(one, other) => {
                 let [(first, mine), (second, theirs)] = [*one, *other].map(|it| (self.client(it), self.written(it)));
                 if let KVSOperation::Delete(key) = self.operations[*one].op() {
                     let rule = "This store deletes only values that the client has seen.";
-                    return format!("{first} deleted {key} without having read {theirs}. {rule}");
+                    return format!("{first} deleted {key} without having seen {}. {rule}", self.write(*other));
                 }
-                // If several requests wrote one of the values, it isn't known whose write was kept.
-                let is_repeated = |write: &usize| {
-                    let puts = self.operations[*write].op().puts();
-                    self.operations.iter().filter(|it| it.op().puts() == puts).count() > 1
+                let writes = match first == second {
+                    true => format!("{first} wrote {mine} and {theirs} in two sessions, which count as two clients"),
+                    false => format!("{first} wrote {mine} and {second} wrote {theirs}"),
                 };
-                if [one, other].into_iter().any(is_repeated) {
-                    let rule = "This store keeps a value until a client that has seen it overwrites it.";
-                    return format!("The writes of {mine} and {theirs} didn't replace each other. {rule}");
-                }
-                let sessions = if first == second { " in independent sessions" } else { "" };
-                let writes = format!("{first} wrote {mine} and {second} wrote {theirs}{sessions}");
-                format!("{writes}, each without having read the other value. This store keeps both.")
+                format!("{writes}, each without having seen the other write. This store keeps both.")
             }
-            Statement::Fault { at, input, message } => {
-                format!("At {}, {}.", time(*at), self.fault(input, message.as_ref()).1)
+            Statement::Fault { at, until, input, message, down_since, loss, .. } => {
+                let what = match (input, down_since) {
+                    (Input::Wipe(node), Some(since)) => {
+                        format!("{}, down since {}, lost its disk", self.name(*node), time(*since))
+                    }
+                    _ => self.fault(input, message.as_ref()).1,
+                };
+                let at = time(*at);
+                match (loss, until.map(time), input) {
+                    (Some(loss), ..) => self.event(loss),
+                    (_, Some(until), Input::Crash(_) | Input::Wipe(_)) => {
+                        format!("At {at}, {what}. It restarted at {until}.")
+                    }
+                    (_, Some(until), _) => format!("At {at}, {what}, until {until}."),
+                    (_, None, _) => format!("At {at}, {what}."),
+                }
             }
             Statement::Option { option, value, mark } => {
                 let is = format!("The option “{}” is {}", option.label, label(option, *value));
@@ -149,7 +202,7 @@ impl Explanation {
                     None => format!("{is}. ({})", option.help),
                 }
             }
-            Statement::NoFault if fact.experiment.is_some() => "The faults of this run are not the cause.".into(),
+            Statement::NoFault if fact.experiment.is_some() => "The faults of this run are not needed.".into(),
             Statement::NoFault => "No fault is needed: this run has none.".into(),
             Statement::BetterOption(option, value) => {
                 let verb = if option.kind == Kind::Switch { "turn" } else { "set" };
@@ -158,9 +211,9 @@ impl Explanation {
                 } else {
                     format!("to {}", label(option, *value))
                 };
-                format!("To prevent it, {verb} “{}” {to} ({}={value}).", option.label, option.name)
+                format!("To prevent the anomaly, {verb} “{}” {to} ({}={value}).", option.label, option.name)
             }
-            Statement::BetterStore { store, .. } => format!("{} prevents it.", store.title),
+            Statement::BetterStore { store, .. } => format!("{} prevents the anomaly.", store.title),
         }
     }
 
@@ -169,7 +222,17 @@ impl Explanation {
         let (client, op) = (self.client(index), self.operations[index].op());
         match (outcome, op) {
             (Some(Outcome::Ok(response)), KVSOperation::Get(key)) if let Some(found) = response.values() => {
-                format!("{client} reads {}", values(key, found))
+                // Open traffic goes on in a replay that takes longer.
+                let is_new = |value| self.operations.iter().all(|it| !it.op().puts().contains(&(key, value)));
+                let note =
+                    if found.iter().any(is_new) { ", which the random traffic goes on to write there" } else { "" };
+                format!("{client} reads {}{note}", values(key, found))
+            }
+            (Some(Outcome::Ok(response)), KVSOperation::MGet(_))
+                if let Some(item) =
+                    response.items().iter().find(|item| Some(&item.key) == self.contradiction.key()) =>
+            {
+                format!("{client} reads {}", values(&item.key, &item.values))
             }
             (Some(Outcome::Ok(response)), _) if response.refusal().is_some() => format!("{client}'s “{op}” is refused"),
             (Some(Outcome::Ok(response)), _)
@@ -181,109 +244,6 @@ impl Explanation {
             _ if op.is_write() => format!("{client} gets no confirmation for “{op}”"),
             _ => format!("{client} gets no answer to “{op}”"),
         }
-    }
-
-    fn gap(&self, index: usize, gap: &Gap) -> String {
-        let write = self.written(index);
-        let key = self.contradiction.key().or(self.operations[index].op().written());
-        let others = |found: &[_]| key.map(|key| values(key, found)).unwrap_or_default();
-        let early = match self.architecture.gossip() {
-            Some(_) => " A replica of this store confirms a write without waiting for the others.",
-            None => "",
-        };
-        let store = &self.architecture;
-        let winner = if store.abd().is_some() {
-            " The value with the highest tag wins, and a write gets its tag from the replicas that it asks."
-        } else if store.storage == StorageOptions::Lattice(Values::Lww) || store.dynamo().is_some() {
-            " The value with the latest timestamp wins."
-        } else {
-            ""
-        };
-        let is_first =
-            matches!(self.facts.first(), Some(Fact { statement: Statement::Stopped { gap: it, .. }, .. }) if it == gap);
-        let is_wiped = |node, when| {
-            let is_then = |fact: &Fact| matches!(fact.statement, Statement::Fault { at, .. } if at == when);
-            self.facts.iter().any(|fact| fact.blames(&Input::Wipe(node)) && is_then(fact))
-        };
-        // If the outcome lists several replies, say which one this is about.
-        let read = self.read.filter(|_| is_first && self.contradiction == Contradiction::Unspecified).map(|read| {
-            let (client, server) = (self.client(read), self.server(" was answered by", read, None));
-            format!("The read that {client} sent at {}{server}. ", time(self.operations[read].called))
-        });
-        let text = match gap {
-            Gap::Unused(node, since) if *since < self.operations[self.anomaly.subject].called => {
-                format!("{} had had {write} since {}, but answered without it.", self.name(*node), time(*since))
-            }
-            Gap::Unused(node, since) => {
-                format!("{} applied {write} only at {}, after the read had begun.", self.name(*node), time(*since))
-            }
-            Gap::Removed(ends) => {
-                let is_replaced = ends.iter().any(|(.., why)| matches!(why, Removal::Replaced(now) if !now.is_empty()));
-                let ends = ends.iter().map(|(node, at, why)| {
-                    let place = if is_wiped(*node, *at) { "" } else { " in memory" };
-                    let (node, at) = (self.name(*node), time(*at));
-                    match why {
-                        Removal::Crashed => format!("{node} had {write}{place} until it went down at {at}."),
-                        Removal::Replaced(now) if now.is_empty() => {
-                            format!("{node} had {write}, but dropped it at {at}.")
-                        }
-                        Removal::Replaced(now) => {
-                            format!("{node} had {write}, but replaced it with {} at {at}.", others(now))
-                        }
-                    }
-                });
-                let is_lost = self.contradiction == Contradiction::Lost && index == self.anomaly.subject;
-                let alone = is_lost && is_first && self.architecture.servers > 1;
-                let rest = alone.then(|| "No other server had applied it.".into());
-                ends.chain(rest).collect::<Vec<_>>().join(" ") + if is_replaced && is_first { winner } else { "" }
-            }
-            Gap::Unapplied(node, at, kept) => {
-                let name = self.name(*node);
-                let answer = self.read.and_then(|read| self.seen.answer(self.operations[read].id, key));
-                let but = match answer.filter(|(answer, _)| answer.server == *node) {
-                    _ if !kept.is_empty() => format!("did not apply it: it still had {}", others(kept)),
-                    Some((answer, _)) => format!("had not applied it when it answered at {}", time(answer.at.time)),
-                    None => "had not applied it".into(),
-                };
-                let note = self.note.map(|it| format!(" On receiving it, {name} noted: “{}”.", it.0));
-                let deletes = |op: &KVSOperation| matches!(op, KVSOperation::Delete(it) if Some(it) == key);
-                let is_deleted = kept.is_empty() && self.operations.iter().any(|it| deletes(it.op()));
-                // A replica that gossips notes it if it has another reason than the timestamp.
-                let has_lost = (is_deleted || !kept.is_empty()) && (note.is_none() || store.abd().is_some());
-                let rule = match winner {
-                    _ if store.followers().is_some() => FOLLOWER_RULE,
-                    _ if store.raft().is_some() => " A server applies only entries that it knows are committed.",
-                    rule if has_lost => rule,
-                    _ => "",
-                };
-                let deletion =
-                    if is_deleted && has_lost && !winner.is_empty() { " A deletion counts as a value." } else { "" };
-                format!(
-                    "{name} received {write} at {}, but {but}.{}{rule}{deletion}",
-                    time(*at),
-                    note.unwrap_or_default()
-                )
-            }
-            Gap::Undelivered(from, to, loss) => {
-                let fate = match loss {
-                    None => "had not arrived yet",
-                    Some(Loss::Cut) => "was lost on a cut link",
-                    Some(Loss::Down) => "was lost, because its receiver was down",
-                    Some(Loss::Random) => "was lost by the network",
-                    Some(Loss::Dropped) => "was dropped",
-                    Some(Loss::Overload) => "was dropped at a full queue",
-                };
-                format!("The message with {write} from {} to {} {fate}.{early}", self.name(*from), self.name(*to))
-            }
-            Gap::Unreached(node, holders) if holders.is_empty() => {
-                let confirmer = self.server(", which was confirmed by", index, None);
-                format!("{} did not have {write}{confirmer}.{early}", self.name(*node))
-            }
-            Gap::Unreached(node, holders) => {
-                format!("{} did not have {write}; {} had it.{early}", self.name(*node), self.names(holders))
-            }
-        };
-        read.unwrap_or_default() + &text
     }
 
     /// Returns a noun for a fault, and a clause that tells it.
@@ -298,6 +258,9 @@ impl Explanation {
         match input {
             Input::Cut(Links::Between(groups)) if let [one, other] = *groups.concat() => {
                 ("cut", format!("the link between {} and {} was cut", name(&one.min(other)), name(&one.max(other))))
+            }
+            Input::Cut(Links::OneWay { from, to }) if let ([from], [to]) = (&**from, &**to) => {
+                ("cut", format!("the link from {} to {} was cut, in this direction only", name(from), name(to)))
             }
             Input::Cut(links) => ("cut", format!("{} were cut", self.links(links))),
             Input::Crash(node) => ("crash", format!("{} crashed", name(node))),

@@ -1,5 +1,6 @@
 //! Puts an explanation into sentences.
 
+mod events;
 mod facts;
 mod outcome;
 
@@ -11,7 +12,7 @@ use kvs_core::process::NodeId;
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::Guarantee;
 
-use super::{Contradiction, Explanation, Fact};
+use super::{Contradiction, EventKind, Explanation, Fact, Statement};
 
 impl Explanation {
     /// Says everything, one item a line: what happened, why, which guarantee that breaks, and what prevents it.
@@ -25,7 +26,11 @@ impl Explanation {
     pub fn headline(&self) -> String {
         let mut facts: Vec<&Fact> = self.facts.iter().filter(|fact| fact.is_cause()).collect();
         if facts.is_empty() {
-            facts.extend(self.facts.first().filter(|fact| !fact.is_remedy()));
+            let is_telling = |fact: &&Fact| match &fact.statement {
+                Statement::Event(event) => !matches!(event.kind, EventKind::Confirmed { .. } | EventKind::Stored),
+                _ => !fact.is_remedy(),
+            };
+            facts.extend(self.facts.iter().find(is_telling));
         }
         facts.into_iter().fold(self.outcome(), |text, fact| format!("{text} {}", self.state(fact)))
     }
@@ -42,18 +47,22 @@ impl Explanation {
         if guarantee == Guarantee::Replies {
             return format!("The rule: {}", self.architecture.workload().rule());
         }
-        let claim = match &self.claim {
-            None => "This store doesn't guarantee it.".into(),
-            Some(ended_by) if ended_by.is_empty() => "This store should guarantee it.".into(),
-            Some(ended_by) => {
+        let has_option = self.facts.iter().any(|it| matches!(it.statement, Statement::Option { .. }));
+        let claim = match (&self.claim, has_option) {
+            (None, false) => "This store doesn't guarantee it.".into(),
+            (None, true) => "With these options, the store doesn't guarantee it.".into(),
+            (Some(ended_by), false) if ended_by.is_empty() => "This store should guarantee it.".into(),
+            (Some(ended_by), true) if ended_by.is_empty() => "With its usual options, this store guarantees it.".into(),
+            (Some(ended_by), _) => {
                 let conditions = list(ended_by.iter().map(|fault| fault.condition().into()).collect());
-                format!("This store guarantees it only as long as {conditions}.")
+                let store = if has_option { "Even with its usual options, this store" } else { "This store" };
+                format!("{store} guarantees it only as long as {conditions}.")
             }
         };
         let what = match &self.contradiction {
             Contradiction::Missed { .. } => "This stale read".into(),
             Contradiction::Lost => "This lost write".into(),
-            Contradiction::NotIsolated(kind, _) => format!("This anomaly, “{}”,", kind.title()),
+            Contradiction::NotIsolated(kind, ..) => format!("This anomaly, “{}”,", kind.title()),
             _ => String::from("This"),
         };
         format!("{what} breaks {}. The rule: {} {claim}", term(guarantee), guarantee.meaning())
@@ -65,7 +74,7 @@ impl Explanation {
 
     fn names(&self, nodes: &[NodeId]) -> String {
         match nodes {
-            [first, _, _, _, _, ..] => format!("{} and {} others", self.name(*first), nodes.len() - 1),
+            [first, _, _, _, _, _, _, ..] => format!("{} and {} others", self.name(*first), nodes.len() - 1),
             _ => list(nodes.iter().map(|node| self.name(*node).into()).collect()),
         }
     }
@@ -87,10 +96,10 @@ impl Explanation {
     }
 }
 
-/// Returns the values of a key: `x=1`, `x=1 and x=2`, or `nothing for x`.
+/// Returns the values of a key: `x=1`, `x=1 and x=2`, or `no value for x`.
 fn values(key: &Key, values: &[Value]) -> String {
     match values {
-        [] => format!("nothing for {key}"),
+        [] => format!("no value for {key}"),
         _ => list(values.iter().map(|value| format!("{key}={value}")).collect()),
     }
 }

@@ -40,9 +40,9 @@ impl Explanation {
                     sides.each_ref().map(|(node, it)| format!("{} has {}", self.name(*node), values(key, it)));
                 format!("{one}, but {other}, although they had the time to become equal")
             }
-            Contradiction::NotIsolated(Phenomenon::LostUpdate, story) => format!("Lost update: {story}"),
-            Contradiction::NotIsolated(Phenomenon::WriteSkew, story) => format!("Write skew: {story}"),
-            Contradiction::NotIsolated(_, story) => format!("Transactions were not isolated: {story}"),
+            Contradiction::NotIsolated(Phenomenon::LostUpdate, story, _) => format!("Lost update: {story}"),
+            Contradiction::NotIsolated(Phenomenon::WriteSkew, story, _) => format!("Write skew: {story}"),
+            Contradiction::NotIsolated(_, story, _) => format!("Transactions were not isolated: {story}"),
             Contradiction::Mistake(mistake) => self.mistake(mistake),
             Contradiction::Unspecified if self.anomaly.kind == AnomalyKind::Divergence => {
                 format!(
@@ -57,8 +57,16 @@ impl Explanation {
                 let last = &self.anomaly.operations[self.anomaly.operations.len().saturating_sub(LISTED_MAX)..];
                 let mut told: Vec<String> = last.iter().map(|index| self.exchange(*index)).collect();
                 if last.len() < self.anomaly.operations.len() {
-                    told.insert(0, format!("{} earlier requests", self.anomaly.operations.len() - last.len()));
+                    told.insert(0, "…".into());
                 }
+                // A write without a confirmation may take effect at any time, but only once.
+                let is_open = |index: &usize| {
+                    let operation = &self.operations[*index];
+                    let has_key = self.operations[subject].op().key().is_some_and(|key| operation.op().writes(key));
+                    has_key && answered(operation).is_none() && !last.contains(index)
+                };
+                let open = (0..self.operations.len()).rfind(is_open);
+                told.extend(open.map(|index| self.exchange(index)));
                 format!("No order of the requests explains these replies: {}", told.join("; "))
             }
         };
@@ -112,15 +120,20 @@ impl Explanation {
     /// Says when the client of a write got the acknowledgment: `C1 was told x=1 was saved 60 ms earlier`.
     fn acknowledgment(&self, write: usize) -> String {
         let verb = if self.operations[write].op().puts().len() > 1 { "were" } else { "was" };
-        format!("{} was told {} {verb} saved {}", self.client(write), self.written(write), self.before(write))
+        let told = format!("{} was told {} {verb} saved", self.client(write), self.written(write));
+        // The acknowledgment of a lost write can arrive after its loss.
+        let is_last = answered(&self.operations[write]).is_some_and(|(at, _)| at == self.anomaly.at);
+        if is_last && self.contradiction == Contradiction::Lost {
+            told
+        } else {
+            format!("{told} {}", self.before(write))
+        }
     }
 
     fn read(&self, read: usize, key: &Key) -> String {
-        let what = match found(&self.operations[read], key).unwrap_or_default() {
-            [] if self.operations[read].op().key().is_some() => "nothing".into(),
-            found => values(key, found),
-        };
-        format!("{} read {what}{}", self.client(read), self.server(" from", read, Some(key)))
+        let (client, found) = (self.client(read), found(&self.operations[read], key).unwrap_or_default());
+        let (verb, preposition) = if found.is_empty() { ("found", " at") } else { ("read", " from") };
+        format!("{client} {verb} {}{}", values(key, found), self.server(preposition, read, Some(key)))
     }
 
     fn reply(&self, index: usize) -> String {

@@ -38,7 +38,7 @@ pub(super) fn in_words(status: &ProtocolStatus) -> String {
 }
 
 fn slot_in_words(slot: &Slot) -> String {
-    let Slot { number, command, ballot, state } = slot;
+    let Slot { number, command, ballot, state, .. } = slot;
     let by = if ballot.is_empty() { String::new() } else { format!(" under {ballot}") };
     match state {
         SlotState::Hole => format!("slot {number} is not known"),
@@ -67,7 +67,13 @@ mod tests {
     use super::*;
 
     fn status(leads: bool) -> ProtocolStatus {
-        let slot = |number, state| Slot { number, command: "put k=x".into(), ballot: "2.1".into(), state };
+        let slot = |number, state| Slot {
+            number,
+            command: "put k=x".into(),
+            requests: Vec::new(),
+            ballot: "2.1".into(),
+            state,
+        };
         let slots = vec![slot(1, SlotState::Applied), slot(2, SlotState::Hole), slot(3, SlotState::Accepted)];
         ProtocolStatus { role: "leader", leads, ballot: "2.1".into(), slots, ..ProtocolStatus::default() }
     }
