@@ -58,7 +58,7 @@ impl Lab<'_> {
         let mut needed: Vec<usize> = (0..roles.len()).filter(|it| !base.without.contains(it)).collect();
         sorted::sort_by_key(&mut needed, |suspect| (Reverse(roles[*suspect]), *suspect));
         let (mut named, mut recurrences) = (Vec::new(), None);
-        let has_option = needed.iter().any(|it| matches!(self.suspects[*it], Suspect::Option(..)));
+        let has_option = needed.iter().any(|it| self.suspects[*it].step().is_none());
         for suspect in needed.iter().copied() {
             let has_account = !story.events.is_empty() && (has_option || !named.is_empty());
             let is_named = match (roles[suspect], self.suspects[suspect]) {
@@ -77,13 +77,13 @@ impl Lab<'_> {
             }
         }
         // Of several options, one may only have shifted the timing. Then the guarantee also breaks without it.
-        let options = Vec::from_iter(named.iter().map(|it| it.0).filter(|it| self.steps_of(&[*it]).is_empty()));
+        let options = Vec::from_iter(named.iter().map(|it| it.0).filter(|it| self.suspects[*it].step().is_none()));
         let mut lucky = Vec::new();
         for option in options.iter().filter(|_| options.len() > 1) {
             lucky.extend(self.ever_breaks(&[*option])?.then_some(*option));
         }
         // Beside a better one of its kind, a cause says little if the anomaly only moves, or has other causes, too.
-        let is_option = |suspect: usize| matches!(self.suspects[suspect], Suspect::Option(..));
+        let is_option = |suspect: usize| self.suspects[suspect].step().is_none();
         let is_weak = |(suspect, it): &(usize, Experiment)| {
             let is_hidden = !is_option(*suspect) && self.is_overwritten(&it.ending);
             let is_unclear = !it.also_without.is_empty() || it.is_broken || is_hidden || lucky.contains(suspect);
@@ -106,7 +106,7 @@ impl Lab<'_> {
                 facts.push(self.cause(*suspect, None, false, story));
             }
         }
-        let faults: Vec<usize> = (0..roles.len()).filter(|it| matches!(self.suspects[*it], Suspect::Step(_))).collect();
+        let faults: Vec<usize> = (0..roles.len()).filter(|it| self.suspects[*it].step().is_some()).collect();
         if facts.is_empty() && !has_option {
             let found = if faults.is_empty() { None } else { self.any_recurrence(&faults, SEEDS)? };
             let experiment = found.map(|found| self.experiment(found.run, Ending::Recurs));
@@ -130,7 +130,7 @@ impl Lab<'_> {
         // Other faults come first. Those on the write's way come after the safety options, so that one that had no part
         // in this run can't take their place. The remaining options come last: some of them protect the store.
         let (faults, options): (Vec<usize>, Vec<usize>) =
-            order.into_iter().partition(|it| matches!(self.suspects[*it], Suspect::Step(_)));
+            order.into_iter().partition(|it| self.suspects[*it].step().is_some());
         let (direct, faults): (Vec<usize>, Vec<usize>) =
             faults.into_iter().partition(|it| roles[*it] >= Role::OnTheWay);
         let (safety, rest): (Vec<usize>, Vec<usize>) =
@@ -162,13 +162,15 @@ impl Lab<'_> {
     /// Turns the losses of disks into plain crashes while the anomaly recurs. Returns the run, and these suspects.
     fn spare_disks(&mut self, mut base: Reduced, needed: &[usize]) -> Option<(Reduced, Vec<usize>)> {
         let (steps, mut spared) = (self.steps.clone(), Vec::new());
-        for (suspect, index) in
-            needed.iter().flat_map(|it| self.steps_of(&[*it]).pop().map(|index| (*it, index))).collect::<Vec<_>>()
-        {
+        for suspect in needed.iter().copied() {
+            let Some(index) = self.suspects[suspect].step() else { continue };
             let Input::Wipe(node) = steps[index].input else { continue };
             self.steps[index].input = Input::Crash(node);
             match self.recurrence(&base.without, base.seed, Some(base.timing.clone()))? {
-                Some(found) => (base, _) = (found, spared.push(suspect)),
+                Some(found) => {
+                    base = found;
+                    spared.push(suspect);
+                }
                 None => self.steps[index].input = Input::Wipe(node),
             }
         }

@@ -20,11 +20,11 @@ pub struct Event {
     pub node: NodeId,
     /// The write.
     pub write: usize,
-    /// What happened.
+    /// The kind of event.
     pub kind: EventKind,
 }
 
-/// What happened to a write at a server.
+/// The kind of an [`Event`], with its details.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum EventKind {
     /// The server was the first one to store it.
@@ -167,7 +167,7 @@ pub enum EventKind {
         read: usize,
         /// The name of the server's role. Empty if it has none.
         role: &'static str,
-        /// What it had of the write.
+        /// The state of the write at this server.
         had: Possession,
         /// The servers that it heard from while it served the read, and that lacked the write.
         asked: Vec<NodeId>,
@@ -178,7 +178,7 @@ pub enum EventKind {
     },
 }
 
-/// What has become of a write at a server that had it.
+/// The state of another server's copy of a write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Remnant {
     /// The server has it.
@@ -202,7 +202,7 @@ impl Remnant {
     }
 }
 
-/// What a server had of a write when it answered a read without it.
+/// The state of a write at the server that answered a read without it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Possession {
     /// Nothing.

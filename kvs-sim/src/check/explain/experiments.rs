@@ -39,6 +39,13 @@ pub(super) enum Suspect {
     Option(&'static OptionSpec, OptionValue),
 }
 
+impl Suspect {
+    /// Returns the index of its step. None for an option.
+    pub(super) fn step(self) -> Option<usize> {
+        if let Self::Step(index) = self { Some(index) } else { None }
+    }
+}
+
 /// A run with the anomaly.
 pub(super) struct Reduced {
     /// The suspects that were taken away, as indices.
@@ -151,8 +158,7 @@ impl<'a> Lab<'a> {
 
     /// Returns the steps of the faults among some suspects.
     pub(super) fn steps_of(&self, suspects: &[usize]) -> Vec<usize> {
-        let step = |it: &usize| if let Suspect::Step(index) = self.suspects[*it] { Some(index) } else { None };
-        suspects.iter().filter_map(step).collect()
+        suspects.iter().filter_map(|it| self.suspects[*it].step()).collect()
     }
 
     /// Repeats the steps, except for some, until the witnesses have ended and the anomaly is due.

@@ -41,7 +41,7 @@ pub enum Stamp {
     Version(CausalVersion),
 }
 
-/// What a node has of the key. One that is down has nothing. Writes are indices into the history.
+/// A node's state for the key. It is empty while the node is down. Writes are indices into the history.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct State {
     pub(super) is_down: bool,
@@ -127,7 +127,7 @@ struct Renaming {
     has_deletions: bool,
 }
 
-/// What a node's log has shown.
+/// The last known positions in a node's log.
 #[derive(Clone, Copy, Default)]
 struct LogView {
     /// The slot with the followed write.
