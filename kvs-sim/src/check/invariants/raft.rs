@@ -452,5 +452,5 @@ fn check_majority(before: &RaftState, raft: &Raft, world: &World<Node>) -> Found
         return Ok(());
     }
     let (holders, members) = (holders(raft.members()), raft.members());
-    Err(("F10", format!("it treats slot {committed} as committed, but only {holders} of {members} members have it")))
+    Err(("F10", format!("it treats slot {committed} as committed, but only {holders} of the {members} have it")))
 }
