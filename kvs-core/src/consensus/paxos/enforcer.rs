@@ -41,7 +41,9 @@ impl SlotOrderEnforcer {
     }
 
     /// Adds a command. Call [`pop`](Self::pop) until it returns None to get the commands that are ready.
-    pub fn push(&mut self, slot: u64, command: LogCommand) {
+    /// Returns false if the order of slots is lost by this, which never happens with [`GapBuffer::Kept`].
+    pub fn push(&mut self, slot: u64, command: LogCommand) -> bool {
+        let next = self.next;
         match self.buffer {
             GapBuffer::Kept => {
                 if slot >= self.next {
@@ -56,8 +58,10 @@ impl SlotOrderEnforcer {
             }
             GapBuffer::None => {
                 self.waiting.insert(slot, command);
+                return slot == next + self.waiting.len() as u64 - 1;
             }
         }
+        self.next == next
     }
 
     /// Returns the next command in order, with its slot. None if it has not arrived.

@@ -11,6 +11,7 @@ const LEASES: &[Condition] = &[Condition::Is("reads", "lease")];
 
 // The marks of rules that are switched off.
 pub(super) const FORGOT_VOTES: Mark = Mark("restarted without its promises and votes");
+pub(super) const LOST_ORDER: Mark = Mark("got a slot out of order, and lost track of which one to execute next");
 
 options! {
     /// Cluster size, timeouts and safety options.
@@ -92,9 +93,9 @@ options! {
         /// second, replicas can wait forever for a slot that was decided.
         #[option(SAFETY.named("proposed-again", "A new leader proposes"))]
         pub reproposes: Reproposes = Reproposes::All,
-        /// A replica must execute slots in order. “Wait, count from 0” forgets its position after a restart; “Execute
-        /// at once” ignores the order.
-        #[option(SAFETY.named("gap-buffer", "Slots out of order"))]
+        /// A replica must execute slots in order. “Wait, count from 0”: if a slot arrives too early, the replica
+        /// waits for slot 0 again. “Execute at once” ignores the order.
+        #[option(SAFETY.named("gap-buffer", "Slots out of order").marked(LOST_ORDER))]
         pub gap_buffer: GapBuffer = GapBuffer::Kept,
         /// On: a snapshot includes which requests were executed. Off: a retry can execute a request twice.
         #[option(SAFETY.named("table-in-snapshot", "Snapshots include request IDs"))]

@@ -4,6 +4,7 @@ use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
+use super::options::LOST_ORDER;
 use super::{Ballot, Cluster, GapBuffer, Message, Paxos, PaxosConfig, SlotOrderEnforcer, Timer, shown};
 use crate::consensus::reads::READ_ALONE;
 use crate::consensus::{LogCommand, ProtocolStatus, ReadMode, ReplicaContext, Slot, SlotState};
@@ -137,9 +138,15 @@ impl Replica {
 
     /// Takes a chosen command. It is executed after all earlier slots.
     fn on_decide(&mut self, slot: u64, command: LogCommand, cx: &mut ReplicaContext<'_, Paxos>) {
-        self.enforcer.push(slot, command);
+        self.take(slot, command, cx);
         self.execute_ready(cx);
         self.check_for_gaps(cx);
+    }
+
+    fn take(&mut self, slot: u64, command: LogCommand, cx: &mut ReplicaContext<'_, Paxos>) {
+        if !self.enforcer.push(slot, command) {
+            cx.mark(LOST_ORDER, slot);
+        }
     }
 
     fn execute_ready(&mut self, cx: &mut ReplicaContext<'_, Paxos>) {
@@ -239,7 +246,7 @@ impl Replica {
             self.write_snapshot(cx);
         }
         for (slot, command) in decisions {
-            self.enforcer.push(*slot, command.clone());
+            self.take(*slot, command.clone(), cx);
         }
         self.execute_ready(cx);
         self.check_for_gaps(cx);
