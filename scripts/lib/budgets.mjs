@@ -12,7 +12,7 @@ const MOST = 903;
 /** A chapter also fetches the element and its still pictures. */
 const MOST_OF_CHAPTER = 911;
 /** The page fetches this after its first picture, when it needs a worker. */
-const MOST_OF_WORKER = 625;
+const MOST_OF_WORKER = 640;
 
 const files = readdirSync(dist)
   .filter((name) => name !== "book")

@@ -9,13 +9,15 @@ use kvs_check::transactions::{
     CommitStatus, CycleStep, Dependency, IsolationAnomaly, IsolationLevel, MicroOp, Phenomenon, Transaction, check,
 };
 use kvs_check::{Budget, Verdict};
-use kvs_core::op::{Key, Value};
+use kvs_core::op::{KVSOperation, KVSResponse, Key, Value};
 use kvs_core::transaction::Timestamp;
 use kvs_core::zoo::{Architecture, Guarantee, Names};
 
+use super::answered;
+use super::explain::time;
 use super::observed::{Access, ObservedTransaction, transactions};
 use super::proof::Proof;
-use crate::History;
+use crate::{History, Operation};
 
 /// Transactions that were not isolated from each other.
 pub(super) struct NotIsolated {
@@ -38,11 +40,28 @@ pub struct Miss {
     pub(super) is_inverted: bool,
 }
 
+impl Miss {
+    /// Returns the miss of a read that began after the commit of a write to its key. Both are outside of transactions.
+    pub(super) fn of(operations: &[Operation], write: usize, read: usize) -> Option<Self> {
+        let (KVSOperation::Get(key), Some((at, KVSResponse::PutAt(version)))) =
+            (operations[read].op(), answered(&operations[write]))
+        else {
+            return None;
+        };
+        let part = |operation, commit| Part { operation, first: operation, commit };
+        let is_missed = operations[write].op().writes(key) && at <= operations[read].called;
+        let (write, by) = (part(write, Some((write, version.number))), part(read, None));
+        is_missed.then(|| Self { key: key.clone(), write, by, is_inverted: true })
+    }
+}
+
 /// An operation of a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Part {
     /// Its index in the history.
     pub(super) operation: usize,
+    /// The first operation of the transaction.
+    pub(super) first: usize,
     /// The last operation of the transaction, and the commit timestamp, if its client was told one.
     pub(super) commit: Option<(usize, Timestamp)>,
 }
@@ -104,6 +123,10 @@ pub(super) fn judge(
         let mut found = Found { involved: anomaly.transactions(), anomaly, all: &all, keys: &keys, names };
         if level.implies(IsolationLevel::StrongSnapshot) {
             found.prefer_stale_read();
+            found.prefer_wrong_order();
+        }
+        if level.implies(IsolationLevel::Snapshot) {
+            found.prefer_lost_update();
         }
         let (kind, story) = (found.anomaly.kind, found.lost_update().unwrap_or_else(|| found.story()));
         let operations = found.involved.iter().flat_map(|number| &found.transaction(*number).operations);
@@ -163,10 +186,41 @@ impl Found<'_> {
         }
     }
 
+    /// Reduces a long cycle to two writes of a key, if their versions are in the opposite order of time.
+    fn prefer_wrong_order(&mut self) {
+        let is_inverted = |step: &&CycleStep| {
+            matches!(step.why, Dependency::Changed(_)) && self.had_committed(step.to, self.transaction(step.from).began)
+        };
+        if let Some(&change) = self.anomaly.steps.iter().find(is_inverted).filter(|_| self.anomaly.steps.len() > 2) {
+            self.anomaly.kind = Phenomenon::WrongOrder;
+            self.anomaly.steps = vec![change, CycleStep { from: change.to, to: change.from, why: Dependency::Time }];
+        }
+    }
+
+    /// Reduces a long cycle to a lost update, if one of its readers went on to overwrite the change that it missed.
+    fn prefer_lost_update(&mut self) {
+        let is_lost = |step: &&CycleStep| {
+            let (reader, writer) = (self.transaction(step.from), self.transaction(step.to));
+            let overwrites = self.key(step).is_some_and(|key| reader.write(key).is_some());
+            self.missed(step).is_some()
+                && overwrites
+                && writer.timestamp.is_some()
+                && writer.timestamp < reader.timestamp
+        };
+        if let Some(&missed @ CycleStep { from, to, why: Dependency::Missed(key) }) =
+            self.anomaly.steps.iter().find(is_lost)
+            && !matches!(self.anomaly.kind, Phenomenon::LostUpdate | Phenomenon::StaleRead | Phenomenon::WrongOrder)
+        {
+            self.anomaly.kind = Phenomenon::LostUpdate;
+            self.anomaly.steps = vec![missed, CycleStep { from: to, to: from, why: Dependency::Changed(key) }];
+        }
+    }
+
     fn miss(&self, step: &CycleStep) -> Option<Miss> {
         let (key, from, to) = (self.key(step)?, self.transaction(step.from), self.transaction(step.to));
         let part = |of: &ObservedTransaction<'_>, access: &Access<'_>| Part {
             operation: access.operation,
+            first: of.operations.first().copied().unwrap_or(access.operation),
             commit: of.operations.last().copied().zip(of.timestamp),
         };
         let (write, by, is_inverted) = match step.why {
@@ -191,7 +245,11 @@ impl Found<'_> {
         let ObservedTransaction { client, began_at, .. } = self.transaction(number);
         let is_only = self.involved.iter().all(|other| *other == number || self.transaction(*other).client != *client);
         let name = self.names.name(*client);
-        if is_only || self.is_simply_stale() { String::from(name) } else { format!("{name} (begun at {began_at})") }
+        if is_only || self.is_simply_stale() {
+            String::from(name)
+        } else {
+            format!("{name} (begun at {})", time(*began_at))
+        }
     }
 
     fn sentence(&self, step: &CycleStep) -> String {
@@ -223,12 +281,32 @@ impl Found<'_> {
                 let seen = self.transaction(step.to).reads(key).min_by_key(is_committed);
                 format!("{first} read {}, which was never committed", read(seen.and_then(|seen| seen.value)))
             }
+            (Dependency::Read(_), Some(_)) if self.anomaly.kind == Phenomenon::AbortedRead => {
+                format!("{second} read {}, which {first} wrote but did not commit", read(written))
+            }
             (Dependency::Read(_), Some(_)) => format!("{second} read {}, which {first} wrote", read(written)),
             (Dependency::Read(_), None) => format!("{second} saw that {first} deleted {key}"),
             // The order of versions need not be that of time.
             _ => {
                 format!("the store treated {} as newer than {}", self.change(step.to, key), self.change(step.from, key))
             }
+        }
+    }
+
+    /// Says why one transaction of a cycle comes before the next one.
+    fn reason(&self, step: &CycleStep) -> String {
+        let Some(key) = self.key(step) else { return "it had ended when that one began".into() };
+        let change = |number| match self.transaction(number).write(key).and_then(|write| write.value) {
+            Some(value) => format!("{key}={value}"),
+            None => format!("deletion of {key}"),
+        };
+        match (step.why, self.missed(step)) {
+            (_, Some((read, _))) => {
+                let found = read.value.map_or_else(|| format!("no value for {key}"), |value| format!("{key}={value}"));
+                format!("it read {found}, from before that one's {}", change(step.to))
+            }
+            (Dependency::Read(_), _) => format!("that one saw its {}", change(step.from)),
+            _ => format!("its {} was overwritten by that one's {}", change(step.from), change(step.to)),
         }
     }
 
@@ -261,6 +339,22 @@ impl Found<'_> {
         // Begin with the transaction that committed first.
         if is_mutual && self.transaction(steps[0].to).last_event < self.transaction(steps[0].from).last_event {
             steps.reverse();
+        }
+        if let [time @ CycleStep { why: Dependency::Time, .. }, change]
+        | [change, time @ CycleStep { why: Dependency::Time, .. }] = &*steps
+            && let (Dependency::Changed(_), Some(key)) = (change.why, self.key(change))
+        {
+            let (old, new) = (self.change(time.from, key), self.change(time.to, key));
+            return format!("{old} was committed before {new} was written, but the store treats it as the newer one");
+        }
+        if steps.len() > 2 {
+            let order = |step: &CycleStep| {
+                format!("{} must come before {}: {}.", self.name(step.from), self.name(step.to), self.reason(step))
+            };
+            return format!(
+                "no order of them fits. {} That is a cycle",
+                steps.iter().map(order).collect::<Vec<_>>().join(" ")
+            );
         }
         let told = steps.iter().filter(|step| !self.is_simply_stale() || step.why != Dependency::Time);
         let mut what = told.map(|step| self.sentence(step)).collect::<Vec<_>>().join(", and ");

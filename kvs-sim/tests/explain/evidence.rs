@@ -1,7 +1,7 @@
 //! Checks the facts of an explanation against the trace, and replays their experiments as any recording is replayed.
 
 use kvs_core::consensus::ProtocolStatus;
-use kvs_core::op::{KVSResponse, Outcome};
+use kvs_core::op::{KVSResponse, Outcome, RequestId};
 use kvs_core::process::NodeId;
 use kvs_core::time::Time;
 use kvs_sim::check::AnomalyKind;
@@ -71,7 +71,14 @@ fn has_happened(event: &Event, cited: &[Sequence], run: &Runner, trace: &Trace) 
             || values
                 .is_some_and(|values| operations[write].op().puts().iter().all(|(_, value)| values.contains(value)))
     };
-    let logs = |node, at| status(node, at).slots.iter().any(|slot| slot.requests.contains(&operations[write].id));
+    // The log has the writes of a transaction as requests of their own.
+    let is_of_client = |id: &RequestId| {
+        run.architecture().transactions().is_some() && id.client.sender() == operations[write].id.client.sender()
+    };
+    let logs = |node, at| {
+        let mut requests = status(node, at).slots.into_iter().flat_map(|slot| slot.requests);
+        requests.any(|id| id == operations[write].id || is_of_client(&id))
+    };
     let is_long = |node, at| status(node, at).slots.len() == ProtocolStatus::SLOTS_MAX;
     let holds = |node, at| shows(write, node, at) || logs(node, at) || is_long(node, at);
     let is_unique = !op.puts().is_empty() && operations.iter().filter(|it| it.op().puts() == op.puts()).count() == 1;
@@ -90,7 +97,20 @@ fn has_happened(event: &Event, cited: &[Sequence], run: &Runner, trace: &Trace) 
             tag.replica == node && stored == Some(*tag)
         }
         EventKind::Stamped { .. } => has(trace, at, |it| matches!(*it, TraceEvent::Delivered { to, .. } if to == node)),
-        EventKind::Committed(timestamp) => operations.iter().filter(|it| it.client() == node).any(|it| {
+        EventKind::Began => {
+            operations.iter().any(|it| (it.client(), it.called) == (node, at) && it.begins_transaction())
+        }
+        EventKind::Down { since, wiped, restart } => {
+            let is_up = |at| state(node, at).is_some();
+            let is_wiped = |at| run.inputs().iter().any(|(when, it)| when.time == at && *it == Input::Wipe(node));
+            let last = restart.map_or(run.world().now(), before);
+            let is_down = *restart == Some(at) || !(is_up(at) || is_up(last));
+            has(trace, *since, |it| *it == TraceEvent::Crashed { node })
+                && is_down
+                && restart.is_none_or(is_up)
+                && wiped.is_none_or(is_wiped)
+        }
+        EventKind::Committed { timestamp, .. } => operations.iter().filter(|it| it.client() == node).any(|it| {
             let ended = it.ended.as_ref().filter(|ended| ended.at == at).map(|ended| &ended.outcome);
             matches!(ended, Some(Outcome::Ok(KVSResponse::PutAt(version))) if version.number == *timestamp)
         }),
@@ -99,9 +119,12 @@ fn has_happened(event: &Event, cited: &[Sequence], run: &Runner, trace: &Trace) 
         }
         EventKind::Confirmed { holders, .. } => {
             let is_alone = || run.architecture().server_ids().all(|other| other == node || lacks(other, at));
-            sends() && (!holders.is_empty() || is_alone())
+            sends()
+                && holders
+                    .as_ref()
+                    .is_none_or(|all| all.iter().all(|it| holds(*it, at)) && (!all.is_empty() || is_alone()))
         }
-        EventKind::Retried => {
+        EventKind::Retried { .. } => {
             has(trace, at, |it| match it {
                 TraceEvent::Sent { message, .. } => {
                     message.as_request().is_some_and(|it| it.id == operations[write].id)
@@ -150,10 +173,11 @@ fn has_happened(event: &Event, cited: &[Sequence], run: &Runner, trace: &Trace) 
             _ => false,
         }),
         EventKind::Truncated(_) => holds(node, before(at)) && !logs(node, at),
-        EventKind::Elected { is_lacking, voter, rival, .. } => {
+        EventKind::Elected { is_lacking, is_log_short, voter, rival, .. } => {
             let mut lacking = voter.iter().chain(is_lacking.then_some(&node));
             status(node, at).leads
                 && !status(node, before(at)).leads
+                && !(*is_log_short && logs(node, at))
                 && rival != &Some(node)
                 && lacking.all(|it| lacks(*it, at))
         }
@@ -170,7 +194,9 @@ fn has_happened(event: &Event, cited: &[Sequence], run: &Runner, trace: &Trace) 
         EventKind::Answered { had, copies, .. } => {
             let is_so = match *had {
                 Possession::Applied(write, since) => shows(write, node, since),
-                Possession::Logged(_) => lacks(node, at) && holds(node, at),
+                Possession::Logged(_) | Possession::Blocked(_) | Possession::Passed(_) => {
+                    lacks(node, at) && holds(node, at)
+                }
                 _ => lacks(node, at),
             };
             let is_true = |(other, remnant): &(NodeId, Remnant)| match remnant {

@@ -131,7 +131,6 @@ fn renamed_values_and_a_harmless_fault_change_no_fact() {
 fn an_unneeded_fault_another_key_or_other_traffic_change_no_fact() {
     for (name, old, new) in [
         ("crash_of_an_empty_spare", "crash S4\nrestart S4\n", ""),
-        ("wipe_that_does_not_matter", "wipe T1\nrestart T1\n", ""),
         ("same_value_under_another_key", "y=1", "y=7"),
         ("same_value_written_again", "replicated\nC1: put x=1", "replicated\nC1: put x=0"),
         ("split_brain_with_open_traffic", "open-traffic 1/s reads 100%\n", ""),
@@ -141,6 +140,13 @@ fn an_unneeded_fault_another_key_or_other_traffic_change_no_fact() {
         let [one, other] = [case(name), &case(name).replace(old, new)].map(|it| gist(&explain(&first_anomaly(it))));
         assert_eq!(one, other, "{name}");
     }
+}
+
+#[test]
+fn a_fault_that_would_defeat_the_remedy_changes_no_other_fact() {
+    let with = case("wipe_that_does_not_matter");
+    let [one, other] = [with, &with.replace("wipe T1\nrestart T1\n", "")].map(|it| gist(&explain(&first_anomaly(it))));
+    assert_eq!([one, vec!["set isolation to snapshot".into()]].concat(), other);
 }
 
 /// Returns the options whose marks are in a run.
@@ -156,7 +162,7 @@ fn rules_missed(recording: Recording, until: Time) -> Vec<&'static str> {
 
 #[test]
 fn a_rule_leaves_its_mark_only_if_it_is_off() {
-    const WEAKENED: [&str; 25] = [
+    const WEAKENED: [&str; 27] = [
         "raft vote-once=off pre-vote=off election-timeout=100ms",
         "raft vote-for-whole-logs=off pre-vote=off election-timeout=100ms",
         "raft commit-own-term=off batch=1 pre-vote=off election-timeout=100ms",
@@ -165,6 +171,8 @@ fn a_rule_leaves_its_mark_only_if_it_is_off() {
         "smr reads=local",
         "linearizable reads=local",
         "linearizable acceptor-journal=off",
+        "linearizable gap-buffer=restarts",
+        "linearizable gap-buffer=none",
         "vr longest-log=off loss=25%",
         "vr recovery-quorum=off",
         "primary-backup primary-reads=local",

@@ -68,9 +68,9 @@ impl Contradiction {
         let (store, operations, subject) = (run.architecture, run.operations(), anomaly.subject);
         // The client can have called its next operation in the same step.
         let told = run.history.events().iter().position(|event| *event == HistoryEvent::Returned(subject));
+        let broken = |events| isolation::broken(run.history, events, &Names::new(store));
         if store.transactions().is_some()
-            && let Some((_, found)) =
-                isolation::broken(run.history, told.map_or(run.events, |it| it + 1), &Names::new(store))
+            && let Some((_, found)) = told.and_then(|it| broken(it + 1)).or_else(|| broken(run.events))
         {
             return Self::NotIsolated(found.kind, found.story, found.misses);
         }
@@ -144,7 +144,7 @@ pub(super) fn writers<'a>(
 }
 
 /// Whether a read found a value that this write stores.
-fn shows(read: &Operation, write: &Operation) -> bool {
+pub(super) fn shows(read: &Operation, write: &Operation) -> bool {
     write.op().puts().iter().any(|(key, value)| found(read, key).is_some_and(|values| values.contains(value)))
 }
 
@@ -226,6 +226,14 @@ fn is_older(operations: &[Operation], read: &Operation, key: &Key, write: &Opera
     let is_lacking = !is_refused(write) && write_of(write, key).is_some_and(|write| !write.is_in(values));
     is_lacking
         && if values.is_empty() { !may_expire && !operations.iter().any(may_delete) } else { values.iter().all(is_old) }
+}
+
+/// Returns a read that had found the value of another read by an instant, if its write was not confirmed by then.
+pub(super) fn earlier_read(operations: &[Operation], read: usize, key: &Key, since: Time) -> Option<usize> {
+    let [value] = found(&operations[read], key)? else { return None };
+    let write =
+        &operations[writers(operations, key, value).next().filter(|it| !is_answered_by(&operations[*it], since))?];
+    operations.iter().position(|it| is_answered_by(it, since) && found(it, key).is_some() && shows(it, write))
 }
 
 /// Returns the signs by which it was known, before a read began, that a write had replaced what the read found.

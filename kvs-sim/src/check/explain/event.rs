@@ -4,12 +4,15 @@ use alloc::vec::Vec;
 use core::ops::RangeInclusive;
 
 use kvs_core::process::{Mark, NodeId};
-use kvs_core::time::Time;
+use kvs_core::time::{Span, Time};
 use kvs_core::transaction::Timestamp;
 
 use super::trail::Stamp;
 use crate::world::Loss;
 use crate::{Fate, FaultKind, Input};
+
+/// The time in which a server usually gets the writes that it has missed.
+pub(super) const CATCH_UP: Span = Span::from_secs(2);
 
 /// Something that happened to a write at a server. Operations are indices into the history.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -38,26 +41,36 @@ pub enum EventKind {
         /// The write that wins over it, and the servers that chose the version without knowing of that one.
         unaware: Option<(usize, Vec<NodeId>)>,
     },
-    /// The client committed its transaction, and got this timestamp.
-    Committed(Timestamp),
-    /// The client read the key, and didn't find the write.
+    /// The client began the transaction that has this write, or this read.
+    Began,
+    /// The client committed its transaction.
+    Committed {
+        /// The timestamp.
+        timestamp: Timestamp,
+        /// The last write of the transaction to each key.
+        writes: Vec<usize>,
+    },
+    /// The client read a key that the write's transaction changes.
     ReadAsOf {
+        /// The read.
+        read: usize,
         /// The timestamp as of which it read.
         timestamp: Timestamp,
         /// The server that it asked.
         server: NodeId,
-        /// The servers that decided what it found: the timestamp server if the timestamp is too low, or else those of
-        /// the key.
-        deciders: Vec<NodeId>,
-        /// When the write began.
-        since: Time,
+        /// Whether it missed a write that was committed with a timestamp up to that one. None if that is not known.
+        is_in_snapshot: Option<bool>,
+        /// If so: the other servers that had the write.
+        holders: Vec<NodeId>,
     },
     /// The server told a client of it.
     Confirmed {
         /// The read that found it. None for the acknowledgment of the write itself.
         read: Option<usize>,
-        /// The other servers that it had reached by then.
-        holders: Vec<NodeId>,
+        /// The name of the server's role. Empty if it has none.
+        role: &'static str,
+        /// The other servers that had it then. None if some had received it, but none of them showed it.
+        holders: Option<Vec<NodeId>>,
         /// The servers that it reached later, and when it reached the last one.
         later: Option<(Vec<NodeId>, Time)>,
         /// Whether the server's own shard map gave the key to another shard.
@@ -79,13 +92,29 @@ pub enum EventKind {
         until: Time,
     },
     /// The client sent it again, after a server had executed it.
-    Retried,
+    Retried {
+        /// The servers that got a copy, the first one included.
+        to: Vec<NodeId>,
+        /// The sender of the last reply that was lost, and why it was lost.
+        lost: Option<(NodeId, Loss)>,
+    },
+    /// The server went down. That made it miss the write, or forget what it had decided.
+    Down {
+        /// When it went down. The event is that crash, or a later loss of its disk.
+        since: Time,
+        /// When it lost its disk, if it did so before its restart.
+        wiped: Option<Time>,
+        /// When it restarted.
+        restart: Option<Time>,
+    },
     /// The server received it, and didn't apply it.
     Unapplied {
         /// The sender and the kind of the message.
         message: (NodeId, &'static str),
         /// The writes that it kept.
         kept: Vec<usize>,
+        /// Whether it applies writes only in the order of their numbers, and this one was not the next.
+        has_gap: bool,
         /// Whether it had executed a later request of the same client.
         is_overtaken: bool,
         /// The mark that it left.
@@ -97,12 +126,14 @@ pub enum EventKind {
         is_newer: bool,
         /// Whether the server had applied it. Otherwise it was only in its log.
         was_applied: bool,
+        /// Whether it had written it to its disk, where it was not durable yet.
+        is_unsynced: bool,
         /// When it went down. It can have lost its disk later.
         since: Time,
         /// Whether it lost its disk.
         is_wiped: bool,
-        /// When its disk was last damaged before the restart, if it was.
-        damaged: Option<Time>,
+        /// Whether its disk was damaged before the restart.
+        is_damaged: bool,
         /// When it restarted without showing the write. None if it stayed down.
         restart: Option<Time>,
         /// Whether the write was still in its log then.
@@ -123,7 +154,7 @@ pub enum EventKind {
     },
     /// The server removed it from this slot of its log.
     Truncated(u64),
-    /// The server executed this slot, and the write in it had no effect.
+    /// The server executed this slot, which has the write, and doesn't show that.
     Skipped {
         /// The slot.
         slot: u64,
@@ -143,6 +174,8 @@ pub enum EventKind {
         role: &'static str,
         /// Whether it lacked the write.
         is_lacking: bool,
+        /// Whether it had applied the write, but adopted a log without it.
+        is_log_short: bool,
         /// The server whose vote decided the election, if that one lacked the write.
         voter: Option<NodeId>,
         /// An earlier leader that went on as such.
@@ -187,7 +220,7 @@ pub enum Remnant {
     Logged,
     /// The server has a newer value.
     Superseded,
-    /// The server is down, and had it when it crashed.
+    /// The server is down, and had it or a newer value when it crashed.
     Down,
     /// The server has lost it in a crash.
     Lost,
@@ -213,15 +246,30 @@ pub enum Possession {
     Behind(u64, Option<u64>),
     /// It had the write in this slot of its log, and had not applied it.
     Logged(u64),
+    /// It knew that this slot has the write, and lacked an earlier one.
+    Blocked(u64),
+    /// It had the write in this slot of its log, but had executed another entry there before.
+    Passed(u64),
     /// It had applied this write at this instant: the missing one, or a newer one.
     Applied(usize, Time),
 }
 
 impl Event {
+    /// Returns the name of the option that allows such an event, for those that leave no mark.
+    pub(super) fn option(&self) -> Option<&'static str> {
+        match self.kind {
+            EventKind::Crashed { is_wiped: false, is_logged: false, is_damaged: false, .. } => Some("disk"),
+            EventKind::Retried { .. } | EventKind::Replaced { is_again: true, .. } => Some("dedupe"),
+            EventKind::Crashed { is_damaged: true, restart: Some(_), .. } => Some("find-damage"),
+            _ => None,
+        }
+    }
+
     /// Whether a fault that was in effect during a period can have led to this event.
     pub(super) fn involves(&self, period: &RangeInclusive<Time>, fault: &Input) -> bool {
         let Self { at, node, .. } = *self;
         let overlaps = |until: Time| *period.start() <= until && at <= *period.end();
+        let is_recent = *period.start() <= at && period.end().since(Time::ZERO) >= at.since(Time::ZERO + CATCH_UP);
         let cuts = |from: &NodeId| matches!(fault, Input::Cut(links) if links.directions().contains(&(*from, node)));
         let stops =
             |node: &NodeId| matches!(fault, Input::Crash(it) | Input::Wipe(it) | Input::Pause(it) if it == node);
@@ -232,6 +280,31 @@ impl Event {
                 ((is_crash && *period.start() >= at) || (is_damage && !is_wiped))
                     && overlaps(restart.unwrap_or(Time::MAX))
             }
+            EventKind::Down { restart, .. } => {
+                let is_crash = matches!(*fault, Input::Crash(it) | Input::Wipe(it) if it == node);
+                is_crash && *period.start() >= at && overlaps(restart.unwrap_or(Time::MAX))
+            }
+            EventKind::Unapplied { message: (from, _), has_gap: true, .. } => {
+                let has_slow_clock = matches!(*fault, Input::ClockSpeed { node: it, percent: ..100 } if it == node);
+                *period.start() <= at && (cuts(from) || has_slow_clock || fault.fault() == Some(FaultKind::Links))
+            }
+            EventKind::Confirmed { outsiders, .. } if matches!(fault, Input::ClockSpeed { .. }) => {
+                overlaps(at) && !outsiders.is_empty()
+            }
+            EventKind::Truncated(_) | EventKind::Answered { had: Possession::Logged(_), .. }
+                if let Input::Hold(held) = fault =>
+            {
+                overlaps(at) && held.to == Some(node)
+            }
+            EventKind::Confirmed { outsiders, .. } if let Input::Cut(links) = fault => {
+                is_recent && links.directions().iter().any(|(from, _)| outsiders.contains(from))
+            }
+            EventKind::Retried { to, lost } => match (fault, lost) {
+                (Input::Slow { node, .. } | Input::Pause(node), _) => to.contains(node) && overlaps(at),
+                (_, Some((from, Loss::Cut))) => *period.start() <= at && cuts(from),
+                (_, Some((_, Loss::Random))) => overlaps(at) && fault.fault() == Some(FaultKind::Links),
+                _ => false,
+            },
             EventKind::Undelivered { senders, loss, until, .. } if overlaps(*until) => match loss {
                 Some(Loss::Cut) => senders.iter().any(cuts),
                 Some(Loss::Down) => stops(&node),
@@ -241,26 +314,47 @@ impl Event {
                 None if let Input::Hold(held) = fault => {
                     held.to.is_none_or(|to| to == node) && held.from.is_none_or(|from| senders.contains(&from))
                 }
+                None if let Input::Slow { node: slow, .. } = fault => *slow == node,
                 None => stops(&node) || matches!(fault, Input::Message { fate: Fate::Hold, .. }),
             },
-            EventKind::ReadAsOf { deciders, since, .. } if let Input::Wipe(wiped) = fault => {
-                deciders.contains(wiped) && *period.start() <= at && since <= period.end()
+            // The server can have missed the greater version.
+            EventKind::Stamped { unaware: Some(_), .. } if let Input::Cut(links) = fault => {
+                is_recent && links.directions().iter().any(|(_, to)| *to == node)
             }
-            EventKind::Stamped { .. } | EventKind::Committed(_) | EventKind::ReadAsOf { .. } => {
+            EventKind::Stamped { unaware: Some(_), .. } if stops(&node) || fault.fault() == Some(FaultKind::Links) => {
+                is_recent
+            }
+            EventKind::Stamped { .. } | EventKind::Committed { .. } | EventKind::ReadAsOf { .. } => {
                 overlaps(at) && matches!(*fault, Input::Clock { node: it, .. } if it == node)
             }
             EventKind::Acquired | EventKind::HandedOver(_) => overlaps(at) && matches!(fault, Input::View { .. }),
             EventKind::CutOff { senders, until } => overlaps(*until) && senders.iter().any(cuts),
-            EventKind::Conflict { .. } => *period.start() <= at && matches!(fault, Input::Wipe(_)),
             EventKind::Elected { .. } => {
                 overlaps(at) && matches!(fault, Input::Cut(_) | Input::Crash(_) | Input::Wipe(_) | Input::Pause(_))
             }
             EventKind::Answered { copies, .. } => {
                 let mut holders = copies.iter().filter(|(_, copy)| copy.exists());
-                overlaps(at) && holders.any(|(it, _)| stops(it) || cuts(it))
+                is_recent && holders.any(|(it, _)| blocks(fault, *it, node))
             }
             _ => false,
         }
+    }
+}
+
+impl EventKind {
+    /// Whether the server had the write or received it, and doesn't show it.
+    pub(super) fn is_loss(&self) -> bool {
+        use EventKind::{Crashed, Replaced, Skipped, Truncated, Unapplied};
+        matches!(self, Crashed { .. } | Replaced { .. } | Skipped { .. } | Truncated(_) | Unapplied { .. })
+    }
+}
+
+/// Whether a fault keeps the messages of one node from another one.
+pub(super) fn blocks(fault: &Input, from: NodeId, to: NodeId) -> bool {
+    match fault {
+        Input::Cut(links) => links.directions().contains(&(from, to)),
+        Input::Crash(node) | Input::Wipe(node) | Input::Pause(node) => *node == from,
+        _ => false,
     }
 }
 

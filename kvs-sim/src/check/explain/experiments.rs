@@ -9,13 +9,14 @@ use kvs_check::{Budget, Verdict};
 use kvs_core::custom::CustomParts;
 use kvs_core::op::{KVSResponse, Outcome};
 use kvs_core::time::{Span, Time};
-use kvs_core::zoo::{Architecture, ClaimChange, Kind, Names, OptionSpec, OptionValue, StoreKind, catalog};
+use kvs_core::zoo::{Architecture, ClaimChange, Guarantee, Kind, Names, OptionSpec, OptionValue, StoreKind, catalog};
 
-use super::contradiction::{signs, writers};
-use super::record::Record;
-use super::rerun::{OperationRef, Rerun, Step};
+use super::contradiction::{found, signs, writers};
+use super::event::CATCH_UP;
+use super::record::{Record, Sightings};
+use super::rerun::{OperationRef, Rerun, Step, is_open};
 use super::{Contradiction, Ending, Experiment, Miss};
-use crate::check::{Anomaly, AnomalyKind, Judge, Mistake, isolation, replicas};
+use crate::check::{Anomaly, AnomalyKind, Judge, Mistake, answered, isolation, replicas};
 use crate::world::{Moment, Timing};
 use crate::{Input, Recording};
 
@@ -23,6 +24,8 @@ use crate::{Input, Recording};
 pub(super) const SEEDS: u64 = 9;
 /// How long a replay waits for a reply. By default, clients give up much earlier.
 const PATIENCE: Span = Span::from_secs(10);
+/// A reply that comes so much earlier in a replay may just have escaped the other faults.
+const EARLY: Span = Span::from_ms(250);
 /// Starting a replay takes about as long as this number of events.
 const START_EVENTS: u64 = 30;
 /// Judging a run compares pairs of operations. So many pairs take about as long as one event.
@@ -85,18 +88,44 @@ impl<'a> Lab<'a> {
         witnesses.retain(|index| run.operations().get(*index).is_some_and(|operation| operation.ended.is_some()));
         witnesses.sort_unstable();
         witnesses.dedup();
+        // Open traffic waits for nothing. If the faults were put off, they would miss its requests.
+        let may_wait = !witnesses.iter().any(|index| is_open(&run.operations()[*index]));
         let mut steps = record.steps.clone();
         for step in &mut steps {
-            step.after.retain(|ended| run.index(*ended).is_some_and(|index| witnesses.contains(&index)));
+            step.after.retain(|ended| may_wait && run.index(*ended).is_some_and(|index| witnesses.contains(&index)));
         }
         let is_fault = |input: &Input| match input {
-            Input::LinksEverywhere(links) => *links != store.links,
+            Input::LinksEverywhere(new) => *new != store.links,
             input => input.fault().is_some() || matches!(input, Input::View { .. }),
         };
         let faults = (0..steps.len()).filter(|index| is_fault(&steps[*index].input)).map(Suspect::Step);
-        let suspects = faults.chain(changed_options(store)).collect();
+        let suspects = faults.chain(changed_options(store, anomaly.guarantee)).collect();
         let events = if store.program.is_some() { events / PROGRAM_EVENTS } else { events };
-        Self { record, anomaly, contradiction, witnesses, stale_read, steps, suspects, events, is_exhausted: false }
+        let mut lab = Self {
+            record,
+            anomaly,
+            contradiction,
+            witnesses,
+            stale_read,
+            steps,
+            suspects,
+            events,
+            is_exhausted: false,
+        };
+        let is_new =
+            |suspect: &&Suspect| suspect.step().is_none_or(|step| !(0..step).any(|first| lab.repeats(step, first)));
+        lab.suspects = lab.suspects.iter().filter(is_new).copied().collect();
+        lab
+    }
+
+    /// Whether a step repeats a fault that is still in effect. Both count as one suspect.
+    fn repeats(&self, step: usize, first: usize) -> bool {
+        let input = &self.steps[step].input;
+        let is_lasting = matches!(input, Input::Cut(_) | Input::Hold(_) | Input::LinksEverywhere(_));
+        is_lasting
+            && *input == self.steps[first].input
+            && !self.steps[first..step].iter().any(|it| matches!(it.input, Input::Heal(_)))
+            && self.repair(first) == self.repair(step)
     }
 
     pub(super) fn store(&self) -> &'a Architecture {
@@ -157,8 +186,10 @@ impl<'a> Lab<'a> {
     }
 
     /// Returns the steps of the faults among some suspects.
-    pub(super) fn steps_of(&self, suspects: &[usize]) -> Vec<usize> {
-        suspects.iter().filter_map(|it| self.suspects[*it].step()).collect()
+    fn steps_of(&self, suspects: &[usize]) -> Vec<usize> {
+        let with_repeats =
+            |first: usize| (first..self.steps.len()).filter(move |it| *it == first || self.repeats(*it, first));
+        suspects.iter().filter_map(|it| self.suspects[*it].step()).flat_map(with_repeats).collect()
     }
 
     /// Repeats the steps, except for some, until the witnesses have ended and the anomaly is due.
@@ -177,6 +208,11 @@ impl<'a> Lab<'a> {
         match self.anomaly.kind {
             AnomalyKind::WrongAnswer => run.wait(&witnesses, run.world().now().max(self.anomaly.at) + PATIENCE),
             _ => run.advance(Moment { events: u32::MAX, ..self.record.run.world().moment() }, &witnesses),
+        }
+        // A server that gives up a handoff does so after a while. A change can put that off.
+        let has_move = self.steps.iter().any(|step| matches!(step.input, Input::View { .. }));
+        if *self.contradiction == Contradiction::Lost && has_move {
+            run.advance((self.anomaly.at + CATCH_UP).into(), &[]);
         }
         let judging = (run.operations().len() as u64).pow(2) / PAIRS_PER_EVENT;
         self.events = self.events.saturating_sub(START_EVENTS + run.world().events() + judging);
@@ -198,6 +234,12 @@ impl<'a> Lab<'a> {
         let Some(index) = there(subject) else { return Ending::Unsent(subject) };
         if outcome(subject).is_none() {
             return replies(&[subject]);
+        }
+        // Open traffic makes other requests with another seed.
+        let is_reseeded = run.runner.recording().seed != self.seed(0)
+            && self.witnesses.iter().any(|it| is_open(&original.operations()[*it]));
+        if is_reseeded {
+            return Ending::Gone;
         }
         let recurs = match self.contradiction {
             Contradiction::Lost if differs(&subject) && !now.ended(index).is_some_and(|it| it.outcome.is_success()) => {
@@ -226,9 +268,16 @@ impl<'a> Lab<'a> {
                     !differs(&miss.by.operation) && miss.write.commit.is_some_and(|(it, _)| !differs(&it))
                 };
                 let is_stale = *kind == Phenomenon::StaleRead && misses.iter().any(is_unchanged);
+                let is_read = |index: &&usize| original.operations()[**index].op().key().is_some();
+                let has_same_reads = !misses.iter().any(|miss| differs(&miss.by.operation));
+                let has_same_replies = !self.witnesses.iter().filter(is_read).any(differs);
                 found.is_some_and(|(_, it)| {
-                    is_stale || (it.kind == *kind && (misses.is_empty() || it.misses.iter().any(is_same)))
+                    let is_alike = misses.is_empty() || it.misses.iter().any(is_same);
+                    is_stale || (has_same_reads && is_alike && (it.kind == *kind || has_same_replies))
                 })
+            }
+            Contradiction::Siblings(key) => {
+                found(&run.operations()[index], key).is_some_and(|values| values.len() > 1) && self.is_broken(run)
             }
             Contradiction::Mistake(_) => {
                 Mistake::of(store.workload(), store.task.isolation, run.operations(), index).is_some()
@@ -275,7 +324,7 @@ impl<'a> Lab<'a> {
         }
     }
 
-    /// Whether the stale read of a replay finds a value that a later request writes. Then the missing write may still
+    /// Whether the stale read of a replay finds the value of another write. Then the missing write may still
     /// be missing.
     pub(super) fn is_overwritten(&self, ending: &Ending) -> bool {
         let (Contradiction::Missed { key, write, .. }, Ending::Replies(replies)) = (self.contradiction, ending) else {
@@ -283,7 +332,7 @@ impl<'a> Lab<'a> {
         };
         let Some((_, Some(Outcome::Ok(response)))) = replies.last() else { return false };
         let mut values = response.values().into_iter().flatten();
-        values.any(|value| writers(self.record.run.operations(), key, value).any(|writer| writer > *write))
+        values.any(|value| writers(self.record.run.operations(), key, value).all(|writer| writer != *write))
     }
 
     /// Whether a replay breaks the guarantee that the anomaly breaks, with any reply.
@@ -296,13 +345,20 @@ impl<'a> Lab<'a> {
     pub(super) fn experiment(&self, run: Rerun, ending: Ending) -> Experiment {
         let is_broken =
             self.anomaly.kind == AnomalyKind::WrongAnswer && ending != Ending::Recurs && self.is_broken(&run);
-        Experiment {
-            at: run.world().now(),
-            recording: run.runner.finish().0,
-            ending,
-            also_without: Vec::new(),
-            is_broken,
-        }
+        let original = &self.record.run;
+        let (at, read) = (run.world().now(), self.stale_read.unwrap_or(self.anomaly.subject));
+        let there = run.index(original.references[read]).map(|index| run.operations()[index].clone());
+        let recording = run.runner.finish().0;
+        let key = self.contradiction.key();
+        let answer = there.filter(|_| self.stale_read.is_some()).and_then(|there| {
+            let seen = Sightings::of(&recording, at);
+            Some((seen.answer(there.id, key)?.0.server, answered(&there)?.0))
+        });
+        let first = self.record.seen.answer(original.operations()[read].id, key).map(|(answer, _)| answer);
+        let (elsewhere, early) = answer.zip(first).map_or((None, None), |((server, at), first)| {
+            (Some(server).filter(|it| *it != first.server), Some(at).filter(|at| *at + EARLY < first.at.time))
+        });
+        Experiment { recording, at, ending, also_without: Vec::new(), elsewhere, early, is_broken }
     }
 }
 
@@ -344,7 +400,7 @@ pub(super) fn is_built_in(store: &Architecture) -> bool {
 
 /// Returns the changes of options that may have weakened a store. Sizes and times are left out: they describe the
 /// cluster, and are no mistakes.
-fn changed_options(store: &Architecture) -> Vec<Suspect> {
+fn changed_options(store: &Architecture, guarantee: Guarantee) -> Vec<Suspect> {
     // A change can bring further options, with defaults of their own.
     let (mut plain, mut suspects) = (catalog::info(store.kind).architecture(), Vec::new());
     for (option, value) in store.changes() {
@@ -354,7 +410,9 @@ fn changed_options(store: &Architecture) -> Vec<Suspect> {
             let changes = store.changes_of_claims(&reset);
             // If keys are placed otherwise, the faults hit other keys.
             let is_comparable = reset.first_map() == store.first_map();
-            is_comparable && (changes.is_empty() || changes.iter().any(ClaimChange::is_gain))
+            let claims = |it: &Architecture| it.claims().iter().any(|claim| claim.guarantee == guarantee);
+            is_comparable
+                && (changes.is_empty() || (claims(store) && claims(&reset)) || changes.iter().any(ClaimChange::is_gain))
         };
         if plain.set(option.name, &value.to_string()).is_ok()
             && (option.kind == Kind::Percent || (is_choice && is_built_in(store)))

@@ -5,16 +5,20 @@
 //! - `trail` follows the key through the run, and `story` picks the events that lead from the write to the reply.
 //! - `causes` takes faults and changed options away while the anomaly recurs. What remains are its causes. That
 //!   needs no knowledge of a protocol, so it also serves a user's own store.
+//! - `roles` and `marks` tie causes to the story, and `doubts` leaves out those that may only have changed the timing.
 //! - `remedy` looks for an option or a store that guarantees what broke, and replays the run there.
 //! - `words` makes the sentences. Nothing else does, and no decision depends on them.
 
 mod causes;
 mod contradiction;
+mod doubts;
 mod event;
 mod experiments;
+mod marks;
 mod record;
 mod remedy;
 mod rerun;
+mod roles;
 mod story;
 mod trail;
 mod words;
@@ -33,6 +37,7 @@ use kvs_core::zoo::{Architecture, Fault, Guarantee, Names, OptionSpec, OptionVal
 pub use rerun::with_options;
 use serde::{Deserialize, Serialize};
 pub use trail::Stamp;
+pub(super) use words::time;
 
 pub use super::isolation::Miss;
 
@@ -59,6 +64,8 @@ pub struct Explanation {
     pub claim: Option<SortedSet<Fault>>,
     /// Whether the budget was enough for all experiments.
     pub is_complete: bool,
+    /// All faults of the run that end the claim.
+    limits: SortedSet<Fault>,
     architecture: Architecture,
     seed: u64,
     names: Names,
@@ -151,6 +158,10 @@ pub struct Experiment {
     pub ending: Ending,
     /// The other faults and options that it lacks, because with them, the anomaly comes about in another way.
     pub also_without: Vec<Statement>,
+    /// If another server answers the wrong read: that server.
+    pub elsewhere: Option<NodeId>,
+    /// If the wrong read is answered much earlier: when.
+    pub early: Option<Time>,
     /// Whether another reply breaks the same guarantee.
     pub is_broken: bool,
 }
@@ -172,6 +183,16 @@ pub enum Ending {
     Kept,
     /// The replicas are equal.
     Converged,
+}
+
+impl Ending {
+    /// Whether a client is left without an answer. That ends an anomaly without showing what it needs.
+    fn is_silent(&self) -> bool {
+        match self {
+            Self::Replies(replies) => replies.iter().any(|(_, outcome)| !matches!(outcome, Some(Outcome::Ok(_)))),
+            ending => matches!(ending, Self::Unsent(_)),
+        }
+    }
 }
 
 /// A message, sent or missing, on the way from the client that wrote to the client that got the wrong answer.
@@ -221,6 +242,12 @@ impl Fact {
         matches!(self.statement, Statement::Fault { .. } | Statement::Option { .. })
     }
 
+    /// Whether this is an option with whose default the anomaly doesn't happen.
+    fn is_needed_option(&self) -> bool {
+        let recurs = self.experiment.as_ref().is_some_and(|experiment| experiment.ending == Ending::Recurs);
+        matches!(self.statement, Statement::Option { .. }) && !recurs
+    }
+
     fn blames(&self, fault: &Input) -> bool {
         matches!(&self.statement, Statement::Fault { input, .. } if input == fault)
     }
@@ -242,8 +269,8 @@ impl Explanation {
         let Self { anomaly, contradiction, architecture, .. } = &outline;
         let story = Story::of(&record, anomaly, contradiction);
         let mut lab = Lab::new(&record, anomaly, contradiction, story.read(), Self::EVENTS_MAX);
-        let Causes { facts: mut causes, reduced, unneeded } = lab.causes(&story).unwrap_or_default();
-        let remedy = reduced.as_ref().and_then(|needed| remedy::find(&mut lab, &causes, needed, &unneeded));
+        let Causes { facts: mut causes, reduced } = lab.causes(&story).unwrap_or_default();
+        let remedy = reduced.as_ref().and_then(|needed| remedy::find(&mut lab, &causes, needed));
         if let Some(Fact { statement: Statement::BetterOption(better, _), .. }) = &remedy {
             // The remedy has the same experiment.
             for fact in &mut causes {
@@ -293,6 +320,7 @@ impl Explanation {
         Some(Self {
             path: path(record, &anomaly, &contradiction, &[]),
             claim: claim(&run, architecture, anomaly.guarantee),
+            limits: claim(&run, architecture, anomaly.guarantee).unwrap_or_default(),
             facts: Vec::new(),
             is_complete: false,
             architecture: architecture.clone(),
@@ -328,10 +356,7 @@ fn path(record: &Record, anomaly: &Anomaly, found: &Contradiction, facts: &[Fact
         _ => None,
     });
     let unsent = answer.and_then(|(answer, _, had, copies)| {
-        let has_arrived = |event: &Event| {
-            use EventKind::{Crashed, Replaced, Unapplied};
-            event.node == answer.node && matches!(event.kind, Crashed { .. } | Replaced { .. } | Unapplied { .. })
-        };
+        let has_arrived = |event: &Event| event.node == answer.node && event.kind.is_loss();
         (matches!(had, Possession::Nothing | Possession::Foreign | Possession::Behind(..))
             && !events().any(has_arrived))
         .then_some(())?;

@@ -2,6 +2,7 @@
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
+use core::ops::RangeInclusive;
 
 use kvs_core::op::{KVSOperation, Key, RequestId};
 use kvs_core::process::{Mark, NodeId};
@@ -11,10 +12,11 @@ use kvs_core::sorted::SortedMap;
 use kvs_core::time::{Span, Time};
 use kvs_core::transaction::{Action, Timestamp, TransactionOp};
 
+use super::EventKind;
 use super::rerun::{Rerun, Step, is_open};
 use crate::check::{Anomaly, AnomalyKind, replicas};
 use crate::world::{Loss, Moment, Observer, Sequence, Timing, WorldEvent};
-use crate::{Input, Recording};
+use crate::{Input, Recording, Runner};
 
 /// A run up to an anomaly.
 pub(super) struct Record {
@@ -56,6 +58,20 @@ impl Record {
         }
         Self { timing: run.runner.world_mut().take_timing(), steps, run, seen }
     }
+
+    /// Returns when a server first lost its disk in a period.
+    pub(super) fn wipe(&self, node: NodeId, period: RangeInclusive<Moment>) -> Option<Moment> {
+        let mut inputs = self.run.runner.inputs().iter();
+        inputs.find(|(at, input)| *input == Input::Wipe(node) && period.contains(at)).map(|(at, _)| *at)
+    }
+
+    /// Returns an outage as an event, with its moment: that of the lost disk if `is_about_disk`, or else of the crash.
+    pub(super) fn down(&self, Outage { node, since, until }: Outage, is_about_disk: bool) -> (Moment, EventKind) {
+        let wiped = self.wipe(node, since..=until.unwrap_or(Time::MAX.into()));
+        let time = |at: Moment| at.time;
+        let kind = EventKind::Down { since: since.time, wiped: wiped.map(time), restart: until.map(time) };
+        (wiped.filter(|_| is_about_disk).unwrap_or(since), kind)
+    }
 }
 
 fn has_happened(run: &Rerun, anomaly: &Anomaly) -> bool {
@@ -83,6 +99,24 @@ pub(super) struct Answer {
     pub(super) at: Moment,
 }
 
+/// A period in which a server was down. A start that it refused doesn't end it.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Outage {
+    pub(super) node: NodeId,
+    pub(super) since: Moment,
+    pub(super) until: Option<Moment>,
+}
+
+/// A step in which a node acted without a safety rule.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Lapse {
+    pub(super) at: Moment,
+    pub(super) node: NodeId,
+    pub(super) mark: Mark,
+    /// The number that the mark is about, such as that of a request.
+    pub(super) subject: u64,
+}
+
 /// The events of a run that can be evidence.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Sightings {
@@ -101,11 +135,35 @@ pub(super) struct Sightings {
     pub(super) losses: Vec<(Time, Transit, Loss)>,
     /// The reads of transactions that reached a server, with the timestamps as of which they read.
     pub(super) snapshot_reads: Vec<(Moment, Transit, Key, Timestamp)>,
-    /// Where nodes acted without a safety rule.
-    pub(super) marks: Vec<(Moment, NodeId, Mark)>,
+    /// The replies that were lost, as indices into `losses`.
+    pub(super) lost_replies: Vec<(RequestId, usize)>,
+    pub(super) lapses: Vec<Lapse>,
+    pub(super) outages: Vec<Outage>,
 }
 
 impl Sightings {
+    /// Watches a run up to an instant, without the moments of its events.
+    pub(super) fn of(recording: &Recording, until: Time) -> Self {
+        let mut seen = Self { servers: recording.architecture.servers, ..Self::default() };
+        Runner::new(recording.clone(), &mut seen).advance_to(until, &mut seen);
+        seen
+    }
+
+    /// Returns when a node last restarted before a moment.
+    pub(super) fn restart(&self, node: NodeId, at: Moment) -> Option<Moment> {
+        self.outages
+            .iter()
+            .rev()
+            .filter(|outage| outage.node == node)
+            .find_map(|outage| outage.until.filter(|end| *end <= at))
+    }
+
+    /// Returns the outage of a node at a moment.
+    pub(super) fn outage(&self, node: NodeId, at: Moment) -> Option<Outage> {
+        let last = self.outages.iter().rfind(|outage| outage.node == node && outage.since <= at)?;
+        last.until.is_none_or(|until| at <= until).then_some(*last)
+    }
+
     /// Returns the answer to a request, with the message that brought it to the client. The keys of one read can come
     /// from several servers: then returns the answer that has `key`.
     pub(super) fn answer(&self, request: RequestId, key: Option<&Key>) -> Option<&(Answer, Transit)> {
@@ -120,6 +178,7 @@ impl Observer<Node> for Sightings {
         match event {
             WorldEvent::Sent { id, from, to, message, .. } | WorldEvent::Lost { id, from, to, message, .. } => {
                 if let WorldEvent::Lost { why, .. } = event {
+                    self.lost_replies.extend(message.as_response().map(|response| (response.id, self.losses.len())));
                     self.losses.push((now, Transit { id, from, to }, why));
                 }
                 let Some(response) = message.as_response().filter(|_| self.in_flight.get(&id).is_none()) else {
@@ -148,9 +207,20 @@ impl Observer<Node> for Sightings {
                     None => {}
                 }
             }
-            WorldEvent::Crashed { node } => self.known.retain(|(_, server), _| *server != node),
-            WorldEvent::Marked { node, mark, .. } if self.rules.contains(&mark) => {
-                self.marks.push((self.now, node, mark));
+            WorldEvent::Crashed { node } => {
+                self.known.retain(|(_, server), _| *server != node);
+                match self.outages.iter_mut().rfind(|outage| outage.node == node) {
+                    Some(last) if last.until.is_none_or(|until| until.time == now) => last.until = None,
+                    _ => self.outages.push(Outage { node, since: self.now, until: None }),
+                }
+            }
+            WorldEvent::Booted { node } => {
+                if let Some(last) = self.outages.iter_mut().rfind(|outage| outage.node == node) {
+                    last.until.get_or_insert(self.now);
+                }
+            }
+            WorldEvent::Marked { node, mark, subject } if self.rules.contains(&mark) => {
+                self.lapses.push(Lapse { at: self.now, node, mark, subject });
             }
             _ => {}
         }

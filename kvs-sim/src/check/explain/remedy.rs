@@ -12,12 +12,11 @@ use kvs_core::zoo::{Architecture, Kind, OptionValue, catalog};
 use super::experiments::{Lab, SEEDS, is_built_in, with_option};
 use super::rerun::{Rerun, Step};
 use super::{Ending, Evidence, Experiment, Fact, Statement, claim};
-use crate::check::{AnomalyKind, Run};
+use crate::check::AnomalyKind;
 use crate::{Input, Pattern, Recording, Sim};
 
-/// Returns the first change that prevents the anomaly. `needed` is a run with only the faults that it needs, and
-/// `unneeded` are the other suspects.
-pub(super) fn find(lab: &mut Lab<'_>, causes: &[Fact], needed: &Rerun, unneeded: &[usize]) -> Option<Fact> {
+/// Returns the first change that prevents the anomaly. `needed` is a run with only the faults that it needs.
+pub(super) fn find(lab: &mut Lab<'_>, causes: &[Fact], needed: &Rerun) -> Option<Fact> {
     let (store, guarantee) = (lab.store(), lab.anomaly.guarantee);
     let guarantees =
         |changed: &Architecture| claim(&needed.run(), changed, guarantee).is_some_and(|ended_by| ended_by.is_empty());
@@ -27,9 +26,9 @@ pub(super) fn find(lab: &mut Lab<'_>, causes: &[Fact], needed: &Rerun, unneeded:
     let is_claimed = guarantees(store);
     let mut changes = Vec::new();
     // If two options are at fault, each has its replay, and neither alone restores the guarantee.
-    let faulty = causes.iter().filter(|fact| matches!(fact.statement, Statement::Option { .. })).count();
+    let faulty = causes.iter().filter(|fact| fact.is_needed_option()).count();
     (faulty < 2).then_some(())?;
-    for fact in causes {
+    for fact in causes.iter().filter(|fact| fact.is_needed_option()) {
         if let (Statement::Option { option, .. }, Some(reset)) = (&fact.statement, &fact.experiment) {
             changes.extend(reset.recording.architecture.option(option.name).map(|default| (*option, default)));
         }
@@ -46,15 +45,7 @@ pub(super) fn find(lab: &mut Lab<'_>, causes: &[Fact], needed: &Rerun, unneeded:
     // Less loss makes an anomaly rarer, and prevents none.
     for (option, value) in changes.into_iter().filter(|(option, _)| option.kind != Kind::Percent) {
         let Some(changed) = with_option(store, option, value).filter(guarantees) else { continue };
-        // Other faults of the run can be too much for any store.
-        let is_too_much = |suspect: &usize| {
-            let inputs = Vec::from_iter(
-                lab.steps_of(&[*suspect]).iter().map(|it| (lab.steps[*it].at, lab.steps[*it].input.clone())),
-            );
-            claim(&Run { inputs: &inputs, ..needed.run() }, &changed, guarantee).is_some_and(|it| !it.is_empty())
-        };
-        let too_much: Vec<usize> = unneeded.iter().copied().filter(is_too_much).collect();
-        let found = lab.without_fewest(&too_much, &|lab, without| attempt(lab, &changed, &lab.steps_of(without)))?;
+        let found = attempt(lab, &changed, &[])?;
         if found.is_some() {
             return Some(remedy(Statement::BetterOption(option, value), found));
         }
@@ -76,7 +67,9 @@ fn attempt(lab: &mut Lab<'_>, changed: &Architecture, skipped: &[usize]) -> Opti
     for nth in 0..SEEDS {
         let run = lab.play(Recording::new(changed.clone(), lab.seed(nth)), skipped, None)?;
         let ending = lab.ending(&run);
-        if ending == Ending::Recurs || (lab.anomaly.kind == AnomalyKind::WrongAnswer && lab.is_broken(&run)) {
+        // Other faults of the run can be too much for any store.
+        let is_due = claim(&run.run(), changed, lab.anomaly.guarantee).is_some_and(|ended_by| ended_by.is_empty());
+        if ending == Ending::Recurs || (is_due && lab.anomaly.kind == AnomalyKind::WrongAnswer && lab.is_broken(&run)) {
             return Some(None);
         }
         first = first.or_else(|| Some(lab.experiment(run, ending)));

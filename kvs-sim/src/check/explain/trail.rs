@@ -10,6 +10,7 @@ use alloc::vec::Vec;
 
 use kvs_core::consensus::primary_backup::PrimaryBackup;
 use kvs_core::consensus::{ProtocolStatus, Slot, SlotState};
+use kvs_core::disk::WriteNumber;
 use kvs_core::lattice::{CausalVersion, HybridTimestamp};
 use kvs_core::op::{BatchOperation, KVSOperation, Key, KeyMove, MoveStep, RequestId, Value};
 use kvs_core::process::{Mark, NodeId};
@@ -50,10 +51,14 @@ pub(super) struct State {
     pub(super) stamp: Option<Stamp>,
     /// The slot in which the followed write waits to be applied.
     pub(super) waits_in: Option<u64>,
-    /// Whether its log has the followed write, applied or not.
-    pub(super) is_in_log: bool,
+    /// The slot of its log that has the followed write, applied or not.
+    pub(super) slot: Option<u64>,
+    /// Whether it knows that this slot is decided, and has not executed it.
+    pub(super) is_blocked: bool,
     pub(super) role: &'static str,
     pub(super) leads: bool,
+    /// If it leads: its ballot, term or view, as text.
+    pub(super) ballot: String,
     /// Whether its shard map gives the key to other servers.
     pub(super) is_foreign: bool,
     /// With primary-backup: the members of its view.
@@ -71,6 +76,8 @@ pub(super) struct Change {
     pub(super) cause: Option<(Transit, &'static str)>,
     /// The mark that it left, if that was the only one.
     pub(super) note: Option<Mark>,
+    /// Its last write to its disk. If it went down: the last one that was durable.
+    pub(super) disk: WriteNumber,
 }
 
 /// A message that matters to the key.
@@ -85,6 +92,8 @@ pub(super) struct Passage {
     /// The wall clock of the receiver when it handled the message, and its only mark.
     pub(super) clock: Time,
     pub(super) note: Option<Mark>,
+    /// The receiver's last write to its disk, before and after it handled the message.
+    pub(super) disk: [WriteNumber; 2],
     /// Whether the receiver had then served a later request of the followed write's client.
     pub(super) is_overtaken: bool,
 }
@@ -127,13 +136,16 @@ struct Renaming {
     has_deletions: bool,
 }
 
-/// The last known positions in a node's log.
+/// The last known positions in a node's log, and on its disk.
 #[derive(Clone, Copy, Default)]
 struct LogView {
     /// The slot with the followed write.
     slot: Option<u64>,
     /// The last slot that it has applied since it booted.
     applied: Option<u64>,
+    /// The last write to its disk, and the last one that is durable.
+    written: WriteNumber,
+    durable: WriteNumber,
 }
 
 /// The history of a key up to a moment, and the way of one of its writes.
@@ -158,6 +170,8 @@ pub(super) struct Trail<'a> {
     pub(super) conflicts: Vec<[Execution; 2]>,
     /// By group and slot: the first execution.
     executions: SortedMap<(Option<usize>, u64), Execution>,
+    /// By server and slot: the last execution.
+    executed: SortedMap<(NodeId, u64), Execution>,
     logs: Vec<LogView>,
     /// The step in progress: its moment, the servers that have acted, and the message and marks of the receiver.
     now: Moment,
@@ -193,6 +207,7 @@ impl<'a> Trail<'a> {
             passages: Vec::new(),
             conflicts: Vec::new(),
             executions: SortedMap::new(),
+            executed: SortedMap::new(),
             logs: vec![LogView::default(); store.servers as usize],
             now: Moment::default(),
             acted: SortedSet::new(),
@@ -248,6 +263,11 @@ impl<'a> Trail<'a> {
         slots
     }
 
+    /// Returns what a server had executed by a moment, in the order of slots.
+    pub(super) fn executed(&self, node: NodeId, at: Moment) -> impl Iterator<Item = &Execution> {
+        self.executed.values().filter(move |it| it.node == node && it.at <= at)
+    }
+
     /// Returns the instance of the protocol that a server belongs to.
     pub(super) fn group(&self, node: NodeId) -> Option<usize> {
         self.store.groups().position(|group| group.contains(&node.0))
@@ -267,6 +287,7 @@ impl<'a> Trail<'a> {
         {
             let passage = &mut self.passages[index];
             (passage.clock, passage.note) = (world.now().shifted(world.clock_offset_us(to)), note);
+            passage.disk = [self.logs[to.index()].written, plain.disk(to).last_write()];
             passage.is_overtaken = world.node(to).as_server().is_some_and(|it| it.last_served(client) > sequence);
         }
         for node in core::mem::take(&mut self.acted) {
@@ -276,8 +297,12 @@ impl<'a> Trail<'a> {
             (expected == shown(plain, node, self.key).into_iter().flatten().collect()).then_some(())?;
             if state != *self.state(node, self.now) {
                 let cause = cause.filter(|(transit, _)| transit.to == node);
-                self.changes[node.index()].push(Change { at: self.now, state, cause, note });
+                let disk = if state.is_down { self.logs[node.index()].durable } else { plain.disk(node).last_write() };
+                self.changes[node.index()].push(Change { at: self.now, state, cause, note, disk });
             }
+        }
+        for (node, log) in self.store.server_ids().zip(&mut self.logs) {
+            (log.written, log.durable) = (plain.disk(node).last_write(), plain.disk(node).durable());
         }
         Some(())
     }
@@ -300,7 +325,12 @@ impl<'a> Trail<'a> {
         // With primary-backup, only the primary has requests that wait.
         let id = self.operations[self.write.0].id;
         let open = status.slots.iter().find(|slot| slot.state == SlotState::Proposed && slot.requests.contains(&id));
-        let open = open.filter(|_| view.is_some()).map(|slot| slot.number);
+        // A status has only the newest slots, and a primary finishes them in order.
+        let is_hidden = |waiting: &u64| {
+            status.slots.first().is_some_and(|first| first.number > *waiting && first.state == SlotState::Proposed)
+        };
+        let hidden = self.state(node, self.now).waits_in.filter(|slot| is_hidden(slot) && writes != [self.write.0]);
+        let open = hidden.or(open.map(|slot| slot.number)).filter(|_| view.is_some());
         // In the log of another shard than the one that confirmed it, the write has no effect.
         let is_home = self.confirmer.is_none_or(|confirmer| self.group(confirmer) == self.group(node));
         let has_log = server.and_then(Server::applied).is_some() || matches!(**world.node(node), Node::Acceptor(_));
@@ -309,9 +339,11 @@ impl<'a> Trail<'a> {
             writes,
             stamp: server.and_then(|server| stamp(server, self.key)),
             waits_in: if has_log { self.look_at_log(node, &status) } else { open }.filter(|_| is_home),
-            is_in_log: self.logs[node.index()].slot.is_some(),
+            slot: self.logs[node.index()].slot,
+            is_blocked: status.slots.iter().any(|slot| slot.state == SlotState::Chosen && slot.requests.contains(&id)),
             role: status.role,
             leads: status.leads,
+            ballot: if status.leads { status.ballot.clone() } else { String::new() },
             view: Vec::from_iter(view.iter().flat_map(|it| it.primary.iter().chain(&*it.backups)).map(|it| it.node)),
             has_one_owner: map.is_some_and(|map| map.shard_of(self.key).nodes.len() == 1),
             is_foreign: map.is_some_and(|map| !map.owns(node, self.key)),
@@ -336,22 +368,28 @@ impl<'a> Trail<'a> {
 
     /// Notes the slots that a node has applied. Returns the one in which the followed write waits.
     fn look_at_log(&mut self, node: NodeId, ProtocolStatus { slots, .. }: &ProtocolStatus) -> Option<u64> {
-        let LogView { slot: before, applied } = self.logs[node.index()];
+        let LogView { slot: before, applied, .. } = self.logs[node.index()];
         let done = || slots.iter().filter(|slot| slot.state == SlotState::Applied);
         for Slot { number, requests, .. } in done() {
             let execution = Execution { at: self.now, node, slot: *number, requests: requests.clone() };
             let first = self.executions.entry((self.group(node), *number)).or_insert_with(|| execution.clone());
             if first.requests != *requests && Some(*number) > applied {
-                self.conflicts.push([first.clone(), execution]);
+                self.conflicts.push([first.clone(), execution.clone()]);
+            }
+            if Some(*number) > applied || !self.executed.contains_key(&(node, *number)) {
+                self.executed.insert((node, *number), execution);
             }
         }
         let id = self.operations[self.write.0].id;
-        let seen = slots.iter().find(|slot| slot.state >= SlotState::Accepted && slot.requests.contains(&id));
+        // In Rabia, a replica only proposes a request until the slot is decided.
+        let stored = if self.store.smr().is_some() { SlotState::Chosen } else { SlotState::Accepted };
+        let seen = slots.iter().find(|slot| slot.state >= stored && slot.requests.contains(&id));
         // A status has only the newest slots.
         let older = before.filter(|number| slots.first().is_some_and(|first| first.number > *number));
         let view = LogView {
             slot: seen.map(|slot| slot.number).or(older),
             applied: done().map(|slot| slot.number).max().max(applied),
+            ..self.logs[node.index()]
         };
         self.logs[node.index()] = view;
         view.slot.filter(|_| seen.map_or(view.slot > view.applied, |slot| slot.state != SlotState::Applied))
@@ -389,8 +427,9 @@ impl Observer<Node> for Trail<'_> {
         match self.passages.binary_search_by_key(&transit.id, |passage| passage.transit.id) {
             Ok(index) => self.passages[index].end = end,
             Err(index) if let Some(content) = self.content(message).filter(|_| self.store.is_server(transit.to)) => {
-                let (clock, note, is_overtaken) = Default::default();
-                self.passages.insert(index, Passage { transit, kind, content, sent, end, clock, note, is_overtaken });
+                let (clock, note, disk, is_overtaken) = Default::default();
+                self.passages
+                    .insert(index, Passage { transit, kind, content, sent, end, clock, note, disk, is_overtaken });
             }
             Err(_) => {}
         }

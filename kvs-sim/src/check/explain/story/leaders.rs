@@ -1,25 +1,32 @@
 //! Tells how the servers of a group came to disagree: by an election, or by a slot that was decided twice.
 
 use alloc::vec::Vec;
+use core::ops::RangeInclusive;
 
 use kvs_core::consensus::ReadMode;
 use kvs_core::op::RequestId;
 use kvs_core::process::NodeId;
-use kvs_core::sorted::{self};
+use kvs_core::sorted;
 use kvs_core::time::Time;
+use kvs_core::zoo::Role;
 
+use super::is_volatile;
 use super::teller::Teller;
 use crate::check::explain::EventKind;
+use crate::check::explain::event::CATCH_UP;
 use crate::check::explain::trail::{Change, Execution};
 use crate::world::Moment;
 
 impl<'a> Teller<'a> {
-    /// Tells that a slot was executed with two commands in the group of a server. Returns whether it was.
-    pub(super) fn conflict(&mut self, node: NodeId, until: Moment) -> bool {
+    /// Tells that a slot was executed with two commands in a period, in the group of a server. Returns whether it was.
+    pub(super) fn conflict(&mut self, node: NodeId, period: RangeInclusive<Moment>) -> bool {
         let id = self.operations[self.write].id;
         let conflicts = self.trail.conflicts.iter();
         let conflicts =
-            conflicts.filter(|[_, it]| it.at <= until && self.trail.group(it.node) == self.trail.group(node));
+            conflicts.filter(|[_, it]| period.contains(&it.at) && self.trail.group(it.node) == self.trail.group(node));
+        // A server that had the write and lost it doesn't lack it because of what the slot had before.
+        let has_lost = *period.start() > Moment::default();
+        let conflicts = conflicts.filter(|[_, it]| !has_lost || !it.requests.contains(&id));
         let is_unrelated = |both: &&[Execution; 2]| both.iter().all(|it| !it.requests.contains(&id));
         // The fate of some other slot tells less than an election, and nothing about a read that uses no slot.
         let is_any_enough = !self.has_leader_with_log() && self.store.reads() != Some(ReadMode::Local);
@@ -31,6 +38,18 @@ impl<'a> Teller<'a> {
         let earlier = (first.node, first.at.time, command(first));
         let kind = EventKind::Conflict { slot: first.slot, command: command(second), earlier };
         self.add(second.at, second.node, self.write, kind, Vec::new());
+        // A server that has lost its disk, or has none, has forgotten its votes.
+        for outage in self.record.seen.outages.iter().filter(|it| self.trail.group(it.node) == self.trail.group(node)) {
+            let (at, kind) = self.record.down(*outage, true);
+            let has_forgotten = is_volatile(self.store) || matches!(kind, EventKind::Down { wiped: Some(_), .. });
+            let Some(until) = outage.until.filter(|until| *until < second.at) else { continue };
+            // With some options, any restart shortly before the decision makes a server forget its vote.
+            let is_near = until.time + CATCH_UP > first.at.time && until.time < first.at.time + CATCH_UP;
+            if self.has_copy(outage.node) && (is_near || has_forgotten && until > first.at) {
+                let executor = if until > first.at { second.node } else { first.node };
+                self.add_outage((at, kind), outage.node, !has_forgotten || outage.node != executor);
+            }
+        }
         true
     }
 
@@ -54,18 +73,28 @@ impl<'a> Teller<'a> {
         for (actor, at) in [(node, until), (confirmer, confirmed)] {
             let has_missed = |(leader, election): &(NodeId, &Change)| {
                 let since = self.trail.changes(actor, at).iter().skip(self.trail.changes(actor, election.at).len() - 1);
-                *leader != actor
+                // A slow server can win an old election after a newer one. Ballots are numbers behind the same word.
+                let [new, old] = [&election.state, self.trail.state(actor, at)].map(|it| (it.ballot.len(), &it.ballot));
+                new > old
+                    && *leader != actor
                     && since.map(|it| &it.state).all(|it| it.leads)
-                    && self.trail.state(actor, at).waits_in.is_none()
+                    && (self.trail.state(actor, at).waits_in.is_none() || *leader == confirmer)
             };
-            chosen.extend(self.elected(actor, at).pop().filter(has_missed).map(|it| (it, Some(actor))));
+            chosen.extend(self.elected(actor, at).into_iter().find(has_missed).map(|it| (it, Some(actor))));
         }
-        let has_conflict = self.story.events.iter().any(|told| matches!(told.event.kind, EventKind::Conflict { .. }));
         let is_ignorant = |(leader, change): &(NodeId, &Change)| {
-            change.at > confirmed && if self.has_copy(*leader) { !self.has(&change.state) } else { has_conflict }
+            // A leader that gets the write back later has done no harm.
+            let mut since = self.trail.changes(*leader, until).iter().filter(|it| it.at >= change.at);
+            let is_without = !since.any(|it| self.has(&it.state)) || self.has_dropped_log(*leader, change);
+            change.at > confirmed && self.has_copy(*leader) && is_without
         };
         let is_home = self.trail.group(node) == self.trail.group(confirmer);
-        chosen.extend(self.elected(node, until).into_iter().find(is_ignorant).filter(|_| is_home).map(|it| (it, None)));
+        let ignorant = self.elected(node, until).into_iter().find(is_ignorant).filter(|_| is_home);
+        // The last leader before a conflict has proposed the second command.
+        let conflict = self.story.events.iter().find(|told| matches!(told.event.kind, EventKind::Conflict { .. }));
+        let proposer = conflict.and_then(|conflict| self.elected(node, conflict.at).pop());
+        let proposer = proposer.filter(|(leader, change)| change.at > confirmed && !self.has_copy(*leader));
+        chosen.extend(ignorant.or(proposer).map(|it| (it, None)));
         for ((leader, change), rival) in chosen {
             if self
                 .story
@@ -79,14 +108,30 @@ impl<'a> Teller<'a> {
             let vote =
                 vote.filter(|it| is_late && self.store.primary_backup().is_none() && self.lacks(it.from, change.at));
             let (is_lacking, voter) = (is_late && self.lacks(leader, change.at), vote.map(|vote| vote.from));
-            let kind = EventKind::Elected { role: change.state.role, is_lacking, voter, rival };
+            let is_log_short = !is_lacking && self.has_dropped_log(leader, change);
+            let kind = EventKind::Elected { role: change.state.role, is_lacking, is_log_short, voter, rival };
             self.add(change.at, leader, self.write, kind, vote.iter().map(|vote| vote.id).collect());
+            for outage in self.record.seen.outages.iter().filter(|it| self.store.role(it.node) == Role::ViewService) {
+                if let (at, kind @ EventKind::Down { wiped: Some(_), .. }) = self.record.down(*outage, true)
+                    && at < change.at
+                {
+                    self.add(at, outage.node, self.write, kind, Vec::new()).is_optional = true;
+                }
+            }
             is_lacking.then_some(leader).into_iter().chain(voter).for_each(|node| self.lack(node, change.at));
         }
     }
 
+    /// Whether a new primary of Viewstamped Replication has the write applied, but has adopted a log without it.
+    fn has_dropped_log(&self, leader: NodeId, election: &Change) -> bool {
+        let had_it = self.trail.changes(leader, election.at).iter().any(|change| change.state.slot.is_some());
+        self.store.vr().is_some() && had_it && election.state.slot.is_none()
+    }
+
     /// Returns since when no server in the group of a server has led. None if one leads, or none has led.
     pub(super) fn leaderless_since(&self, member: NodeId, at: Moment) -> Option<Time> {
+        // A new primary may answer reads before it leads.
+        self.store.primary_backup().is_none().then_some(())?;
         let mut since = None;
         for node in self.store.server_ids().filter(|it| self.trail.group(*it) == self.trail.group(member)) {
             (!self.trail.state(node, at).leads).then_some(())?;

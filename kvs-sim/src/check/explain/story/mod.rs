@@ -6,6 +6,7 @@
 mod copies;
 mod leaders;
 mod moves;
+mod outages;
 mod teller;
 mod transactions;
 mod versions;
@@ -24,7 +25,7 @@ use self::transactions::of_transactions;
 use super::contradiction::{knew, write_of, writers};
 use super::record::Record;
 use super::trail::Trail;
-use super::{Contradiction, Event, EventKind, Evidence, Fact, Statement};
+use super::{Contradiction, Event, EventKind, Evidence, Fact, KnownBy, Miss, Possession, Statement};
 use crate::Input;
 use crate::check::Anomaly;
 use crate::world::Moment;
@@ -58,7 +59,12 @@ impl Story {
 
     /// Returns the events to which a fault can have led.
     pub(super) fn led_to_by(&self, period: RangeInclusive<Time>, fault: &Input) -> impl Iterator<Item = &Told> {
-        self.events.iter().filter(move |told| told.event.involves(&period, fault))
+        let is_cited = move |told: &Told| match fault {
+            Input::Message { id, .. } => told.evidence.messages.contains(id),
+            Input::DropNext(pattern) => pattern.to.is_none_or(|to| to == told.event.node),
+            _ => true,
+        };
+        self.events.iter().filter(move |told| told.event.involves(&period, fault) && is_cited(told))
     }
 
     /// Whether a server has a part in it.
@@ -68,14 +74,19 @@ impl Story {
 
     /// Whether an event tells how a server lost the write, or that it didn't get or apply it.
     pub(super) fn has_reason(&self, node: NodeId) -> bool {
-        use EventKind::{Crashed, CutOff, Replaced, Truncated, Unapplied, Undelivered};
         let own = self.events.iter().filter(|told| told.event.node == node && !told.is_optional);
-        own.map(|told| &told.event.kind).any(|kind| {
-            matches!(
-                kind,
-                Crashed { .. } | CutOff { .. } | Replaced { .. } | Truncated(_) | Unapplied { .. } | Undelivered { .. }
-            )
-        })
+        own.map(|told| &told.event.kind)
+            .any(|kind| kind.is_loss() || matches!(kind, EventKind::CutOff { .. } | EventKind::Undelivered { .. }))
+    }
+
+    /// Whether an event is a read that no way of serving it would have saved: no server had the write, or an old
+    /// request had overwritten it.
+    pub(super) fn is_beyond_help(&self, event: &Event) -> bool {
+        let EventKind::Answered { had: Possession::Nothing, copies, .. } = &event.kind else { return false };
+        let is_overwritten = |it: &Told| {
+            it.event.node == event.node && matches!(it.event.kind, EventKind::Replaced { is_again: true, .. })
+        };
+        !copies.iter().any(|(_, copy)| copy.exists()) || self.events.iter().any(is_overwritten)
     }
 
     /// Returns the facts. The crash among the causes tells the loss that it led to.
@@ -88,7 +99,8 @@ impl Story {
                 let Statement::Fault { at, until, input, loss, .. } = &mut fact.statement else { continue };
                 let is_involved = event.involves(&(*at..=until.unwrap_or(Time::MAX)), input);
                 is_blamed |= is_involved;
-                if is_involved && *at == event.at && loss.is_none() && matches!(event.kind, EventKind::Crashed { .. }) {
+                let is_crash = matches!(event.kind, EventKind::Crashed { .. } | EventKind::Down { .. });
+                if is_involved && is_crash && *at == event.at && loss.is_none() {
                     crash = crash.or(Some(loss));
                 }
             }
@@ -118,12 +130,13 @@ impl Story {
 fn tell(record: &Record, anomaly: &Anomaly, contradiction: &Contradiction) -> Option<Story> {
     let (run, subject) = (&record.run.runner, anomaly.subject);
     let (store, operations) = (run.architecture(), record.run.operations());
-    if let Contradiction::NotIsolated(.., misses) = contradiction {
-        // If time allows each single miss, the last transaction tells why it could commit.
-        let own = || misses.iter().find(|miss| operations[miss.by.operation].client() == operations[subject].client());
-        let allowed =
-            || of_transactions(record, own().filter(|_| anomaly.guarantee == Guarantee::StrictSerializability)?, true);
-        return misses.iter().find_map(|miss| of_transactions(record, miss, false)).or_else(allowed);
+    match contradiction {
+        Contradiction::NotIsolated(.., misses) => return Some(of_transactions(record, anomaly, misses)),
+        Contradiction::Unspecified if store.transactions().is_some() => {
+            let miss = anomaly.operations.iter().find_map(|write| Miss::of(operations, *write, subject));
+            return Some(of_transactions(record, anomaly, miss.as_slice()));
+        }
+        _ => {}
     }
     let key = contradiction.key().or(operations[subject].op().key())?;
     let write = if let Contradiction::Missed { write, .. } = contradiction { *write } else { subject };
@@ -141,7 +154,12 @@ fn tell(record: &Record, anomaly: &Anomaly, contradiction: &Contradiction) -> Op
             (write, None, Some(node))
         }
         // Replies alone don't tell which of two reads is the stale one. The order in which servers got the writes does.
-        Contradiction::Missed { .. } if teller.is_newer(write, &trail.found(subject)?) => (write, Some(subject), None),
+        Contradiction::Missed { known, .. }
+            if teller.is_newer(write, &trail.found(subject)?)
+                && (*known == KnownBy::Acknowledgment || teller.stamps(write, Time::MAX.into()).is_empty()) =>
+        {
+            (write, Some(subject), None)
+        }
         Contradiction::Missed { .. } => {
             let (write, read) = teller
                 .stale_read(anomaly)
@@ -166,8 +184,11 @@ fn tell(record: &Record, anomaly: &Anomaly, contradiction: &Contradiction) -> Op
     let Some(read) = read else { return Some(teller.diverged(node?)) };
     // A deletion removes only the values that its client has seen.
     let is_deletion = write_of(&operations[write], key).is_some_and(|write| write.value.is_none());
-    let survivor =
-        teller.trail.found(read)?.into_iter().find(|kept| *kept != write && !knew(&teller.trail.renamed, write, *kept));
+    let survivor = teller
+        .trail
+        .found(read)?
+        .into_iter()
+        .find(|kept| !operations[*kept].op().puts().is_empty() && !knew(&teller.trail.renamed, write, *kept));
     if let Some(kept) = survivor.filter(|_| is_deletion && keeps_siblings(store)) {
         return teller.stored([write, kept], true);
     }
@@ -177,7 +198,7 @@ fn tell(record: &Record, anomaly: &Anomaly, contradiction: &Contradiction) -> Op
 }
 
 fn keeps_siblings(store: &Architecture) -> bool {
-    store.storage == StorageOptions::Lattice(Values::MvRegister)
+    matches!(store.storage, StorageOptions::Lattice(Values::MvRegister | Values::DomPair))
 }
 
 /// Whether servers keep their values only in memory.

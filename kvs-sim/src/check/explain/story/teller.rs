@@ -83,16 +83,32 @@ impl<'a> Teller<'a> {
             |told: &Told| matches!(told.event.kind, EventKind::Replaced { .. } | EventKind::Unapplied { .. });
         let needs_others = !self.story.events.iter().any(has_arrived)
             && (self.lacking.is_empty() || !self.store.is_ordered() || self.store.primary_backup().is_some());
+        // A majority had the write. If a later one lacks it, each lost copy counts.
+        let is_overruled = |told: &Told| {
+            matches!(told.event.kind, EventKind::Conflict { .. } | EventKind::Elected { is_lacking: true, .. })
+        };
+        let is_overruled = self.store.vr().is_some() || self.story.events.iter().any(is_overruled);
         for node in self.store.server_ids() {
+            let is_lost = is_overruled && self.remnant(node, end).is_some_and(|copy| !copy.exists());
             if self.has_copy(node)
                 && !self.lacking.contains(&node)
-                && self.losses(node, end, true) == Moment::default()
+                && self.losses(node, end, !is_lost) == Moment::default()
                 && needs_others
             {
                 self.undelivered(node, Moment::default()..=end, true);
             }
         }
         self.confirmation();
+        // One event is enough for an outage: the loss of the write, or else the first one that is certain to be told.
+        let outage = |told: &Told| match told.event.kind {
+            EventKind::Crashed { since, .. } | EventKind::Down { since, .. } => Some((told.event.node, since)),
+            _ => None,
+        };
+        let rank = |told: &Told| (told.is_optional, matches!(told.event.kind, EventKind::Down { .. }));
+        let all = Vec::from_iter(self.story.events.iter().map(|told| (outage(told), rank(told))));
+        self.story.events.retain(|told| {
+            !rank(told).1 || !all.iter().any(|(other, its)| *other == outage(told) && *its < rank(told))
+        });
         sorted::sort_by_key(&mut self.story.events, |told| told.at);
         let has_rival = |told: &Told| {
             matches!(
@@ -127,7 +143,11 @@ impl<'a> Teller<'a> {
     /// Returns the newest write that was known before a read of a proof began, and that it didn't find, with this read.
     pub(super) fn stale_read(&self, anomaly: &Anomaly) -> Option<(usize, usize)> {
         // Where the greatest version wins, that is the order of writes.
-        let version = |write: &usize| self.stamps(*write, Time::MAX.into()).into_iter().map(|(stamp, ..)| stamp).max();
+        // A write that is executed again gets another version. The one that a client first learned of counts.
+        let version = |write: &usize| {
+            let known = self.confirmation_of(*write, Time::MAX.into()).map_or(Time::MAX.into(), |(.., at)| at);
+            self.stamps(*write, known).into_iter().map(|(stamp, ..)| stamp).max()
+        };
         let missed = |read: &usize, by_version: bool| {
             let (found, called) = (self.trail.found(*read)?, self.operations[*read].called);
             let is_newer = |write: usize, others: &[usize]| match by_version {
@@ -161,6 +181,15 @@ impl<'a> Teller<'a> {
         for node in self.store.server_ids() {
             self.losses(node, end, false);
         }
+        // A server that dropped the write had tried to hand it over.
+        if self
+            .story
+            .events
+            .iter()
+            .any(|told| matches!(&told.event.kind, EventKind::Replaced { by, .. } if by.is_empty()))
+        {
+            self.store.server_ids().for_each(|node| self.undelivered(node, Moment::default()..=end, false));
+        }
         back.into_iter().for_each(|node| self.lack(node, end));
         let shown = self.store.server_ids().map(|node| self.trail.state(node, end).writes.clone());
         let winner = shown.flatten().find(|write| *write != self.write);
@@ -171,8 +200,15 @@ impl<'a> Teller<'a> {
         Story { is_about_all_copies: true, ..self.finish() }
     }
 
-    /// Tells the crashes since an instant after which a server had another value, or none.
+    /// Tells a retry of the write, and the crashes since an instant after which a server had another value, or none.
     pub(super) fn forgotten(mut self, since: Time) -> Story {
+        let (write, end) = (self.write, self.record.run.world().moment());
+        if self.record.seen.lost_replies.iter().any(|(id, _)| *id == self.operations[write].id) {
+            self.retry(write, end);
+        }
+        if let Some((at, true)) = self.ranks.get(&write).copied().filter(|_| !self.story.events.is_empty()) {
+            self.add(at, NodeId(0), write, EventKind::Stored, Vec::new());
+        }
         for node in self.store.server_ids() {
             for steps in self.trail.changes(node, Time::MAX.into()).windows(3) {
                 if let [before, after, restart] = steps
@@ -186,6 +222,7 @@ impl<'a> Teller<'a> {
                 }
             }
         }
+        sorted::sort_by_key(&mut self.story.events, |told| told.at);
         self.story
     }
 
@@ -201,12 +238,21 @@ impl<'a> Teller<'a> {
 
     /// Tells where the values of a read come from.
     pub(super) fn origins(self, read: usize) -> Option<Story> {
-        let found = self.trail.found(read)?;
+        let mut found = self.trail.found(read)?;
+        found.retain(|write| !self.operations[*write].op().puts().is_empty());
         let is_unaware = |one, other| !knew(&self.trail.renamed, one, other);
-        let mut pairs = found.iter().flat_map(|one| found.iter().map(move |other| [*one, *other]));
-        match pairs.find(|[one, other]| is_unaware(*one, *other) && is_unaware(*other, *one)) {
-            Some(pair) if keeps_siblings(self.store) => self.stored(pair, true),
-            _ => self.stored([*found.first()?, *found.last()?], false),
+        let pairs = found.iter().flat_map(|one| found.iter().map(move |other| [*one, *other]));
+        let differ =
+            |[one, other]: &[usize; 2]| self.operations[*one].op().puts() != self.operations[*other].op().puts();
+        let mut pairs = pairs.filter(differ);
+        // A write that knew another one should have replaced it. That is worse than two concurrent ones.
+        let is_concurrent = |[one, other]: &[usize; 2]| is_unaware(*one, *other) && is_unaware(*other, *one);
+        match pairs.clone().find(|pair| !is_concurrent(pair)).or_else(|| pairs.next()) {
+            Some(pair) => {
+                let is_unaware = is_concurrent(&pair) && keeps_siblings(self.store);
+                self.stored(pair, is_unaware)
+            }
+            None => self.stored([*found.first()?; 2], false),
         }
     }
 
@@ -250,19 +296,38 @@ impl<'a> Teller<'a> {
         {
             self.part(node, parting.before.state.writes[0], &parting, false);
         }
+        // Several old requests can be executed again. The last one decides what the read finds.
+        let is_repeated = |told: &Told| match &told.event.kind {
+            EventKind::Replaced { is_again: true, by, .. } => *by != self.stale,
+            _ => false,
+        };
+        if self.story.events.iter().any(is_repeated)
+            && let Some(parting) = self.parting(node, lacked, |state| state.writes != self.stale)
+            && let [replaced] = *parting.before.state.writes
+        {
+            self.part(node, replaced, &parting, false);
+        }
         let state = self.trail.state(node, lacked);
         let has_passed = self.story.events.iter().any(|told| {
             let kind = &told.event.kind;
             told.event.node == node
                 && matches!(kind, EventKind::Replaced { .. } | EventKind::Unapplied { is_overtaken: true, .. })
         });
+        let slot_with = |index: usize| {
+            let executed = self.trail.executed(node, at).filter(|it| it.requests.contains(&self.operations[index].id));
+            executed.max_by_key(|it| it.at).map(|it| it.slot)
+        };
+        let is_passed =
+            |slot: &u64| slot_with(self.write).is_none() && self.trail.executed(node, at).any(|it| it.slot == *slot);
         let had = match (applied, state.waits_in, self.slot(self.write)) {
             (Some((write, since)), ..) => Possession::Applied(write, since),
+            (_, Some(slot), _) if state.is_blocked && !self.has_leader_with_log() => Possession::Blocked(slot),
             (_, Some(slot), _) => Possession::Logged(slot),
+            _ if let Some(slot) = state.slot.filter(is_passed) => Possession::Passed(slot),
             (.., Some(slot)) if !has_passed && !self.has_leader_with_log() => {
-                Possession::Behind(slot, self.slot(read).filter(|it| *it > slot))
+                Possession::Behind(slot, slot_with(read).filter(|it| *it > slot))
             }
-            _ if state.is_foreign => Possession::Foreign,
+            _ if state.is_foreign && self.trail.state(node, at).is_foreign => Possession::Foreign,
             _ => Possession::Nothing,
         };
         let request = self.arrivals(Content::Request(self.operations[read].id)).find(|(_, it)| it.transit.to == node);
@@ -281,15 +346,23 @@ impl<'a> Teller<'a> {
         Some(())
     }
 
+    /// Returns who first told a client of a write, with its acknowledgment or in a read.
+    fn confirmation_of(&self, write: usize, until: Moment) -> Option<(usize, NodeId, Moment)> {
+        let has_found = |read: &usize| self.trail.found(*read).is_some_and(|found| found.contains(&write));
+        let acknowledgment = Some(write).filter(|it| is_saved(&self.operations[*it]));
+        let telling = (0..self.operations.len()).filter(has_found).chain(acknowledgment);
+        telling.filter_map(|index| self.answer(index, until)).min_by_key(|(.., at)| *at)
+    }
+
+    fn answer(&self, index: usize, until: Moment) -> Option<(usize, NodeId, Moment)> {
+        let (answer, _) = self.record.seen.answer(self.operations[index].id, Some(self.trail.key))?;
+        (answer.at <= until && self.store.is_server(answer.server)).then_some((index, answer.server, answer.at))
+    }
+
     /// Finds who told a client of the write: with its acknowledgment, or else in the first read that found it.
     fn find_confirmation(&mut self, until: Moment) {
-        let answer = |index: usize| {
-            let (answer, _) = self.record.seen.answer(self.operations[index].id, Some(self.trail.key))?;
-            (answer.at <= until && self.store.is_server(answer.server)).then_some((index, answer.server, answer.at))
-        };
-        let has_found = |read: &usize| self.trail.found(*read).is_some_and(|found| found.contains(&self.write));
-        let acknowledgment = answer(self.write).filter(|_| is_saved(&self.operations[self.write]));
-        self.confirmed = acknowledgment.or_else(|| (0..self.operations.len()).filter(has_found).find_map(answer));
+        let acknowledgment = self.answer(self.write, until).filter(|_| is_saved(&self.operations[self.write]));
+        self.confirmed = acknowledgment.or_else(|| self.confirmation_of(self.write, until));
     }
 
     /// Tells the confirmation, and how far the write had got and went on to get.
@@ -304,9 +377,11 @@ impl<'a> Teller<'a> {
         };
         let (early, late): (Vec<_>, Vec<_>) =
             self.store.server_ids().filter_map(reached).partition(|(_, it)| *it <= at);
-        let (holders, state) = (Vec::from_iter(early.iter().map(|(node, _)| *node)), self.trail.state(node, at));
+        let holders = early.iter().map(|(node, _)| *node).filter(|it| self.holds(self.trail.state(*it, at)));
+        let (holders, state) = (Vec::from_iter(holders), self.trail.state(node, at));
+        let holders = Some(holders).filter(|holders| early.is_empty() || !holders.is_empty());
         // That matters only where a lone copy would suggest that no other was ever made.
-        let late = Vec::from_iter(late.into_iter().filter(|(_, at)| *at <= last && holders.is_empty()));
+        let late = Vec::from_iter(late.into_iter().filter(|(_, at)| *at <= last && early.is_empty()));
         let later =
             late.iter().map(|(_, at)| at.time).max().map(|at| (late.iter().map(|(node, _)| *node).collect(), at));
         let is_outsider = |it: &NodeId| {
@@ -320,7 +395,7 @@ impl<'a> Teller<'a> {
             at,
             node,
             self.write,
-            EventKind::Confirmed { read, holders, later, is_foreign, is_alone, outsiders },
+            EventKind::Confirmed { read, role: state.role, holders, later, is_foreign, is_alone, outsiders },
             Vec::new(),
         );
     }
@@ -332,7 +407,7 @@ impl<'a> Teller<'a> {
             return;
         }
         let since = self.losses(node, until, false);
-        let has_conflict = self.conflict(node, until);
+        let has_conflict = self.conflict(node, since..=until);
         // If another write has a greater version, it doesn't matter who got this one.
         let has_rival = self.story.events.iter().any(|told| matches!(told.event.kind, EventKind::Stamped { .. }));
         let is_replaced =
@@ -341,12 +416,28 @@ impl<'a> Teller<'a> {
         // Another shard's log has the write only as a request that went to the wrong shard.
         let is_away =
             self.confirmed.is_some_and(|(_, confirmer, _)| self.trail.group(confirmer) != self.trail.group(node));
-        let is_explained =
-            is_away || state.waits_in.is_some() || is_replaced || (has_rival && since > Moment::default());
+        let is_explained = is_away
+            || state.waits_in.is_some()
+            || (has_conflict && state.slot.is_some())
+            || is_replaced
+            || (has_rival && since > Moment::default());
         if !is_explained && (has_conflict || !self.unapplied(node, since..=until)) {
             self.undelivered(node, since..=until, has_conflict || has_rival);
         }
-        self.cut_off(node, until);
+        if !has_rival && !is_away && !is_replaced && state.waits_in.is_none() {
+            self.outages(node, until);
+        }
+        if let Some((_, leader, at)) = self.confirmed.filter(|it| self.store.followers().is_some() && it.1 != node) {
+            self.renumbering(leader, at, true);
+        }
+        // After a restart, a replica executes its log again.
+        if let Some(outage) = self.last_outage(node, until).filter(|_| is_replaced) {
+            self.add_outage(self.record.down(outage, false), node, true);
+        }
+        self.cut_off(node, until, until.time);
+        if let Some(outage) = self.last_outage(node, until).filter(|_| state.is_blocked) {
+            self.add_outage(self.record.down(outage, false), node, false);
+        }
         // A primary waits for all of its backups.
         for backup in state.view.iter().filter(|it| state.waits_in.is_some() && **it != node) {
             self.lack(*backup, until);

@@ -5,9 +5,9 @@ use alloc::vec::Vec;
 
 use kvs_core::process::{Mark, NodeId};
 use kvs_core::time::Time;
-use kvs_core::zoo::Guarantee;
 
-use super::{list, time};
+use super::{list, time, values};
+use crate::check::explain::contradiction::found;
 use crate::check::explain::story::is_volatile;
 use crate::check::explain::{Contradiction, Event, EventKind, Explanation, Fact, Possession, Remnant, Stamp};
 use crate::world::Loss;
@@ -18,7 +18,8 @@ impl Explanation {
         let (at, name, write) = (time(event.at), self.name(event.node), self.write(event.write));
         let what = match &event.kind {
             EventKind::Stored => {
-                format!("{name} stored {} for {}.", self.written(event.write), self.client(event.write))
+                let verb = if self.operations[event.write].op().puts().is_empty() { "executed" } else { "stored" };
+                format!("{name} {verb} {} for {}.", self.written(event.write), self.client(event.write))
             }
             EventKind::Stamped { stamp, is_again, unaware } => {
                 let again = if *is_again { "executed the same request again, and " } else { "" };
@@ -34,28 +35,58 @@ impl Explanation {
                     [_, asked] => {
                         format!(" Neither it nor {}, which it asked, had {}.", self.name(*asked), self.write(*rival))
                     }
-                    _ => format!(" It did not have {}, and asked no other server.", self.write(*rival)),
+                    _ => format!(" It did not have {}, and did not wait for any other server.", self.write(*rival)),
                 });
                 format!("{name} {again}gave {write} {stamp}.{}", unaware.unwrap_or_default())
             }
-            EventKind::Committed(timestamp) => {
-                format!("{name} committed {}, with the timestamp {timestamp}.", self.written(event.write))
+            EventKind::Began => format!("{name} began a transaction."),
+            EventKind::Committed { timestamp, writes } => {
+                let writes = list(writes.iter().map(|write| self.written(*write)).collect());
+                format!("{name}'s commit of {writes} was confirmed, with the timestamp {timestamp}.")
             }
-            EventKind::ReadAsOf { timestamp, server, .. } => {
+            EventKind::ReadAsOf { read, timestamp, server, is_in_snapshot, holders } => {
+                let (read, server, written) = (&self.operations[*read], self.name(*server), self.written(event.write));
+                let key =
+                    read.op().key().map(|key| values(key, found(read, key).unwrap_or_default())).unwrap_or_default();
+                let but = format!(" That snapshot includes the commit of {written}, but {server} answered without it.");
+                let but = if *is_in_snapshot == Some(true) { &but } else { "" };
+                let holders =
+                    if holders.is_empty() { String::new() } else { format!(" {} had it.", self.names(holders)) };
+                format!("{name} read {key} at {server}, as of the timestamp {timestamp}.{but}{holders}")
+            }
+            EventKind::Retried { to, lost } => {
+                let copies = if to.len() > 1 && self.architecture.smr().is_some() {
+                    format!(" {} each got a copy.", self.names(to))
+                } else {
+                    String::new()
+                };
+                let why = lost
+                    .map(|(from, loss)| format!(" A reply from {} had been {}.", self.name(from), fate(loss, name)));
                 format!(
-                    "{name} read {} at {}, as of the timestamp {timestamp}.",
-                    self.key_of(event),
-                    self.name(*server)
+                    "{name} had no confirmation of {write} yet, and sent it again.{copies}{}",
+                    why.unwrap_or_default()
                 )
             }
-            EventKind::Retried => format!("{name} had no confirmation of {write} yet, and sent it again."),
-            EventKind::Confirmed { read, holders, later, is_foreign, is_alone, outsiders } => {
+            EventKind::Down { since, wiped, restart } => {
+                let what = match *wiped {
+                    _ if *since < event.at => format!(", down since {}, lost its disk", time(*since)),
+                    Some(wiped) if wiped > event.at && self.facts.iter().any(|it| it.place().0 == wiped) => {
+                        " crashed".into()
+                    }
+                    Some(wiped) if wiped > event.at => format!(" crashed, and at {} it lost its disk", time(wiped)),
+                    Some(_) => " crashed and lost its disk".into(),
+                    None => String::from(" crashed"),
+                };
+                let rest = restart.map_or("It stayed down".into(), |at| format!("It restarted at {}", time(at)));
+                format!("{name}{what}. {rest}.")
+            }
+            EventKind::Confirmed { read, role, holders, later, is_foreign, is_alone, outsiders } => {
                 let told = match read {
-                    Some(read) => format!("{name} answered {}'s read with {write}", self.client(*read)),
+                    Some(read) => format!("{} answered {}'s read with {write}", titled(name, role), self.client(*read)),
                     None => format!("{name} confirmed {write}"),
                 };
                 let has_rival = self.events().any(|it| matches!(it.kind, EventKind::Stamped { .. }));
-                let mut text = match (&**holders, later) {
+                let mut text = match (holders.as_deref(), later) {
                     _ if *is_foreign => {
                         format!("{told}, although its shard map gave {} to another shard.", self.key_of(event))
                     }
@@ -63,9 +94,12 @@ impl Explanation {
                         format!("{told}. It was the only server of its shard.")
                     }
                     _ if *is_alone || has_rival => format!("{told}."),
-                    ([], None) => format!("{told}, which had reached no other server yet."),
-                    ([], Some((later, by))) => format!("{told}. It reached {} by {}.", self.names(later), time(*by)),
-                    _ => format!("{told}, which had also reached {}.", self.names(holders)),
+                    (Some([]), None) => format!("{told}, which had reached no other server yet."),
+                    (Some([]), Some((later, by))) => {
+                        format!("{told}. It reached {} by {}.", self.names(later), time(*by))
+                    }
+                    (Some(holders), _) => format!("{told}, which {} also had.", self.names(holders)),
+                    (None, _) => format!("{told}."),
                 };
                 if !outsiders.is_empty() {
                     text += &format!(" Its view did not include {}.", self.names(outsiders));
@@ -77,13 +111,7 @@ impl Explanation {
                 let Some(loss) = loss else {
                     return format!("At {at}, {senders} sent {write} to {name}. At {until}, it had not arrived yet.");
                 };
-                let fate = match loss {
-                    Loss::Cut => "lost on a cut link".into(),
-                    Loss::Down => format!("lost, because {name} was down"),
-                    Loss::Random => "lost by the network".into(),
-                    Loss::Dropped => "dropped".into(),
-                    Loss::Overload => String::from("dropped at a full queue"),
-                };
+                let fate = fate(*loss, name);
                 let way = format!("with {write} from {senders} to {name}");
                 match count {
                     1 => format!("the message {way} was {fate}."),
@@ -99,7 +127,7 @@ impl Explanation {
             }
             EventKind::Skipped { slot, is_foreign } => {
                 let why = if *is_foreign { ": by its shard map, the key belonged to another shard" } else { "" };
-                format!("{name} executed slot {slot}, but {write} in it had no effect{why}.")
+                format!("{name} executed slot {slot}, which has {write}, but afterwards did not have that value{why}.")
             }
             EventKind::Unapplied { message: (from, "DoViewChange"), .. } => {
                 format!(
@@ -107,7 +135,7 @@ impl Explanation {
                     self.name(*from)
                 )
             }
-            EventKind::Unapplied { message, kept, is_overtaken, note } => {
+            EventKind::Unapplied { message, kept, is_overtaken, note, .. } => {
                 let but =
                     if kept.is_empty() { "did not apply it".into() } else { format!("kept {}", self.writes(kept)) };
                 let why = match is_overtaken {
@@ -137,8 +165,12 @@ impl Explanation {
                 format!("{name} {change}{}.{}", cause.unwrap_or_default(), noted(*note))
             }
             EventKind::Truncated(slot) => format!("{name} removed {write} from slot {slot} of its log."),
-            EventKind::Elected { role, is_lacking, voter, rival } => {
-                let lacking = if *is_lacking { format!(", although it did not have {write}") } else { String::new() };
+            EventKind::Elected { role, is_lacking, is_log_short, voter, rival } => {
+                let lacking = match (is_lacking, is_log_short) {
+                    (true, _) => format!(", although it did not have {write}"),
+                    (_, true) => format!(", and began its view with a log that did not have {write}"),
+                    _ => String::new(),
+                };
                 let voter = voter.map(|it| {
                     let lacked = if *is_lacking { "it, too" } else { &write };
                     format!(" It had the vote of {}, which lacked {lacked}.", self.name(it))
@@ -151,27 +183,22 @@ impl Explanation {
                 match command.iter().chain(before).any(|it| *it == event.write) {
                     true => {
                         let (command, before) = (self.command(command), self.command(before));
-                        format!(
-                            "{name} executed {command} in slot {slot}, where {first} had executed {before} at {then}."
-                        )
+                        let earlier = format!("At {then}, {first} had executed it with {before}.");
+                        format!("{name} executed slot {slot} with {command}. {earlier}")
                     }
                     false if first == name => {
-                        format!("{name} executed slot {slot} again, with a different command from the one at {then}.")
+                        format!("{name} executed slot {slot} again, with other contents than at {then}.")
                     }
-                    false => format!(
-                        "{name} executed a different command in slot {slot} from the one that {first} had \
-                         executed at {then}."
-                    ),
+                    false => format!("{name} executed slot {slot} with other contents than {first} had at {then}."),
                 }
             }
             EventKind::Acquired => {
-                format!("{name} learned from a new shard map that it is to own {}.", self.key_of(event))
+                format!("{name} switched to a shard map in which it owns {}.", self.key_of(event))
             }
             EventKind::HandedOver(to) => {
                 format!("{name} sent its keys to the shard of {}, without {write}.", self.name(*to))
             }
             EventKind::Answered { read, role, had, asked, copies, leaderless_since } => {
-                let role = if role.is_empty() { String::new() } else { format!(" ({role})") };
                 let had = match had {
                     Possession::Nothing if asked.is_empty() => format!("It did not have {write}."),
                     Possession::Nothing => {
@@ -191,6 +218,13 @@ impl Explanation {
                     Possession::Logged(slot) => {
                         format!("It had {write} in slot {slot} of its log, but had not applied it.")
                     }
+                    Possession::Blocked(slot) => {
+                        format!("It knew that slot {slot} has {write}, but had not got that far in executing its log.")
+                    }
+                    Possession::Passed(slot) => format!(
+                        "It had {write} in slot {slot} of its log, but never executed it: it had executed another \
+                         entry in that slot before."
+                    ),
                     Possession::Applied(write, since) if *since > self.operations[*read].called => {
                         format!("It had got {} only at {}, after the read had begun.", self.write(*write), time(*since))
                     }
@@ -202,9 +236,9 @@ impl Explanation {
                     (Remnant::Kept, if self.architecture.is_ordered() { "had applied it" } else { "had it" }),
                     (Remnant::Logged, "had it only in the log"),
                     (Remnant::Superseded, "had a newer value"),
-                    (Remnant::Down, "had it, but went down"),
-                    (Remnant::Lost, "had crashed and lost it"),
-                    (Remnant::Wiped, "had lost it with the disk"),
+                    (Remnant::Down, "had it or a newer value, but went down"),
+                    (Remnant::Lost, "had lost the key's value in a crash"),
+                    (Remnant::Wiped, "had lost the key's value with the disk"),
                 ]
                 .map(|(kind, verb)| {
                     let is_told = |node| {
@@ -222,8 +256,12 @@ impl Explanation {
                     .filter(|_| self.architecture.followers().is_none())
                     .map(|since| format!(" There had been no leader since {}.", time(since)));
                 let rest: String = holders.into_iter().flatten().chain(leaderless).collect();
-                let which = if *read == self.anomaly.subject { "" } else { " earlier" };
-                format!("{name}{role} answered {}'s{which} read. {had}{rest}", self.client(*read))
+                let key = self.contradiction.key().or(self.operations[*read].op().key());
+                let which = match key.and_then(|key| Some(values(key, found(&self.operations[*read], key)?))) {
+                    Some(found) if *read != self.anomaly.subject => format!("earlier read with {found}"),
+                    _ => "read".into(),
+                };
+                format!("{} answered {}'s {which}. {had}{rest}", titled(name, role), self.client(*read))
             }
         };
         format!("At {at}, {what}")
@@ -231,7 +269,8 @@ impl Explanation {
 
     /// Says a crash, without its time, and what it did to a write.
     fn crash(&self, event: &Event) -> String {
-        let EventKind::Crashed { is_newer, was_applied, since, is_wiped, damaged, restart, is_logged } = event.kind
+        let EventKind::Crashed { is_newer, was_applied, is_unsynced, since, is_wiped, is_damaged, restart, is_logged } =
+            event.kind
         else {
             return String::new();
         };
@@ -248,7 +287,11 @@ impl Explanation {
             false => format!("{name} crashed"),
         };
         let is_volatile = is_volatile(&self.architecture);
-        let had = if is_volatile { format!("It had {write} only in memory") } else { format!("It had {write}") };
+        let had = match is_volatile {
+            true => format!("It had {write} only in memory"),
+            false if is_unsynced => format!("It had {}, but not safely on its disk", write.trim_end_matches(',')),
+            false => format!("It had {write}"),
+        };
         let rest = match restart.map(time) {
             Some(at) if is_logged => {
                 return format!("{what}. It restarted at {at}, with {write} in its log, but not applied.");
@@ -256,95 +299,17 @@ impl Explanation {
             Some(at) => format!(", and restarted without it at {at}"),
             None if is_volatile => String::new(),
             None if is_wiped => return format!("{what}, and with it {}.", write.trim_end_matches(',')),
-            None if self.contradiction == Contradiction::Lost && damaged.is_some() => String::new(),
+            None if self.contradiction == Contradiction::Lost && (is_damaged || is_unsynced) => String::new(),
             None if self.contradiction == Contradiction::Lost => ", but not safely on its disk".into(),
             None => ", and stayed down".into(),
         };
-        let damaged = damaged.filter(|_| restart.is_some() || self.contradiction == Contradiction::Lost);
-        let damage = damaged.map(|at| format!(" Its disk was damaged at {}.", time(at))).unwrap_or_default();
+        // Whether damage cost a server the write at its restart, only a replay can show.
+        let is_told = is_damaged && restart.is_none() && self.contradiction == Contradiction::Lost;
+        let damage = if is_told { " By the end of the run, its disk is damaged, too." } else { "" };
         format!("{what}. {}{rest}.{damage}", had.trim_end_matches(','))
     }
 
-    /// Says the rule of the store by which an event happened.
-    pub(super) fn rule(&self, event: &Event) -> Option<&'static str> {
-        let store = &self.architecture;
-        let versions = self.events().filter(|it| {
-            matches!(it.kind, EventKind::Stamped { .. } | EventKind::Committed(_) | EventKind::ReadAsOf { .. })
-        });
-        // A rule about versions follows the second one.
-        let first = versions.clone().next().filter(|_| versions.last() == Some(event)).map(|it| &it.kind);
-        let (first_stamp, first_commit) = match first {
-            Some(EventKind::Stamped { stamp, .. }) => (Some(stamp), None),
-            Some(EventKind::Committed(timestamp)) => (None, Some(timestamp)),
-            _ => (None, None),
-        };
-        // If the write got to where it was needed, waiting for that would not have helped.
-        let reader = self.events().find_map(|it| match it.kind {
-            EventKind::Answered { had, .. } => Some((it.node, had)),
-            _ => None,
-        });
-        let had_it = |it: &Event| match it.kind {
-            EventKind::Stamped { .. } | EventKind::Acquired => true,
-            EventKind::Crashed { is_newer, .. } if !is_newer && it.write != event.write => false,
-            EventKind::Unapplied { .. } if store.followers().is_some() => false,
-            EventKind::Crashed { .. } | EventKind::Unapplied { .. } | EventKind::Replaced { .. } => {
-                reader.is_some_and(|(node, _)| node == it.node)
-            }
-            _ => false,
-        };
-        let is_early = match (&event.kind, reader) {
-            (EventKind::Confirmed { is_alone: true, .. } | EventKind::Confirmed { later: Some(_), .. }, None) => false,
-            (_, Some((_, had))) => had == Possession::Nothing && !self.events().any(had_it),
-            (_, None) => !self.events().any(had_it),
-        };
-        let forgets = |it: &Event| {
-            it.at < event.at && matches!(it.kind, EventKind::Crashed { is_logged: false, restart: Some(_), .. })
-        };
-        Some(match &event.kind {
-            EventKind::Confirmed { read: None, .. }
-                if is_early && (store.gossip().is_some() || store.followers().is_some()) =>
-            {
-                "This store confirms a write without waiting for all replicas."
-            }
-            EventKind::Stamped { stamp, .. } if first_stamp == Some(stamp) => {
-                "With equal timestamps, the later write need not win, and here it lost."
-            }
-            EventKind::Stamped { stamp, .. } if first.is_some() => match stamp {
-                Stamp::Tag(_) => "The value with the highest tag wins.",
-                Stamp::Time(_) => "The value with the latest timestamp wins.",
-                Stamp::Version(_) => "The value with the highest version wins.",
-            },
-            EventKind::Committed(_) if first_commit.is_some() => {
-                "The version with the highest timestamp counts as the newest."
-            }
-            EventKind::ReadAsOf { .. }
-                if self.anomaly.guarantee == Guarantee::StrictSerializability && self.claim.is_none() =>
-            {
-                "A transaction reads from its snapshot, and with this isolation, its commit doesn't check what it \
-                 has read."
-            }
-            EventKind::ReadAsOf { timestamp, .. } if first_commit > Some(timestamp) => {
-                "A read finds only versions up to its timestamp."
-            }
-            EventKind::Conflict { .. } if self.events().any(forgets) => {
-                "If servers forget their votes, a majority can decide a slot a second time."
-            }
-            EventKind::Conflict { .. } => "The slot was decided twice.",
-            EventKind::Unapplied { is_overtaken: true, .. } => "So it mistook this one for an old retry.",
-            EventKind::Unapplied { .. } if store.followers().is_some() => {
-                "A follower applies a write only if it is the next one after those in its own log."
-            }
-            EventKind::Answered { had: Possession::Logged(_), .. } if store.primary_backup().is_some() => {
-                "A backup applies a write at once, the primary only when all backups have acknowledged it."
-            }
-            EventKind::Answered { had: Possession::Logged(_), .. } => {
-                "A server applies an entry only when it knows that this one and all before it are committed."
-            }
-            _ => return None,
-        })
-    }
-
-    fn events(&self) -> impl Iterator<Item = &Event> + Clone {
+    pub(super) fn events(&self) -> impl Iterator<Item = &Event> + Clone {
         self.facts.iter().filter_map(Fact::event)
     }
 
@@ -380,7 +345,7 @@ impl Explanation {
     /// Names the command of a slot by its operations.
     fn command(&self, operations: &[usize]) -> String {
         let name = |index: &usize| format!("{}'s “{}”", self.client(*index), self.operations[*index].op());
-        if operations.is_empty() { "another command".into() } else { list(operations.iter().map(name).collect()) }
+        if operations.is_empty() { "no client's request".into() } else { list(operations.iter().map(name).collect()) }
     }
 
     fn in_message(&self, (from, kind): (NodeId, &str)) -> String {
@@ -392,6 +357,22 @@ impl Explanation {
 
     fn on_message(&self, message: (NodeId, &str)) -> String {
         format!("on a {} {}", if message.1 == "Request" { "request" } else { "message" }, self.in_message(message))
+    }
+}
+
+/// Names a server with its role, if it has one: `S2 (backup)`.
+fn titled(name: &str, role: &str) -> String {
+    if role.is_empty() { name.into() } else { format!("{name} ({role})") }
+}
+
+/// Says how a message to a node was lost.
+fn fate(loss: Loss, receiver: &str) -> String {
+    match loss {
+        Loss::Cut => "lost on a cut link".into(),
+        Loss::Down => format!("lost, because {receiver} was down"),
+        Loss::Random => "lost by the network".into(),
+        Loss::Dropped => "dropped".into(),
+        Loss::Overload => "dropped at a full queue".into(),
     }
 }
 

@@ -9,10 +9,11 @@ use kvs_core::op::{KVSOperation, Outcome};
 use kvs_core::process::NodeId;
 use kvs_core::server::Message;
 use kvs_core::time::Span;
-use kvs_core::zoo::{Kind, OptionSpec, OptionValue};
+use kvs_core::zoo::{Kind, OptionSpec, OptionValue, Role};
 
 use super::{list, span, term, time, values};
-use crate::check::explain::{Ending, Explanation, Fact, Statement};
+use crate::check::explain::contradiction::write_of;
+use crate::check::explain::{Contradiction, Ending, Explanation, Fact, Statement};
 use crate::{Fate, Input, Links, Pattern};
 
 impl Explanation {
@@ -23,31 +24,31 @@ impl Explanation {
             let first = self.facts.iter().find(|it| self.effect(it) == Some(*effect));
             first.is_none_or(|first| self.state(first) == self.state(fact))
         };
-        let rest = self.result(fact).into_iter().chain(self.effect(fact).filter(is_first).map(String::from));
-        rest.fold(self.state(fact), |text, next| format!("{text} {next}"))
+        let is_crash_enough =
+            matches!(fact.statement, Statement::Fault { is_crash_enough: true, down_since: None, .. });
+        let crash = is_crash_enough.then(|| "A crash that spares the disk causes the anomaly, too.".into());
+        let effect = self.effect(fact).filter(is_first).map(String::from);
+        let rest = [effect, self.result(fact), crash];
+        rest.into_iter().flatten().fold(self.state(fact), |text, next| format!("{text} {next}"))
     }
 
     /// Says the rule of the store behind an event, or what a fault of this kind can do to it in any run.
     fn effect(&self, fact: &Fact) -> Option<&'static str> {
         let (input, store) = match &fact.statement {
-            Statement::Event(event) => return self.rule(event),
-            Statement::Fault { is_crash_enough: true, down_since: None, .. } => {
-                return Some("A crash that spares the disk causes the anomaly, too.");
-            }
+            Statement::Event(event) | Statement::Fault { loss: Some(event), .. } => return self.rule(event),
             Statement::Fault { input, .. } => (input, &self.architecture),
             _ => return None,
         };
-        let is_only_copy = store.transactions().is_some() && store.groups().all(|group| group.len() == 1);
         Some(match *input {
-            Input::Wipe(node) if store.timestamp_server() == Some(node) => {
-                "Without its disk, the timestamp server counts from 1 again, so new transactions can get old snapshots."
-            }
-            Input::Wipe(_) if is_only_copy && fact.event().is_none() => {
-                "It is the only server of its shard, so the values and locks of that shard are gone."
+            Input::ClockSpeed { percent: ..=99, .. } if store.followers().is_some() => {
+                "With a slow clock, a follower's heartbeats come late, and only they make the leader resend writes."
             }
             Input::ClockSpeed { percent: ..=99, .. } => "With a slow clock, a server's timers fire late.",
             Input::ClockSpeed { percent: 101.., .. } if store.raft().is_some() || store.vr().is_some() => {
                 "With a fast clock, a server gives up on its leader early, and starts elections."
+            }
+            Input::ClockSpeed { percent: 101.., node } if store.role(node) == Role::ViewService => {
+                "With a fast clock, the view service drops servers from the view that are still up."
             }
             Input::ClockSpeed { percent: 101.., .. } => "With a fast clock, a server's timers fire early.",
             _ => return None,
@@ -62,16 +63,21 @@ impl Explanation {
                 format!("with {}={}", option.name, experiment.recording.architecture.option(option.name)?)
             }
             Statement::NoFault => "without them".into(),
-            Statement::BetterOption(..) if !experiment.also_without.is_empty() => "of the same requests".into(),
             Statement::BetterStore { left_out: 0, .. } | Statement::BetterOption(..) => {
                 "of the same requests and faults".into()
             }
             Statement::BetterStore { left_out, .. } => {
-                let steps = if *left_out == 1 { "step that is" } else { "steps that are" };
-                format!("of the same requests and faults, except for {left_out} {steps} not possible there")
+                let steps = if *left_out == 1 { "step" } else { "steps" };
+                format!(
+                    "of the same requests and faults, except for {left_out} {steps} about this store's own messages, \
+                     timers, files or members"
+                )
             }
             Statement::Fault { input: Input::View { .. }, .. } => "without this change".into(),
-            _ => "without this fault".into(),
+            Statement::Fault { input, message, .. } => {
+                format!("without this {}", self.fault(input, message.as_ref()).0)
+            }
+            Statement::Event(_) | Statement::Unaware(..) => return None,
         };
         let others = experiment.also_without.iter().filter_map(|other| match other {
             Statement::Fault { at, input, message, .. } => {
@@ -92,16 +98,19 @@ impl Explanation {
             }
             _ => others.collect(),
         };
-        let change = match fact.is_remedy() && !others.is_empty() {
-            true => format!("{change}, but {}", list(others)),
-            false => list([vec![change], others].concat()),
-        };
+        let change = list([vec![change], others].concat());
         let ending = match &experiment.ending {
             Ending::Recurs if experiment.recording.seed == self.seed => "the anomaly also happens".into(),
             Ending::Recurs => "the anomaly also happens, with another seed".into(),
             Ending::Replies(replies) => {
                 let replies: Vec<String> = replies.iter().map(|(index, it)| self.gets(*index, it.as_ref())).collect();
+                let server = experiment.elsewhere.map(|server| format!("from another server, {}", self.name(server)));
+                let early = experiment.early.map(|at| format!("as early as {}", time(at)));
+                let how = Vec::from_iter(
+                    server.into_iter().chain(early).filter(|_| fact.is_cause() && fact.event().is_none()),
+                );
                 match &*replies {
+                    [only] if !how.is_empty() => format!("{only}, but gets that answer {}", how.join(", ")),
                     [one, other] if one == other => format!("{one} both times"),
                     _ => replies.join(", and "),
                 }
@@ -117,7 +126,7 @@ impl Explanation {
             }
             Ending::Unsent(index) => {
                 format!(
-                    "{} waits for an earlier reply, and never sends “{}”",
+                    "{} is still waiting for an earlier reply, and has not sent this “{}”",
                     self.client(*index),
                     self.operations[*index].op()
                 )
@@ -126,25 +135,24 @@ impl Explanation {
             Ending::Kept => format!("{} is not lost", self.written(self.anomaly.subject)),
             Ending::Converged => "the replicas become equal".into(),
         };
-        let waits = |(_, outcome): &(usize, Option<Outcome>)| !matches!(outcome, Some(Outcome::Ok(_)));
-        let finds_nothing = |(_, outcome): &(usize, Option<Outcome>)| {
-            matches!(outcome, Some(Outcome::Ok(response)) if response.values().is_some_and(<[_]>::is_empty))
-                && fact.is_remedy()
+        let is_other = |(index, outcome): &(usize, Option<Outcome>)| {
+            let (Contradiction::Missed { key, write, .. }, Some(Outcome::Ok(response))) =
+                (&self.contradiction, outcome)
+            else {
+                return false;
+            };
+            let written = write_of(&self.operations[*write], key).filter(|_| *index == self.anomaly.subject);
+            written.zip(response.values()).is_some_and(|(write, found)| !write.is_in(found))
         };
-        let changed = &experiment.recording.architecture;
-        let needs_others = changed.is_one_copy() || changed.is_example() || changed.sharding.is_some();
         let note = match &experiment.ending {
-            _ if fact.is_remedy() && !experiment.also_without.is_empty() => {
-                let faults = if experiment.also_without.len() == 1 { "that fault" } else { "those faults" };
-                format!(" The option doesn't protect against {faults}.")
-            }
             _ if experiment.is_broken => format!(" That run still breaks {}.", term(self.anomaly.guarantee)),
-            Ending::Replies(replies) if fact.is_remedy() && needs_others && replies.iter().any(waits) => {
-                " The price is availability.".into()
-            }
-            Ending::Unsent(_) if fact.is_remedy() && needs_others => " The price is availability.".into(),
-            Ending::Replies(replies) if replies.len() > 1 || replies.iter().any(finds_nothing) => {
-                format!(" That doesn't break {}.", term(self.anomaly.guarantee))
+            ending if fact.is_remedy() && ending.is_silent() => " A missing answer is not a wrong one.".into(),
+            Ending::Replies(replies) if replies.len() > 1 || replies.iter().any(is_other) => {
+                format!(
+                    " {} {}.",
+                    if replies.len() > 1 { "These replies satisfy" } else { "That reply satisfies" },
+                    term(self.anomaly.guarantee)
+                )
             }
             _ => String::new(),
         };
@@ -169,14 +177,15 @@ impl Explanation {
             Statement::Unaware(one, other) => {
                 let [(first, mine), (second, theirs)] = [*one, *other].map(|it| (self.client(it), self.written(it)));
                 if let KVSOperation::Delete(key) = self.operations[*one].op() {
-                    let rule = "This store deletes only values that the client has seen.";
-                    return format!("{first} deleted {key} without having seen {}. {rule}", self.write(*other));
+                    let rule = "This store deletes only values that the client has read or written.";
+                    return format!("{first} deleted {key} without having read {}. {rule}", self.write(*other));
                 }
                 let writes = match first == second {
                     true => format!("{first} wrote {mine} and {theirs} in two sessions, which count as two clients"),
                     false => format!("{first} wrote {mine} and {second} wrote {theirs}"),
                 };
-                format!("{writes}, each without having seen the other write. This store keeps both.")
+                let rule = "This store keeps such values side by side, until a client that has read them writes.";
+                format!("{writes}. Neither client had read the other one's write. {rule}")
             }
             Statement::Fault { at, until, input, message, down_since, loss, .. } => {
                 let what = match (input, down_since) {
@@ -234,6 +243,10 @@ impl Explanation {
             {
                 format!("{client} reads {}", values(&item.key, &item.values))
             }
+            // The client names the version that it knows, which can be another one there.
+            (Some(Outcome::Ok(response)), KVSOperation::PutIf(key, value, _)) if response.refusal().is_none() => {
+                format!("{client} gets “{response}” for its write of {key}={value}")
+            }
             (Some(Outcome::Ok(response)), _) if response.refusal().is_some() => format!("{client}'s “{op}” is refused"),
             (Some(Outcome::Ok(response)), _)
                 if response.is_confirmation() && self.architecture.versioned().is_none() =>
@@ -253,7 +266,7 @@ impl Explanation {
         let lossy = |links: String, it: &LinkOptions| {
             let (loss, copies) = (percent(it.loss), percent(it.duplication));
             let delays = format!("delays of {} to {}", span(it.latency_min), span(it.latency_max));
-            ("bad links", format!("{links} were set to {loss} loss, {copies} duplication and {delays}"))
+            ("change of the links", format!("{links} were set to {loss} loss, {copies} duplication and {delays}"))
         };
         match input {
             Input::Cut(Links::Between(groups)) if let [one, other] = *groups.concat() => {

@@ -3,14 +3,16 @@
 mod events;
 mod facts;
 mod outcome;
+mod rules;
 
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
 use kvs_core::op::{KVSOperation, Key, Value};
 use kvs_core::process::NodeId;
+use kvs_core::sorted::SortedSet;
 use kvs_core::time::{Span, Time};
-use kvs_core::zoo::Guarantee;
+use kvs_core::zoo::{Fault, Guarantee, catalog};
 
 use super::{Contradiction, EventKind, Explanation, Fact, Statement};
 
@@ -47,14 +49,21 @@ impl Explanation {
         if guarantee == Guarantee::Replies {
             return format!("The rule: {}", self.architecture.workload().rule());
         }
-        let has_option = self.facts.iter().any(|it| matches!(it.statement, Statement::Option { .. }));
+        let has_option = self.facts.iter().any(Fact::is_needed_option);
+        let usual = catalog::info(self.architecture.kind).architecture().claims();
+        let conditions = |faults: &SortedSet<Fault>| list(faults.iter().map(|it| it.condition().into()).collect());
         let claim = match (&self.claim, has_option) {
-            (None, false) => "This store doesn't guarantee it.".into(),
-            (None, true) => "With these options, the store doesn't guarantee it.".into(),
+            (None, _) if usual.iter().any(|claim| claim.guarantee == guarantee) => {
+                "With these options, the store doesn't guarantee it.".into()
+            }
+            (None, _) => "This store doesn't guarantee it.".into(),
             (Some(ended_by), false) if ended_by.is_empty() => "This store should guarantee it.".into(),
-            (Some(ended_by), true) if ended_by.is_empty() => "With its usual options, this store guarantees it.".into(),
+            (Some(_), true) if self.limits.is_empty() => "With its usual options, this store guarantees it.".into(),
+            (Some(ended_by), true) if ended_by.is_empty() => {
+                format!("With its usual options, this store guarantees it, as long as {}.", conditions(&self.limits))
+            }
             (Some(ended_by), _) => {
-                let conditions = list(ended_by.iter().map(|fault| fault.condition().into()).collect());
+                let conditions = conditions(ended_by);
                 let store = if has_option { "Even with its usual options, this store" } else { "This store" };
                 format!("{store} guarantees it only as long as {conditions}.")
             }
@@ -120,7 +129,8 @@ fn span(span: Span) -> String {
     }
 }
 
-fn time(time: Time) -> String {
+/// Formats an instant in whole milliseconds.
+pub(in crate::check) fn time(time: Time) -> String {
     span(time.since(Time::ZERO))
 }
 

@@ -8,7 +8,8 @@ use kvs_core::op::{KVSOperation, Key, Keyless};
 use kvs_core::time::Span;
 
 use super::{span, time, values};
-use crate::check::explain::contradiction::{found, knew};
+use crate::Operation;
+use crate::check::explain::contradiction::{earlier_read, found, knew, shows, write_of};
 use crate::check::explain::{Contradiction, Explanation, KnownBy};
 use crate::check::{AnomalyKind, Mistake, answered, sum_words};
 
@@ -42,6 +43,9 @@ impl Explanation {
             }
             Contradiction::NotIsolated(Phenomenon::LostUpdate, story, _) => format!("Lost update: {story}"),
             Contradiction::NotIsolated(Phenomenon::WriteSkew, story, _) => format!("Write skew: {story}"),
+            Contradiction::NotIsolated(Phenomenon::StaleRead, story, misses) if misses.len() == 1 => {
+                format!("Stale read: {story}")
+            }
             Contradiction::NotIsolated(_, story, _) => format!("Transactions were not isolated: {story}"),
             Contradiction::Mistake(mistake) => self.mistake(mistake),
             Contradiction::Unspecified if self.anomaly.kind == AnomalyKind::Divergence => {
@@ -63,7 +67,8 @@ impl Explanation {
                 let is_open = |index: &usize| {
                     let operation = &self.operations[*index];
                     let has_key = self.operations[subject].op().key().is_some_and(|key| operation.op().writes(key));
-                    has_key && answered(operation).is_none() && !last.contains(index)
+                    let is_read = last.iter().any(|read| shows(&self.operations[*read], operation));
+                    has_key && is_read && answered(operation).is_none() && !last.contains(index)
                 };
                 let open = (0..self.operations.len()).rfind(is_open);
                 told.extend(open.map(|index| self.exchange(index)));
@@ -100,7 +105,27 @@ impl Explanation {
                 format!("{reader} {}, which {author} wrote after {after}", self.written(effect))
             }
         };
-        format!("{}, although {although}", self.read(subject, key))
+        // Without that read, a write that is still open could have taken effect last.
+        let sign = if let KnownBy::Read(read) = known { read } else { write };
+        let earlier = earlier_read(&self.operations, subject, key, self.operations[sign].called).map(|read| {
+            let (client, found) = (self.client(read), found(&self.operations[read], key).unwrap_or_default());
+            format!(". {} is the older value: {client} had read it {}", values(key, found), self.before(read))
+        });
+        // If the two writes overlap, their order is open.
+        let stale = found(&self.operations[subject], key).unwrap_or_default();
+        let may_be_newer = |it: &&Operation| {
+            let is_source = write_of(it, key).is_some_and(|write| write.value.as_ref() == stale.first());
+            is_source
+                && answered(it)
+                    .is_some_and(|(at, _)| self.operations[write].called < at && at <= self.operations[sign].called)
+        };
+        let either = self.operations.iter().find(may_be_newer).filter(|_| sign != write).map(|_| {
+            let done = stale
+                .first()
+                .map_or(format!("{key} had been deleted"), |value| format!("{key}={value} had been saved"));
+            format!(". {done} before that read, so one of the two reads is stale")
+        });
+        format!("{}, although {although}{}", self.read(subject, key), earlier.or(either).unwrap_or_default())
     }
 
     /// Returns the server that answered an operation, after a preposition. Empty if it is unknown.
