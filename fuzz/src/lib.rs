@@ -7,10 +7,10 @@ use kvs_check::Budget;
 use kvs_check::foreign::{CheckOptions, Reader};
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::{Architecture, catalog};
+use kvs_draw::command::Command;
+use kvs_draw::player::Player;
 use kvs_sim::schedule::{Line, Schedule, Statement};
 use kvs_sim::{Input, Sim};
-use kvs_web::model::command::Command;
-use kvs_web::model::player::Player;
 use kvs_web::model::share;
 
 /// How much time may pass in a run that is tried.

@@ -12,8 +12,6 @@
 //! | [`transactions`] | Which isolation level do transactions have? |
 //! | [`foreign`] | Reads the histories of Jepsen, Maelstrom and Porcupine, and asks these questions. |
 
-// `wasm-pack test` in the top folder would build this crate's tests for WebAssembly, too, but they run only natively.
-#![cfg(not(all(any(test, doctest), target_arch = "wasm32")))]
 #![no_std]
 #![forbid(unsafe_code)]
 

@@ -1,7 +1,5 @@
 //! Compares each checker with brute force, and reads the histories of other tools.
 
-// `wasm-pack test` in the top folder builds the tests of all crates.
-#![cfg(not(target_arch = "wasm32"))]
 #![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "a failed test panics")]
 
 mod causal;

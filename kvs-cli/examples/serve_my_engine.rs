@@ -5,10 +5,6 @@
 //! kvs --server 127.0.0.1:7000 put x 1
 //! ```
 
-// `wasm-pack test` builds the examples, too, and a browser has no processes.
-#![cfg_attr(target_arch = "wasm32", no_main)]
-#![cfg(not(target_arch = "wasm32"))]
-
 #[expect(dead_code, reason = "that example has a `main`, too")]
 #[path = "../../examples/my_engine.rs"]
 mod my_engine;

@@ -17,9 +17,6 @@
 //! The command `kvs` is built on this library. To run a store that is composed with `kvs-zoo`, see the example
 //! `serve_my_engine`.
 
-// `wasm-pack test` builds all default members of the workspace, and a browser has no processes.
-#![cfg(not(target_arch = "wasm32"))]
-
 use std::fmt::Display;
 use std::io::{self, Write};
 

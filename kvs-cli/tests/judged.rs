@@ -4,8 +4,6 @@
 //!
 //! `KVS_NODE_SECONDS` sets how long the faults last for each store, `KVS_NODE_KILLS` how many kills there are at least.
 
-#![cfg(not(target_arch = "wasm32"))]
-
 use std::error::Error;
 use std::path::Path;
 use std::thread;

@@ -1,6 +1,5 @@
 //! The command `kvs`, as users run it. With `KVS_LONG=1`, processes of every store are killed, not only those of Raft.
 
-#![cfg(not(target_arch = "wasm32"))]
 #![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "a failed test panics")]
 
 mod client;

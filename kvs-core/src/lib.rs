@@ -19,8 +19,6 @@
 //! - [`examples`]: two stores that are written as a user would write them.
 //! - [`zoo`]: the catalog of stores, with the components, options and guarantees of each.
 
-// `wasm-pack test` in the top folder would build this crate's tests for WebAssembly, too, but they run only natively.
-#![cfg(not(all(any(test, doctest), target_arch = "wasm32")))]
 #![no_std]
 #![forbid(unsafe_code)]
 

@@ -25,8 +25,6 @@
 //! A [`schedule`] is a run as text. [`check`] judges runs and explains what broke, and [`explore`] searches for such
 //! runs.
 
-// `wasm-pack test` in the top folder would build this crate's tests for WebAssembly, too, but they run only natively.
-#![cfg(not(all(any(test, doctest), target_arch = "wasm32")))]
 #![no_std]
 #![forbid(unsafe_code)]
 

@@ -1,8 +1,6 @@
 //! The tests of stores in the simulator, except for the random runs and the mutants, which take long.
 //! `cargo test -p kvs-sim --test sim raft` runs the tests with `raft` in their names.
 
-// `wasm-pack test` in the top folder builds the tests of all crates.
-#![cfg(not(target_arch = "wasm32"))]
 #![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "a failed test panics")]
 
 mod after_ok;

@@ -13,9 +13,9 @@ use kvs_core::process::NodeId;
 use kvs_core::server::{Call, Traffic};
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::catalog;
+use kvs_draw::command::Command;
+use kvs_draw::player::Player;
 use kvs_sim::{Input, Recording};
-use kvs_web::model::command::Command;
-use kvs_web::model::player::Player;
 use kvs_web::model::share;
 
 const LENGTH: Span = Span::from_secs(60);

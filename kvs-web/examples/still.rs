@@ -13,11 +13,11 @@ use std::process::ExitCode;
 
 use kvs_core::time::Time;
 use kvs_core::zoo::parse_span;
+use kvs_draw::figure::{Figure, View, to_svg};
+use kvs_draw::picture::to_styled_svg_string;
+use kvs_draw::player::Player;
 use kvs_sim::check::play;
 use kvs_sim::schedule::{Front, Schedule};
-use kvs_web::model::figure::{Figure, View, to_svg};
-use kvs_web::model::picture::to_styled_svg_string;
-use kvs_web::model::player::Player;
 use kvs_web::model::share;
 
 const USAGE: &str = "usage: still FILE.kvs|LINK [figure=NAME] [at=1.5s] [half=2] [width=780] [height=300]";

@@ -10,13 +10,13 @@ use std::rc::{Rc, Weak};
 
 use js_sys::{Function, Object, Reflect};
 use kvs_core::time::{Span, Time};
-use kvs_web::model::command::{Command, Speed};
+use kvs_draw::command::{Command, Speed};
+use kvs_draw::figure::{View, to_svg};
+use kvs_draw::picture::to_styled_svg_string;
+use kvs_draw::player::{Changes, Player, script};
 use kvs_web::model::embed::{ATTRIBUTES, Start};
 use kvs_web::model::experiment::with_options;
-use kvs_web::model::figure::{View, to_svg};
 use kvs_web::model::guide::{Guide, GuidedPlayer};
-use kvs_web::model::picture::to_styled_svg_string;
-use kvs_web::model::player::{Changes, Player, script};
 use kvs_web::model::{sentence, share, texts};
 use kvs_web::ui::app::{Embedded, Msg};
 use kvs_web::ui::element::Mounted;

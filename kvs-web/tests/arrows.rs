@@ -3,11 +3,11 @@
 use kvs_core::server::Program;
 use kvs_core::server::program::{ProgramStep, set_engine};
 use kvs_core::zoo::{Architecture, catalog};
+use kvs_draw::command::Command;
+use kvs_draw::player::{Player, violations};
 use kvs_sim::TraceEvent;
 use kvs_sim::schedule::Schedule;
 use kvs_web::model::anomaly::Explained;
-use kvs_web::model::command::Command;
-use kvs_web::model::player::{Player, violations};
 
 /// Runs a server that confirms every write and forgets it.
 fn forget(step: &ProgramStep<'_>) -> String {

@@ -7,12 +7,12 @@ use kvs_core::process::SourceLine;
 use kvs_core::server::Traffic;
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::catalog;
+use kvs_draw::command::Command;
+use kvs_draw::player::Player;
 use kvs_sim::{Input, Recording, TraceEvent};
 use kvs_web::model::code;
-use kvs_web::model::command::Command;
 use kvs_web::model::embed::Start;
 use kvs_web::model::guide::{Guide, GuidedPlayer};
-use kvs_web::model::player::Player;
 
 /// Returns the name of the function in which a line is, and the line's text.
 fn read(line: SourceLine) -> (String, String) {

@@ -8,15 +8,15 @@ use kvs_core::process::NodeId;
 use kvs_core::server::{Call, Message, Program, Timer, Traffic};
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::{Architecture, catalog};
+use kvs_draw::command::Command;
+use kvs_draw::player::Player;
 use kvs_sim::explore::{FaultScenario, Figures, Measure, Sample, survey};
 use kvs_sim::world::{Moment, Sequence};
 use kvs_sim::{Fate, Input, Recording, Refusal, TraceEvent};
-use kvs_web::model::command::Command;
+use kvs_web::model::compare::chart::{outline, scale, stretch, target, words};
 use kvs_web::model::compare::figures::{Tone, rows, span_words};
+use kvs_web::model::compare::what_if::parting;
 use kvs_web::model::compare::{AlternateFate, ChangedMessage, Comparison, ComparisonError, ComparisonLink, WhatIf};
-use kvs_web::model::player::Player;
-use kvs_web::ui::compare::chart::{outline, scale, stretch, target, words};
-use kvs_web::ui::compare::what_if_dialog::parting;
 use proptest::prelude::*;
 
 fn ms(ms: u64) -> Time {

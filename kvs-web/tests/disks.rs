@@ -5,13 +5,13 @@ use kvs_core::process::NodeId;
 use kvs_core::server::Server;
 use kvs_core::storage::journal::Journal;
 use kvs_core::zoo::catalog;
+use kvs_draw::command::Command;
+use kvs_draw::disk_view::{File, FilePart, Location, Platter, size, unsynced};
+use kvs_draw::player::Player;
 use kvs_sim::Input;
 use kvs_sim::schedule::Schedule;
 use kvs_web::model::clerk_thoughts::thoughts;
-use kvs_web::model::command::Command;
 use kvs_web::model::compare::ComparisonLink;
-use kvs_web::model::disk_view::{File, FilePart, Location, Platter, size, unsynced};
-use kvs_web::model::player::Player;
 use kvs_web::model::power_loss::{Aftermath, aftermath};
 
 /// Runs a schedule, and returns a player at its end.

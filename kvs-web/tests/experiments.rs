@@ -1,14 +1,14 @@
 //! Changing an option repeats the run, and the controls at the ends of lessons work.
 
 use kvs_core::op::Outcome;
+use kvs_draw::command::Command;
+use kvs_draw::player::Player;
 use kvs_sim::schedule::Schedule;
-use kvs_web::model::command::Command;
 use kvs_web::model::embed::Start;
 use kvs_web::model::experiment::{Action, Experiment, with_options};
 use kvs_web::model::guide::{Guide, GuideStep, GuidedPlayer};
 use kvs_web::model::lessons::lessons;
 use kvs_web::model::open_lesson::LessonStep;
-use kvs_web::model::player::Player;
 
 /// Returns the outcomes of the operations up to the present, oldest first.
 fn outcomes(player: &Player) -> Vec<Option<Outcome>> {

@@ -7,12 +7,12 @@ use kvs_core::process::NodeId;
 use kvs_core::server::{Call, Traffic};
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::catalog;
+use kvs_draw::command::{Command, Speed};
+use kvs_draw::player::Player;
 use kvs_sim::check::explain::HopRole;
 use kvs_sim::check::{Anomaly, AnomalyKind, Judge};
 use kvs_sim::{History, Input, Links, Recording, Replay};
 use kvs_web::model::anomaly::Explained;
-use kvs_web::model::command::{Command, Speed};
-use kvs_web::model::player::Player;
 use kvs_web::model::work::check::Checked;
 use kvs_web::model::work::{Explain, Report};
 
@@ -188,7 +188,7 @@ fn the_page_says_at_once_what_happened_and_a_worker_adds_why() {
     assert!(!whole.is_partial && !whole.reasons[0].evidence.operations.is_empty(), "{whole:?}");
     let fix = whole.remedy.and_then(|remedy| remedy.twin).expect("a run with the fix");
     let (fixed, at) = kvs_web::model::share::decode(&fix.run).expect("a link");
-    assert_eq!(kvs_web::model::player::violations(&fixed, at), []);
+    assert_eq!(kvs_draw::player::violations(&fixed, at), []);
     assert_eq!((partial.outcome, partial.guarantee), (whole.outcome, whole.guarantee));
     // The worker adds the message that is missing.
     assert_eq!(

@@ -2,12 +2,12 @@
 
 use kvs_core::time::Time;
 use kvs_core::zoo::{Guarantee, catalog};
+use kvs_draw::command::Command;
+use kvs_draw::player::Player;
 use kvs_sim::Recording;
 use kvs_sim::check::{Judge, play};
 use kvs_sim::explore::first_breach_of;
 use kvs_sim::schedule::Schedule;
-use kvs_web::model::command::Command;
-use kvs_web::model::player::Player;
 use kvs_web::model::share;
 use kvs_web::model::work::search::search;
 use kvs_web::model::work::{Check, Checked, Checker, Report, Search};

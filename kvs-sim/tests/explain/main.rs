@@ -3,8 +3,6 @@
 //! `KVS_LONG=1` tries more random runs, and `KVS_SEED` is their first seed. `KVS_WRITE=folder` saves them as schedules,
 //! so that a person can read what `kvs run` says about them.
 
-// `wasm-pack test` in the top folder builds the tests of all crates.
-#![cfg(not(target_arch = "wasm32"))]
 #![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "a failed test panics")]
 
 mod evidence;

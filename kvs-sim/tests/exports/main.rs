@@ -1,7 +1,5 @@
 //! Reads every export with a small parser of its own and compares it with the original run.
 
-// `wasm-pack test` in the top folder builds the tests of all crates.
-#![cfg(not(target_arch = "wasm32"))]
 #![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "a failed test panics")]
 
 mod jepsen;

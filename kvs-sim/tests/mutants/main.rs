@@ -1,7 +1,5 @@
 //! Tests each safety option: if it is off, a check fails; with the same faults and the option on, nothing breaks.
 
-// `wasm-pack test` in the top folder builds the tests of all crates.
-#![cfg(not(target_arch = "wasm32"))]
 #![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "a failed test panics")]
 
 mod abd;

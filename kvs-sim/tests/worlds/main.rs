@@ -4,8 +4,6 @@
 //! does more, and `KVS_SEED=…` does others. Each test prints its number of runs, and `book/src/reference/testing.md`
 //! has a table of them.
 
-// `wasm-pack test` in the top folder builds the tests of all crates.
-#![cfg(not(target_arch = "wasm32"))]
 #![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "a failed test panics")]
 
 mod reach;

@@ -3,11 +3,11 @@
 use kvs_check::{Budget, Verdict};
 use kvs_core::process::NodeId;
 use kvs_core::zoo::catalog;
+use kvs_draw::player::{Changes, Player};
 use kvs_sim::check::Judge;
 use kvs_sim::world::MessageStatus;
 use kvs_sim::{describe, summarize};
 use kvs_web::model::inspect::{self, Tree};
-use kvs_web::model::player::{Changes, Player};
 use serde::Serialize;
 
 use super::ms;

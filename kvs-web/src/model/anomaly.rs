@@ -8,9 +8,9 @@ use kvs_sim::check::explain::{Evidence, Explanation, HopRole};
 use kvs_sim::check::{Anomaly, AnomalyKind};
 use serde::{Deserialize, Serialize};
 
-use crate::model::picture::scene::Spotlight;
-use crate::model::player::Player;
 use crate::model::share;
+use kvs_draw::picture::scene::Spotlight;
+use kvs_draw::player::Player;
 
 /// The most events and inputs of a run that the main thread replays at all. A replay takes some milliseconds.
 const SHORT_MAX: u64 = 10_000;

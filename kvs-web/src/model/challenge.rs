@@ -9,10 +9,10 @@ use kvs_sim::schedule::{ChallengeSpec, Schedule};
 use kvs_sim::{FaultKind, Recording};
 
 use crate::model::lessons::LessonText;
-use crate::model::player::Player;
 use crate::model::progress::LevelMark;
 use crate::model::work::Verdicts;
 use crate::model::work::check::AT_ONCE_MAX;
+use kvs_draw::player::Player;
 
 /// A challenge and the user's progress in it.
 pub struct Challenge {
@@ -196,9 +196,9 @@ mod tests {
     use kvs_core::zoo::StoreKind;
 
     use super::*;
-    use crate::model::command::Command;
     use crate::model::lessons::{level, levels};
-    use crate::model::player::script;
+    use kvs_draw::command::Command;
+    use kvs_draw::player::script;
 
     fn start(name: &str) -> (Challenge, Player) {
         let challenge = Challenge::new(level(name).expect("a level")).expect("a level");

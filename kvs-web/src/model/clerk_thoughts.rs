@@ -10,7 +10,7 @@ use kvs_core::server::{
 use kvs_core::version::Version;
 use kvs_sim::{Operation, TraceEntry, TraceEvent};
 
-use crate::model::player::Player;
+use kvs_draw::player::Player;
 
 /// Explains the client's reasoning about an operation at the present. None if there is nothing to explain, or if the
 /// store's clients have no clerk.

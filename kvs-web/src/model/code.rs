@@ -8,9 +8,9 @@ use kvs_core::zoo::{Architecture, OptionValue};
 use kvs_sim::world::Sequence;
 use kvs_sim::{Replay, Trace, TraceEntry, TraceEvent, describe};
 
-use super::figure::{PLAIN, is_periodic};
 use super::guide::GuidedPlayer;
-use super::player::Player;
+use kvs_draw::figure::{PLAIN, is_periodic};
+use kvs_draw::player::Player;
 
 /// The most trace entries that are searched for a step that matters.
 const ENTRIES_MAX: usize = 6_000;

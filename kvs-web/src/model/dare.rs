@@ -7,8 +7,8 @@ use kvs_core::time::{Span, Time};
 use kvs_sim::Recording;
 use kvs_sim::schedule::Schedule;
 
-use super::command::{Command, Speed};
-use super::player::{Player, script};
+use kvs_draw::command::{Command, Speed};
+use kvs_draw::player::{Player, script};
 
 /// Alice's write is acknowledged while Berlin's messages to the other replicas are in flight. They arrive before a read
 /// by Bob does.

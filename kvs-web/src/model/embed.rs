@@ -8,12 +8,12 @@ use kvs_sim::check::play_within;
 use kvs_sim::schedule::{Failure, Front, ParseError, Schedule};
 
 use crate::model::challenge::Challenge;
-use crate::model::command::Speed;
-use crate::model::figure::Figure;
 use crate::model::lessons::{LessonText, lesson};
 use crate::model::open_lesson::{Lesson, limits};
 use crate::model::share::ShareError;
 use crate::model::{lessons, share, texts};
+use kvs_draw::command::Speed;
+use kvs_draw::figure::Figure;
 
 /// The known attributes.
 pub const ATTRIBUTES: [&str; 13] = [

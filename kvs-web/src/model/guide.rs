@@ -10,17 +10,17 @@ use kvs_sim::check::Anomaly;
 
 use super::anomaly::Explained;
 use super::challenge::{Challenge, ChallengeStep};
-use super::command::Command;
 use super::compare::{AlternateFate, ChangedMessage, WhatIf};
 use super::dare::{Dare, Move};
 use super::embed::Start;
 use super::experiment::{Action, Experiment, with_options};
-use super::figure::Figure;
 use super::lessons::LessonText;
 use super::open_lesson::{Lesson, LessonStep};
-use super::player::{Changes, CommandError, Player, script};
 use super::share;
 use super::work::{Report, Verdicts};
+use kvs_draw::command::Command;
+use kvs_draw::figure::Figure;
+use kvs_draw::player::{Changes, CommandError, Player, script};
 
 /// The most events and inputs in a lesson's run. In longer runs, the search for an anomaly takes too long.
 const SHOWN_MAX: u64 = 20_000;

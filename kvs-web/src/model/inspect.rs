@@ -184,8 +184,8 @@ mod tests {
     use kvs_sim::{Input, Recording};
 
     use super::*;
-    use crate::model::command::Command;
-    use crate::model::player::Player;
+    use kvs_draw::command::Command;
+    use kvs_draw::player::Player;
 
     #[test]
     fn a_server_shows_its_values_and_what_the_last_step_changed() {

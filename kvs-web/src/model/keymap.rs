@@ -1,6 +1,6 @@
 //! The keyboard shortcuts, as one table for both the bindings and the help page.
 
-use crate::model::command::Command;
+use kvs_draw::command::Command;
 
 /// The action of a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -7,7 +7,7 @@ use kvs_sim::Input;
 use kvs_sim::check::Judge;
 use kvs_sim::schedule::{Expected, Line, QuizAnswer, Schedule, Statement};
 
-use crate::model::player::Player;
+use kvs_draw::player::Player;
 
 /// With more operations than this, the draft has no verdicts: judging would take too long.
 const OPERATIONS_MAX: usize = 50;
@@ -91,8 +91,8 @@ mod tests {
     use kvs_sim::check::play;
 
     use super::*;
-    use crate::model::command::Command;
-    use crate::model::player::script;
+    use kvs_draw::command::Command;
+    use kvs_draw::player::script;
 
     #[test]
     fn a_run_up_to_the_present_becomes_a_valid_lesson() {

@@ -8,10 +8,10 @@ use kvs_sim::Recording;
 use kvs_sim::check::play_within;
 use kvs_sim::schedule::{Failure, Figure, QuizAnswer, RunLimits, Schedule, ScheduleOutcome, Words};
 
-use crate::model::command::Speed;
 use crate::model::pace::Pace;
 use crate::model::progress::LessonMark;
 use crate::model::share;
+use kvs_draw::command::Speed;
 
 /// A lesson and the user's progress in it.
 #[derive(Clone, Debug, PartialEq)]

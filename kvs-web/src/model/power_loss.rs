@@ -10,7 +10,7 @@ use kvs_core::zoo::{Architecture, Names};
 use kvs_sim::world::{MessageStatus, World};
 use kvs_sim::{Operation, RecentHistory};
 
-use crate::model::disk_view::size;
+use kvs_draw::disk_view::size;
 
 /// The effect of a power loss on a node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

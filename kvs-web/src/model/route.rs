@@ -13,7 +13,7 @@
 //! | `search/raft` | a store with its options and the search for a counterexample |
 //! | `replicated`, `replicated?seed=42&…` | a store, or a run of it, as encoded by [`share`] |
 //!
-//! To add a page, add a variant to [`Route`], a line to [`Route::parse`] and an arm to [`Root`](crate::ui::root::Root).
+//! To add a page, add a variant to [`Route`], a line to [`Route::parse`] and an arm to `ui::root::Root`.
 
 use std::rc::Rc;
 
@@ -141,10 +141,10 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::model::command::Command;
     use crate::model::guide::{Guide, GuideStep, GuidedPlayer};
     use crate::model::open_lesson::LessonStep;
-    use crate::model::player::Player;
+    use kvs_draw::command::Command;
+    use kvs_draw::player::Player;
 
     fn run(fragment: &str) -> Start {
         match Route::parse(fragment) {

@@ -16,7 +16,7 @@ use kvs_sim::world::Moment;
 use kvs_sim::{Input, Recording, Sim};
 use xxhash_rust::xxh64::xxh64;
 
-use crate::model::player::Player;
+use kvs_draw::player::Player;
 
 const VERSION: &str = "1";
 /// In links to runs of a lesson or a challenge: stands for its store, with its options.
@@ -417,10 +417,10 @@ mod tests {
 
     #[test]
     fn a_link_opens_the_exact_step() {
-        use crate::model::command::Command;
         use crate::model::embed::Start;
+        use kvs_draw::command::Command;
         let mut player = Player::new(decode("replicated?seed=3").expect("a store").0);
-        let moves = crate::model::player::script::command(&player, "cut R1 | R2; put x=1; run 2s").expect("moves");
+        let moves = kvs_draw::player::script::command(&player, "cut R1 | R2; put x=1; run 2s").expect("moves");
         for command in [moves, Command::Seek(Time::ZERO), Command::StepBack] {
             let _changes = player.apply(command).expect("it is done");
         }
@@ -435,11 +435,11 @@ mod tests {
 
     #[test]
     fn a_link_to_a_run_that_has_stopped_at_a_violation_stops_there() {
-        use crate::model::command::Command;
+        use kvs_draw::command::Command;
         let mut player = Player::new(decode("replicated?seed=3").expect("a store").0);
         player.set_stops(true);
         let moves = "cut R1 | R2 R3; C1: put x=1 -> R1; run 1s; C2: get x -> R3; run 1s";
-        let moves = crate::model::player::script::command(&player, moves).expect("moves");
+        let moves = kvs_draw::player::script::command(&player, moves).expect("moves");
         for command in [moves, Command::Seek(Time::ZERO), Command::Play] {
             let _changes = player.apply(command).expect("it is done");
         }

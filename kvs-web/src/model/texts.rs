@@ -1,6 +1,6 @@
 //! The texts that only some readers need: lessons and challenges, and the measurements of the stores.
 //!
-//! In a browser they are a file beside the program, [fetched](crate::ui::fetch) when something needs them. Native
+//! In a browser they are a file beside the program, fetched when something needs them. Native
 //! programs have them compiled in, and the package for JavaScript has them in its script. The build script collects
 //! them.
 

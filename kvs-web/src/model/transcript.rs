@@ -4,8 +4,8 @@ use kvs_core::time::Time;
 use kvs_sim::world::Loss;
 use kvs_sim::{TraceEntry, TraceEvent, describe};
 
-use crate::model::player::Player;
 use crate::model::sentence;
+use kvs_draw::player::Player;
 
 /// Selects the entries shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -163,7 +163,7 @@ mod tests {
     use kvs_sim::schedule::Schedule;
 
     use super::*;
-    use crate::model::command::Command;
+    use kvs_draw::command::Command;
 
     fn player() -> Player {
         let text = "zoo replicated\ncut R1 | R2 R3\nC1: put x=1 -> R1\nrun 500ms\ncrash R2\nrun 500ms\nC2: get x -> \

@@ -5,7 +5,7 @@ use web_sys::Element as Node;
 use yew::NodeRef;
 
 use super::painter::Painter;
-use crate::model::picture::markup::Element;
+use kvs_draw::picture::markup::Element;
 
 /// An element that shows a picture of its own size.
 #[derive(Default)]

@@ -3,16 +3,7 @@
 use yew::prelude::*;
 
 use super::front::Find;
-
-/// The links: title, address, and the name in tests.
-pub(crate) const LINKS: [(&str, &str, &str); 6] = [
-    ("Book", "book/index.html", "to-book"),
-    ("Lessons", "#lessons", "open-lessons"),
-    ("Stores", "#replicated", "to-stores"),
-    ("Challenges", "#levels", "all-levels"),
-    ("Compare", "#compare", "to-comparison"),
-    ("Your own store", "#own?workload=echo&replicas=1&faults=none", "own"),
-];
+use crate::model::front::LINKS;
 
 /// Returns the bar. `current` is the title of the link to this part of the site.
 pub(crate) fn nav(current: &str) -> Html {

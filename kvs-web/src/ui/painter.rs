@@ -5,7 +5,7 @@ use kvs_core::sorted;
 use wasm_bindgen::JsValue;
 use web_sys::{Document, Element as Node};
 
-use crate::model::picture::markup::Element;
+use kvs_draw::picture::markup::Element;
 
 const SVG: &str = "http://www.w3.org/2000/svg";
 

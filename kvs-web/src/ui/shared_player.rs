@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use crate::model::guide::GuidedPlayer;
-use crate::model::player::Player;
+use kvs_draw::player::Player;
 
 /// The player with its guide, and a revision number that grows when panels must render again. Panels borrow the player
 /// while they render and keep no copy.

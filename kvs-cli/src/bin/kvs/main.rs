@@ -1,9 +1,5 @@
 //! The command `kvs`. Each subcommand has a module; `book/src/reference/cli.md` describes them for users.
 
-// `wasm-pack test` builds all default members of the workspace, and a browser has no processes.
-#![cfg_attr(target_arch = "wasm32", no_main)]
-#![cfg(not(target_arch = "wasm32"))]
-
 mod answer;
 mod check;
 mod hunt;

@@ -4,8 +4,8 @@ use kvs_core::time::{Span, Time};
 use kvs_sim::Recording;
 use kvs_sim::explore::Figures;
 
-use crate::model::command::{Command, Speed};
-use crate::model::player::Player;
+use kvs_draw::command::{Command, Speed};
+use kvs_draw::player::Player;
 
 /// Number of intervals in a chart.
 const STRETCHES: u64 = 40;

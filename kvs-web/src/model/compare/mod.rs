@@ -4,9 +4,11 @@
 //! and recordings. [`ComparisonLink`] is a link to some stores under a fault scenario. [`WhatIf`] is a run in which one
 //! message has another fate.
 
+pub mod chart;
 pub mod figures;
 pub mod lanes;
 pub mod link;
+pub mod ranking;
 pub mod what_if;
 
 pub use lanes::{Comparison, Lane};

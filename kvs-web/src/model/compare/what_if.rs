@@ -3,9 +3,13 @@
 use kvs_core::process::NodeId;
 use kvs_core::time::{Span, Time};
 use kvs_sim::world::{Moment, Sequence};
-use kvs_sim::{Difference, Fate, Input, Recording, Refusal, Replay, Trace, TraceEntry, TraceEvent, first_difference};
+use kvs_sim::{
+    Difference, Fate, Input, Recording, Refusal, Replay, Trace, TraceEntry, TraceEvent, describe, first_difference,
+};
 
-use crate::model::player::{Player, RunState, is_on_a_link};
+use super::lanes::{Comparison, Lane};
+use crate::model::sentence;
+use kvs_draw::player::{Player, RunState, is_on_a_link};
 
 /// How long a late message is held.
 const LATE: Span = Span::from_secs(1);
@@ -199,4 +203,32 @@ impl WhatIf {
 pub fn may_crash(player: &Player, changed: ChangedMessage, receiver: NodeId) -> bool {
     let is_up = matches!(changed, ChangedMessage::InTrace(_)) || player.world().is_up(receiver);
     player.architecture().is_server(receiver) && is_up
+}
+
+/// The first difference between the two runs, in words.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Parting {
+    /// The time of the difference.
+    pub time: Time,
+    /// The event in the actual run.
+    pub actual: String,
+    /// The event in the alternative run.
+    pub alternative: String,
+}
+
+/// Returns the first difference between the two runs of a comparison, as far as both are computed.
+pub fn parting(what_if: &WhatIf, comparison: &Comparison) -> Option<Parting> {
+    let [one, other] = comparison.lanes() else { return None };
+    let difference = what_if.difference(one.player(), other.player())?;
+    let words = |lane: &Lane, entry: Option<&TraceEntry>| match entry {
+        Some(entry) => {
+            describe(entry, lane.player().names()).map_or("something else happens".into(), |it| sentence(&it))
+        }
+        None => "No such event.".into(),
+    };
+    Some(Parting {
+        time: difference.time,
+        actual: words(one, difference.one),
+        alternative: words(other, difference.other),
+    })
 }

@@ -10,9 +10,9 @@ use kvs_sim::{History, Recording, Runner, check};
 use serde::{Deserialize, Serialize};
 
 use super::Report;
-use crate::model::player::Player;
 use crate::model::share;
 use crate::model::share::ShareError;
+use kvs_draw::player::Player;
 
 /// The most operations judged; later ones are ignored. With more, judging takes seconds.
 pub const OPERATIONS_MAX: usize = 2_000;

@@ -5,8 +5,8 @@ use serde::{Deserialize, Serialize};
 
 use super::Report;
 use crate::model::anomaly::Explained;
-use crate::model::player::Player;
 use crate::model::share;
+use kvs_draw::player::Player;
 
 /// A job: explain an anomaly of a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

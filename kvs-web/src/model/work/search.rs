@@ -8,9 +8,9 @@ use kvs_sim::explore::{Breach, Finding, Hunt, NO_REPLY, Shrink};
 use serde::{Deserialize, Serialize};
 
 use super::Report;
-use crate::model::player::violations;
 use crate::model::share;
 use crate::model::share::ShareError;
+use kvs_draw::player::violations;
 
 /// A job: which architecture to search, and how long.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -9,12 +9,12 @@ use kvs_sim::Recording;
 use yew::prelude::*;
 
 use super::{App, Drawer, Place};
-use crate::model::command::Command;
 use crate::model::embed::Start;
 use crate::model::guide::{Guide, GuidedPlayer};
-use crate::model::player::{Changes, CommandError};
 use crate::ui::program;
 use crate::ui::root::update_address;
+use kvs_draw::command::Command;
+use kvs_draw::player::{Changes, CommandError};
 
 /// A visit through an address that names a run.
 #[derive(Clone)]

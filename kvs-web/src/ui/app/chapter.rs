@@ -6,11 +6,11 @@ use yew::prelude::*;
 
 use super::turns::PanelGroup;
 use super::{App, Embedded, Msg};
-use crate::model::command::Command;
-use crate::model::player::Player;
 use crate::model::share;
 use crate::ui::panels::disclosure::Disclosure;
 use crate::ui::panels::{disk, guarantees, notice, operations, program, transport};
+use kvs_draw::command::Command;
+use kvs_draw::player::Player;
 
 impl App {
     pub(super) fn chapter(&self, ctx: &Context<Self>, embedded: &Embedded) -> Html {

@@ -5,9 +5,10 @@ use yew::prelude::*;
 
 use super::turns::PanelGroup;
 use super::{App, Drawer, Msg};
-use crate::model::{Selection, code};
+use crate::model::code;
 use crate::ui::panels::transport::clock;
 use crate::ui::panels::with_texts::WithCode;
+use kvs_draw::Selection;
 
 impl App {
     /// Returns the code if the user or the author of a chapter has asked for it. On a page, a selected message shows

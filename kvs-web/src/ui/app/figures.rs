@@ -12,14 +12,14 @@ use yew::prelude::*;
 
 use super::turns::PanelGroup;
 use super::{App, Msg};
-use crate::model::Selection;
-use crate::model::command::Command;
-use crate::model::figure::{Axis, Figure, View, draw};
 use crate::model::guide::GuidedPlayer;
-use crate::model::picture::markup;
 use crate::ui::canvas::Canvas;
 use crate::ui::panels::shards::shards;
 use crate::ui::panels::{open_list, value_of};
+use kvs_draw::Selection;
+use kvs_draw::command::Command;
+use kvs_draw::figure::{Axis, Figure, View, draw};
+use kvs_draw::picture::markup;
 
 /// How many pixels a pointer may move during a click. If it moves further, it drags.
 const SLIP: i32 = 4;

@@ -6,13 +6,14 @@ use web_sys::Element;
 use yew::prelude::*;
 
 use super::{App, Drawer};
-use crate::model::command::Command;
 use crate::model::guide::GuideStep;
+use crate::model::keymap;
 use crate::model::keymap::KeyAction;
 use crate::model::open_lesson::LessonStep;
-use crate::model::{Selection, keymap};
 use crate::ui::focus::focus_on;
 use crate::ui::panels::popover;
+use kvs_draw::Selection;
+use kvs_draw::command::Command;
 
 impl App {
     pub(super) fn key(&mut self, ctx: &Context<Self>, event: &KeyboardEvent) -> bool {

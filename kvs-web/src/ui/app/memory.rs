@@ -1,6 +1,6 @@
 //! Limits the memory of long runs: above a threshold, the player drops half of its past states.
 
-use crate::model::player::Player;
+use kvs_draw::player::Player;
 
 /// Threshold in MB above which past states are dropped. The browser needs more memory than that for the page itself.
 const ENOUGH_MB: usize = 128;

@@ -9,15 +9,15 @@ use web_sys::KeyboardEvent;
 use yew::AttrValue;
 
 use super::Drawer;
-use crate::model::Selection;
-use crate::model::command::Command;
-use crate::model::figure::Figure;
 use crate::model::guide::GuideStep;
 use crate::model::open_lesson::Lesson;
-use crate::model::player::Changes;
-use crate::model::player::script::Lit;
 use crate::model::work::Verdicts;
 use crate::ui::focus::InputDevice;
+use kvs_draw::Selection;
+use kvs_draw::command::Command;
+use kvs_draw::figure::Figure;
+use kvs_draw::player::Changes;
+use kvs_draw::player::script::Lit;
 
 /// A message to [`App`](super::App).
 pub enum Msg {

@@ -9,8 +9,6 @@ mod chapter;
 mod code;
 mod drawers;
 mod figures;
-#[cfg(test)]
-mod first_page;
 mod keys;
 mod listeners;
 mod memory;
@@ -37,17 +35,18 @@ use turns::{PanelGroup, TURNS, Turns};
 use web_sys::{Element, ScrollLogicalPosition};
 use yew::prelude::*;
 
-use crate::model::command::Command;
 use crate::model::compare::{AlternateFate, ChangedMessage};
 use crate::model::guide::{Guide, GuideStep, GuidedPlayer};
-use crate::model::player::{Changes, CommandError, Player};
+use crate::model::sentence;
 use crate::model::work::Verdicts;
-use crate::model::{Selection, sentence};
 use crate::ui::focus::InputDevice;
 use crate::ui::frame::{FrameLoop, prefers_reduced_motion};
 use crate::ui::panels::anomaly::recall_stops;
 use crate::ui::shared_player::SharedPlayer;
 use crate::ui::{focus, frame};
+use kvs_draw::Selection;
+use kvs_draw::command::Command;
+use kvs_draw::player::{Changes, CommandError, Player};
 
 /// Minimum time between two updates of a panel while the run plays. The picture is redrawn in every frame.
 const PANELS_EVERY_MS: f64 = 120.0;

@@ -6,7 +6,6 @@ use yew::prelude::*;
 
 use super::turns::PanelGroup;
 use super::{App, Drawer, Msg};
-use crate::model::figure::Figure;
 use crate::model::guide::{Guide, GuideStep, GuidedPlayer};
 use crate::ui::compare::what_if_dialog::WhatIfDialog;
 use crate::ui::nav::nav;
@@ -15,6 +14,7 @@ use crate::ui::panels::dare::DareTask;
 use crate::ui::panels::options::MainOptions;
 use crate::ui::panels::verdict::Verdict;
 use crate::ui::panels::{anomaly, level, notice, open_list, program, transport, value_of};
+use kvs_draw::figure::Figure;
 
 impl App {
     pub(super) fn page(&self, ctx: &Context<Self>) -> Html {

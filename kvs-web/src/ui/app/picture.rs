@@ -11,19 +11,19 @@ use yew::prelude::*;
 
 use super::turns::PanelGroup;
 use super::{App, Drawer, Msg, Place, Touched, what_if};
-use crate::model::Selection;
-use crate::model::figure::Figure;
 use crate::model::guide::GuidedPlayer;
-use crate::model::picture::layout::Layout;
-use crate::model::picture::scene::{SceneState, message_position, messages_max, scene};
-use crate::model::player::Player;
-use crate::model::player::script::Lit;
 use crate::ui::canvas::Canvas;
 use crate::ui::focus::{InputDevice, focus_on};
 use crate::ui::panels::anomaly::AnomalyCard;
 use crate::ui::panels::popover;
 use crate::ui::panels::strip::strip;
 use crate::ui::panels::transport::clock;
+use kvs_draw::Selection;
+use kvs_draw::figure::Figure;
+use kvs_draw::picture::layout::Layout;
+use kvs_draw::picture::scene::{SceneState, message_position, messages_max, scene};
+use kvs_draw::player::Player;
+use kvs_draw::player::script::Lit;
 
 /// The picture's element, how it is drawn, and where the keyboard is in it.
 pub(super) struct Picture {

@@ -6,10 +6,10 @@ use yew::prelude::*;
 
 use crate::model::compare::Lane;
 use crate::model::compare::figures::{Tone, rows};
-use crate::model::picture::layout::Layout;
-use crate::model::picture::scene::{SceneState, scene};
 use crate::ui::canvas::Canvas;
 use crate::ui::panels::term::term;
+use kvs_draw::picture::layout::Layout;
+use kvs_draw::picture::scene::{SceneState, scene};
 
 /// The small picture of a run.
 #[derive(Default)]

@@ -11,7 +11,6 @@ use yew::prelude::*;
 
 use super::tables::Tables;
 use super::view::{Compare, SharedComparison};
-use crate::model::command::Speed;
 use crate::model::compare::{Comparison, ComparisonLink};
 use crate::ui::nav::nav;
 use crate::ui::panels::disclosure::Disclosure;
@@ -19,6 +18,7 @@ use crate::ui::panels::load::LoadCurves;
 use crate::ui::panels::with_texts::WithTexts;
 use crate::ui::panels::{notice, open_list, value_of};
 use crate::ui::root::update_address;
+use kvs_draw::command::Speed;
 
 /// Properties of [`ComparisonPage`].
 #[derive(Clone, Properties)]

@@ -13,13 +13,13 @@ use yew::prelude::*;
 
 use super::chart::Chart;
 use super::lane::{LaneActions, LanePicture, card};
-use crate::model::command::Speed;
 use crate::model::compare::Comparison;
 use crate::model::keymap::KeyAction;
 use crate::model::{keymap, share};
 use crate::ui::frame::{FrameLoop, prefers_reduced_motion};
 use crate::ui::panels::transport::{STEP, STEP_BACK, clock, slider_key};
 use crate::ui::panels::value_of;
+use kvs_draw::command::Speed;
 
 /// Minimum time between two updates of figures and charts while the runs play. The pictures are redrawn in every frame.
 const PANELS_EVERY_MS: f64 = 120.0;

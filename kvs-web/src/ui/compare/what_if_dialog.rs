@@ -3,14 +3,12 @@
 
 use std::rc::Rc;
 
-use kvs_core::time::Time;
-use kvs_sim::{TraceEntry, describe};
 use yew::prelude::*;
 
 use super::modal::Modal;
 use super::view::{Compare, SharedComparison, moment};
-use crate::model::compare::{Comparison, Lane, WhatIf};
-use crate::model::sentence;
+use crate::model::compare::what_if::{Parting, parting};
+use crate::model::compare::{Comparison, WhatIf};
 use crate::ui::panels::transport::clock;
 
 /// Properties of [`WhatIfDialog`].
@@ -20,34 +18,6 @@ pub struct WhatIfProps {
     pub what_if: Rc<WhatIf>,
     /// Continues with the alternative run, or (false) keeps the run as it is.
     pub on_decide: Callback<bool>,
-}
-
-/// The first difference between the two runs, in words.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Parting {
-    /// The time of the difference.
-    pub time: Time,
-    /// The event in the actual run.
-    pub actual: String,
-    /// The event in the alternative run.
-    pub alternative: String,
-}
-
-/// Returns the first difference between the two runs of a comparison, as far as both are computed.
-pub fn parting(what_if: &WhatIf, comparison: &Comparison) -> Option<Parting> {
-    let [one, other] = comparison.lanes() else { return None };
-    let difference = what_if.difference(one.player(), other.player())?;
-    let words = |lane: &Lane, entry: Option<&TraceEntry>| match entry {
-        Some(entry) => {
-            describe(entry, lane.player().names()).map_or("something else happens".into(), |it| sentence(&it))
-        }
-        None => "No such event.".into(),
-    };
-    Some(Parting {
-        time: difference.time,
-        actual: words(one, difference.one),
-        alternative: words(other, difference.other),
-    })
 }
 
 /// Shows a run and its alternative.

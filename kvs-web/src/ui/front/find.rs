@@ -1,76 +1,10 @@
-//! Finds stores, lessons, challenges, guarantees, and the terms that lessons explain.
+//! The search field of the navigation bar.
 
-use kvs_core::sorted;
-use kvs_core::zoo::Guarantee;
-use kvs_core::zoo::catalog::built_in;
 use yew::prelude::*;
 
-use crate::model::{lessons, texts};
+use crate::model::front::find::{entries, find};
 use crate::ui::panels::value_of;
 use crate::ui::panels::with_texts::WithTexts;
-
-/// The most results.
-const FOUND_MAX: usize = 9;
-
-/// Something that can be found.
-struct Findable {
-    kind: &'static str,
-    title: String,
-    about: String,
-    /// More text in which words are found. It isn't shown.
-    text: &'static str,
-    /// The page about it. None for a guarantee, whose meaning is all there is to read.
-    address: Option<String>,
-}
-
-/// Returns everything that can be found.
-fn entries() -> Vec<Findable> {
-    let stores = built_in().zip(texts::text("uses").lines()).map(|(store, text)| Findable {
-        kind: "Store",
-        title: store.title.into(),
-        about: store.summary.into(),
-        text,
-        address: Some(format!("#{}", store.name)),
-    });
-    let guarantees = Guarantee::ALL.iter().map(|guarantee| Findable {
-        kind: "Guarantee",
-        title: guarantee.title().into(),
-        about: guarantee.meaning().into(),
-        text: "",
-        address: None,
-    });
-    let lesson = |(kind, folder): (&'static str, &'static str), lesson: &lessons::LessonText, text| Findable {
-        kind,
-        title: lesson.title.clone(),
-        about: lesson.about.clone(),
-        text,
-        address: Some(format!("#{folder}/{}", lesson.file)),
-    };
-    let read = lessons::lessons().iter().map(|each| lesson(("Lesson", "lesson"), each, each.text));
-    // The text of a challenge would give away its solution.
-    let played = lessons::levels().iter().map(|each| lesson(("Challenge", "level"), each, ""));
-    stores.chain(guarantees).chain(read).chain(played).collect()
-}
-
-/// Whether a word of the text begins like this. Both are in lower case.
-fn has(text: &str, beginning: &str) -> bool {
-    text.match_indices(beginning).any(|(index, _)| !text[..index].ends_with(char::is_alphanumeric))
-}
-
-/// Returns the entries with all words of the query: first those with the words in the title, then those with them in
-/// the description.
-fn find<'a>(entries: &'a [Findable], query: &str) -> Vec<&'a Findable> {
-    let query = query.to_ascii_lowercase();
-    let rank = |entry: &Findable| {
-        let fields =
-            [entry.title.to_ascii_lowercase(), entry.about.to_ascii_lowercase(), entry.text.to_ascii_lowercase()];
-        let last_field = |word| fields.iter().position(|field| has(field, word));
-        query.split_whitespace().map(last_field).try_fold(0, |most, index| Some(most.max(index?)))
-    };
-    let mut found: Vec<_> = entries.iter().filter_map(|entry| Some((rank(entry)?, entry))).collect();
-    sorted::sort_by_key(&mut found, |(rank, _)| *rank);
-    found.into_iter().map(|(_, entry)| entry).take(FOUND_MAX).collect()
-}
 
 /// A field, and below it what was found.
 #[component]
@@ -112,22 +46,4 @@ fn Found(props: &FoundProps) -> Html {
             }) }</ul>
         }
     </> }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn finds_stores_guarantees_lessons_and_terms() {
-        let entries = entries();
-        let first = |query: &str| find(&entries, query).first().map(|entry| (entry.kind, entry.title.as_str()));
-        assert_eq!(first("raft"), Some(("Store", "Raft")));
-        assert_eq!(first("LINEARIZABLE"), Some(("Guarantee", "Linearizable")));
-        assert_eq!(first("stale reads"), Some(("Lesson", "Stale reads")));
-        assert_eq!(first("no such words"), None);
-        for term in ["CAP theorem", "CALM theorem", "vector clock", "siblings", "idempotent"] {
-            assert!(first(term).is_some(), "{term}");
-        }
-    }
 }

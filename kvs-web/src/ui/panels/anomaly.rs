@@ -6,9 +6,7 @@ use web_sys::{Element, ScrollLogicalPosition};
 use yew::prelude::*;
 
 use crate::model::anomaly::{Explained, Reason, Twin};
-use crate::model::command::Command;
 use crate::model::guide::{Guide, GuideStep, GuidedPlayer};
-use crate::model::picture::scene::Spotlight;
 use crate::model::progress::Remembered;
 use crate::model::share;
 use crate::model::work::{Explain, Job, Report};
@@ -17,6 +15,8 @@ use crate::ui::focus::{focus_near, scroll_to};
 use crate::ui::saved::{recall, remember};
 use crate::ui::shared_player::SharedPlayer;
 use crate::ui::worker::Worker;
+use kvs_draw::command::Command;
+use kvs_draw::picture::scene::Spotlight;
 
 /// The user's setting whether runs stop when a guarantee breaks, as the browser stores it.
 #[derive(Clone, Copy)]

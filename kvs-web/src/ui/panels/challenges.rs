@@ -3,8 +3,8 @@ use std::rc::Rc;
 use yew::prelude::*;
 
 use super::value_of;
-use crate::model::command::Command;
 use crate::ui::program::ProgramChallenge;
+use kvs_draw::command::Command;
 
 /// The challenges for users' programs: a menu, the goal of the present one, and a hint.
 pub fn challenges(challenges: &Rc<Vec<ProgramChallenge>>, present: Option<usize>, send: &Callback<Command>) -> Html {

@@ -9,10 +9,10 @@ use kvs_sim::schedule::{Schedule, Statement};
 use yew::prelude::*;
 
 use super::value_of;
-use crate::model::command::Command;
-use crate::model::player::Player;
 use crate::model::sentence;
 use crate::ui::shared_player::SharedPlayer;
+use kvs_draw::command::Command;
+use kvs_draw::player::Player;
 
 #[derive(Properties, PartialEq)]
 pub struct CommandsProps {

@@ -3,9 +3,9 @@
 use kvs_core::zoo::{Architecture, ClaimChange, OptionValue, Part, StoreComponent, catalog};
 use yew::prelude::*;
 
-use crate::model::command::Command;
 use crate::model::sentence;
 use crate::ui::shared_player::SharedPlayer;
+use kvs_draw::command::Command;
 
 /// The options that set the size of a store.
 const SIZES: [&str; 4] = ["shards", "replicas", "f", "clients"];

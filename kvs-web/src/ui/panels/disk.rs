@@ -4,13 +4,13 @@ use kvs_sim::{Input, Recording};
 use yew::prelude::*;
 
 use super::disclosure::Disclosure;
-use crate::model::command::Command;
 use crate::model::compare::ComparisonLink;
-use crate::model::disk_view::{File, FilePart, FileRow, Platter};
-use crate::model::player::Player;
 use crate::model::power_loss::{aftermath, fate_words};
-use crate::model::{Selection, disk_view};
 use crate::ui::shared_player::SharedPlayer;
+use kvs_draw::command::Command;
+use kvs_draw::disk_view::{File, FilePart, FileRow, Platter};
+use kvs_draw::player::Player;
+use kvs_draw::{Selection, disk_view};
 
 #[derive(Clone, Properties, PartialEq)]
 pub struct DisksProps {

@@ -7,10 +7,10 @@ use yew::prelude::*;
 use super::after_ok::AfterOk;
 use super::term::term;
 use super::transport::clock;
-use crate::model::player::Player;
 use crate::model::sentence;
 use crate::model::work::{Beginning, Checked, GuaranteeResult, Verdicts};
 use crate::ui::shared_player::SharedPlayer;
+use kvs_draw::player::Player;
 
 #[derive(Properties, PartialEq)]
 pub struct GuaranteesProps {

@@ -2,7 +2,7 @@ use yew::prelude::*;
 
 use super::dialog::Dialog;
 use crate::model::keymap::BINDINGS;
-use crate::model::picture::kinds::LOOKS;
+use kvs_draw::picture::kinds::LOOKS;
 
 /// Explains what can be clicked, the keys, and the kinds of messages.
 pub fn help(on_close: Callback<()>) -> Html {

@@ -11,12 +11,13 @@ use yew::prelude::*;
 use super::machine;
 use super::operations::thought;
 use super::popover::what_if_buttons;
-use crate::model::command::Command;
 use crate::model::compare::{AlternateFate, ChangedMessage};
+use crate::model::inspect;
 use crate::model::inspect::{FieldChange, Tree};
-use crate::model::player::Player;
-use crate::model::{Selection, inspect};
 use crate::ui::shared_player::SharedPlayer;
+use kvs_draw::Selection;
+use kvs_draw::command::Command;
+use kvs_draw::player::Player;
 
 /// Maximum number of keys to show.
 const ROWS_MAX: usize = 60;

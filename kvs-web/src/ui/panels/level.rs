@@ -7,11 +7,11 @@ use yew::prelude::*;
 use super::caption::with_terms;
 use crate::model::challenge::{Challenge, ChallengeStep, Scene, Won};
 use crate::model::guide::GuidedPlayer;
-use crate::model::player::Player;
 use crate::model::{guide, lessons, sentence};
 use crate::ui::focus::scroll_to;
 use crate::ui::saved::{recall, remember};
 use crate::ui::shared_player::SharedPlayer;
+use kvs_draw::player::Player;
 
 #[derive(Properties, PartialEq)]
 pub struct ChallengeBannerProps {

@@ -8,11 +8,11 @@ use yew::prelude::*;
 use super::term::term;
 use crate::model::compare::link::title;
 use crate::model::embed::REPLAY;
-use crate::model::figure::hue;
 use crate::model::share;
 use crate::model::work::load::{CurvePoint, LoadCurve, MEANING};
 use crate::model::work::{Job, Report};
 use crate::ui::worker::Worker;
+use kvs_draw::figure::hue;
 
 /// The size of a chart in SVG units.
 const WIDTH: f64 = 600.0;

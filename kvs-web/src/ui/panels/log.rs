@@ -5,10 +5,10 @@ use yew::prelude::*;
 use super::clipboard::{download, use_copied};
 use super::popover::what_if_buttons;
 use super::value_of;
-use crate::model::command::Command;
 use crate::model::compare::{AlternateFate, ChangedMessage};
 use crate::model::transcript::{self, FILTERS, Filter, LineKind};
 use crate::ui::shared_player::SharedPlayer;
+use kvs_draw::command::Command;
 
 #[derive(Properties, PartialEq)]
 pub struct LogProps {

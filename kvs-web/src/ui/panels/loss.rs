@@ -5,8 +5,8 @@ use kvs_sim::Input;
 use yew::prelude::*;
 
 use super::value_of;
-use crate::model::command::Command;
 use crate::ui::shared_player::SharedPlayer;
+use kvs_draw::command::Command;
 
 /// Sets how many requests and replies clients and servers drop while the run goes on. Empty for stores without this
 /// option.

@@ -5,7 +5,7 @@ use kvs_core::server::Server;
 use kvs_core::storage::StorageRef;
 use yew::prelude::*;
 
-use crate::model::player::Player;
+use kvs_draw::player::Player;
 
 /// Returns the size, log position, metrics and subscribers of a server's store. Empty for nodes of other stores.
 pub fn inside(player: &Player, node: NodeId) -> Html {

@@ -14,10 +14,11 @@ use yew::prelude::*;
 use super::commands::Commands;
 use super::loss::loss;
 use super::value_of;
-use crate::model::command::Command;
-use crate::model::player::Player;
-use crate::model::{Selection, clerk_thoughts, sentence};
+use crate::model::{clerk_thoughts, sentence};
 use crate::ui::shared_player::SharedPlayer;
+use kvs_draw::Selection;
+use kvs_draw::command::Command;
+use kvs_draw::player::Player;
 
 #[derive(Properties, PartialEq)]
 pub struct OperationsProps {

@@ -4,9 +4,9 @@ use yew::prelude::*;
 
 use super::composer::Composer;
 use super::{open_list, value_of};
-use crate::model::command::Command;
 use crate::model::experiment::with_options;
 use crate::ui::shared_player::SharedPlayer;
+use kvs_draw::command::Command;
 
 #[derive(Properties, PartialEq)]
 pub struct OptionsProps {

@@ -6,14 +6,14 @@ use web_sys::HtmlElement;
 use yew::prelude::*;
 
 use super::operations::Operations;
-use crate::model::command::Command;
 use crate::model::compare::what_if::may_crash;
 use crate::model::compare::{AlternateFate, ChangedMessage};
-use crate::model::picture::layout::Point;
-use crate::model::player::Player;
 use crate::model::power_loss::aftermath;
-use crate::model::{Selection, disk_view};
 use crate::ui::shared_player::SharedPlayer;
+use kvs_draw::command::Command;
+use kvs_draw::picture::layout::Point;
+use kvs_draw::player::Player;
+use kvs_draw::{Selection, disk_view};
 
 #[derive(Properties, PartialEq)]
 pub struct PopoverProps {

@@ -11,12 +11,12 @@ use yew::prelude::*;
 
 use super::challenges;
 use super::search::SearchPanel;
-use crate::model::command::Command;
 use crate::model::embed::EmbedError;
-use crate::model::player::Player;
 use crate::model::sentence;
 use crate::ui::program::{Editor, OnChange, ProgramChallenge, open_editor};
 use crate::ui::shared_player::SharedPlayer;
+use kvs_draw::command::Command;
+use kvs_draw::player::Player;
 
 #[derive(Properties, PartialEq)]
 pub struct ProgramPanelProps {

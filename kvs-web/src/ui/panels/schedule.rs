@@ -8,11 +8,11 @@ use super::dialog::Dialog;
 use super::file::{FileInput, read_text};
 use super::value_of;
 use super::with_texts::WithTexts;
-use crate::model::command::Command;
 use crate::model::lessons::{FIRST, LessonText, lesson, tracks};
 use crate::model::open_lesson::Lesson;
 use crate::ui::program;
 use crate::ui::saved::use_draft;
+use kvs_draw::command::Command;
 
 #[derive(Properties, PartialEq)]
 pub struct ScheduleDialogProps {

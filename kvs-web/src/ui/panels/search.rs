@@ -6,11 +6,11 @@ use kvs_sim::explore::Hunt;
 use yew::prelude::*;
 
 use super::{open_list, value_of};
-use crate::model::command::Command;
 use crate::model::work::{FoundRun, Report, Search};
 use crate::model::{sentence, share};
 use crate::ui::shared_player::SharedPlayer;
 use crate::ui::worker::Team;
+use kvs_draw::command::Command;
 
 #[derive(Properties, PartialEq)]
 pub struct SearchProps {

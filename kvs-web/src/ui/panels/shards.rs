@@ -1,9 +1,9 @@
 use kvs_sim::Input;
 use yew::prelude::*;
 
-use crate::model::command::Command;
-use crate::model::keyspace::{Keyspace, standing_by};
 use crate::ui::shared_player::SharedPlayer;
+use kvs_draw::command::Command;
+use kvs_draw::keyspace::{Keyspace, standing_by};
 
 /// Number of keys that a click on "Put … keys" writes.
 const FILL: u32 = 120;
@@ -32,6 +32,6 @@ pub fn shards(store: &SharedPlayer, send: &Callback<Command>) -> Html {
 }
 
 /// For each spare shard, returns the input that adds it. None if it can't join now.
-fn joins(player: &crate::model::player::Player) -> Vec<Option<Input>> {
+fn joins(player: &kvs_draw::player::Player) -> Vec<Option<Input>> {
     standing_by(player).values().map(|nodes| player.sim().change_of_members(nodes, true).ok()).collect()
 }

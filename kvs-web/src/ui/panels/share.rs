@@ -7,9 +7,9 @@ use super::clipboard::{download, use_copied};
 use super::value_of;
 use crate::model::guide::GuidedPlayer;
 use crate::model::lesson_draft;
-use crate::model::player::Player;
 use crate::model::share::{lines_to_paste, link};
 use crate::ui::shared_player::SharedPlayer;
+use kvs_draw::player::Player;
 
 #[derive(Properties, PartialEq)]
 pub struct SharePanelProps {

@@ -4,10 +4,10 @@ use kvs_sim::summarize;
 use kvs_sim::world::{MessageStatus, Sequence};
 use yew::prelude::*;
 
-use crate::model::Selection;
-use crate::model::picture::kinds::look_of;
 use crate::ui::focus::InputDevice;
 use crate::ui::shared_player::SharedPlayer;
+use kvs_draw::Selection;
+use kvs_draw::picture::kinds::look_of;
 
 /// The most messages in the list.
 const LISTED_MAX: usize = 24;

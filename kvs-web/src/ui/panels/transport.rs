@@ -2,10 +2,10 @@ use kvs_core::time::Time;
 use yew::prelude::*;
 
 use super::value_of;
-use crate::model::command::{Command, Speed};
 use crate::model::transcript::Announcer;
 use crate::ui::frame;
 use crate::ui::shared_player::SharedPlayer;
+use kvs_draw::command::{Command, Speed};
 
 #[derive(Properties, PartialEq)]
 pub struct TransportProps {

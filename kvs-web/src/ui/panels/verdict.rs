@@ -6,10 +6,10 @@ use kvs_core::zoo::Guarantee;
 use yew::prelude::*;
 
 use super::checking::use_judgement;
-use crate::model::player::Player;
 use crate::model::sentence;
 use crate::model::work::{Checked, Verdicts};
 use crate::ui::shared_player::SharedPlayer;
+use kvs_draw::player::Player;
 
 #[derive(Properties, PartialEq)]
 pub struct VerdictProps {

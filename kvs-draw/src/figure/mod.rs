@@ -1,0 +1,188 @@
+//! The figures: each idea has its own. A figure is a function of a run, a moment and a size, so the same one serves a
+//! store's page, a lesson, an embedded element and an SVG file.
+//!
+//! Red is a fault or a wrong answer, and green a confirmation. A person, a term or a shard has its [`hue`] everywhere.
+
+mod canvas;
+mod culprit;
+mod disk;
+mod faults;
+mod lanes;
+mod load;
+mod logs;
+mod ring;
+mod time;
+mod versions;
+mod votes;
+
+use canvas::Canvas;
+use kvs_core::op::Outcome;
+use kvs_core::process::NodeId;
+use kvs_core::server::Node;
+use kvs_core::zoo::Architecture;
+use kvs_sim::Operation;
+pub use kvs_sim::schedule::Figure;
+use kvs_sim::world::World;
+pub use time::Axis;
+pub use time::{PLAIN, is_periodic};
+
+use crate::picture::markup::Element;
+use crate::player::Player;
+
+/// The styles of exported figures, with plain colors.
+const STYLES: &str = include_str!(concat!(env!("OUT_DIR"), "/figures.css"));
+/// Figures are never drawn narrower than this, in pixels.
+const WIDTH_MIN: f64 = 300.0;
+/// How many of the latest operations are searched for the one that wrote a value.
+const RECENT: usize = 200;
+
+/// The room for a figure, and what it leaves out.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct View<'a> {
+    /// The width in pixels.
+    pub width: f64,
+    /// The available height in pixels. A figure with many rows exceeds it.
+    pub height: f64,
+    /// The names of the nodes and of the kinds of messages to leave out.
+    pub hidden: &'a [String],
+}
+
+impl View<'_> {
+    /// A view of this size that hides nothing.
+    pub fn new(width: f64, height: f64) -> Self {
+        Self { width, height, hidden: &[] }
+    }
+}
+
+/// A figure at one moment.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Drawing {
+    /// The `svg` element.
+    pub root: Element,
+    /// Its height in pixels.
+    pub height: f64,
+    /// What it shows, in sentences for screen readers.
+    pub description: String,
+    /// The time axis of [`Figure::Time`].
+    pub axis: Option<Axis>,
+}
+
+/// Draws the present of a player.
+pub fn draw(figure: Figure, player: &Player, view: &View<'_>) -> Drawing {
+    let run = Run { player, view, store: player.architecture(), world: player.world() };
+    let anomaly = culprit::sentence(run);
+    let note = anomaly.clone().filter(|_| culprit::is_noted(run, figure));
+    let view = &View { height: view.height - if note.is_some() { canvas::NOTE } else { 0.0 }, ..*view };
+    let run = Run { view, ..run };
+    let mut canvas = Canvas::new(view.width.max(WIDTH_MIN));
+    let mut axis = None;
+    let mut height = match figure {
+        Figure::Time => axis.insert(time::draw(run, &mut canvas)).height,
+        Figure::Logs => logs::draw(run, &mut canvas),
+        Figure::Votes => votes::draw(run, &mut canvas),
+        Figure::Versions => versions::draw(run, &mut canvas),
+        Figure::Ring => ring::draw(run, &mut canvas),
+        Figure::Lanes => lanes::draw(run, &mut canvas),
+        Figure::Load => load::draw(run, &mut canvas),
+        Figure::Disk => disk::draw(run, &mut canvas),
+    };
+    match (note, anomaly) {
+        (Some(note), _) => height = canvas.note("bad strong", height, &note),
+        (None, Some(anomaly)) => canvas.say(&anomaly),
+        (None, None) => {}
+    }
+    let (root, description) = canvas.finish(figure, height);
+    Drawing { root, height, description, axis }
+}
+
+/// Returns a figure as an SVG file with its styles.
+pub fn to_svg(figure: Figure, player: &Player, view: &View<'_>) -> String {
+    let mut text = String::new();
+    draw(figure, player, view).root.with("xmlns", "http://www.w3.org/2000/svg").print(&mut text);
+    text.replacen("><", &format!("><style><![CDATA[{STYLES}]]></style><"), 1)
+}
+
+/// Returns the color of the client, term or shard with this number. Its CSS class is this name after `f-`.
+pub fn hue(number: u64) -> &'static str {
+    ["hue0", "hue1", "hue2", "hue3", "hue4"][(number % 5) as usize]
+}
+
+/// What all figures are drawn from.
+#[derive(Clone, Copy)]
+struct Run<'a> {
+    player: &'a Player,
+    view: &'a View<'a>,
+    store: &'a Architecture,
+    world: &'a World<Node>,
+}
+
+impl<'a> Run<'a> {
+    fn name(self, node: NodeId) -> &'a str {
+        self.player.names().name(node)
+    }
+
+    fn hides(self, node: NodeId) -> bool {
+        self.view.hidden.iter().any(|name| self.player.names().node(name) == Some(node))
+    }
+
+    /// Returns the color of a client. Servers have none.
+    fn hue_of(self, node: NodeId) -> &'static str {
+        node.0.checked_sub(self.store.servers).map_or("", |index| hue(index.into()))
+    }
+
+    /// Returns the outcome of an operation if its client knows it by now.
+    fn outcome(self, operation: &'a Operation) -> Option<&'a Outcome> {
+        operation.ended.as_ref().filter(|ended| ended.at <= self.world.now()).map(|ended| &ended.outcome)
+    }
+
+    /// Returns the color of the client that last wrote this value.
+    fn hue_of_value(self, key: &str, value: &str) -> &'static str {
+        let value = value.split(" @").next().unwrap_or(value);
+        let writes = |operation: &&Operation| {
+            operation.op().puts().iter().any(|put| put.0.to_string() == key && put.1.to_string() == value)
+        };
+        let mut recent = self.player.history().latest(self.world.now()).take(RECENT);
+        recent.find(writes).map_or("muted", |operation| self.hue_of(operation.client()))
+    }
+
+    /// Returns what keeps a server from its work now: `crashed`, `paused`, or `cut off` from half of `peers` or more.
+    fn trouble(self, node: NodeId, peers: &[NodeId]) -> Option<&'static str> {
+        let cut = peers.iter().filter(|peer| self.world.is_cut(node, **peer)).count();
+        match (self.world.is_up(node), self.world.is_paused(node)) {
+            (false, _) => Some("crashed"),
+            (true, true) => Some("paused"),
+            (true, false) => (cut > 0 && cut * 2 >= peers.len()).then_some("cut off"),
+        }
+    }
+}
+
+/// Returns the color and the words for the outcome of an operation. Only a confirmed write is green.
+fn outcome_words(operation: &Operation, outcome: Option<&Outcome>) -> (&'static str, String) {
+    let (tone, words) = match outcome {
+        None => ("muted", "waits…"),
+        Some(outcome) if outcome.is_refused() => ("muted", "refused"),
+        Some(Outcome::Ok(response)) if response.is_confirmation() => ("good", "ok ✓"),
+        Some(Outcome::Ok(response)) if response.values().is_some_and(<[_]>::is_empty) => ("", "nothing"),
+        Some(Outcome::Ok(response)) => return ("", response.to_string()),
+        Some(_) if operation.op().is_write() => ("muted", "not confirmed"),
+        Some(_) => ("muted", "no reply"),
+    };
+    (tone, words.into())
+}
+
+/// Rounds down to a count.
+#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "it saturates")]
+fn count(number: f64) -> usize {
+    number as usize
+}
+
+/// Formats microseconds for a label: `35 ms`, `2.45 s`.
+fn duration(us: u64) -> String {
+    match us / 1_000 {
+        ms @ ..1_000 => format!("{ms} ms"),
+        ms => {
+            format!("{}.{:02}", ms / 1_000, ms % 1_000 / 10).trim_end_matches('0').trim_end_matches('.').to_owned()
+                + " s"
+        }
+    }
+}

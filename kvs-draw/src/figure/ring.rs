@@ -1,0 +1,157 @@
+//! The hash ring with its keys, and the keys of each shard in the color of their last owner.
+
+use std::f64::consts::TAU;
+
+use kvs_core::routing::map::{Placement, ShardMap};
+use kvs_core::routing::ring::RingOptions;
+use kvs_core::routing::view::Shard;
+
+use super::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, Point, START, extend};
+use super::{Run, count, hue};
+use crate::keyspace::Keyspace;
+use crate::picture::markup::number;
+
+/// With more arcs than this, they have no names at their ends.
+const TOKENS_MAX: usize = 20;
+/// With more keys than this, they have no names.
+const NAMED_MAX: usize = 12;
+
+fn color(run: Run<'_>, shard: &Shard) -> &'static str {
+    hue(shard.nodes.first().and_then(|node| run.store.shard_index(*node)).unwrap_or(0).into())
+}
+
+/// Draws dots as one path: a line of length 0 with round ends is a dot.
+fn dots(canvas: &mut Canvas, look: &str, size: u64, points: &mut dyn Iterator<Item = Point>) {
+    let mut path = String::new();
+    for point in points {
+        extend(&mut path, 'M', point);
+        path.push_str("h0");
+    }
+    canvas.path(&format!("dots {look}"), path);
+    canvas.tag("stroke-width", size);
+}
+
+pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
+    let views = run.player.sim().views();
+    let (Some(keys), Some(view)) = (Keyspace::new(run.player), views.last()) else {
+        return canvas.empty("This store has no shards: each server keeps all keys.");
+    };
+    let before = views.iter().rev().nth(1);
+    let has_ring = !keys.arcs.is_empty();
+    let side = if canvas.is_narrow() { 250.0 } else { run.view.height.clamp(200.0, canvas.width * 0.45) };
+    let (left, top) = match (has_ring, canvas.is_narrow()) {
+        (false, _) => (MARGIN, 0.0),
+        (true, true) => (MARGIN, side),
+        (true, false) => (side + 16.0, 0.0),
+    };
+    if has_ring {
+        let middle = (if canvas.is_narrow() { canvas.width } else { side } / 2.0, side / 2.0);
+        ring(run, canvas, &keys, &view.shards, middle, side / 2.0 - 16.0);
+    }
+
+    let shards = view.shards.len();
+    let rule =
+        if has_ring { "the next server clockwise".into() } else { format!("server number hash(key) mod {shards}") };
+    canvas.text("muted", (left, top + 10.0), START, &format!("A key belongs to {rule}"));
+    let pitch = ((run.view.height - 104.0) / shards as f64).clamp(30.0, 48.0);
+    let start = left + 62.0;
+    let most = keys.shards.iter().map(|share| share.keys).max().unwrap_or(0).max(1);
+    let room = canvas.width - start - 84.0;
+    let gap = (room * (pitch - 8.0) / f64::from(most) * 0.75).sqrt().clamp(2.0, 11.0);
+    let lines = count((pitch - 8.0) / gap).min(most as usize / 12).max(1);
+    let gap = gap.min(room / (most as usize).div_ceil(lines) as f64);
+    let mut y = top + 24.0;
+    for (index, (shard, share)) in view.shards.iter().zip(&keys.shards).enumerate() {
+        let is_new = before.is_some_and(|before| before.shards.iter().all(|old| old.name != shard.name));
+        let is_down = !shard.nodes.iter().any(|node| run.world.is_up(*node));
+        let (name, middle) = (shard.name.as_str(), y + pitch / 2.0 - 3.0);
+        canvas.text(&format!("strong {}", color(run, shard)), (left, middle), START, name);
+        let (look, state) = if is_down { ("bad", "down") } else { ("", if is_new { "new" } else { "" }) };
+        canvas.text(look, (start - 8.0, middle), END, state);
+        // First the keys that stay, then those from each other shard.
+        let mut place = 0_usize;
+        let olds = before.iter().flat_map(|before| before.shards.iter().enumerate());
+        for old in [None].into_iter().chain(olds.map(Some)) {
+            let from = old.map(|(index, _)| index);
+            let own =
+                keys.dots.iter().filter(|key| key.shard == index && key.owner_before.filter(|_| key.has_moved) == from);
+            let mut points = own.map(|_| {
+                place += 1;
+                let (column, line) = (((place - 1) / lines) as f64, ((place - 1) % lines) as f64);
+                (start + gap * (column + 0.5), middle + gap * (line - (lines as f64 - 1.0) / 2.0))
+            });
+            let look = match old {
+                Some((_, old)) => format!("moved {}", color(run, old)),
+                None => format!("{} {}", color(run, shard), if before.is_some() { "ahead" } else { "" }),
+            };
+            dots(canvas, &look, count(gap * 0.8).max(1) as u64, &mut points);
+        }
+        let (x, stay) = (start + gap * place.div_ceil(lines) as f64 + 8.0, share.keys - share.gained);
+        if before.is_some() {
+            canvas.text("muted", (x, middle - LINE / 2.0), START, &format!("{stay} stay"));
+            canvas.text("", (x, middle + LINE / 2.0), START, &format!("{} move in", share.gained));
+        } else {
+            canvas.text("", (x, middle), START, &format!("{stay} {}", if stay == 1 { "key" } else { "keys" }));
+        }
+        canvas.say(&format!("{name} owns {} keys, of which {} have moved there", share.keys, share.gained));
+        y += pitch;
+    }
+
+    if let Some(before) = before.filter(|_| !keys.dots.is_empty()) {
+        let other = if has_ring { Placement::Modulo } else { Placement::Ring(RingOptions::default()) };
+        let old = ShardMap::new(other, before.clone());
+        let new = old.of(view.clone());
+        let would = keys.dots.iter().filter(|dot| old.shard_of(&dot.key).name != new.shard_of(&dot.key).name).count();
+        let (all, width) = (keys.dots.len(), canvas.width - left - MARGIN);
+        let [this, that] = if has_ring { ["On the ring", "With hash mod n"] } else { ["With hash mod n", "On a ring"] };
+        for (look, moved, words) in [
+            ("strong", keys.moved as usize, format!("{this}, {} of {all} keys move", keys.moved)),
+            ("muted", would, format!("{that}, {would} would")),
+        ] {
+            canvas.text(look, (left, y + 12.0), START, &words);
+            canvas.rect("solid rule", (left, y + 22.0), (width, 9.0));
+            canvas.rect(&format!("solid {look}"), (left, y + 22.0), (width * moved as f64 / all as f64, 9.0));
+            canvas.say(&words);
+            y += 36.0;
+        }
+    }
+    (y + MARGIN).max(if has_ring { side } else { 0.0 })
+}
+
+fn ring(run: Run<'_>, canvas: &mut Canvas, keys: &Keyspace, shards: &[Shard], middle: Point, radius: f64) {
+    let at = |turn: f64, radius: f64| (middle.0 + radius * (turn * TAU).sin(), middle.1 - radius * (turn * TAU).cos());
+    let size = if keys.dots.len() > 40 { 5 } else { 9 };
+    for (index, shard) in shards.iter().enumerate() {
+        let mut path = String::new();
+        for arc in keys.arcs.iter().filter(|arc| arc.shard == index) {
+            extend(&mut path, 'M', at(arc.from, radius));
+            // In two halves, because an arc that ends where it begins is not drawn.
+            for turn in [(arc.from + arc.to) / 2.0, arc.to] {
+                path.push_str(&format!("A{0} {0} 0 0 1", number(radius)));
+                extend(&mut path, ' ', at(turn, radius));
+            }
+        }
+        canvas.path(&format!("stroke wide arc {}", color(run, shard)), path);
+        // Keys that have moved stand out towards the middle.
+        for has_moved in [false, true] {
+            let own = keys.dots.iter().enumerate().filter(|(_, key)| key.shard == index && key.has_moved == has_moved);
+            let depth = |place: usize| if size > 5 { 22.0 } else { 19.0 + (place % 4) as f64 * 6.0 };
+            let is_faint = !has_moved && keys.moved > 0;
+            let look = format!("{} {}", color(run, shard), if is_faint { "ahead" } else { "" });
+            dots(canvas, &look, size, &mut own.map(|(place, key)| at(key.at, radius - depth(place))));
+        }
+    }
+    let wraps = keys.arcs.first().map(|arc| arc.shard) == keys.arcs.last().map(|arc| arc.shard);
+    for arc in keys.arcs.iter().filter(|arc| keys.arcs.len() <= TOKENS_MAX && !(wraps && arc.to >= 1.0)) {
+        let (shard, (x, y)) = (&shards[arc.shard], at(arc.to, radius));
+        let has_room = canvas.label(color(run, shard), shard.name.as_str(), &[(x, y, MIDDLE)]);
+        canvas.dot(&format!("outline thick {}", color(run, shard)), (x, y), if has_room { 12.0 } else { 3.0 });
+    }
+    for key in keys.dots.iter().filter(|_| keys.dots.len() <= NAMED_MAX) {
+        let (x, y) = at(key.at, radius - 42.0);
+        canvas.label("", key.key.as_str(), &[(x, y, MIDDLE)]);
+    }
+    if keys.moved > 0 {
+        canvas.text("strong", middle, MIDDLE, &format!("{} move", keys.moved));
+    }
+}

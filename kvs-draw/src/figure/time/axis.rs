@@ -1,0 +1,59 @@
+//! The time axis. It is spaced by events, so that a message of 20 ms and a partition of 20 s both have room.
+
+use kvs_core::sorted;
+use kvs_core::time::Time;
+
+use crate::figure::faults::Stamp;
+
+/// Maps between instants and horizontal positions in pixels. It covers the whole run, but is not linear.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Axis {
+    /// The moments at which something is drawn, in order, with their positions. Never empty.
+    pub(super) knots: Vec<(Stamp, f64)>,
+    /// The height of the figure.
+    pub(in crate::figure) height: f64,
+}
+
+impl Axis {
+    pub(super) fn new(mut stamps: Vec<Stamp>, left: f64, right: f64, height: f64) -> Self {
+        stamps.push((Time::ZERO, 0));
+        sorted::sort(&mut stamps);
+        stamps.dedup();
+        let (mut knots, mut total, mut last) = (Vec::new(), 0.0, Time::ZERO);
+        for stamp in stamps {
+            if !knots.is_empty() {
+                total += 1.0 + (stamp.0.since(last).as_us() as f64 / 8_000.0).sqrt().min(6.0);
+            }
+            last = stamp.0;
+            knots.push((stamp, total));
+        }
+        // A short run doesn't fill the width, so that it can grow without moving.
+        let scale = ((right - left) / f64::max(total, 1.0)).min(32.0);
+        knots.iter_mut().for_each(|(_, x)| *x = left + *x * scale);
+        Self { knots, height }
+    }
+
+    /// Returns the position of an instant.
+    pub fn x_of(&self, time: Time) -> f64 {
+        self.x((time, usize::MAX))
+    }
+
+    pub(super) fn x(&self, stamp: Stamp) -> f64 {
+        let next = self.knots.partition_point(|(knot, _)| *knot <= stamp);
+        let ((since, _), left) = self.knots[next.saturating_sub(1)];
+        self.knots.get(next).map_or(left, |((until, _), right)| {
+            left + (right - left) * stamp.0.since(since).as_us() as f64 / until.since(since).as_us().max(1) as f64
+        })
+    }
+
+    /// Returns the instant at a position, or the nearest one of the run.
+    pub fn time_at(&self, x: f64) -> Time {
+        let next = self.knots.partition_point(|(_, knot)| *knot <= x);
+        let ((since, _), left) = self.knots[next.saturating_sub(1)];
+        self.knots.get(next).filter(|_| next > 0).map_or(since, |((until, _), right)| {
+            #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "within the gap")]
+            let passed = ((x - left) / (right - left) * until.since(since).as_us() as f64).round() as u64;
+            Time::from_us(since.as_us() + passed)
+        })
+    }
+}

@@ -1,0 +1,299 @@
+//! Selects the requests, messages and marks around the present that are worth drawing.
+
+use std::sync::Arc;
+
+use kvs_core::consensus::raft;
+use kvs_core::gossip::{COOLED, DIFFERENCE_FOUND};
+use kvs_core::process::{Mark, NodeId};
+use kvs_core::server::{Message, REDIRECTED, RETRIED, Response};
+use kvs_core::time::Time;
+use kvs_sim::world::{Loss, Sequence};
+use kvs_sim::{Fate, Input, Operation, TraceEntry, TraceEvent, summarize};
+
+use crate::figure::canvas::breadth;
+use crate::figure::faults::Stamp;
+use crate::figure::{Run, count};
+use crate::player::{ServerState, is_on_a_link};
+
+/// The most trace entries that are read before the present, and after it.
+const ENTRIES_MAX: usize = 6_000;
+/// Among how many of the last messages the one is searched that has ended.
+const IN_FLIGHT_MAX: usize = 300;
+/// Messages that servers send again and again. They are drawn only if they change their receiver.
+const ROUTINE: [&str; 12] = [
+    "Ping",
+    "ViewReply",
+    "GetView",
+    "IAmLeader",
+    "Commit",
+    "Applied",
+    "Truncate",
+    "Lease",
+    "Digest",
+    "RumorAck",
+    "PreVote",
+    "PreVoteReply",
+];
+/// Marks that say nothing that the figure doesn't show.
+pub const PLAIN: [Mark; 4] = [COOLED, DIFFERENCE_FOUND, RETRIED, REDIRECTED];
+
+/// A client's operation.
+pub(super) struct Bar<'a> {
+    pub(super) number: usize,
+    pub(super) operation: &'a Operation,
+    pub(super) called: Stamp,
+    pub(super) ended: Option<Stamp>,
+}
+
+/// A message.
+pub(super) struct Flight<'a> {
+    pub(super) id: Sequence,
+    pub(super) from: NodeId,
+    pub(super) to: NodeId,
+    pub(super) message: &'a Message,
+    pub(super) sent: Stamp,
+    pub(super) due: Time,
+    pub(super) ended: Option<Stamp>,
+    pub(super) loss: Option<Loss>,
+    /// Whether the network has made it as a copy of another message.
+    pub(super) is_duplicate: bool,
+    /// Whether its receiver's data or role changes when it arrives.
+    pub(super) is_news: bool,
+    is_routine: bool,
+    /// The number of inputs and operations before it.
+    round: usize,
+}
+
+impl Flight<'_> {
+    /// Whether it is only a step of a protocol between servers, without a fault or a visible effect.
+    pub(super) fn is_detail(&self, run: Run<'_>) -> bool {
+        let is_between_servers = run.store.is_server(self.from) && run.store.is_server(self.to);
+        is_between_servers && !self.is_news && !self.is_duplicate && self.loss.is_none()
+    }
+}
+
+/// What the diagram shows.
+#[derive(Default)]
+pub(super) struct Events<'a> {
+    /// Everything before this moment is left out.
+    pub(super) since: Stamp,
+    pub(super) bars: Vec<Bar<'a>>,
+    pub(super) flights: Vec<Flight<'a>>,
+    pub(super) marks: Vec<(Stamp, NodeId, Mark)>,
+}
+
+impl<'a> Events<'a> {
+    /// Selects as many events as fit into a width. `changes` are the states in which a server's data or role is new.
+    pub(super) fn new(run: Run<'a>, width: f64, changes: &[&ServerState]) -> Self {
+        let (trace, present) = (run.player.whole_trace(), run.player.trace().len());
+        let (first, last) = window(run, count(width / 100.0).max(6));
+        let is_input = |entry: &&TraceEntry| matches!(entry.what, TraceEvent::Did(_));
+        let mut inputs = run.player.inputs_done().saturating_sub(trace[first..present].iter().filter(is_input).count());
+        let since = trace.get(first).filter(|_| first + run.player.first_entry() > 0).map(|entry| (entry.time, inputs));
+        let mut events = Self { since: since.unwrap_or_default(), ..Self::default() };
+        // What has caused the current step.
+        let (mut is_routine, mut is_duplicate, mut is_input_step) = (false, false, false);
+        for entry in &trace[first..last] {
+            inputs += usize::from(is_input(&entry));
+            let now = (entry.time, inputs);
+            match &entry.what {
+                TraceEvent::Did(input) => {
+                    (is_routine, is_duplicate) = (false, matches!(input, Input::Message { fate: Fate::Duplicate, .. }));
+                    is_input_step = true;
+                }
+                TraceEvent::Fired { .. } => (is_routine, is_duplicate, is_input_step) = (false, false, false),
+                TraceEvent::Delivered { id, message, .. } => {
+                    (is_routine, is_duplicate, is_input_step) = (is_periodic(message), false, false);
+                    events.end(*id, now, None);
+                }
+                // A held message is sent again when it is released, but it stays one arrow.
+                TraceEvent::Sent { id, .. } if is_input_step && events.flight(*id).is_some() => {}
+                TraceEvent::Lost { id, why, .. } if events.end(*id, now, Some(*why)) => {}
+                TraceEvent::Sent { id, from, to, message, .. } | TraceEvent::Lost { id, from, to, message, .. } => {
+                    // On a cut link, a message is lost without having been sent.
+                    let (due, ended, loss) = match entry.what {
+                        TraceEvent::Sent { due, .. } => (due, None, None),
+                        _ => (entry.time, Some(now), Some(Loss::Cut)),
+                    };
+                    let is_reply = matches!(message.kind(), "AppendReply" | "PrepareOk" | "LeaseGrant");
+                    let is_routine = is_periodic(message) || is_routine && is_reply;
+                    let (id, from, to, sent) = (*id, *from, *to, now);
+                    events.flights.push(Flight {
+                        id,
+                        from,
+                        to,
+                        message,
+                        sent,
+                        due,
+                        ended,
+                        loss,
+                        is_duplicate,
+                        is_news: false,
+                        is_routine,
+                        round: inputs + events.bars.len(),
+                    });
+                }
+                TraceEvent::Told { message: Message::Called(request), .. } => {
+                    let called = run.player.history().numbered().rev().find(|(_, called)| called.id == request.id);
+                    let bar = |(number, operation)| Bar { number, operation, called: now, ended: None };
+                    events.bars.extend(called.map(bar));
+                }
+                TraceEvent::Told { message: Message::Returned(returned), .. } => {
+                    if let Some(bar) = events.bars.iter_mut().find(|bar| bar.operation.id == returned.id) {
+                        bar.ended = Some(now);
+                    }
+                }
+                TraceEvent::Marked { node, mark, .. }
+                    if !PLAIN.contains(mark)
+                        && !run.hides(*node)
+                        && !events.marks.iter().any(|known| (known.1, known.2) == (*node, *mark)) =>
+                {
+                    events.marks.push((now, *node, *mark));
+                }
+                _ => {}
+            }
+        }
+        events.bars.retain(|bar| !run.hides(bar.operation.client()));
+        let has_bar = |id| events.bars.iter().any(|bar| bar.operation.id == id);
+        // The requests of a transaction have IDs of their own.
+        let is_orphan = |reply: &Arc<Response>| !has_bar(reply.id) && run.store.transactions().is_none();
+        events.flights.retain(|flight| !flight.message.as_response().is_some_and(is_orphan));
+        events.drop_routine(run, changes);
+        events.keep_around(run.world.now(), count(width));
+        if run.store.servers > 1 {
+            events.drop_middle_attempts();
+        }
+        if events.flights.len() > count(width / 24.0) {
+            events.drop_repeats(run, true);
+        }
+        if events.flights.len() > count(width / 11.0) {
+            events.drop_repeats(run, false);
+        }
+        events.keep_around(run.world.now(), count(width / 10.0).max(40));
+        events
+    }
+
+    fn flight(&mut self, id: Sequence) -> Option<&mut Flight<'a>> {
+        // IDs rise, except for messages that have waited.
+        match self.flights.binary_search_by_key(&id, |flight| flight.id) {
+            Ok(index) => self.flights.get_mut(index),
+            Err(_) => self.flights.iter_mut().rev().take(IN_FLIGHT_MAX).find(|flight| flight.id == id),
+        }
+    }
+
+    /// Ends a message. Returns false if it is unknown.
+    fn end(&mut self, id: Sequence, now: Stamp, loss: Option<Loss>) -> bool {
+        self.flight(id).map(|flight| (flight.ended, flight.loss) = (Some(now), loss)).is_some()
+    }
+
+    /// Drops hidden messages, and periodic ones that tell nothing new.
+    fn drop_routine(&mut self, run: Run<'_>, changes: &[&ServerState]) {
+        let mut lost = Vec::new();
+        self.flights.retain_mut(|flight| {
+            let Flight { from, to, message, .. } = *flight;
+            if let Some(ended) = flight.ended {
+                let stamp = |state: &ServerState| (state.time, state.inputs);
+                let later = &changes[changes.partition_point(|state| stamp(state) < ended)..];
+                flight.is_news = later.iter().take_while(|state| stamp(state) == ended).any(|state| state.node == to);
+            }
+            let is_worth = match flight.loss {
+                _ if message.as_request().is_some() || message.as_response().is_some() => true,
+                // A server resends what is lost. Once after each input is enough to see that.
+                Some(_) => {
+                    let loss = (from, to, flight.sent.1);
+                    let is_first = (!flight.is_routine || message.kind() == "Rumor") && !lost.contains(&loss);
+                    lost.extend(is_first.then_some(loss));
+                    is_first
+                }
+                None => !flight.is_routine || flight.is_news || flight.ended.is_none() && message.kind() == "Rumor",
+            };
+            let is_hidden =
+                || run.hides(from) || run.hides(to) || run.view.hidden.iter().any(|it| it == message.kind());
+            is_worth && is_on_a_link(message) && !is_hidden()
+        });
+    }
+
+    /// Keeps only the first and the last attempt of a client that tries one server after the other.
+    fn drop_middle_attempts(&mut self) {
+        let attempts = self.flights.iter().filter(|flight| !flight.is_duplicate);
+        let attempts = attempts.filter_map(|flight| Some((flight.id, (flight.from, flight.message.as_request()?.id))));
+        let attempts: Vec<_> = attempts.collect();
+        // Where and when the dropped attempts arrive.
+        let mut dropped = Vec::new();
+        self.flights.retain(|flight| {
+            let Some(index) = attempts.iter().position(|(id, _)| *id == flight.id) else {
+                return flight.message.kind() != "Redirect" || !dropped.contains(&(flight.from, Some(flight.sent)));
+            };
+            let is_same = |other: &(Sequence, _)| other.1 == attempts[index].1;
+            let is_middle = attempts[..index].iter().any(is_same) && attempts[index + 1..].iter().any(is_same);
+            dropped.extend(is_middle.then_some((flight.to, flight.ended)));
+            !is_middle
+        });
+    }
+
+    /// Lets the first message of a kind on a link stand for later details: until the next input or operation if
+    /// `in_rounds`, and otherwise for all.
+    fn drop_repeats(&mut self, run: Run<'_>, in_rounds: bool) {
+        let mut seen = Vec::new();
+        self.flights.retain(|flight| {
+            let sort = (flight.from, flight.to, if in_rounds { flight.round } else { 0 }, flight.message.kind());
+            let is_first = !seen.contains(&sort);
+            seen.extend(is_first.then_some(sort));
+            is_first || !flight.is_detail(run)
+        });
+    }
+
+    /// Drops all but the `most` messages around a moment.
+    fn keep_around(&mut self, now: Time, most: usize) {
+        let sent = self.flights.partition_point(|flight| flight.sent.0 <= now);
+        self.flights.truncate(most.max(sent + most / 4));
+        self.flights.drain(..self.flights.len().saturating_sub(most));
+    }
+}
+
+/// Returns the part of the trace that has about `most` requests around the present.
+fn window(run: Run<'_>, most: usize) -> (usize, usize) {
+    let (trace, present) = (run.player.whole_trace(), run.player.trace().len());
+    let (first, last) = (present.saturating_sub(ENTRIES_MAX), trace.len().min(present + ENTRIES_MAX));
+    let is_call = |index: &usize| matches!(trace[*index].what, TraceEvent::Told { message: Message::Called(_), .. });
+    let calls: Vec<usize> = (first..last).filter(is_call).collect();
+    let end = (calls.partition_point(|call| *call < present) + most / 4).max(most).min(calls.len());
+    (if end > most { calls[end - most] } else { first }, calls.get(end).map_or(last, |call| *call))
+}
+
+/// Whether servers send such a message again and again.
+pub fn is_periodic(message: &Message) -> bool {
+    match message {
+        Message::Raft(raft::Message::AppendEntries { entries, .. }) => entries.is_empty(),
+        Message::Gossip(_) => true,
+        Message::Program(message) => message.is_heartbeat(),
+        message => ROUTINE.contains(&message.kind()),
+    }
+}
+
+/// Says in a word or three what a message between servers carries.
+pub(super) fn words(message: &Message) -> String {
+    let summary = summarize(message);
+    let gist = summary.rsplit(": ").next().unwrap_or_default();
+    let words = match message.kind() {
+        "AppendEntries" if is_periodic(message) => "heartbeat".into(),
+        "AppendEntries" if gist == summary => "append".into(),
+        "AppendEntries" | "Prepare" => format!("append {}", gist.trim_start_matches("put ")),
+        "Replicate" => format!("copy {}", gist.trim_start_matches("put ")),
+        "Rumor" | "Mail" | "MissingData" | "DigestReply" => {
+            format!("gossip {}", summary.split(';').next().unwrap_or_default())
+        }
+        "AppendReply" | "ReplicateAck" | "PrepareOk" | "UpdateAck" if summary.starts_with("stored") => "stored".into(),
+        "StateTransfer" => "copy all data".into(),
+        "StateTransferAck" => "stored".into(),
+        "ViewReply" => summary,
+        _ => gist.into(),
+    };
+    if breadth("", &words) < 150.0 {
+        words
+    } else if words.starts_with("gossip") {
+        "gossip".into()
+    } else {
+        message.kind().into()
+    }
+}

@@ -1,0 +1,440 @@
+//! The space-time diagram: a row for each node, requests as bars, messages as arrows, faults as bands. A server's row
+//! shows what it holds, in the color of the client that wrote it.
+
+mod axis;
+mod events;
+
+pub use axis::Axis;
+use events::{Bar, Events, Flight};
+pub use events::{PLAIN, is_periodic};
+use kvs_core::process::NodeId;
+use kvs_sim::summarize;
+use kvs_sim::world::Loss;
+
+use super::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, Point, START, breadth};
+use super::faults::{Fault, Place, Stamp, faults};
+use super::{Run, culprit, duration, outcome_words};
+use crate::player::{Held, ServerState};
+
+/// Half the height of a bar.
+const BAR: f64 = 9.0;
+/// The most rows. With more nodes, those with the latest messages are shown.
+const ROWS_MAX: usize = 14;
+/// Up to this many servers have a row even while they do nothing.
+const ALWAYS_MAX: u32 = 5;
+
+struct Diagram<'a> {
+    run: Run<'a>,
+    axis: Axis,
+    now: Stamp,
+    rows: Vec<NodeId>,
+    top: f64,
+    /// The distance between rows.
+    pitch: f64,
+    faults: Vec<Fault<'a>>,
+    /// Whether there are so many messages that details are faint, and each kind has only one label.
+    is_crowded: bool,
+}
+
+/// The arrow of a message.
+struct Way {
+    start: Point,
+    end: Point,
+    /// Why it is lost, if it is by now.
+    loss: Option<Loss>,
+    is_late: bool,
+}
+
+pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> Axis {
+    let states = run.player.server_states();
+    let changes = changes(&states);
+    let events = Events::new(run, canvas.width, &changes);
+    let mut faults = faults(run);
+    faults.retain(|fault| fault.until >= events.since);
+    let rows = rows(run, &events, &faults);
+
+    let horizon = run.player.horizon();
+    let inputs = run.player.recording().inputs().partition_point(|(at, _)| at.time <= horizon);
+    let mut stamps = vec![events.since, (horizon, inputs)];
+    for (from, until) in events.bars.iter().map(|bar| (bar.called, bar.ended)) {
+        stamps.extend([from, until.unwrap_or(from)]);
+    }
+    stamps.extend(events.flights.iter().flat_map(|flight| [flight.sent, flight.ended.unwrap_or(flight.sent)]));
+    stamps.extend(faults.iter().map(|fault| fault.from.max(events.since)));
+
+    let left = rows.iter().map(|node| breadth("strong", run.name(*node))).fold(16.0, f64::max) + 3.0 * MARGIN;
+    let pitch = ((run.view.height - 76.0) / (rows.len() as f64 - 1.0).max(1.0)).clamp(24.0, 110.0);
+    let height = pitch * (rows.len() as f64 - 1.0).max(0.0) + 76.0;
+    let axis = Axis::new(stamps, left, canvas.width - 12.0, height);
+    let now = (run.world.now(), run.player.inputs_done());
+    let is_crowded = events.flights.len() as f64 > canvas.width / 24.0;
+    canvas.joins_paths = is_crowded && run.player.is_playing();
+    let diagram = Diagram { run, axis, now, rows, top: 25.0, pitch, faults, is_crowded };
+
+    for node in &diagram.rows {
+        let y = diagram.y(*node).unwrap_or_default();
+        canvas.line("stroke rule", &[(left, y), (canvas.width - MARGIN, y)]);
+        canvas.text(&format!("strong {}", run.hue_of(*node)), (MARGIN, y), START, run.name(*node));
+    }
+    for bar in events.bars.iter().filter(|bar| bar.called <= now) {
+        let (operation, (_, outcome)) = (bar.operation, diagram.outcome(bar));
+        canvas.say(&format!("{}: {} → {outcome}", run.name(operation.client()), operation.op()));
+    }
+    let ways: Vec<Option<Way>> = events.flights.iter().map(|flight| diagram.way(flight)).collect();
+    for way in ways.iter().flatten() {
+        canvas.avoid(&[way.start, way.end]);
+        if way.loss.is_some() {
+            canvas.reserve(way.end);
+        }
+    }
+    // Labels that come first get the best places.
+    diagram.clock(canvas);
+    let is_subject = |bar: &&Bar<'_>| run.player.anomaly().is_some_and(|anomaly| anomaly.subject == bar.number);
+    events.bars.iter().filter(is_subject).for_each(|bar| _ = diagram.bar(canvas, bar));
+    diagram.verdict(canvas, &events.bars);
+    events.bars.iter().rev().filter(|bar| !is_subject(bar)).for_each(|bar| _ = diagram.bar(canvas, bar));
+    diagram.faults.iter().for_each(|fault| diagram.fault(canvas, fault));
+    diagram.rows.iter().for_each(|node| _ = diagram.server(canvas, *node, &changes, events.since));
+    for (flight, way) in events.flights.iter().zip(&ways).rev().filter(|_| run.store.primary_backup().is_some()) {
+        if let Some((way, words)) = way.as_ref().zip(diagram.copies(flight, &events.bars, &changes)) {
+            canvas.label("good strong", &words, way.places().as_flattened());
+        }
+    }
+    let (faulty, others): (Vec<_>, Vec<_>) = (0..events.flights.len())
+        .partition(|index| events.flights[*index].is_duplicate || events.flights[*index].loss.is_some());
+    for index in faulty.into_iter().chain(others) {
+        if let Some(way) = &ways[index] {
+            diagram.flight(canvas, &events.flights[index], way, &events.flights[..index]);
+        }
+    }
+    let is_calm = events.flights.len() as f64 <= canvas.width / 40.0;
+    for (at, node, mark) in events.marks.iter().filter(|(at, ..)| is_calm && *at <= now) {
+        if let Some(y) = diagram.y(*node).filter(|_| !canvas.has(mark.0)) {
+            let (x, off) = (diagram.axis.x(*at), BAR + 8.0);
+            canvas.label("muted aside", mark.0, &[(x, y + off, MIDDLE), (x, y - off, MIDDLE), (x, y + off, START)]);
+        }
+    }
+    diagram.axis
+}
+
+/// Returns the states in which a server's data or role differs from before.
+fn changes(states: &[ServerState]) -> Vec<&ServerState> {
+    let mut changes: Vec<&ServerState> = Vec::new();
+    for state in states {
+        let last = changes.iter().rfind(|last| last.node == state.node);
+        let has_same_data = |last: &ServerState| {
+            last.held.len() == state.held.len() && last.held.iter().zip(&state.held).all(|(a, b)| a.value == b.value)
+        };
+        if last.is_none_or(|last| !has_same_data(last) || role(last) != role(state)) {
+            changes.push(state);
+        }
+    }
+    changes
+}
+
+fn role(state: &ServerState) -> (&'static str, bool) {
+    state.status.as_ref().map_or(("", false), |status| (status.role, status.leads))
+}
+
+/// Returns the nodes that get a row: the first client, the servers, the other clients.
+fn rows(run: Run<'_>, events: &Events<'_>, faults: &[Fault<'_>]) -> Vec<NodeId> {
+    let mut active: Vec<NodeId> = Vec::new();
+    let few = run.store.server_ids().filter(|_| run.store.servers <= ALWAYS_MAX);
+    let callers = events.bars.iter().rev().map(|bar| bar.operation.client());
+    let ends = events.flights.iter().rev().flat_map(|flight| [flight.from, flight.to]);
+    let hit = faults.iter().filter_map(|fault| if let Place::Node(node) = fault.place { Some(node) } else { None });
+    let first = [NodeId(0), NodeId(run.store.servers)].into_iter().filter(|_| events.bars.is_empty());
+    for node in few.chain(callers).chain(ends).chain(hit).chain(first) {
+        if active.len() < ROWS_MAX && !active.contains(&node) && !run.hides(node) {
+            active.push(node);
+        }
+    }
+    let mut clients = run.store.client_ids().filter(|node| active.contains(node));
+    let mut rows: Vec<NodeId> = clients.next().into_iter().collect();
+    rows.extend(run.store.server_ids().filter(|node| active.contains(node)).chain(clients));
+    rows
+}
+
+impl Diagram<'_> {
+    fn y(&self, node: NodeId) -> Option<f64> {
+        Some(self.top + self.rows.iter().position(|row| *row == node)? as f64 * self.pitch)
+    }
+
+    /// The present as a line, and the time at some other places.
+    fn clock(&self, canvas: &mut Canvas) {
+        let (x, y) = (self.axis.x(self.now), self.axis.height - 8.0);
+        canvas.line("stroke now", &[(x, 2.0), (x, y - 10.0)]);
+        canvas.dot("solid now", (x, y - 10.0), 3.5);
+        canvas.text("", (x, y), MIDDLE, &duration(self.now.0.as_us()));
+        let mut last = f64::MIN;
+        for ((time, _), x) in &self.axis.knots {
+            let words = if *x > last + 110.0 { duration(time.as_us()) } else { continue };
+            if !canvas.has(&words) && canvas.label("muted", &words, &[(*x, y, MIDDLE)]) {
+                canvas.line("stroke rule", &[(*x, y - 12.0), (*x, y - 7.0)]);
+                last = *x;
+            }
+        }
+    }
+
+    /// Returns the left and right end of a bar, its row, and the direction away from the servers.
+    fn place(&self, bar: &Bar<'_>) -> Option<(f64, f64, f64, f64)> {
+        let y = self.y(bar.operation.client())?;
+        let until = bar.ended.filter(|ended| *ended <= self.now || bar.called > self.now).unwrap_or(self.now);
+        let left = self.axis.x(bar.called);
+        Some((left, self.axis.x(until).max(left + 4.0), y, if y == self.top { -1.0 } else { 1.0 }))
+    }
+
+    fn outcome(&self, bar: &Bar<'_>) -> (&'static str, String) {
+        let has_ended = bar.ended.is_some_and(|ended| ended <= self.now);
+        outcome_words(bar.operation, self.run.outcome(bar.operation).filter(|_| has_ended))
+    }
+
+    fn bar(&self, canvas: &mut Canvas, bar: &Bar<'_>) -> Option<()> {
+        let (run, operation) = (self.run, bar.operation);
+        let (left, right, y, away) = self.place(bar)?;
+        let (tone, outcome) = self.outcome(bar);
+        let (tone, shape) = match () {
+            () if bar.called > self.now => ("muted", "ahead"),
+            () if culprit::is_wrong(run, bar.number) => ("bad", "thick"),
+            () => (tone, if culprit::is_evidence(run, bar.number) { "thick" } else { "" }),
+        };
+        let fill = if tone.is_empty() { run.hue_of(operation.client()) } else { tone };
+        canvas.rect("paper", (left, y - BAR), (right - left, 2.0 * BAR));
+        canvas.rect(&format!("request tint {fill} {shape}"), (left, y - BAR), (right - left, 2.0 * BAR));
+        canvas.tag("data-go", bar.ended.unwrap_or(bar.called).0.as_us());
+        canvas.tag("data-operation", bar.number as u64);
+        if bar.called > self.now {
+            return None;
+        }
+        let (op, middle) = (operation.op().to_string(), (left + right) / 2.0);
+        let words = format!("{op} → {outcome}");
+        canvas.tooltip(words.clone());
+        let (strong, plain) = (format!("strong {tone}"), tone);
+        let outside = y + away * (BAR + 8.0);
+        let fits = |look: &str, text: &str| breadth(look, text) < right - left - 2.0;
+        let around = [(middle, outside, MIDDLE), (right + 3.0, y, START), (left - 3.0, y, END), (right, outside, END)];
+        let inside = [(middle, y, MIDDLE)];
+        let _is_labeled = fits(&strong, &words) && canvas.label(&strong, &words, &inside)
+            || fits(plain, &words) && canvas.label(plain, &words, &inside)
+            || !canvas.is_narrow() && !fits(plain, &outcome) && canvas.label(plain, &words, &around[..1])
+            || canvas.label(plain, &op, &[around[0], around[3], (middle, y - away * (BAR + 8.0), MIDDLE)])
+                && (fits(&strong, &outcome) && canvas.label(&strong, &outcome, &inside)
+                    || canvas.label(plain, &outcome, &inside)
+                    || canvas.label(plain, &outcome, &around[1..3]));
+        Some(())
+    }
+
+    /// Says what is wrong beside the operation of the anomaly, and links a stale read to the write that it misses.
+    fn verdict(&self, canvas: &mut Canvas, bars: &[Bar<'_>]) -> Option<()> {
+        let place = |number: usize| self.place(bars.iter().find(|bar| bar.number == number)?);
+        let (left, right, y, away) = place(self.run.player.anomaly()?.subject)?;
+        let at = |lines: f64| (right - 4.0, y + away * lines * (BAR + 8.0), END);
+        let places = [at(1.0), at(1.85), at(-1.0), at(-1.85)];
+        canvas.label("bad strong", &culprit::verdict(self.run)?, &places);
+        let (_, end, row, _) = place(culprit::missed_write(self.run)?.0)?;
+        if row != y {
+            let side = if row < y { BAR } else { -BAR };
+            let line = [(end, row + side), (left, y - side)];
+            canvas.line("stroke dashed bad", &line);
+            canvas.avoid(&line);
+        }
+        Some(())
+    }
+
+    /// Draws the data and the roles of a server over time.
+    fn server(&self, canvas: &mut Canvas, node: NodeId, changes: &[&ServerState], since: Stamp) -> Option<()> {
+        let y = self.y(node)?;
+        let mut own = changes.iter().filter(|it| it.node == node && it.step <= self.run.player.progress()).peekable();
+        let (mut held, mut last_role): (&[Held], _) = (&[], ("", false));
+        let mut bands: Vec<(f64, f64, &str, String)> = Vec::new();
+        while let Some(state) = own.next() {
+            let until = own.peek().map_or(self.now, |next| (next.time, next.inputs));
+            if until < since {
+                continue;
+            }
+            let (left, right) = (self.axis.x((state.time, state.inputs).max(since)), self.axis.x(until));
+            let is_new = |new: &&Held| !held.iter().any(|old| old.key == new.key && old.value == new.value);
+            let new = state.held.iter().find(is_new).or(state.held.first().filter(|_| state.held.len() < held.len()));
+            if let Some(new) = new {
+                bands.push((left, right, self.run.hue_of_value(&new.key, &new.value), new.line()));
+            } else if let Some(band) = bands.last_mut().filter(|_| !state.held.is_empty()) {
+                band.1 = right;
+            }
+            let (name, leads) = role(state);
+            if leads {
+                canvas.line("stroke thick", &[(left, y - BAR), (right, y - BAR)]);
+            }
+            // A role that passes at once, as at the start, would only take the place of the next one.
+            let is_new = name != last_role.0 || leads && !last_role.1;
+            let next = own.clone().find(|next| role(next) != (name, leads));
+            let end = next.map_or(self.now, |next| (next.time, next.inputs));
+            let lasts = self.axis.x(end) - left > 45.0 && next.is_none_or(|next| role(next) != (name, true));
+            let is_usual = last_role.0.is_empty() && matches!(name, "follower" | "replica" | "proxy");
+            if is_new && (leads || lasts && !is_usual && self.run.store.takes_requests(node)) {
+                let (look, words) = if leads { ("strong", format!("★ {name}")) } else { ("muted", name.into()) };
+                let above = y - BAR - 8.0;
+                let places = [(left, above, START), (left + 25.0, above, START), (left + 50.0, above, START)];
+                let _is_labeled =
+                    canvas.label(look, &words, &places) || canvas.label(look, &words, &[(left, y, START)]);
+                last_role = (name, leads);
+            }
+            held = &state.held;
+        }
+        for (left, right, hue, line) in bands.iter().rev() {
+            canvas.rect("paper", (*left, y - 1.5), (right - left - 1.0, 3.0));
+            canvas.rect(&format!("band {hue}"), (*left, y - BAR + 1.0), (right - left - 1.0, 2.0 * BAR - 2.0));
+            let places = [(left + 6.0, y, START), (left + 6.0, y + BAR + 7.0, START), (*right, y + BAR + 7.0, END)];
+            let look = format!("{hue} {}", if breadth("strong", line) < right - left { "strong" } else { "" });
+            let _is_labeled = canvas.label(&look, line, &places[..1]) || canvas.label(&look, line, &places[1..]);
+        }
+        if held.is_empty() && self.run.world.is_up(node) && self.run.world.node(node).as_server().is_some() {
+            canvas.label("muted", "empty", &[(self.axis.x(self.now) - 5.0, y, END)]);
+        }
+        Some(())
+    }
+
+    /// Returns the heights at which a cut runs between rows.
+    fn borders(&self, fault: &Fault<'_>) -> Vec<f64> {
+        let Place::Links(links) = fault.place else { return Vec::new() };
+        let cut = links.directions();
+        let between = |pair: &[NodeId]| cut.contains(&(pair[0], pair[1])) || cut.contains(&(pair[1], pair[0]));
+        let below = |pair: &[NodeId]| Some(self.y(pair[0])? + self.pitch / 2.0);
+        let borders: Vec<f64> = self.rows.windows(2).filter(|pair| between(pair)).filter_map(below).collect();
+        let upper = || cut.iter().find_map(|(from, to)| Some(self.y(*from)?.min(self.y(*to)?) + self.pitch / 2.0));
+        if borders.is_empty() { upper().into_iter().collect() } else { borders }
+    }
+
+    fn fault(&self, canvas: &mut Canvas, fault: &Fault<'_>) {
+        let (left, right) = (self.axis.x(fault.from), self.axis.x(fault.until));
+        let (heights, half) = match fault.place {
+            Place::Node(node) => (self.y(node).into_iter().collect(), BAR),
+            Place::Links(_) => (self.borders(fault), 4.0),
+        };
+        let mut is_labeled = false;
+        for y in heights {
+            canvas.rect("band fault bad", (left, y - half), ((right - left).max(4.0), 2.0 * half));
+            canvas.tag("data-go", fault.from.0.as_us());
+            let places = [(right - 4.0, y, END), ((left + right) / 2.0, y, MIDDLE), (left + 4.0, y, START)];
+            let places = if half == BAR { [places[2], places[0], (left, y + LINE, START)] } else { places };
+            let short = if half == BAR { fault.gist() } else { "partition" };
+            is_labeled = is_labeled
+                || [&*fault.words, short]
+                    .iter()
+                    .any(|words| breadth("", words) < (right - left).max(90.0) && canvas.label("bad", words, &places));
+        }
+        match fault.place {
+            Place::Node(node) => canvas.say(&format!("{}: {}", self.run.name(node), fault.words)),
+            Place::Links(_) => canvas.say(&fault.words),
+        }
+    }
+
+    /// Says which other servers hold a value when a message confirms its write.
+    fn copies(&self, reply: &Flight<'_>, bars: &[Bar<'_>], changes: &[&ServerState]) -> Option<String> {
+        let response =
+            reply.message.as_response().filter(|it| it.result.is_confirmation() && reply.sent <= self.now)?;
+        let operation = bars.iter().find(|bar| bar.operation.id == response.id)?.operation;
+        let (key, value) = operation.op().puts().first().map(|put| (put.0.to_string(), put.1.to_string()))?;
+        let holds = |node: NodeId| {
+            let state = changes.iter().rfind(|state| state.node == node && (state.time, state.inputs) <= reply.sent);
+            state.is_some_and(|state| state.held.iter().any(|held| held.key == key && held.value == value))
+        };
+        let others = self.run.store.server_ids().filter(|node| *node != reply.from && holds(*node));
+        let others = others.map(|node| self.run.name(node)).collect::<Vec<_>>().join(", ");
+        (!others.is_empty()).then(|| format!("after the copy on {others}"))
+    }
+
+    fn way(&self, flight: &Flight<'_>) -> Option<Way> {
+        let (from, to) = (self.y(flight.from)?, self.y(flight.to)?);
+        let down = if to > from { 1.0 } else { -1.0 };
+        let (from, to) = (from + down * BAR, to - down * BAR);
+        let start = (self.axis.x(flight.sent), from);
+        let is_ahead = flight.sent > self.now;
+        let ended = flight.ended.filter(|ended| *ended <= self.now || is_ahead);
+        let is_late = ended.unwrap_or(self.now).0 > flight.due;
+        let loss = flight.loss.filter(|_| ended.is_some() && !is_ahead);
+        let x = self.axis.x(ended.unwrap_or(self.now.max(flight.sent)));
+        let end = match loss {
+            Some(Loss::Down | Loss::Overload) => (x, to),
+            Some(_) => {
+                let lasts = |fault: &&Fault<'_>| (fault.from..=fault.until).contains(&flight.sent);
+                let mut borders = self.faults.iter().filter(lasts).flat_map(|fault| self.borders(fault));
+                let border = borders.find(|y| (y - from) * (y - to) < 0.0).filter(|_| loss == Some(Loss::Cut));
+                (x.max(start.0 + 10.0), border.unwrap_or(from + (to - from) * 0.55))
+            }
+            None if ended.is_some() => (x, to),
+            None if is_late => (x, (from + to) / 2.0),
+            None => {
+                let (gone, whole) = (self.now.0.since(flight.sent.0), flight.due.since(flight.sent.0));
+                (x, from + (to - from) * gone.as_us() as f64 / whole.as_us().max(1) as f64)
+            }
+        };
+        Some(Way { start, end, loss, is_late })
+    }
+
+    fn flight(&self, canvas: &mut Canvas, flight: &Flight<'_>, way: &Way, earlier: &[Flight<'_>]) -> Option<()> {
+        let (run, message, is_ahead) = (self.run, flight.message, flight.sent > self.now);
+        let Way { start, end, loss, is_late } = *way;
+        let client = if run.store.is_server(flight.from) { flight.to } else { flight.from };
+        let tone = match run.hue_of(client) {
+            _ if is_ahead => "muted ahead",
+            _ if flight.is_duplicate => "bad thick",
+            "" => "muted",
+            hue => hue,
+        };
+        if !canvas.joins_paths {
+            canvas.line("reach", &[start, end]);
+            canvas.tag("data-go", flight.sent.0.as_us());
+            canvas.tag("data-id", flight.id.0);
+            let (sender, receiver) = (run.name(flight.from), run.name(flight.to));
+            canvas.tooltip(format!("{} {sender} → {receiver}: {}", message.kind(), summarize(message)));
+        }
+        if loss.is_some() {
+            canvas.line(&format!("stroke {tone}"), &[start, end]);
+            canvas.cross(end);
+        } else if self.is_crowded && !is_ahead && flight.is_detail(run) {
+            canvas.arrow("muted faint", start, end, 0.0);
+        } else {
+            canvas.arrow(tone, start, end, 0.0);
+        }
+
+        let is_repeated = |other: &Flight<'_>| other.from == flight.from && other.message == message;
+        let is_alike = |other: &Flight<'_>| other.message.kind() == message.kind();
+        let words = match (message.as_request(), message.as_response()) {
+            _ if is_ahead => return None,
+            _ if flight.is_duplicate => format!("duplicate of {}", summarize(message)),
+            (Some(_), _) if earlier.iter().any(is_repeated) => "retry, same ID".into(),
+            (Some(_), _) if loss.is_some() => "request".into(),
+            (_, Some(_)) if loss.is_some() => format!("reply “{}”", summarize(message)),
+            (Some(_), _) | (_, Some(_)) => return None,
+            // One label serves all messages of a broadcast.
+            _ if earlier.last().is_some_and(|last| last.sent == flight.sent && is_repeated(last)) => return None,
+            _ if self.is_crowded && loss.is_none() && (canvas.is_narrow() || earlier.iter().any(is_alike)) => {
+                return None;
+            }
+            _ => events::words(message),
+        };
+        let (words, tone) = match loss {
+            Some(_) => (format!("{words}: lost"), "bad"),
+            None if is_late => (format!("{words}, delayed"), if flight.is_duplicate { "bad strong" } else { tone }),
+            None => (words, tone),
+        };
+        // The first message of a kind explains the others.
+        if canvas.has(&words) {
+            return None;
+        }
+        canvas.label(tone, &words, way.places().as_flattened());
+        Some(())
+    }
+}
+
+impl Way {
+    /// Returns the places for its label, on both sides.
+    fn places(&self) -> [[(f64, f64, f64); 2]; 3] {
+        let (start, end) = (self.start, self.end);
+        let parts = if self.loss.is_some() { [1.0, 0.8, 0.5] } else { [0.5, 0.75, 0.25] };
+        parts.map(|part| {
+            let (x, y) = (start.0 + (end.0 - start.0) * part, start.1 + (end.1 - start.1) * part);
+            [(x + 8.0, y, START), (x - 8.0, y, END)]
+        })
+    }
+}

@@ -1,0 +1,28 @@
+//! The picture of the cluster: its nodes, links and messages.
+
+pub mod kinds;
+pub mod layout;
+pub mod markup;
+pub mod scene;
+
+use layout::Layout;
+use scene::SceneState;
+
+use crate::player::Player;
+
+/// The styles of exported pictures, with plain colors.
+const STYLES: &str = include_str!(concat!(env!("OUT_DIR"), "/picture.css"));
+
+/// Returns the picture as SVG text with its styles included, for use as an image.
+pub fn to_styled_svg_string(player: &Player, width: f64, height: f64) -> String {
+    let picture = to_svg_string(player, width, height);
+    picture.replacen('>', &format!("><style><![CDATA[{STYLES}]]></style>"), 1)
+}
+
+/// Returns the picture as SVG text without styles.
+pub fn to_svg_string(player: &Player, width: f64, height: f64) -> String {
+    let layout = Layout::new(player.architecture(), width, height);
+    let mut text = String::new();
+    scene::scene(player, &layout, SceneState::default()).with("xmlns", "http://www.w3.org/2000/svg").print(&mut text);
+    text
+}

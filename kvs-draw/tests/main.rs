@@ -1,0 +1,7 @@
+//! Tests of the player, the figures and the picture of the cluster.
+
+#![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "tests may panic")]
+
+mod figures;
+mod player;
+mod stills;

@@ -1,0 +1,45 @@
+//! What the page shows until the program is loaded: the front page's heading, the still picture of the dare, and the
+//! chapters of the book.
+//!
+//! `KVS_BLESS=1 cargo test -p kvs-web first_page` writes it into a file. Trunk copies that into `index.html`.
+
+use std::fs;
+use std::path::Path;
+
+use super::{CHAPTERS, LINKS};
+use crate::model::dare::{Dare, HEADLINE, STORY, TASK};
+use kvs_draw::picture::to_svg_string;
+
+fn first_page() -> String {
+    let picture = to_svg_string(&Dare::new().expect("it begins").player(), 780.0, 348.0).replace("><", ">\n<");
+    let links = LINKS.map(|(title, href, _)| format!("<a href=\"{}\">{title}</a>", href.replace('&', "&amp;")));
+    let links = links.join("\n");
+    format!(
+        r##"<div class="page front">
+<header class="top"><h1><a href="#">KVS Zoo</a></h1><nav aria-label="Site">
+{links}
+</nav><div class="find"><input type="search" aria-label="Search" disabled></div></header>
+<main>
+<div class="page dare">
+<div class="task"><h2>{HEADLINE}</h2>
+<p class="story">{STORY}</p><p class="story"><b>{TASK}</b></p>
+<p id="loading" role="status">Loading the cluster…</p>
+<div class="verbs"><button class="primary" disabled>Bob reads</button></div></div>
+<div class="stage" inert><div class="canvas">{picture}</div></div>
+</div>
+{CHAPTERS}</main>
+</div>
+"##
+    )
+}
+
+#[test]
+fn the_first_page_has_the_texts_of_the_program() {
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("embed/first.html");
+    let page = first_page();
+    if std::env::var_os("KVS_BLESS").is_some() {
+        fs::write(&file, &page).expect("it is written");
+    }
+    let known = fs::read_to_string(&file).unwrap_or_default();
+    assert!(known == page, "{} is out of date: KVS_BLESS=1 writes it again", file.display());
+}

@@ -1,0 +1,46 @@
+//! The contents of the front page and of the navigation bar.
+
+pub mod chart;
+pub mod find;
+#[cfg(test)]
+mod first_page;
+
+/// A card for each chapter of the book. The page has the same HTML before the program is loaded.
+pub const CHAPTERS: &str = include_str!("chapters.html");
+
+/// The links of the navigation bar: title, address, and the name in tests.
+pub const LINKS: [(&str, &str, &str); 6] = [
+    ("Book", "book/index.html", "to-book"),
+    ("Lessons", "#lessons", "open-lessons"),
+    ("Stores", "#replicated", "to-stores"),
+    ("Challenges", "#levels", "all-levels"),
+    ("Compare", "#compare", "to-comparison"),
+    ("Your own store", "#own?workload=echo&replicas=1&faults=none", "own"),
+];
+
+#[cfg(test)]
+mod tests {
+    use kvs_core::zoo::catalog::built_in;
+
+    use super::CHAPTERS;
+    use crate::model::texts;
+
+    #[test]
+    fn each_chapter_has_a_card_that_leads_to_it() {
+        let contents = include_str!("../../../../book/src/SUMMARY.md");
+        let chapters = contents.lines().filter_map(|line| line.strip_prefix("- [")?.strip_suffix(".md)"));
+        let chapters: Vec<_> = chapters.filter(|line| !line.contains("reference/")).collect();
+        let cards: Vec<&str> = CHAPTERS.split("href=\"book/").skip(1).collect();
+        assert_eq!(cards.len(), chapters.len());
+        for (number, (card, chapter)) in (1..).zip(cards.iter().zip(chapters)) {
+            let (title, file) = chapter.split_once("](").unwrap();
+            assert!(card.starts_with(&format!("{file}.html")), "{card}");
+            assert!(card.contains(&format!("<b>{number}. {title}</b>")), "{card}");
+        }
+    }
+
+    #[test]
+    fn every_store_has_its_uses() {
+        assert_eq!(texts::text("uses").lines().count(), built_in().count());
+    }
+}

@@ -1,0 +1,1 @@
+//! An empty crate. Its manifest says what it is for.
