@@ -1,9 +1,11 @@
-//! Tests in a real browser: runs are identical to native ones, and the picture and the page render.
+//! Tests in a real browser: each store makes the same run as natively, and the page renders and takes clicks.
 #![cfg(target_arch = "wasm32")]
 #![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "tests may panic")]
 
 #[path = "support/recordings.rs"]
 mod recordings;
+
+use std::time::Duration;
 
 use kvs_core::process::NodeId;
 use kvs_core::time::Time;
@@ -15,7 +17,7 @@ use kvs_draw::player::Player;
 use kvs_sim::{Input, Links, Recording};
 use kvs_web::ui::painter::Painter;
 use wasm_bindgen_test::{wasm_bindgen_test, wasm_bindgen_test_configure};
-use web_sys::{Document, Element};
+use web_sys::{Document, Element, MouseEvent};
 
 wasm_bindgen_test_configure!(run_in_browser);
 
@@ -31,9 +33,9 @@ fn place() -> Element {
 }
 
 #[wasm_bindgen_test]
-fn fixed_runs_have_the_same_fingerprints_as_natively() {
+fn each_store_makes_the_same_run_as_natively() {
     for fixed in recordings::all() {
-        assert_eq!(recordings::hash(&fixed.recording, fixed.until), fixed.hash, "{}", fixed.name);
+        assert_eq!(recordings::hash(&fixed.recording), fixed.hash, "{}", fixed.name);
     }
 }
 
@@ -74,14 +76,38 @@ fn the_painted_picture_equals_the_printed_svg() {
     assert_eq!(place.inner_html(), parsed.inner_html());
 }
 
+/// Waits until the page has an element, or has none any more.
+async fn until(place: &Element, selector: &str, is_there: bool) {
+    for _ in 0..1_000 {
+        if place.query_selector(selector).expect("a selector").is_some() == is_there {
+            return;
+        }
+        yew::platform::time::sleep(Duration::from_millis(10)).await;
+    }
+    panic!("after 10 s, `{selector}` is {}", if is_there { "missing" } else { "still there" });
+}
+
+fn click(place: &Element, selector: &str) {
+    let target = place.query_selector(selector).expect("a selector").expect("an element to click");
+    let event = MouseEvent::new("click").expect("an event");
+    event.init_event_with_bubbles("click", true);
+    target.dispatch_event(&event).expect("it is dispatched");
+}
+
 #[wasm_bindgen_test]
-async fn the_page_renders_its_components() {
+async fn a_click_cuts_a_link_and_another_one_heals_it() {
     let place = place();
     let app = yew::Renderer::<kvs_web::ui::app::App>::with_root(place.clone()).render();
-    yew::scheduler::flush().await;
+    until(&place, "[data-link=R1-R2][aria-pressed=false]", true).await;
     assert!(place.query_selector("[data-testid=play]").expect("a selector").is_some());
-    assert_eq!(place.query_selector_all("[data-node]").expect("a selector").length(), 5);
+
+    click(&place, "[data-link=R1-R2]");
+    until(&place, "[data-link=R1-R2].cut", true).await;
+    until(&place, ".link.cut:not([data-link=R1-R2])", false).await;
+
+    click(&place, "[data-link=R1-R2]");
+    until(&place, ".link.cut", false).await;
+
     app.destroy();
-    yew::scheduler::flush().await;
-    assert!(place.query_selector("[data-node]").expect("a selector").is_none());
+    until(&place, "[data-node]", false).await;
 }

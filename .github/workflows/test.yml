@@ -12,13 +12,23 @@ concurrency:
   group: ${{ github.workflow }}-${{ github.ref }}
   cancel-in-progress: true
 
+env:
+  CARGO_INCREMENTAL: 0
+
 jobs:
-  test:
+  tier1:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - run: scripts/test
+
+  tier2:
     runs-on: ubuntu-latest
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
-      - run: scripts/test
+      - run: scripts/test tier2
       # Readers may have an older page open. Its files stay for 30 days.
       - uses: actions/cache@v4
         if: github.event_name == 'push'
@@ -47,7 +57,7 @@ jobs:
   # The page of `main` after all tests have passed.
   publish:
     if: github.event_name == 'push'
-    needs: test
+    needs: [tier1, tier2]
     runs-on: ubuntu-latest
     permissions:
       pages: write

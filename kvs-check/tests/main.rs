@@ -3,6 +3,8 @@
 #![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "a failed test panics")]
 
 mod causal;
+#[path = "../../tests/support/effort.rs"]
+mod effort;
 mod foreign;
 mod histories;
 mod linearizable;

@@ -25,7 +25,7 @@ impl Random {
     }
 }
 
-/// Returns the seeds of a comparison: 100,000, or twenty times as many with `KVS_LONG=1`.
+/// Returns the seeds of a comparison.
 pub(crate) fn seeds() -> std::ops::Range<u64> {
-    0..if std::env::var_os("KVS_LONG").is_some() { 2_000_000 } else { 100_000 }
+    0..crate::effort::effort(20_000, 100_000, 2_000_000)
 }

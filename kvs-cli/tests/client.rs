@@ -73,10 +73,8 @@ fn raft_survives_the_death_of_any_process() -> Result<()> {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn other_stores_survive_the_death_of_any_process() -> Result<()> {
-    if std::env::var_os("KVS_LONG").is_none() {
-        return Ok(());
-    }
     let stores = [
         "paxos",
         "rabia",

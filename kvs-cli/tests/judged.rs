@@ -25,31 +25,26 @@ const CLIENTS: usize = 20;
 const RECOVERY: Duration = Duration::from_secs(120);
 
 #[test]
-#[ignore = "needs an idle machine: scripts/test node"]
 fn raft_is_linearizable_under_real_faults() -> Result<()> {
     judge(&["raft", "replicas=5"])
 }
 
 #[test]
-#[ignore = "needs an idle machine: scripts/test node"]
 fn multi_paxos_is_linearizable_under_real_faults() -> Result<()> {
     judge(&["linearizable", "f=2", "replicas=5", "proposers=5"])
 }
 
 #[test]
-#[ignore = "needs an idle machine: scripts/test node"]
 fn viewstamped_replication_is_linearizable_under_real_faults() -> Result<()> {
     judge(&["vr", "replicas=5"])
 }
 
 #[test]
-#[ignore = "needs an idle machine: scripts/test node"]
 fn primary_backup_is_linearizable_under_real_faults() -> Result<()> {
     judge(&["primary-backup", "replicas=4", "backups=2"])
 }
 
 #[test]
-#[ignore = "needs an idle machine: scripts/test node"]
 fn rabia_is_linearizable_under_real_faults() -> Result<()> {
     judge(&["smr", "replicas=5", "max-entries=1000000", "max-memory=16777216"])
 }
@@ -57,7 +52,6 @@ fn rabia_is_linearizable_under_real_faults() -> Result<()> {
 /// Clients move money between accounts. Whatever happens to the processes, the sum stays, and each transaction sees the
 /// accounts of one moment.
 #[test]
-#[ignore = "needs an idle machine: scripts/test node"]
 fn transfers_keep_the_sum_under_real_faults() -> Result<()> {
     let (seconds, kills) = (setting("KVS_NODE_SECONDS", 12)?, setting("KVS_NODE_KILLS", 1)?);
     let (folder, load) = (tempfile::tempdir()?, Load::default());

@@ -1,4 +1,4 @@
-//! The command `kvs`, as users run it. With `KVS_LONG=1`, processes of every store are killed, not only those of Raft.
+//! The command `kvs`, as users run it.
 
 #![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "a failed test panics")]
 

@@ -10,12 +10,12 @@ use kvs_core::transaction::TransactionOp;
 use kvs_sim::schedule::Schedule;
 use kvs_sim::world::Moment;
 use kvs_sim::{History, Input, Operation, Replay, Trace, TraceHash};
-use recordings::Fixed;
+use recordings::{END, Fixed};
 
 #[test]
 fn recorded_runs_keep_their_fingerprints() {
-    let differs = |Fixed { name, recording, until, hash }: Fixed| {
-        let found = recordings::hash(&recording, until);
+    let differs = |Fixed { name, recording, hash }: Fixed| {
+        let found = recordings::hash(&recording);
         (found != hash).then(|| format!("{name}: {found:#x}"))
     };
     let found: Vec<String> = recordings::all().into_iter().filter_map(differs).collect();
@@ -24,19 +24,19 @@ fn recorded_runs_keep_their_fingerprints() {
 
 #[test]
 fn step_size_does_not_change_a_run() {
-    for Fixed { name, recording, until, hash } in recordings::all() {
+    for Fixed { name, recording, hash } in recordings::all() {
         let mut found = TraceHash::default();
         let mut replay = Replay::new(&recording, &mut found);
         let mut time = Time::ZERO;
-        while time < until {
+        while time < END {
             time += Span::from_us(37_001);
-            replay.advance_to(time.min(until), &recording, &mut found);
+            replay.advance_to(time.min(END), &recording, &mut found);
         }
         assert_eq!(found.digest(), hash, "{name}, in chunks");
 
         let mut found = TraceHash::default();
         let mut replay = Replay::new(&recording, &mut found);
-        while replay.next_moment(&recording).is_some_and(|next| next.time <= until) {
+        while replay.next_moment(&recording).is_some_and(|next| next.time <= END) {
             replay.step(&recording, &mut found);
         }
         assert_eq!(found.digest(), hash, "{name}, step by step");
@@ -45,27 +45,27 @@ fn step_size_does_not_change_a_run() {
 
 #[test]
 fn cloned_replay_continues_like_the_original() {
-    for Fixed { name, recording, until, hash } in recordings::all() {
+    for Fixed { name, recording, hash } in recordings::all() {
         let mut found = TraceHash::default();
         let mut replay = Replay::new(&recording, &mut found);
         for half in [Time::from_us(1_000_000), Time::from_us(2_500_001)] {
             replay.advance_to(half, &recording, &mut found);
             let copy = replay.clone();
             // Advancing the original must not affect the copy.
-            replay.advance_to(until, &recording, &mut ());
+            replay.advance_to(END, &recording, &mut ());
             replay = copy;
         }
-        replay.advance_to(until, &recording, &mut found);
+        replay.advance_to(END, &recording, &mut found);
         assert_eq!(found.digest(), hash, "{name}");
     }
 }
 
 #[test]
 fn late_input_changes_neither_the_past_nor_later_random_choices() {
-    let Fixed { mut recording, until, .. } = recordings::all().into_iter().nth(1).expect("there are three");
+    let Fixed { mut recording, .. } = recordings::all().into_iter().nth(4).expect("a run");
     let trace = |recording: &kvs_sim::Recording| {
         let mut trace = Trace::default();
-        Replay::new(recording, &mut trace).advance_to(until, recording, &mut trace);
+        Replay::new(recording, &mut trace).advance_to(END, recording, &mut trace);
         trace.entries().to_vec()
     };
     let click = Time::from_us(6_000_000);

@@ -13,7 +13,7 @@ fn hunt(store: &str) -> Hunt {
 #[test]
 fn claims_hold_in_random_runs() {
     use Guarantee::{Convergence, Durability, Linearizability, MonotonicReads, ReadYourWrites};
-    let runs = if std::env::var_os("KVS_LONG").is_some() { 2_000 } else { 40 };
+    let runs = crate::effort::effort(40, 40, 2_000);
     for (store, claimed) in [
         ("followers", &[Convergence, Durability, MonotonicReads][..]),
         ("followers wait-for=2 replicas=4 retries=3 crash-fate=torn", &[Convergence, Durability, MonotonicReads]),

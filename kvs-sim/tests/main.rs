@@ -9,6 +9,8 @@ mod anomalies;
 mod cases;
 mod commands;
 mod determinism;
+#[path = "../../tests/support/effort.rs"]
+mod effort;
 mod examples;
 mod explore;
 mod flipped_bits;

@@ -43,7 +43,7 @@ fn list_of_options() -> String {
     list
 }
 
-/// `KVS_BLESS=1 cargo test --test sim options_are_documented` updates the list.
+/// `KVS_BLESS=1 cargo test -p kvs-sim --test sim options_are_documented` updates the list.
 #[test]
 fn options_are_documented() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../book/src/reference/options.md");

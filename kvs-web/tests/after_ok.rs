@@ -11,7 +11,7 @@ use kvs_web::model::work::after_ok::all_known;
 
 const KNOWN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/model/work/after_ok.txt");
 
-/// Compares new measurements with the stored ones. `KVS_BLESS=1 cargo test --test page after_ok` regenerates them.
+/// Compares new measurements with the stored ones. `KVS_BLESS=1 cargo test -p kvs-web after_ok` regenerates them.
 #[test]
 fn the_page_shows_what_is_measured() {
     let measured: Vec<_> = STORES.iter().filter_map(|store| CrashAnswer::measure(&store.architecture())).collect();

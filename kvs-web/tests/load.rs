@@ -13,7 +13,7 @@ use kvs_web::model::work::load::{known_limit, load_curves};
 
 const KNOWN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/model/work/load.txt");
 
-/// Compares new measurements with the stored ones. `KVS_BLESS=1 cargo test --test page load` regenerates them.
+/// Compares new measurements with the stored ones. `KVS_BLESS=1 cargo test -p kvs-web load` regenerates them.
 #[test]
 fn the_page_shows_the_measured_limits() {
     let mut text = String::new();

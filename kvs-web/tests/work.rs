@@ -181,7 +181,7 @@ fn a_survey_reports_every_store_under_every_scenario_with_a_link() {
 /// The survey results that the front page shows at first.
 const SURVEYED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/ui/front/surveyed.txt");
 
-/// Compares the survey with the stored results. `KVS_BLESS=1 cargo test --test page work` regenerates them; look at the
+/// Compares the survey with the stored results. `KVS_BLESS=1 cargo test -p kvs-web work` regenerates them; look at the
 /// front page then.
 fn is_what_the_page_shows(measured: &[Measured]) {
     let text: String = measured.iter().map(|field| format!("{field}\n")).collect();

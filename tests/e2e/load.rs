@@ -4,7 +4,7 @@
 //! for an hour:
 //!
 //! ```sh
-//! KVS_LOAD_MINUTES=60 KVS_ZOO_DIST=$PWD/target/dist cargo test -p kvs-e2e load -- --ignored --nocapture
+//! KVS_LOAD_MINUTES=60 KVS_ZOO_DIST=$PWD/target/dist cargo test -p kvs-e2e --test e2e load -- --ignored --nocapture
 //! ```
 
 use std::time::{Duration, Instant};

@@ -1,5 +1,5 @@
 // `export!` in a crate outside of the repository, built by the command that its docs name. That takes minutes, so it
-// needs KVS_LONG=1.
+// needs KVS_EFFORT=long.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -32,7 +32,7 @@ function build(folder) {
   return join(target, "wasm32-unknown-unknown/release/eager.wasm");
 }
 
-test("an exported store has its own names, lines and panics", { skip: !process.env.KVS_LONG }, async (context) => {
+test("an exported store has its own names, lines and panics", { skip: process.env.KVS_EFFORT !== "long" }, async (context) => {
   const folder = mkdtempSync(join(tmpdir(), "kvs-zoo-export-"));
   context.after(() => rmSync(folder, { recursive: true }));
   const file = build(folder);

@@ -11,7 +11,7 @@ const { startEngine } = await import(pathToFileURL(join(package_, "playground_en
 await init({ module_or_path: await compile("playground_work_bg.wasm") });
 setEngine(await startEngine(false, await compile("playground_engine.wasm")));
 
-export const isLong = Boolean(process.env.KVS_LONG);
+export const isLong = process.env.KVS_EFFORT === "long";
 
 /** Returns the first of 1,000 runs that fails, as the command would. With `shrinks`, returns its smallest form. */
 export function failure(program, options, shrinks = false) {

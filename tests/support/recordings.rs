@@ -7,70 +7,60 @@ use kvs_core::process::NodeId;
 use kvs_core::server::{Call, Traffic};
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::{Architecture, catalog};
+use kvs_sim::schedule::Schedule;
 use kvs_sim::world::{Moment, Sequence};
 use kvs_sim::{Fate, Input, Links, Pattern, Recording, Replay, TraceHash};
 
-/// A run, its end, and the hash of its trace.
+/// The end of each run.
+pub(crate) const END: Time = Time::from_us(8_000_000);
+
+/// A store with its options, a seed, and the hash of the run's trace.
+const RUNS: [(&str, u64, u64); 17] = [
+    ("local journal=on loss=10% crash-fate=torn", 7, 0x31a9_0992_71ec_1dae),
+    ("replicated replicas=5 duplication=5% direct-mail=on", 42, 0xa786_dc06_579c_4ce7),
+    ("replicated values=lww cooling=coin contacts=blind", u64::MAX, 0xb5ad_3091_77f1_8e35),
+    ("sharded loss=5% misrouted=forwarded virtual-nodes=8", 11, 0x5fc3_e1ed_2cd0_c2a9),
+    ("sharded-causal duplication=5%", 12, 0xdac3_5f33_bcc6_c979),
+    ("sharded-replicated loss=5% duplication=5%", 13, 0),
+    ("primary-backup loss=5% duplication=5%", 14, 0),
+    ("abd loss=5% duplication=5%", 15, 0),
+    ("vr loss=5% duplication=5%", 16, 0),
+    ("raft loss=5% duplication=5%", 17, 0),
+    ("sharded-raft loss=5% duplication=5%", 18, 0),
+    ("paxos loss=5% duplication=5%", 19, 0),
+    ("rabia loss=5% duplication=5%", 20, 0),
+    ("versioned loss=5% duplication=5%", 21, 0),
+    ("transactions loss=5% duplication=5%", 22, 0),
+    ("followers loss=5% duplication=5%", 23, 0),
+    ("dynamo loss=5% duplication=5%", 24, 0),
+];
+
+/// A run, and the hash of its trace.
 pub(crate) struct Fixed {
     pub(crate) name: &'static str,
     pub(crate) recording: Recording,
-    pub(crate) until: Time,
     pub(crate) hash: u64,
 }
 
-/// All fixed runs.
-pub(crate) fn all() -> [Fixed; 5] {
-    [
-        Fixed {
-            name: "sharded, a server joins, another leaves",
-            recording: recording("sharded", &[("loss", "5%"), ("misrouted", "forwarded"), ("virtual-nodes", "8")], 11),
-            until: Time::from_us(8_000_000),
-            hash: 0x5fc3_e1ed_2cd0_c2a9,
-        },
-        Fixed {
-            name: "sharded causal, a shard joins, a server leaves",
-            recording: recording("sharded-causal", &[("duplication", "5%")], 12),
-            until: Time::from_us(8_000_000),
-            hash: 0xdac3_5f33_bcc6_c979,
-        },
-        Fixed {
-            name: "local, with a journal, crashes and lost messages",
-            recording: recording("local", &[("journal", "on"), ("loss", "10%"), ("crash-fate", "torn")], 7),
-            until: Time::from_us(8_000_000),
-            hash: 0x31a9_0992_71ec_1dae,
-        },
-        Fixed {
-            name: "replicated, with siblings, cuts and duplicates",
-            recording: recording("replicated", &[("replicas", "5"), ("duplication", "5%"), ("direct-mail", "on")], 42),
-            until: Time::from_us(8_000_000),
-            hash: 0xa786_dc06_579c_4ce7,
-        },
-        Fixed {
-            name: "replicated, last writer wins, coins",
-            recording: recording(
-                "replicated",
-                &[("values", "lww"), ("cooling", "coin"), ("contacts", "blind")],
-                u64::MAX,
-            ),
-            until: Time::from_us(8_000_000),
-            hash: 0xb5ad_3091_77f1_8e35,
-        },
-    ]
+/// Returns the fixed runs. Each store has at least one.
+pub(crate) fn all() -> Vec<Fixed> {
+    let runs = RUNS.map(|(name, seed, hash)| Fixed { name, recording: recording(name, seed), hash });
+    for store in catalog::built_in() {
+        assert!(runs.iter().any(|run| run.recording.architecture.kind == store.kind), "{} has no run", store.name);
+    }
+    runs.into()
 }
 
 /// Computes the hash of a run's trace.
-pub(crate) fn hash(recording: &Recording, until: Time) -> u64 {
+pub(crate) fn hash(recording: &Recording) -> u64 {
     let mut hash = TraceHash::default();
     let mut replay = Replay::new(recording, &mut hash);
-    replay.advance_to(until, recording, &mut hash);
+    replay.advance_to(END, recording, &mut hash);
     hash.digest()
 }
 
-fn recording(store: &str, options: &[(&str, &str)], seed: u64) -> Recording {
-    let mut architecture = catalog::find(store).expect("it is in the catalog").architecture();
-    for (name, value) in options {
-        architecture.set(name, value).expect("the option makes sense");
-    }
+fn recording(store: &str, seed: u64) -> Recording {
+    let architecture = Schedule::parse(&format!("zoo {store}")).expect("a store").architecture;
     let servers = architecture.servers;
     let (first, last, client) = (NodeId(0), NodeId(servers - 1), NodeId(servers));
     let key = Key::new("🦓").expect("short");

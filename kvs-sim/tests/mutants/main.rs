@@ -3,6 +3,8 @@
 #![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "a failed test panics")]
 
 mod abd;
+#[path = "../../../tests/support/effort.rs"]
+mod effort;
 #[path = "../known.rs"]
 mod known;
 mod linearizable;
@@ -68,6 +70,7 @@ fn mutants() -> impl Iterator<Item = &'static Mutant> {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn every_disabled_safety_option_is_detected() {
     for mutant in mutants() {
         let options: Vec<_> = mutant.under.iter().copied().chain([mutant.off]).collect();
@@ -92,7 +95,7 @@ fn every_disabled_safety_option_is_detected() {
 #[test]
 fn enabled_safety_options_prevent_all_violations() {
     // Rare faults need more runs to be detected. Here, fewer are enough: `worlds` runs many with all options on.
-    let runs_max = if rig::is_long() { 100 } else { 5 };
+    let runs_max = effort::effort(1, 5, 100);
     for mutant in mutants() {
         for seed in 1..=mutant.budget.min(runs_max) {
             if let Err(broken) = simulate(

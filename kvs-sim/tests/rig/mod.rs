@@ -20,11 +20,6 @@ use kvs_sim::world::{Observer, WorldEvent};
 use kvs_sim::{FaultKind, Input, Links, Runner};
 pub(crate) use mixes::Mix;
 
-/// Whether the tests that take minutes run: the nightly workflow sets `KVS_LONG=1`.
-pub(crate) fn is_long() -> bool {
-    std::env::var_os("KVS_LONG").is_some()
-}
-
 /// The events that occurred in a series of runs. Tests use them to check that the runs exercised what they should.
 #[derive(Default)]
 pub(crate) struct Sights {

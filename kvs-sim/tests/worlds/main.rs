@@ -1,11 +1,13 @@
 //! Runs thousands of random clusters with every safety option on: no guarantee and no invariant may break.
 //!
-//! Without `KVS_LONG=1`, only a tenth of the runs take place. `KVS_WORLDS=100000 cargo test --release --test worlds`
-//! does more, and `KVS_SEED=…` does others. Each test prints its number of runs, and `book/src/reference/testing.md`
-//! has a table of them.
+//! `KVS_EFFORT` says how many runs take place. `KVS_WORLDS=100000 cargo test --release -p kvs-sim --test worlds` does
+//! more, and `KVS_SEED=…` does others. Each test prints its number of runs, and `book/src/reference/testing.md` has a
+//! table of them.
 
 #![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "a failed test panics")]
 
+#[path = "../../../tests/support/effort.rs"]
+mod effort;
 mod reach;
 #[expect(dead_code, reason = "only the mutants keep to the usual options")]
 #[path = "../rig/mod.rs"]
@@ -16,6 +18,7 @@ use std::io::Write as _;
 use std::path::Path;
 use std::sync::OnceLock;
 
+use effort::effort;
 use kvs_core::process::Mark;
 use kvs_core::zoo::StoreKind;
 use kvs_sim::explore::{Faults, Hunt, RequestMix};
@@ -309,14 +312,14 @@ fn number(name: &str) -> Option<u64> {
     std::env::var(name).ok().and_then(|value| value.parse().ok())
 }
 
-/// Returns how many runs to do: by default a tenth of those in the long tests.
+/// Returns how many runs to do, given the number in the long tests.
 fn share_of(worlds: u64) -> u64 {
-    number("KVS_WORLDS").unwrap_or(if rig::is_long() { worlds } else { worlds / 10 })
+    number("KVS_WORLDS").unwrap_or(worlds / effort(60, 10, 1))
 }
 
-/// Whether other runs than the usual ones are requested, which need not reach everything.
+/// Whether the runs need not reach everything, because they are few, or chosen by hand.
 fn is_reduced() -> bool {
-    number("KVS_WORLDS").is_some() || number("KVS_SEED").is_some()
+    effort(true, false, false) || number("KVS_WORLDS").is_some() || number("KVS_SEED").is_some()
 }
 
 /// Returns what the runs with this name have reached. They take place once, however many tests ask.
@@ -381,7 +384,7 @@ fn table() -> String {
     table
 }
 
-/// `KVS_BLESS=1 cargo test --test worlds docs` updates the table.
+/// `KVS_BLESS=1 cargo test -p kvs-sim --test worlds docs` updates the table.
 #[test]
 fn docs_list_the_number_of_runs() {
     const MARKS: [&str; 2] = ["<!-- worlds: written by kvs-sim/tests/worlds -->\n", "\n<!-- end of worlds -->"];

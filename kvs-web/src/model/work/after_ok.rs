@@ -1,7 +1,7 @@
 //! Answers for every store: is a write safe if the server crashes right after its OK?
 //!
 //! The answers for the stores' default options are stored in `after_ok.txt`.
-//! `KVS_BLESS=1 cargo test --test page after_ok` regenerates the file.
+//! `KVS_BLESS=1 cargo test -p kvs-web after_ok` regenerates the file.
 
 use std::fmt;
 use std::str::FromStr;

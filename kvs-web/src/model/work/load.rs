@@ -1,6 +1,6 @@
 //! The job that measures load curves: how long replies of a store take at rising rates of requests.
 //!
-//! The limits of all stores with default options are stored in `load.txt`. `KVS_BLESS=1 cargo test --test page load`
+//! The limits of all stores with default options are stored in `load.txt`. `KVS_BLESS=1 cargo test -p kvs-web load`
 //! regenerates the file.
 
 use kvs_core::time::Span;

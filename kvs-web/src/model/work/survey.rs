@@ -1,7 +1,7 @@
 //! The survey behind the front page: runs every store under every fault scenario.
 //!
 //! It runs natively. Its results are stored in `ui/front/surveyed.txt`, and the page only reads them.
-//! `KVS_BLESS=1 cargo test --test page work` regenerates the file.
+//! `KVS_BLESS=1 cargo test -p kvs-web work` regenerates the file.
 
 use std::fmt;
 use std::ops::Range;

@@ -1,0 +1,40 @@
+// Cargo compiles a crate again if it, or one of its dependencies, gets other features. See workspace-hack/Cargo.toml.
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { resolve } from "node:path";
+import { test } from "node:test";
+
+const cwd = resolve(import.meta.dirname, "../..");
+const cargo = (command) => execFileSync("cargo", command.split(" "), { cwd, encoding: "utf8", maxBuffer: 1e8 });
+
+/** Returns a line for each crate that these packages need, with its features. */
+function crates(selection) {
+  const tree = cargo(`tree --locked --prefix none --format {p}:{f} ${selection}`);
+  return new Set(tree.split("\n").map((line) => line.replace(" (*)", "")));
+}
+
+function assertIncluded(selection, all) {
+  const others = [...crates(selection)].filter((line) => !all.has(line));
+  assert.deepEqual(others, [], `with \`${selection}\`, these crates get other features`);
+}
+
+const workspace = crates("--workspace");
+
+test("the tests of one package need no other features than those of the workspace", () => {
+  const { packages } = JSON.parse(cargo("metadata --no-deps --format-version 1"));
+  for (const { name } of packages) assertIncluded(`--package ${name}`, workspace);
+});
+
+test("the command kvs needs no other features than the tests", () => {
+  assertIncluded("--package kvs-cli --edges no-dev", workspace);
+});
+
+test("the page needs no other features than the tests of wasm-pack", () => {
+  const target = "--target wasm32-unknown-unknown";
+  assertIncluded(`--package kvs-web --features ui --edges no-dev ${target}`, crates(target));
+});
+
+test("native tests don't compile Yew", () => {
+  assert.ok([...workspace].some((line) => line.startsWith("kvs-web ")));
+  assert.ok(![...workspace].some((line) => line.startsWith("yew ")));
+});
