@@ -16,9 +16,9 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        step: [long, peers, node, firefox, docusaurus, go, hydro]
+        step: [long, peers, node, firefox, docusaurus, languages, go, hydro]
     steps:
       - uses: actions/checkout@v4
       - uses: mamba-org/setup-micromamba@v2
-        if: matrix.step == 'go' || matrix.step == 'long'
+        if: matrix.step == 'go' || matrix.step == 'languages'
       - run: scripts/test ${{ matrix.step }}

@@ -138,23 +138,37 @@ set_up_npm_tools() {
 
 install_from_npm() { quietly "install $2" npm install --prefix "$1" --no-audit --no-fund "$2"; }
 
-# The compilers for users' programs in Go and C. Their tests are skipped without Python's venv, and those in Go if
-# neither micromamba nor Go is there.
+need_python() { python3 -c 'import ensurepip, venv' 2>/dev/null || need "Python with venv" python3 python3-venv; }
+
+# The compilers for users' programs in C, Go and Rust.
 set_up_compilers() {
-    [ ! -e "$compilers/bin/zig" ] || return 0
-    python3 -c 'import ensurepip, venv' 2>/dev/null || return 0
-    quietly "install Go $go_version and Zig $zig_version" install_compilers
+    [ -e "$compilers/bin/zig" ] || quietly "install Zig $zig_version" install_zig
+    set_up_go
+    set_up_wasi
 }
 
-install_compilers() {
+install_zig() {
     python3 -m venv "$compilers" &&
         "$compilers/bin/pip" install "ziglang==$zig_version" &&
-        { ! have micromamba || install_go; } &&
         ln -s python-zig "$compilers/bin/zig"
 }
 
-install_go() {
-    install_go_release "$compilers/go" "$go_version" && ln -s ../go/bin/go "$compilers/bin/go"
+set_up_go() {
+    [ ! -e "$compilers/bin/go" ] || return 0
+    if have micromamba; then
+        quietly "install Go $go_version" install_go_release "$compilers/go" "$go_version"
+        ln -sf ../go/bin/go "$compilers/bin/go"
+    else
+        have go || die "Go is missing; please install it, or micromamba, and run this again."
+    fi
+}
+
+# Only rustup has this target. Without it, the tests of the other languages can still run.
+set_up_wasi() {
+    local wasi=wasm32-wasip1
+    [ -d "$(rustc --print target-libdir --target $wasi)" ] ||
+        attempt "add the target $wasi by rustup" rustup target add $wasi ||
+        say "setup: rustup could not add the target $wasi, so the tests that compile Rust for it will fail."
 }
 
 remind_of_path() {
