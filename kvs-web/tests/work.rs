@@ -1,7 +1,6 @@
 //! The worker's jobs.
 
 use kvs_check::Budget;
-use kvs_check::foreign::Reader;
 use kvs_core::time::Time;
 use kvs_core::zoo::catalog;
 use kvs_draw::command::Command;
@@ -13,7 +12,7 @@ use kvs_web::model::share;
 use kvs_web::model::work::search::search;
 use kvs_web::model::work::survey::{FIELDS, NoField, survey};
 use kvs_web::model::work::team::Merger;
-use kvs_web::model::work::{FoundRun, HistoryJob, Measured, Report, Search};
+use kvs_web::model::work::{FoundRun, Measured, Report, Search};
 
 fn run(name: &str, options: &[(&str, &str)]) -> String {
     let mut architecture = catalog::find(name).expect("it is in the catalog").architecture();
@@ -108,57 +107,6 @@ fn a_search_without_a_result_reports_the_number_of_runs() {
 fn a_search_rejects_an_invalid_run() {
     let order = Search { run: "zab?v=1".into(), seed: 1, worlds: 5, goal: None, watches_inside: true };
     assert!(matches!(&reports(&order)[..], [Report::Refused(why)] if why.contains("zab")));
-}
-
-fn judge(text: &str, judge: &HistoryJob) -> Result<kvs_web::model::work::Judged, String> {
-    let mut reader = Reader::default();
-    reader.read(text.as_bytes()).expect("it is a history");
-    judge.judge(&reader.finish().expect("it is a history"))
-}
-
-/// A history of writes that are each read back, and at the end a stale read.
-fn stale(operations: u32) -> String {
-    let mut text = String::new();
-    let mut add = |process: u32, f: &str, asked: &str, answered: u32| {
-        text += &format!("{{:process {process} :type :invoke :f :{f} :value {asked}}}\n");
-        text += &format!("{{:process {process} :type :ok :f :{f} :value {answered}}}\n");
-    };
-    for value in 1..=operations {
-        add(0, "write", &value.to_string(), value);
-        add(1, "read", "nil", value);
-    }
-    add(2, "read", "nil", operations - 1);
-    text
-}
-
-#[test]
-fn a_history_that_is_not_linearizable_is_drawn_around_its_proof() {
-    let judged = judge(&stale(400), &HistoryJob::default()).expect("it is judged");
-    assert_eq!(judged.holds, Some(false));
-    assert!(judged.what.contains("marked operations contradict each other"), "{}", judged.what);
-    let proof: Vec<_> = judged.bars.iter().filter(|bar| bar.proves).map(|bar| bar.label.as_str()).collect();
-    assert!(proof.contains(&"read → 399") && proof.len() <= 3, "{proof:?}");
-    assert_eq!(judged.bars.len() + judged.left_out as usize, 801);
-    assert!(judged.bars.len() < 100);
-    assert!(judged.bars.windows(2).all(|pair| pair[0].from < pair[1].from));
-}
-
-#[test]
-fn a_linearizable_history_is_drawn_from_its_beginning() {
-    let good = stale(3).lines().take(12).map(|line| format!("{line}\n")).collect::<String>();
-    let judged = judge(
-        &good,
-        &HistoryJob { model: Some("register".into()), initial: Some(" ".into()), ..HistoryJob::default() },
-    )
-    .expect("it is judged");
-    assert_eq!((judged.holds, judged.bars.len(), judged.left_out), (Some(true), 6, 0));
-    assert!(judged.what.contains("all 6 operations"), "{}", judged.what);
-}
-
-#[test]
-fn an_unknown_model_is_rejected() {
-    let refused = judge(&stale(1), &HistoryJob { model: Some("queue".into()), ..HistoryJob::default() });
-    assert!(refused.is_err_and(|why| why.contains("queue")));
 }
 
 #[test]

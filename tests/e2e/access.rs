@@ -102,7 +102,7 @@ async fn axe_finds_nothing_serious_in_what_opens_and_in_the_dark() {
                     page.in_the_dark().await;
                 }
                 in_trouble(&page).await;
-                for dialog in ["options", "schedule", "history", "help"] {
+                for dialog in ["options", "schedule", "help"] {
                     page.click(&format!("[data-testid=open-{dialog}]")).await;
                     assert_clean(&page, dialog).await;
                     page.click(&format!("[data-testid=open-{dialog}]")).await;

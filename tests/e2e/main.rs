@@ -340,7 +340,7 @@ async fn stores_and_dialogs_fit_a_narrow_screen() {
             }
             page.open("replicated").await;
             page.click("[data-testid=put]").await;
-            for open in ["open-options", "open-schedule", "open-history", "open-help"] {
+            for open in ["open-options", "open-schedule", "open-help"] {
                 page.click(&format!("[data-testid={open}]")).await;
                 let overflow = page.script("return document.documentElement.scrollWidth - innerWidth").await;
                 assert!(overflow.as_i64().expect("a number") <= 0, "{open}: {overflow} pixels too wide");

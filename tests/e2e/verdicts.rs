@@ -1,5 +1,4 @@
-//! The verdicts on guarantees, the space-time diagram, the search for violations, histories from other tools, and
-//! exports.
+//! The verdicts on guarantees, the space-time diagram, the search for violations, and exports.
 
 use crate::harness::{Page, WIDE, read};
 use crate::seek;
@@ -150,42 +149,6 @@ async fn a_background_worker_ends_with_the_page_of_the_run_that_it_judges() {
             page.until("a worker judges the run", "return window.started === 1").await;
             page.click("[data-testid=home]").await;
             page.until("it has ended", "return window.ended === 1").await;
-        })
-    })
-    .await;
-}
-
-#[tokio::test]
-async fn a_history_of_another_tool_is_judged() {
-    read(WIDE, "local", |page| {
-        Box::pin(async move {
-            page.click("[data-testid=open-history]").await;
-            page.click("[data-testid=judge]").await;
-            page.until("a verdict", "return document.querySelector('[data-testid=history-verdict]') !== null").await;
-            let verdict = page.text("[data-testid=history-verdict]").await;
-            assert!(verdict.starts_with("Not linearizable"), "{verdict}");
-            assert_eq!(count(&page, ".history .bar").await, 4);
-            assert_eq!(count(&page, ".history .bar[data-proves=true]").await, 3);
-
-            page.fill("[data-testid=history-input]", "{:process 0, :type :ok, :f :read, :value 1}").await;
-            page.click("[data-testid=judge]").await;
-            page.until("an error", "return /line 1: /i.test(document.querySelector('[data-testid=history-verdict]')?.textContent)")
-                .await;
-
-            // A register with the initial value 7, dropped as a file.
-            page.script(
-                "const text = 'INFO jepsen.util - 0 :invoke :read nil\\nINFO jepsen.util - 0 :ok :read 7\\n';
-                 const dropped = new DataTransfer(); dropped.items.add(new File([text], 'h.log'));
-                 document.querySelector('[data-testid=history]').dispatchEvent(new DragEvent('drop', { bubbles: true, dataTransfer: dropped }))",
-            )
-            .await;
-            page.until("the text is there", "return document.querySelector('[data-testid=history-input]').value.startsWith('INFO')")
-                .await;
-            page.fill("[data-testid=history-initial]", "7").await;
-            page.click("[data-testid=judge]").await;
-            page.until("it holds", "return \
-                document.querySelector('[data-testid=history-verdict]')?.textContent.startsWith('Linearizable')")
-                .await;
         })
     })
     .await;

@@ -18,10 +18,10 @@ pub enum KeySource {
 
 impl KeySource {
     /// All variants.
-    pub const ALL: [Self; 2] = [Self::InValues, Self::Apart];
+    const ALL: [Self; 2] = [Self::InValues, Self::Apart];
 
     /// Returns the name that is used as an option.
-    pub fn name(self) -> &'static str {
+    fn name(self) -> &'static str {
         match self {
             Self::InValues => "in-values",
             Self::Apart => "apart",

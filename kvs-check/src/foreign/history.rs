@@ -54,7 +54,7 @@ pub struct ForeignOperation {
 
 impl ForeignOperation {
     /// Says where it is in the text: `lines 3 to 5`.
-    pub fn lines(&self) -> String {
+    pub(super) fn lines(&self) -> String {
         match self.returned {
             Some(returned) if returned == self.called => format!("line {returned}"),
             Some(returned) => format!("lines {} to {returned}", self.called),
@@ -78,11 +78,11 @@ pub enum End {
 
 /// A call or a return.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct ForeignEvent {
+pub(super) struct ForeignEvent {
     /// The operation, as an index among the calls.
-    pub operation: u32,
+    pub(super) operation: u32,
     /// Whether this is the call. Otherwise it is the return.
-    pub is_call: bool,
+    pub(super) is_call: bool,
 }
 
 impl ForeignHistory {
@@ -92,12 +92,12 @@ impl ForeignHistory {
     }
 
     /// Returns calls and returns, in order.
-    pub fn events(&self) -> &[ForeignEvent] {
+    pub(super) fn events(&self) -> &[ForeignEvent] {
         &self.events
     }
 
     /// Returns the process that called an operation: its number or name.
-    pub fn process(&self, operation: &ForeignOperation) -> &Datum {
+    pub(super) fn process(&self, operation: &ForeignOperation) -> &Datum {
         self.datum(operation.process)
     }
 

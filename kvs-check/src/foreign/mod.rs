@@ -104,7 +104,7 @@ pub use call::KeySource;
 pub use error::Error;
 pub use event::{Datum, Function};
 pub use forms::MODEL_COMMENT;
-pub use history::{End, ForeignEvent, ForeignHistory, ForeignOperation};
+pub use history::{End, ForeignHistory, ForeignOperation};
 pub use judge::CheckOptions;
 pub use model::ModelName;
 pub use reader::Reader;

@@ -70,7 +70,7 @@ impl ModelName {
     }
 
     /// Whether its histories have an isolation level, in place of being linearizable or not.
-    pub fn has_transactions(self) -> bool {
+    pub(super) fn has_transactions(self) -> bool {
         matches!(self, Self::ListAppend | Self::RwRegister)
     }
 

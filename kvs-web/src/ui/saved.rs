@@ -25,10 +25,10 @@ pub fn remember<Mark: Remembered>(name: &str, mark: Mark) {
 
 /// Returns a text that the user writes. It is still there when the dialog or the page is opened again.
 #[hook]
-pub fn use_draft(name: &'static str, first: &str) -> UseStateHandle<String> {
+pub fn use_draft(name: &'static str) -> UseStateHandle<String> {
     let drafts = || web_sys::window()?.session_storage().ok()?;
     let name = format!("kvs-zoo/draft/{name}");
-    let text = use_state(|| drafts().and_then(|drafts| drafts.get_item(&name).ok()?).unwrap_or_else(|| first.into()));
+    let text = use_state(|| drafts().and_then(|drafts| drafts.get_item(&name).ok()?).unwrap_or_default());
     use_effect_with((*text).clone(), move |text| {
         if let Some(drafts) = drafts() {
             // Without storage, or if it is full, the draft is lost with the dialog.

@@ -5,7 +5,6 @@
 pub mod after_ok;
 pub mod check;
 pub mod explain;
-pub mod foreign;
 pub mod load;
 pub mod search;
 pub mod survey;
@@ -14,7 +13,6 @@ pub mod team;
 pub use after_ok::CrashAnswer;
 pub use check::{Beginning, Check, Checked, Checker, GuaranteeResult, Verdicts};
 pub use explain::Explain;
-pub use foreign::{HistoryJob, Judged};
 use kvs_core::zoo::catalog;
 pub use load::LoadCurve;
 pub use search::{FoundRun, Search};
@@ -33,8 +31,6 @@ pub enum Job {
     Check(Check),
     /// Explain an anomaly of a run.
     Explain(Explain),
-    /// Judge a history from another tool. The text is sent along as a blob.
-    Judge(HistoryJob),
     /// Measure whether the store of this run, given as a link, keeps a write if the server crashes right after its OK.
     AfterOk(String),
     /// Measure the load curves of the stores of these runs, given as links.
@@ -49,7 +45,7 @@ impl Job {
             Self::Search(Search { run, .. }) | Self::Check(Check { run, .. }) | Self::Explain(Explain { run, .. }) => {
                 run.split('?').next() == Some(catalog::OWN.name)
             }
-            Self::Judge(_) | Self::AfterOk(_) | Self::Load(_) => false,
+            Self::AfterOk(_) | Self::Load(_) => false,
         }
     }
 }
@@ -72,14 +68,10 @@ pub enum Report {
     Found(FoundRun),
     /// No violation found. The number of runs tried.
     Nothing(u32),
-    /// Number of bytes of a history read so far.
-    Reading(u32),
     /// The guarantees of a run have been judged.
     Checked(Checked),
     /// An anomaly has been explained.
     Explained(Box<Explained>),
-    /// A history has been judged.
-    Judged(Judged),
     /// Whether a store keeps a write if the server crashes right after its OK. None if clients got no reply.
     AfterOk(Option<CrashAnswer>),
     /// The load curve of a store.

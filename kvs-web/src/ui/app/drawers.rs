@@ -9,7 +9,7 @@ use super::{App, Msg, what_if};
 use crate::model::code;
 use crate::model::compare::ComparisonLink;
 use crate::ui::panels::{
-    disk, guarantees, help, history, inspector, load, log, operations, options, schedule, search, share, verdict,
+    disk, guarantees, help, inspector, load, log, operations, options, schedule, search, share, verdict,
 };
 
 /// A panel that the user opens.
@@ -37,8 +37,6 @@ pub enum Drawer {
     Load,
     /// Runs a schedule.
     Schedule,
-    /// Checks a history of another tool.
-    History,
     /// The help.
     Help,
 }
@@ -58,14 +56,13 @@ impl Drawer {
             Self::Share => ("share", "Share"),
             Self::Load => ("load", "Load curve"),
             Self::Schedule => ("schedule", "Run a schedule"),
-            Self::History => ("history", "Check a history"),
             Self::Help => ("help", "Help"),
         }
     }
 
     /// Whether it is a dialog, which takes the focus by itself and has its own button to close it.
     fn is_dialog(self) -> bool {
-        matches!(self, Self::Schedule | Self::History | Self::Help)
+        matches!(self, Self::Schedule | Self::Help)
     }
 }
 
@@ -110,7 +107,7 @@ impl App {
 
     /// Returns the buttons beside the time controls.
     pub(super) fn openers(&self, ctx: &Context<Self>) -> Html {
-        use Drawer::{Code, Disks, Events, Help, History, Load, Requests, Schedule, Search, Servers, Share};
+        use Drawer::{Code, Disks, Events, Help, Load, Requests, Schedule, Search, Servers, Share};
         let comparison = self.turns.show(PanelGroup::Comparison, || {
             let link = self.store.read(|player| ComparisonLink::with(player.architecture()).encode());
             html! {
@@ -123,7 +120,7 @@ impl App {
                 <button class="opener" popovertarget="more">{ "More" }</button>
                 <div id="more" class="menu" popover="auto" onfocusout={close_when_left}>
                     { comparison }
-                    { for [Load, Schedule, History, Help].map(|drawer| self.opener(ctx, drawer)) }
+                    { for [Load, Schedule, Help].map(|drawer| self.opener(ctx, drawer)) }
                 </div>
             </div>
         }
@@ -192,7 +189,6 @@ impl App {
                 let on_lesson = ctx.link().callback(Msg::Lesson);
                 html! { <schedule::ScheduleDialog program={architecture().program} {send} {on_lesson} {on_close} /> }
             }
-            Drawer::History => html! { <history::HistoryDialog {on_close} /> },
             Drawer::Help => help::help(on_close),
         }
     }

@@ -55,7 +55,7 @@ fn measure(
         let answer = if let Report::AfterOk(answer) = report { answer } else { None };
         measured.set(Some((architecture.clone(), answer)));
     };
-    Worker::start(Job::AfterOk(run), None, on_report).ok()
+    Worker::start(Job::AfterOk(run), on_report).ok()
 }
 
 /// Returns the answer, with links to the runs that show it.

@@ -114,7 +114,7 @@ pub(super) fn use_worker(store: &SharedPlayer, explained: Option<Rc<Explained>>,
             let order = Job::Explain(store.read(|player| Explain::new(player, &explained.anomaly)));
             let on_report = on_step.reform(GuideStep::Explained);
             let report = on_report.clone();
-            let worker = Worker::start(order, None, move |said| report.emit(said));
+            let worker = Worker::start(order, move |said| report.emit(said));
             worker.map_err(|why| on_report.emit(Report::Refused(why))).ok()
         });
     });

@@ -94,7 +94,7 @@ fn look(player: &Player, last: &UseStateHandle<Option<Rc<Verdicts>>>, checking: 
         None => {
             // Weak, to avoid a reference cycle: the worker keeps this closure, and `checking` keeps the worker.
             let (last, checking) = (last.clone(), Rc::downgrade(checking));
-            let worker = Worker::start(order, None, move |report| {
+            let worker = Worker::start(order, move |report| {
                 let Some(checking) = checking.upgrade() else { return };
                 let mut state = checking.borrow_mut();
                 state.answered_ms = Some(crate::ui::frame::elapsed_ms());

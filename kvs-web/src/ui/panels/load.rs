@@ -68,7 +68,7 @@ pub fn LoadCurves(props: &LoadCurvesProps) -> Html {
                     changed.force_update();
                 }
             };
-            let started = Worker::start(order, None, on_report);
+            let started = Worker::start(order, on_report);
             let mut worker = worker.borrow_mut();
             *worker = match started {
                 Ok(started) => Some(started),

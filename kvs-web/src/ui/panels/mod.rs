@@ -18,7 +18,6 @@ pub mod disk;
 mod file;
 pub mod guarantees;
 pub mod help;
-pub mod history;
 pub mod inspector;
 pub mod level;
 pub mod load;

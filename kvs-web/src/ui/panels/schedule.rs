@@ -30,7 +30,7 @@ const FILE_MAX: f64 = 1_000_000.0;
 /// A dialog in which the user writes, pastes or drops a schedule, and runs it.
 #[component]
 pub fn ScheduleDialog(props: &ScheduleDialogProps) -> Html {
-    let text = use_draft("schedule", "");
+    let text = use_draft("schedule");
     let verdict = use_state(|| None::<(bool, String)>);
     let edit = {
         let text = text.clone();

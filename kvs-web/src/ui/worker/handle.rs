@@ -2,9 +2,8 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use gloo_events::EventListener;
-use js_sys::Array;
 use wasm_bindgen::prelude::*;
-use web_sys::{Blob, ErrorEvent, Event, MessageEvent, WorkerOptions, WorkerType};
+use web_sys::{ErrorEvent, Event, MessageEvent, WorkerOptions, WorkerType};
 
 use super::{decode, encode};
 use crate::model::work::{Job, Report};
@@ -25,7 +24,7 @@ impl Drop for Worker {
 
 impl Worker {
     /// Starts a worker, sends it the order once it is ready, and passes its reports to `report`.
-    pub fn start(order: Job, text: Option<Blob>, report: impl Fn(Report) + 'static) -> Result<Self, String> {
+    pub fn start(order: Job, report: impl Fn(Report) + 'static) -> Result<Self, String> {
         let options = WorkerOptions::new();
         options.set_type(WorkerType::Module);
         let refused = |_| String::from("this browser can't start a background worker");
@@ -36,15 +35,15 @@ impl Worker {
         let script = PROGRAM.with(|program| format!("{}_{kind}.js", program.trim_end_matches(".js")));
         let worker = web_sys::Worker::new_with_options(&script, &options).map_err(refused)?;
         let report = Rc::new(report);
-        let order = RefCell::new(Some((order, text)));
+        let order = RefCell::new(Some(order));
         let on_message = {
             let (worker, report) = (worker.clone(), report.clone());
             move |event: &Event| {
                 let Some(event) = event.dyn_ref::<MessageEvent>() else { return };
                 match decode(&event.data()) {
                     Some(Report::Ready) => {
-                        if let Some((order, text)) = order.borrow_mut().take()
-                            && !send(&worker, &order, text)
+                        if let Some(order) = order.borrow_mut().take()
+                            && !send(&worker, &order)
                         {
                             report(Report::Refused("the background worker doesn't accept the task".into()));
                         }
@@ -72,11 +71,10 @@ impl Worker {
 
     /// Sends another order, which runs after the one before. Returns false if it can't be sent.
     pub fn send(&self, order: &Job) -> bool {
-        send(&self.worker, order, None)
+        send(&self.worker, order)
     }
 }
 
-fn send(worker: &web_sys::Worker, order: &Job, text: Option<Blob>) -> bool {
-    let text = text.map_or(JsValue::UNDEFINED, JsValue::from);
-    worker.post_message(&Array::of2(&encode(order), &text)).is_ok()
+fn send(worker: &web_sys::Worker, order: &Job) -> bool {
+    worker.post_message(&encode(order)).is_ok()
 }

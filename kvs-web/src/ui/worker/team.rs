@@ -25,7 +25,7 @@ impl Team {
         let report = Rc::new(report);
         for (number, part) in parts.into_iter().enumerate() {
             let (merger, report, team) = (merger.clone(), report.clone(), Rc::downgrade(&workers));
-            let worker = Worker::start(Job::Search(part), None, move |said| {
+            let worker = Worker::start(Job::Search(part), move |said| {
                 let merged = merger.borrow_mut().merge(number, said);
                 let (chosen, team) = (merger.borrow().chosen(), team.upgrade());
                 if let Some((chosen, team)) = chosen.zip(team) {
