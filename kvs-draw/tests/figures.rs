@@ -259,6 +259,21 @@ fn the_ring_counts_the_keys_that_servers_have_handed_over() {
 }
 
 #[test]
+fn the_disk_lists_the_files_of_each_storage_engine() {
+    for (options, file) in [
+        ("engine=memory", "no files"),
+        ("engine=flat-file", "store.jsonl: "),
+        ("engine=flat-file flat-file=rewrite-in-place write-back=10s", "store.jsonl (not synced): "),
+        ("engine=embedded", "wal-"),
+    ] {
+        let player = run(&format!("zoo versioned {options}\nput x=a @0 expect ok"));
+        let drawing = wide(Figure::Disk, &player);
+        assert!(place_of(&drawing, file)[2] > place_of(&drawing, "S1's disk")[2], "{options}");
+        assert_fits(options, &player);
+    }
+}
+
+#[test]
 fn positions_on_the_time_axis_lead_back_to_their_instants() {
     let player = played(&lesson("stale_read"));
     let axis = wide(Figure::Time, &player).axis.unwrap();

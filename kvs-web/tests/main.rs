@@ -4,9 +4,9 @@
 
 mod after_ok;
 mod arrows;
+mod clerks;
 mod code;
 mod compare;
-mod disks;
 mod experiments;
 mod fuzz_seeds;
 mod links;

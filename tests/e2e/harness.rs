@@ -292,7 +292,7 @@ impl Page {
 
     /// Opens the drawers that show a run's requests, state and events, if the page has them.
     pub(crate) async fn open_drawers(&self) {
-        let open = "const closed = ['share', 'search', 'events', 'disks', 'servers', 'guarantees', 'requests']
+        let open = "const closed = ['share', 'search', 'events', 'servers', 'guarantees', 'requests']
                 .map((name) => document.querySelector(`[data-testid=open-${name}][aria-expanded=false]`))
                 .filter((button) => button);
             closed.forEach((button) => button.click());

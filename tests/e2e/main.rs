@@ -8,7 +8,6 @@ mod book;
 mod code;
 mod compare;
 mod crash;
-mod disks;
 mod embed;
 mod front;
 mod harness;
@@ -20,6 +19,7 @@ mod releases;
 mod screen;
 mod shards;
 mod verdicts;
+mod versioned;
 
 use harness::{NARROW, Page, Screen, WIDE, read};
 use serde_json::Value;

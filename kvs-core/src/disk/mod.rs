@@ -211,11 +211,6 @@ impl Disk {
         bytes.sum()
     }
 
-    /// Returns whether the disk honors syncs.
-    pub fn honesty(&self) -> Honesty {
-        self.honesty
-    }
-
     /// Appends bytes to a file. Creates the file if necessary.
     pub fn append(&mut self, file: &str, bytes: &[u8]) {
         self.write(DiskWrite::Append { file: file.to_owned(), bytes: bytes.to_vec() });

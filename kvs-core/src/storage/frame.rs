@@ -23,7 +23,7 @@ use serde::de::Deserialize;
 use xxhash_rust::xxh64::xxh64;
 
 /// The size of the frame header in bytes: length (8) and checksum (8).
-pub const HEAD: usize = 16;
+pub(super) const HEAD: usize = 16;
 /// The unit in which disks write.
 const SECTOR: usize = 512;
 /// The most words of a promise.

@@ -19,7 +19,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 pub use entries::{Entries, Parcel};
-pub use frame::{HEAD as RECORD_HEAD, records};
+pub use frame::records;
 pub use group::{Group, GroupSnapshot, MoveRules};
 pub use lattice_core::{DeathCertificate, LatticeKVSCore, LwwContent, Stamp, Stored, Timestamps};
 pub use machine::{ExtraState, Known, Machine, MachineSnapshot, MachineState, Sessions};

@@ -1,19 +1,25 @@
-//! A server's memory above its disk, before and after a crash: the last one, or one that would happen now.
+//! A server's memory above its disk, before and after a crash: the last one, or one that would happen now. The disk
+//! of a storage engine also shows its files.
 
+use kvs_core::disk::Disk;
 use kvs_core::process::NodeId;
 use kvs_core::server::Node;
 use kvs_sim::TraceEvent;
 use kvs_sim::world::World;
 
-use super::canvas::{Canvas, LINE, MARGIN, MIDDLE, START};
+use super::canvas::{Canvas, LINE, MARGIN, MIDDLE, Point, START, fitted};
 use super::{Run, count, outcome_words};
-use crate::disk_view::{is_used, unsynced};
+use crate::disk_view::{is_used, size, unsynced};
 use crate::player::Held;
 
 /// A crash is shown for this many trace entries.
 const ENTRIES_MAX: usize = 400;
 /// The height of the headings and of the client's line.
 const HEAD: f64 = 44.0;
+/// The lines for a storage engine's files. Their number is fixed, so that the figure keeps its height.
+const FILE_LINES: usize = 2;
+/// The least width of a column of files.
+const FILE_WIDTH: f64 = 160.0;
 
 /// Returns what a server has in its memory, each with its color: its log if it has one, else its values.
 fn contents(run: Run<'_>, world: &World<Node>, node: NodeId) -> Vec<(&'static str, String)> {
@@ -37,9 +43,34 @@ fn restarted(world: &World<Node>, node: NodeId) -> World<Node> {
     later
 }
 
+/// Returns each file that a process sees, with its size: `wal-1: 41 B`.
+fn files(disk: &Disk) -> Vec<String> {
+    let line = |name: &str| {
+        let content = disk.read(name);
+        let state = if content == disk.read_medium(name) { "" } else { " (not synced)" };
+        format!("{name}{state}: {}", size(content.map_or(0, <[u8]>::len)))
+    };
+    let lines: Vec<String> = disk.files().map(line).collect();
+    if lines.is_empty() { vec!["no files".into()] } else { lines }
+}
+
+/// Lists files in columns. If they don't all fit, the last line counts the rest.
+fn draw_files(canvas: &mut Canvas, (left, top): Point, width: f64, mut lines: Vec<String>) {
+    let room = FILE_LINES * count(width / FILE_WIDTH).max(1);
+    if lines.len() > room {
+        let rest = lines.split_off(room - 1);
+        lines.push(format!("and {} more files", rest.len()));
+    }
+    let step = width / lines.len().div_ceil(FILE_LINES) as f64;
+    for (place, line) in lines.iter().enumerate() {
+        let point = (left + step * (place / FILE_LINES) as f64, top + LINE * (place % FILE_LINES) as f64);
+        canvas.text("muted", point, START, &fitted("muted", line, step));
+    }
+}
+
 pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
     let crashed = run.player.trace().iter().rev().take(ENTRIES_MAX).find_map(|entry| match entry.what {
-        TraceEvent::Crashed { node } => Some((node, run.player.before_last_crash(node)?.1)),
+        TraceEvent::Crashed { node } => Some((node, run.player.before_last_crash(node)?)),
         _ => None,
     });
     let writing = run.store.server_ids().find(|node| is_used(run.world.disk(*node)));
@@ -54,7 +85,9 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
     };
     let gap = if canvas.is_narrow() { 26.0 } else { 90.0 };
     let width = (canvas.width - gap) / 2.0 - MARGIN;
-    let height = ((run.view.height - HEAD - 52.0) / 2.0).clamp(64.0, 110.0);
+    let has_engine = run.store.versioned().is_some();
+    let files_height = if has_engine { LINE * FILE_LINES as f64 + MARGIN } else { 0.0 };
+    let height = ((run.view.height - HEAD - 52.0 - files_height) / 2.0).clamp(64.0, 110.0);
     let (memory_top, disk_top) = (HEAD, HEAD + height + 28.0);
     let mut earlier = Vec::new();
     for (side, (title, world)) in panels.into_iter().enumerate() {
@@ -74,11 +107,8 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
         let (memory, disk) = (contents(run, world, node), contents(run, &restarted(world, node), node));
         let lost: Vec<_> = earlier.iter().filter(|entry| !disk.contains(entry) && !memory.contains(entry)).collect();
         for (top, part, entries) in [(memory_top, "memory", &memory), (disk_top, "disk", &disk)] {
-            canvas.rect(
-                if top == disk_top { "tint thick muted" } else { "stroke muted" },
-                (left, top),
-                (width, height),
-            );
+            let (look, more) = if top == disk_top { ("tint thick muted", files_height) } else { ("stroke muted", 0.0) };
+            canvas.rect(look, (left, top), (width, height + more));
             canvas.text("muted", (left + 8.0, top + 11.0), START, &format!("{name}'s {part}"));
             let lines = count((height - 24.0) / 22.0);
             let columns = count(width / 110.0).max(1);
@@ -105,6 +135,11 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
                 if all.is_empty() { "empty".into() } else { lines.join(", ") }
             ));
         }
+        if has_engine {
+            let files = files(world.disk(node));
+            canvas.say(&format!("{title}, {name}'s files: {}", files.join(", ")));
+            draw_files(canvas, (left + 8.0, disk_top + height + LINE / 2.0), width - 12.0, files);
+        }
         if memory != disk && unsynced(world.disk(node)).is_some() {
             canvas.arrow("muted", (left + 16.0, disk_top - 26.0), (left + 16.0, disk_top - 8.0), 0.0);
             canvas.text("", (left + 26.0, disk_top - 14.0), START, "written, not synced yet");
@@ -117,5 +152,5 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
     if !canvas.is_narrow() && crashed.is_some() {
         canvas.text("strong bad", (x, y + 20.0 + LINE), MIDDLE, "crash");
     }
-    disk_top + height + MARGIN
+    disk_top + height + files_height + MARGIN
 }

@@ -360,13 +360,12 @@ impl Player {
         self.timeline.before_last_step().map(|world| world.node(node).clone())
     }
 
-    /// Returns the time of a node's last crash, and the world right before it.
-    pub fn before_last_crash(&self, node: NodeId) -> Option<(Time, World<Node>)> {
+    /// Returns the world right before a node's last crash.
+    pub(crate) fn before_last_crash(&self, node: NodeId) -> Option<World<Node>> {
         let done = &self.recording().inputs()[..self.inputs_done()];
         let is_crash = |input: &Input| matches!(input, Input::Crash(crashed) if *crashed == node);
         let index = done.iter().rposition(|(_, input)| is_crash(input))?;
-        let world = self.timeline.before_input(index)?;
-        Some((world.now(), world))
+        self.timeline.before_input(index)
     }
 
     /// The run at the present.

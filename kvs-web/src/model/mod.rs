@@ -20,7 +20,6 @@ pub mod lesson_draft;
 pub mod lessons;
 pub mod open_lesson;
 pub mod pace;
-pub mod power_loss;
 pub mod progress;
 pub mod route;
 pub mod share;

@@ -23,8 +23,7 @@ use super::{Batch, Files, Generation, Incarnation, KeyRange, Storage, StorageErr
 use crate::op::Key;
 use crate::options::{SAFETY, options};
 use crate::sorted::SortedMap;
-use crate::storage::RECORD_HEAD;
-use crate::storage::frame::{LogEnd, UNREADABLE, frame, read_log, sealed, take_frame};
+use crate::storage::frame::{HEAD, LogEnd, UNREADABLE, frame, read_log, sealed, take_frame};
 
 /// The file that names the current log and tables.
 const MANIFEST: &str = "manifest";
@@ -146,7 +145,7 @@ impl EmbeddedDbStorage {
         }
         self.log_length = bytes.len();
         for record in log.records {
-            self.log_bytes += (RECORD_HEAD + record.len()) as u64;
+            self.log_bytes += (HEAD + record.len()) as u64;
             let effect = postcard::from_bytes(record).map_err(|_| damaged(&name, 0, "this is not a log"))?;
             self.remember(effect);
         }

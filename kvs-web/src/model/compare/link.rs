@@ -11,7 +11,7 @@ use kvs_core::time::Time;
 use kvs_core::zoo::catalog::StoreInfo;
 use kvs_core::zoo::{Architecture, DistinctOptions, Kind, OptionError, OptionSpec, OptionValue, catalog, parse_span};
 use kvs_sim::Recording;
-use kvs_sim::explore::{FaultScenario, PeriodFault, ScenarioRun};
+use kvs_sim::explore::{FaultScenario, ScenarioRun};
 
 use super::lanes::ASIDE;
 use crate::model::share;
@@ -87,22 +87,6 @@ impl ComparisonLink {
             link.stores.truncate(3);
         }
         link
-    }
-
-    /// Returns a comparison of a versioned store on its three storage engines, with a power cut. None for other stores.
-    pub fn engines(store: &Architecture) -> Option<Self> {
-        let on = |engine: &str| {
-            let mut store = store.clone();
-            store.set("engine", engine).ok()?;
-            Some(store)
-        };
-        let stores = ["memory", "flat-file", "embedded"].into_iter().map(on).collect::<Option<_>>()?;
-        let scenario = FaultScenario::OneDown;
-        let power_fails = |seed: &u64| {
-            ScenarioRun::new(scenario, *seed).periods().iter().any(|period| period.fault == PeriodFault::Down(0))
-        };
-        let seed = (1..100).find(power_fails)?;
-        Some(Self { scenario, seed, stores, at: Time::ZERO })
     }
 
     /// Whether an address fragment is a link to a comparison.

@@ -8,7 +8,7 @@ use super::turns::PanelGroup;
 use super::{App, Embedded, Msg};
 use crate::model::share;
 use crate::ui::panels::disclosure::Disclosure;
-use crate::ui::panels::{disk, guarantees, notice, operations, program, transport};
+use crate::ui::panels::{guarantees, notice, operations, program, transport};
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
 
@@ -44,7 +44,6 @@ impl App {
                 <Disclosure summary="Requests">
                     <operations::Operations store={store.clone()} send={send.clone()} selected={self.selection} />
                 </Disclosure>
-                <disk::MoreDisks store={store.clone()} send={send.clone()} selected={self.selection} />
                 <Disclosure summary="Guarantees">
                     { self.verdict(ctx) }
                     <guarantees::Guarantees store={store.clone()} judged={self.judged.clone()} {on_point}>

@@ -9,7 +9,7 @@ use super::{App, Msg, what_if};
 use crate::model::code;
 use crate::model::compare::ComparisonLink;
 use crate::ui::panels::{
-    disk, guarantees, help, inspector, load, log, operations, options, schedule, search, share, verdict,
+    guarantees, help, inspector, load, log, operations, options, schedule, search, share, verdict,
 };
 
 /// A panel that the user opens.
@@ -23,8 +23,6 @@ pub enum Drawer {
     Requests,
     /// The state of the servers.
     Servers,
-    /// Their disks.
-    Disks,
     /// The messages in flight, and the event log.
     Events,
     /// The code that has just run. It opens in place of a picture.
@@ -49,7 +47,6 @@ impl Drawer {
             Self::Guarantees => ("guarantees", "All guarantees"),
             Self::Requests => ("requests", "Requests"),
             Self::Servers => ("servers", "Servers"),
-            Self::Disks => ("disks", "Disks"),
             Self::Events => ("events", "Events"),
             Self::Code => ("code", "Code"),
             Self::Search => ("search", "Find a failure"),
@@ -107,7 +104,7 @@ impl App {
 
     /// Returns the buttons beside the time controls.
     pub(super) fn openers(&self, ctx: &Context<Self>) -> Html {
-        use Drawer::{Code, Disks, Events, Help, Load, Requests, Schedule, Search, Servers, Share};
+        use Drawer::{Code, Events, Help, Load, Requests, Schedule, Search, Servers, Share};
         let comparison = self.turns.show(PanelGroup::Comparison, || {
             let link = self.store.read(|player| ComparisonLink::with(player.architecture()).encode());
             html! {
@@ -116,7 +113,7 @@ impl App {
         });
         html! {
             <div class="openers" role="group" aria-label="Panels">
-                { for [Requests, Servers, Disks, Events, Code, Search, Share].map(|drawer| self.opener(ctx, drawer)) }
+                { for [Requests, Servers, Events, Code, Search, Share].map(|drawer| self.opener(ctx, drawer)) }
                 <button class="opener" popovertarget="more">{ "More" }</button>
                 <div id="more" class="menu" popover="auto" onfocusout={close_when_left}>
                     { comparison }
@@ -164,7 +161,6 @@ impl App {
                 let (on_select, on_what_if) = (ctx.link().callback(Msg::Select), what_if(ctx));
                 inspector::inspector(&store, &send, selected, &on_select, &on_what_if)
             }
-            Drawer::Disks => html! { <disk::Disks {store} {send} {selected} /> },
             Drawer::Events => html! { <><log::Log {store} {send} on_what_if={what_if(ctx)} />{ self.strip(ctx) }</> },
             Drawer::Code => self.code(ctx),
             Drawer::Search => {

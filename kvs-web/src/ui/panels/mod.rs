@@ -14,7 +14,6 @@ pub mod composer;
 pub mod dare;
 mod dialog;
 pub mod disclosure;
-pub mod disk;
 mod file;
 pub mod guarantees;
 pub mod help;

@@ -8,7 +8,6 @@ use yew::prelude::*;
 use super::operations::Operations;
 use crate::model::compare::what_if::may_crash;
 use crate::model::compare::{AlternateFate, ChangedMessage};
-use crate::model::power_loss::aftermath;
 use crate::ui::shared_player::SharedPlayer;
 use kvs_draw::command::Command;
 use kvs_draw::picture::layout::Point;
@@ -123,8 +122,6 @@ fn server(player: &Player, node: NodeId, send: &Callback<Command>) -> (String, H
     // Any number is as good as another, but a second click must hit another byte.
     let byte = u32::try_from(world.events() * 997 % 1_000_003).unwrap_or(0);
     let actions = html! {
-        <>
-        { forecast(player, node, has_disk) }
         <div class="actions">
             { button(send, "crash", crash, is_up.then_some(Input::Crash(node))) }
             { button(send, "restart-node", "Restart", (!is_up).then_some(Input::Restart(node))) }
@@ -137,19 +134,9 @@ fn server(player: &Player, node: NodeId, send: &Callback<Command>) -> (String, H
             { membership(player, node, send) }
             { clock_speed(player, node, send) }
         </div>
-        </>
     };
     let state = if is_up { "" } else { " is down" };
     (format!("{}{state}", player.names().name(node)), actions)
-}
-
-/// Says what a power cut would leave. Empty for a server that doesn't use its disk.
-fn forecast(player: &Player, node: NodeId, has_disk: bool) -> Html {
-    let (architecture, names) = (player.architecture(), player.names());
-    let aftermath = has_disk.then(|| aftermath(player.world(), architecture, names, player.history(), node)).flatten();
-    let Some(aftermath) = aftermath else { return html! {} };
-    let gist = aftermath.summary();
-    html! { <p class="forecast" data-testid="forecast"><b>{ "If the power failed now: " }</b><bdi>{ gist }</bdi></p> }
 }
 
 /// Returns the button that changes the speed of a server's clock: to half, to double, and back.

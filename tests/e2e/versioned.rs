@@ -1,5 +1,6 @@
-//! Disks: the page predicts what a power loss destroys, reports the loss afterwards, and explains the clerks'
-//! reasoning.
+//! The versioned store: a power cut destroys what isn't synced, and clerks explain their reasoning.
+
+use serde_json::json;
 
 use crate::harness::{Page, WIDE, read};
 use crate::{answer, seek};
@@ -17,6 +18,11 @@ async fn slide(page: &Page, slider: &str, percent: u32) {
     page.until("the slider is there", &shown).await;
 }
 
+async fn figure_says(page: &Page, words: &str) {
+    let description = "document.querySelector('svg[data-figure=disk]')?.getAttribute('aria-label')";
+    page.until(words, &format!("return {description}?.includes({})", json!(words))).await;
+}
+
 #[tokio::test]
 async fn unsynced_data_is_shown_and_lost_in_a_power_cut() {
     read(WIDE, "versioned?engine=flat-file&flat-file=rewrite-in-place&write-back=10s", |page| {
@@ -24,34 +30,19 @@ async fn unsynced_data_is_shown_and_lost_in_a_power_cut() {
             page.click("[data-testid=put]").await;
             seek(&page, 200_000).await;
             assert!(answer(&page).await.starts_with("ok"), "{}", answer(&page).await);
-            assert!(page.text("[data-testid=unsynced]").await.ends_with("B unsynced"));
-            let unsynced = page.text("[data-file='store.jsonl'] .part.unsynced").await;
-            assert!(unsynced.contains("only in the cache") && unsynced.contains("\"value\":\"1\""), "{unsynced}");
+            page.choose("[data-testid=choose-figure]", "disk").await;
+            figure_says(&page, "Now, S1's files: store.jsonl (not synced)").await;
             let mark = page.script("return document.querySelector('[data-node=S1] .footnote').textContent").await;
             assert!(mark.as_str().is_some_and(|mark| mark == "not on disk yet"), "{mark}");
 
-            let lost = "Lost: x = 1 @1 (C1 got an acknowledgment).";
             page.click("[data-node=S1]").await;
-            let forecast = page.text("[data-testid=forecast]").await;
-            assert!(forecast.contains(lost), "{forecast}");
             assert_eq!(page.text("[data-testid=crash]").await, "Cut power");
             page.click("[data-testid=crash]").await;
-            page.until("it is told", "return document.querySelector('[data-testid=aftermath]') !== null").await;
-            let aftermath = page.text("[data-testid=aftermath]").await;
-            assert!(aftermath.contains("The last power cut, at 200ms") && aftermath.contains(lost), "{aftermath}");
-            assert_eq!(page.text("[data-disk=S1] summary small").await, "nothing on disk");
-            page.click("[data-testid=power-S1]").await;
+            figure_says(&page, "is lost").await;
+            page.click("[data-testid=restart-node]").await;
             page.click("[data-testid=get]").await;
             seek(&page, 400_000).await;
             assert_eq!(answer(&page).await, "none");
-
-            // Data that was written back before the power loss survives.
-            page.fill("[data-testid=version]", "0").await;
-            page.click("[data-testid=put]").await;
-            seek(&page, 20_000_000).await;
-            assert_eq!(page.text("[data-disk=S1] summary .synced").await, "● all synced");
-            let forecast = page.text("[data-testid=forecast-S1]").await;
-            assert!(forecast.contains("Kept: x = 1 @") && !forecast.contains("Lost"), "{forecast}");
         })
     })
     .await;

@@ -1,0 +1,75 @@
+//! How a clerk explains its reasoning.
+
+use kvs_draw::command::Command;
+use kvs_draw::player::Player;
+use kvs_sim::schedule::Schedule;
+use kvs_web::model::clerk_thoughts::thoughts;
+
+/// Runs a schedule, and returns a player at its end.
+fn player(text: &str) -> Player {
+    let outcome = Schedule::parse(text).unwrap_or_else(|error| panic!("{error}")).run(&mut ());
+    assert_eq!(outcome.failure, None);
+    let mut player = Player::new(outcome.recording.clone());
+    let _changes = player.apply(Command::Seek(outcome.end)).expect("a seek");
+    player
+}
+
+/// The explanation for the last operation at the end of a schedule.
+fn thought(text: &str) -> Option<String> {
+    let player = player(text);
+    let operation = player.history().whole().expect("a short run").operations().last().expect("an operation").clone();
+    thoughts(&player, &operation)
+}
+
+fn assert_thinks(text: &str, beginning: &str) {
+    let thought = thought(text).unwrap_or_else(|| panic!("it thinks nothing: {text}"));
+    assert!(thought.starts_with(beginning), "{thought}");
+}
+
+#[test]
+fn a_client_explains_its_reasoning_only_after_a_retry() {
+    assert_eq!(thought("zoo versioned\nput x=a @0"), None);
+    assert_eq!(thought("zoo versioned\nput x=a @0 expect ok"), None);
+    let lost = "zoo versioned\nhold Response S1->C1\nput x=a @0\nrun 350ms";
+    assert_thinks(lost, "No reply. My first request may have arrived or may be lost");
+    assert_thinks("zoo versioned\nhold Response S1->C1\nget x\nrun 350ms", "No reply. A read changes nothing");
+}
+
+#[test]
+fn an_unsent_request_cannot_have_been_executed() {
+    let begun = "zoo versioned request-loss=100%\nput x=a @0\n";
+    assert_thinks(begun, "I dropped this request before sending it");
+    assert_thinks(&format!("{begun}run 350ms"), "I have tried twice and dropped every copy before sending it.");
+    assert_thinks(&format!("{begun}run 60s"), "I have tried ");
+    assert!(thought(&format!("{begun}run 60s")).is_some_and(|thought| thought.ends_with("the write did not happen.")));
+}
+
+#[test]
+fn every_outcome_of_a_put_is_explained() {
+    let maybe = "zoo versioned\ndrop next Response S1->C1\nput x=a @0 expect unknown-closed";
+    assert_thinks(maybe, "Version conflict: the key exists now. My first request may have done that");
+    let second = "zoo versioned\nput x=a @0 expect ok\ndrop next Response S1->C1\nput x=b @1 expect unknown-closed";
+    assert_thinks(second, "Version conflict: version @1 has been replaced.");
+    let refused = "zoo versioned\nput x=a @0 expect ok\nput x=b @0 expect refused";
+    assert_thinks(refused, "The request was refused: the key exists now. I sent it only once");
+    assert_thinks(
+        "zoo versioned\nput x=a @3 expect refused",
+        "The key doesn't exist, and I sent the request only once.",
+    );
+    let silence = "zoo versioned reply-loss=100%\nput x=a @0 expect unknown";
+    assert_thinks(silence, "I have asked ");
+    let copies = "zoo versioned assume-no-dup=off\nput x=a @0 expect ok\nput x=b @0 expect unknown-closed";
+    assert_thinks(copies, "Version conflict: the key exists now. The network may have copied");
+    let restart = "zoo versioned engine=flat-file\nput x=a @0 expect ok\nhold Request C1->S1\nput x=b @0\n\
+                crash S1\nrestart S1\nrelease Request C1->S1\nrun 90ms";
+    assert_thinks(restart, "The server has restarted since my first request.");
+    let liar = "zoo versioned recovery=false-recovery\ndrop next Response S1->C1\nput x=a @0 expect ok";
+    assert_thinks(liar, "This was a retry, and the key exists now. I take that for my own write");
+}
+
+#[test]
+fn marks_of_another_session_with_the_same_number_are_ignored() {
+    // The first operation times out. The next session numbers its operations from 1 again, at the same instant.
+    let text = "zoo versioned reply-loss=100%\nput x=a @0 expect unknown\npacket-loss replies=0%\nget y\nrun 60s";
+    assert_eq!(thought(text), None);
+}
