@@ -324,6 +324,7 @@ fn ambiguous_keys_need_an_option() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn a_million_operations_are_streamed() {
     let mut reader = Reader::default();
     for value in 0..1_000_000 {

@@ -9,6 +9,7 @@ use kvs_sim::schedule::Schedule;
 use crate::known;
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn every_known_run_that_breaks_a_guarantee_has_an_anomaly() {
     let mut found = 0;
     for (name, text) in known::schedules() {

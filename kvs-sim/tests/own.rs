@@ -383,6 +383,7 @@ fn transactions_are_judged_at_the_level_of_the_task() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn a_server_must_answer_alone_if_maelstrom_demands_it() {
     let found = first_of("dependent", "workload=unique-ids", 60).expect("it needs another server").what();
     assert!(found.contains("Each server must answer even if it can't reach the others"), "{found}");

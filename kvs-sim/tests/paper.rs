@@ -100,6 +100,7 @@ fn table_1_push_feedback_counter() {
 
 /// With k = 1, a site sends the rumor once, so it often dies out at its origin. The mean needs many runs.
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn table_2_push_blind_coin() {
     let rows = [(1, 0.96, 0.04), (2, 0.20, 1.59), (3, 0.060, 2.82), (4, 0.021, 3.91), (5, 0.008, 4.95)];
     reproduce("push, blind, coin", Contacts::Blind, Cooling::Coin, 40, &rows);

@@ -26,7 +26,7 @@ async fn read_stale(page: &Page) {
 }
 
 #[tokio::test]
-async fn a_stale_read_pauses_the_run_is_explained_and_can_be_replayed() {
+async fn smoke_a_stale_read_pauses_the_run_is_explained_and_can_be_replayed() {
     read(WIDE, "replicated?seed=1", |page| {
         Box::pin(async move {
             page.script(OBSERVE_HEIGHT).await;

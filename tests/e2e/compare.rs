@@ -80,7 +80,7 @@ async fn an_invalid_link_shows_the_default_comparison_and_an_error() {
 }
 
 #[tokio::test]
-async fn a_lost_message_is_compared_with_the_actual_run_and_kept() {
+async fn smoke_a_lost_message_is_compared_with_the_actual_run_and_kept() {
     read(WIDE, "replicated?seed=1", |page| {
         Box::pin(async move {
             let pick = async || {

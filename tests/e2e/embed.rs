@@ -36,7 +36,7 @@ pub(crate) async fn until(page: &Page, id: &str, what: &str, script: &str) {
 }
 
 #[tokio::test]
-async fn the_tag_of_the_readme_shows_its_lesson() {
+async fn smoke_the_tag_of_the_readme_shows_its_lesson() {
     browse(WIDE, |page| {
         Box::pin(async move {
             page.go(&format!("{}{}", site(), &README_PAGE[1..])).await;

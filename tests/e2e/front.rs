@@ -65,7 +65,7 @@ async fn the_chart_opens_a_store_and_back_returns() {
 }
 
 #[tokio::test]
-async fn two_clicks_cause_the_stale_read_and_raft_prevents_it_in_the_same_frame() {
+async fn smoke_two_clicks_cause_the_stale_read_and_raft_prevents_it_in_the_same_frame() {
     for screen in [WIDE, NARROW] {
         at_home(screen, |page| {
             Box::pin(async move {
@@ -102,7 +102,7 @@ async fn the_dare_can_be_restarted_after_a_fresh_read() {
 }
 
 #[tokio::test]
-async fn one_click_opens_the_first_chapter() {
+async fn smoke_one_click_opens_the_first_chapter() {
     at_home(WIDE, |page| {
         Box::pin(async move {
             page.click("[data-testid=start]").await;

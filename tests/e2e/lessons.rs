@@ -22,7 +22,7 @@ async fn stop(page: &Page, place: u32) -> String {
 }
 
 #[tokio::test]
-async fn a_lesson_can_be_opened_answered_suspended_and_finished() {
+async fn smoke_a_lesson_can_be_opened_answered_suspended_and_finished() {
     browse(WIDE, |page| {
         Box::pin(async move {
             page.go(&format!("{}#lessons", site())).await;

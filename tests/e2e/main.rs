@@ -1,4 +1,6 @@
 //! End-to-end tests: the built page in a real browser.
+//!
+//! The tests whose names begin with `smoke_` cover the main paths. The first tier runs them on a development build.
 
 #![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "tests may panic")]
 
@@ -57,7 +59,7 @@ async fn answer(page: &Page) -> String {
 }
 
 #[tokio::test]
-async fn a_partition_causes_a_stale_read_and_replicas_agree_after_healing() {
+async fn smoke_a_partition_causes_a_stale_read_and_replicas_agree_after_healing() {
     read(WIDE, "replicated?seed=1", |page| {
         Box::pin(async move {
             page.click("[data-link=R1-R2]").await;
@@ -122,7 +124,7 @@ async fn a_step_back_undoes_a_step() {
 }
 
 #[tokio::test]
-async fn a_shared_link_shows_the_same_run_at_the_same_moment() {
+async fn smoke_a_shared_link_shows_the_same_run_at_the_same_moment() {
     read(WIDE, "replicated?seed=9&replicas=4", |page| {
         Box::pin(async move {
             page.click("[data-testid=put]").await;
@@ -208,7 +210,7 @@ async fn playing_moves_time_and_pausing_stops_it() {
 }
 
 #[tokio::test]
-async fn the_page_can_be_operated_by_keyboard() {
+async fn smoke_the_page_can_be_operated_by_keyboard() {
     read(STILL, "replicated", |page| {
         Box::pin(async move {
             let press = |key: &str, on: &str| {

@@ -80,7 +80,7 @@ async fn the_space_time_diagram_is_the_time_bar() {
 }
 
 #[tokio::test]
-async fn a_search_finds_a_run_that_can_be_replayed() {
+async fn smoke_a_search_finds_a_run_that_can_be_replayed() {
     read(WIDE, "replicated?seed=1&values=lww-wrapper", |page| {
         Box::pin(async move {
             page.click("[data-testid=step]").await;

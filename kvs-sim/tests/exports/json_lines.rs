@@ -9,6 +9,7 @@ use serde_json::json;
 use crate::{lines, runs, said, written};
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn json_lines_contain_every_entry() {
     for run in runs() {
         let text = written(|out| export::json_lines(out, &run.recording, &run.trace));

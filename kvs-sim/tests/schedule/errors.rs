@@ -132,6 +132,7 @@ fn failed_run_is_recorded_up_to_the_failed_line() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn endless_schedules_are_refused() {
     for text in ["run 18446744073709s", "step 4294967295", "traffic every 1us\nrun 18446744073709s"] {
         let outcome = Schedule::parse(text).expect(text).run(&mut ());

@@ -314,12 +314,12 @@ fn number(name: &str) -> Option<u64> {
 
 /// Returns how many runs to do, given the number in the long tests.
 fn share_of(worlds: u64) -> u64 {
-    number("KVS_WORLDS").unwrap_or(worlds / effort(60, 10, 1))
+    number("KVS_WORLDS").unwrap_or(worlds / effort(10, 10, 1))
 }
 
-/// Whether the runs need not reach everything, because they are few, or chosen by hand.
+/// Whether other runs than the usual ones are requested, which need not reach everything.
 fn is_reduced() -> bool {
-    effort(true, false, false) || number("KVS_WORLDS").is_some() || number("KVS_SEED").is_some()
+    number("KVS_WORLDS").is_some() || number("KVS_SEED").is_some()
 }
 
 /// Returns what the runs with this name have reached. They take place once, however many tests ask.
