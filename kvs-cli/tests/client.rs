@@ -235,7 +235,7 @@ fn rabia_has_batches_expiry_and_subscriptions() -> Result<()> {
         ("--json size", 0, r#"{"outcome":"ok","size":2}"#),
         ("put short=1 --ttl 300ms", 0, "ok"),
         ("clear", 0, "ok"),
-        ("getall", 0, "nothing"),
+        ("all", 0, "nothing"),
     ])?;
     assert_eq!(changes.next().transpose()?.as_deref(), Some("short = 1"));
     watcher.kill()?;

@@ -30,12 +30,6 @@ fn names_are_case_insensitive() {
 }
 
 #[test]
-fn messages_and_timers_keep_their_old_names() {
-    let [old, new] = ["hold AeSyn\nfire AeTick R1", "hold Digest\nfire AntiEntropyTick R1"].map(holds);
-    assert_eq!(old.inputs(), new.inputs());
-}
-
-#[test]
 fn any_text_can_be_a_key_or_value() {
     for text in ["\"\"", "\"none\"", "🦓", "مرحبا", "\"a b\\t\\\"c\\\"\\\\ \\u{1f993}\"", "a->", "50%", "-"] {
         if text == "a->" {
@@ -127,8 +121,8 @@ fn isolated_server_still_reaches_clients() {
 #[test]
 fn statements_crash_and_restart_servers() {
     holds(
-        "crash R2\nexpect R2 down\nrestart R2\nexpect R2 up\nwipe R2\nboot R2\npause R3\nrun 1s\nresume R3\nclock R3 \
-         -500ms",
+        "crash R2\nexpect R2 down\nrestart R2\nexpect R2 up\nwipe R2\nrestart R2\npause R3\nrun 1s\nresume R3\nclock \
+         R3 -500ms",
     );
     holds(
         "zoo local retries=1\ncrash S1\nput k=x expect unknown\nexpect mark \"request timed out: outcome unknown\" C1",

@@ -80,7 +80,7 @@ struct RandomRuns {
     #[arg(long, value_name = "NAME", value_parser = parse_guarantee)]
     guarantee: Option<Guarantee>,
     /// The number of runs
-    #[arg(long, alias = "worlds", value_name = "N", default_value_t = 10_000)]
+    #[arg(long, value_name = "N", default_value_t = 10_000)]
     #[arg(value_parser = value_parser!(u64).range(1..))]
     runs: u64,
     /// The seed of the first run; each further one adds 1

@@ -74,7 +74,6 @@ pub(crate) enum Command {
     /// Print the values of several keys
     Mget(Request<Keys>),
     /// Print all keys with their values
-    #[command(alias = "getall")]
     All(Connection),
     /// Run a transaction, such as `get x, put y=2` (store: transactions)
     Txn(Request<Steps>),

@@ -25,35 +25,8 @@ use crate::{Fate, Input, Links, Pattern, SLOWEST, SPEEDS};
 const STATEMENTS: &str = "subscribe, unsubscribe, fill, traffic, open-traffic, view, join, leave, lost, cut, heal, \
                           isolate, crash, restart, wipe, flip-bit, zero-file, cut-file, remove-file, \
                           pause, resume, slow, clock, links, packet-loss, \
-                          fire, real, drop, hold, release, deliver, duplicate, run, step, at, settle, say, ask, expect \
+                          fire, drop, hold, release, deliver, duplicate, run, step, at, settle, say, ask, expect \
                           or fix";
-
-/// Messages and timers that were renamed, with their names of today. Saved schedules can contain the old ones.
-const RENAMED: [(&str, &str); 19] = [
-    ("AeSyn", "Digest"),
-    ("AeReply", "DigestReply"),
-    ("AeFin", "MissingData"),
-    ("AeTick", "AntiEntropyTick"),
-    ("ViewReq", "ViewRequest"),
-    ("HandoffReq", "HandoffRequest"),
-    ("Fwd", "Replicate"),
-    ("FwdAck", "ReplicateAck"),
-    ("FwdReq", "GetOperations"),
-    ("FwdNo", "OldView"),
-    ("FwdResend", "ReplicateAgain"),
-    ("Xfer", "StateTransfer"),
-    ("XferAck", "StateTransferAck"),
-    ("XferReq", "GetViewState"),
-    ("Trunc", "Truncate"),
-    ("LearnResp", "LearnReply"),
-    ("ReadIdx", "ReadIndex"),
-    ("ReadIdxAck", "ReadIndexReply"),
-    ("CatchUpResp", "CatchUpReply"),
-];
-
-fn today(name: &str) -> &str {
-    RENAMED.iter().find(|(old, _)| old.eq_ignore_ascii_case(name)).map_or(name, |(_, new)| new)
-}
 
 /// The maximum length of a caption, in characters.
 pub(in crate::schedule) const WORDS_MAX: usize = 300;
@@ -91,7 +64,7 @@ impl Cursor<'_> {
             "heal" => Statement::Act(Input::Heal(self.links()?)),
             "isolate" => self.isolate()?,
             "crash" => Statement::Act(Input::Crash(self.server()?)),
-            "restart" | "boot" => Statement::Act(Input::Restart(self.server()?)),
+            "restart" => Statement::Act(Input::Restart(self.server()?)),
             "wipe" => Statement::Act(Input::Wipe(self.server()?)),
             "zero-file" => self.damage_file(FileDamage::Zeroed)?,
             "cut-file" => self.damage_file(FileDamage::Cut)?,
@@ -318,9 +291,7 @@ impl Cursor<'_> {
 
     pub(super) fn timer(&mut self) -> Parsed<Timer> {
         let expected = format!("a timer ({})", Timer::ALL.map(Timer::name).join(", "));
-        self.meaning(&expected, |word| {
-            Timer::ALL.into_iter().find(|timer| timer.name().eq_ignore_ascii_case(today(word)))
-        })
+        self.meaning(&expected, |word| Timer::ALL.into_iter().find(|timer| timer.name().eq_ignore_ascii_case(word)))
     }
 
     pub(super) fn message(&mut self, fate: Fate) -> Parsed<Statement> {
@@ -335,7 +306,7 @@ impl Cursor<'_> {
 
     /// Parses a message pattern: a kind, two ends, or both.
     pub(super) fn pattern(&mut self) -> Parsed<Pattern> {
-        let kind_of = |word: &str| Message::KINDS.iter().position(|kind| kind.eq_ignore_ascii_case(today(word)));
+        let kind_of = |word: &str| Message::KINDS.iter().position(|kind| kind.eq_ignore_ascii_case(word));
         let kind = self.word().and_then(kind_of).and_then(|kind| u8::try_from(kind).ok());
         self.index += usize::from(kind.is_some());
         let mut pattern = Pattern { kind, from: None, to: None };
