@@ -180,7 +180,7 @@ fn later_states_do_not_change_a_vote() {
 /// the slot.
 #[test]
 fn announced_request_survives_a_crash() {
-    let text = "zoo smr coin-seed=1 resend-after=10s retry-after=60s
+    let text = "zoo smr resend-after=10s retry-after=60s
         hold Forward
         hold Proposal
         hold State

@@ -173,15 +173,8 @@ fn races(kind: StoreKind) -> &'static [Draw] {
             ),
         ],
         StoreKind::Abd => &[(&["quorum-resend"], &[&["20ms"], &["100ms"]])],
-        StoreKind::Vr => &[(
-            &["latency-max", "view-change-timeout", "commit-interval"],
-            &[
-                &["60ms", "120ms", "40ms"],
-                &["60ms", "60ms", "50ms"],
-                &["500ms", "300ms", "100ms"],
-                &["20ms", "20s", "100ms"],
-            ],
-        )],
+        // With the last latency, primaries stay for a while, and views change only by timers that fire early.
+        StoreKind::Vr => &[(&["latency-max"], &[&["150ms"], &["300ms"], &["500ms"], &["20ms"]])],
         StoreKind::Smr => &[(&["resend-after"], &[&["20ms"], &["100ms"]])],
         StoreKind::Linearizable => &[
             (
@@ -195,13 +188,8 @@ fn races(kind: StoreKind) -> &'static [Draw] {
             ),
             (&["backoff"], &[&["on"], &["off"]]),
         ],
-        StoreKind::PrimaryBackup => &[(
-            &["latency-max", "ping-check", "ping-interval", "lease"],
-            &[
-                &["60ms", "60ms", "20ms", "200ms"],
-                &["500ms", "200ms", "50ms", "500ms"],
-                &["20ms", "2s", "100ms", "200ms"],
-            ],
-        )],
+        StoreKind::PrimaryBackup => {
+            &[(&["latency-max", "lease"], &[&["300ms", "1s"], &["750ms", "750ms"], &["20ms", "200ms"]])]
+        }
     }
 }

@@ -216,10 +216,7 @@ fn architecture<'a>(
             set("replicas", luck.pick(&["3", "3", "3", "4", "5"]));
             set("routing", luck.pick(&["leader", "leader", "sticky", "round-robin"]));
             // Viewstamped Replication makes progress only if messages are faster than the view-change timeout.
-            let (latency, timeout) = luck.pick(&[("5ms", "300ms"), ("60ms", "300ms"), ("60ms", "1s"), ("500ms", "4s")]);
-            set("latency-max", latency);
-            set("view-change-timeout", timeout);
-            set("commit-interval", luck.pick(&["50ms", "150ms"]));
+            set("latency-max", luck.pick(&["5ms", "60ms", "20ms", "40ms"]));
             set("crash-fate", luck.pick(&["dropped", "kept", "torn"]));
             set("sync-latency", luck.pick(&["1ms", "30ms"]));
             set("view-change-overlap", luck.pick(&["0", "2", "1000"]));
@@ -231,7 +228,6 @@ fn architecture<'a>(
             set("routing", luck.pick(&["sticky", "round-robin"]));
             set("crash-fate", luck.pick(&["dropped", "kept", "torn"]));
             set("sync-latency", luck.pick(&["1ms", "30ms"]));
-            set("coin-seed", luck.pick(&["1", "2", "3", "4"]));
             set("resend-after", luck.pick(&["100ms", "300ms"]));
             set("snapshot-every", luck.pick(&["2", "5", "16"]));
             set("batch", luck.pick(&["1", "1", "3"]));

@@ -686,7 +686,7 @@ fn past_failures_stay_fixed() {
             10_122,
             Mix::Everything,
             "smr replicas=5 clients=1 routing=round-robin retries=20 latency-min=0s latency-max=500ms loss=5% \
-             sync-latency=30ms resend-after=100ms batch=3 coin-seed=3 tick-every=50ms max-entries=2 eviction=lru \
+             sync-latency=30ms resend-after=100ms batch=3 tick-every=50ms max-entries=2 eviction=lru \
              snapshot-compression=on",
         ),
         // After that fix, the number of a notification that was sent by mistake was used again.

@@ -4,6 +4,11 @@ use crate::options::{CLUSTER, Condition, LIMITS, Limits, Needs, SAFETY, choices,
 use crate::process::Mark;
 use crate::time::Span;
 
+/// How often a server sends a ping to the view service, and a primary resends unacknowledged operations.
+pub(super) const PING_INTERVAL: Span = Span::from_ms(100);
+/// How often the view service checks for pings. It considers a server dead after two checks without one.
+pub(super) const PING_CHECK: Span = Span::from_ms(300);
+
 const VIEW_SERVICE: &[Condition] = &[Condition::Is("views", "service")];
 const JOURNAL: &[Condition] = &[Condition::Is("journal", "on")];
 const LEASES: &[Condition] = &[Condition::Is("primary-reads", "lease")];
@@ -27,12 +32,6 @@ options! {
         /// How many backups the view service assigns to a primary, if there are enough servers.
         #[option(CLUSTER.named("backups", "Backups").between(0, 4).only_with(VIEW_SERVICE))]
         pub backups: u32 = 1,
-        /// How often a server sends a ping to the view service, and a primary resends unacknowledged operations.
-        #[option(CLUSTER.named("ping-interval", "Ping interval").between(1, 10_000))]
-        pub ping_interval: Span = Span::from_ms(100),
-        /// How often the view service checks for pings. It considers a server dead after two checks without one.
-        #[option(CLUSTER.named("ping-check", "Ping check interval").between(1, 60_000).only_with(VIEW_SERVICE))]
-        pub ping_check: Span = Span::from_ms(300),
         /// On: a server writes each operation to disk. Off: a server that crashes loses its data, and only the others
         /// still have it.
         #[option(SAFETY.named("journal", "Journal"))]
@@ -128,7 +127,7 @@ choices! {
 impl Options {
     /// Returns the longest time between a server's last message and the view without it.
     pub fn patience(&self) -> Span {
-        let unheard = self.ping_check.saturating_mul(3) + self.ping_interval;
+        let unheard = PING_CHECK.saturating_mul(3) + PING_INTERVAL;
         match self.reads {
             Reads::Lease => unheard + self.lease,
             Reads::InOrder | Reads::Local | Reads::Anywhere => unheard,

@@ -2,7 +2,7 @@
 
 use alloc::sync::Arc;
 
-use super::options::READ_FROM_MEMORY;
+use super::options::{PING_INTERVAL, READ_FROM_MEMORY};
 use super::{
     BURNT, Cx, DEPOSED, Form, IN_PLACE, Message, PrimaryBackup, REFUSED, REPEATED, Resends, Timer, Views, WITHOUT_STATE,
 };
@@ -62,7 +62,7 @@ impl PrimaryBackup {
             self.redirect_pending(cx);
             if self.options.views == Views::External {
                 self.ask_for_state(cx);
-                cx.set_timer(Timer::Resend, self.options.ping_interval);
+                cx.set_timer(Timer::Resend, PING_INTERVAL);
             }
             return;
         }
@@ -193,7 +193,7 @@ impl PrimaryBackup {
     /// Sets the resend timer if a backup may lack the state or an operation.
     pub(super) fn wait(&self, cx: &mut Cx<'_>) {
         if !self.is_in_place || !self.pending.is_empty() {
-            cx.set_timer(Timer::Resend, self.options.ping_interval);
+            cx.set_timer(Timer::Resend, PING_INTERVAL);
         }
     }
 

@@ -5,6 +5,7 @@ use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
+use super::options::PING_CHECK;
 use super::{Form, Member, Message, Options, PrimaryBackup, PrimaryView, Reads, Timer};
 use crate::consensus::ProtocolStatus;
 use crate::process::{Context, Event, Mark, NodeId};
@@ -80,7 +81,7 @@ impl ViewService {
         ProtocolStatus {
             role: "view service",
             ballot: format!("view {}{mark}", self.view.number),
-            patience: Some((Timer::PingCheck.into(), self.options.ping_check)),
+            patience: Some((Timer::PingCheck.into(), PING_CHECK)),
             ..ProtocolStatus::default()
         }
     }
@@ -112,7 +113,7 @@ impl ViewService {
         let heard_at = cx.now();
         let heard = |incarnation| LastPing { incarnation, complete_in: 0, missed: 0, has_pinged: true, heard_at };
         self.heard = self.view.members().map(|member| (member.node, heard(member.incarnation))).collect();
-        cx.set_timer(Timer::PingCheck, self.options.ping_check);
+        cx.set_timer(Timer::PingCheck, PING_CHECK);
     }
 
     fn persist(&mut self, cx: &mut Context<'_, PrimaryBackup>) {
@@ -148,7 +149,7 @@ impl ViewService {
         }
         if self.waits_for_lease(cx.now()) {
             cx.mark(super::LEASED, u64::from(self.view.number));
-            cx.set_timer(Timer::PingCheck, self.options.ping_check);
+            cx.set_timer(Timer::PingCheck, PING_CHECK);
             return;
         }
         match self.next_view() {
@@ -160,7 +161,7 @@ impl ViewService {
             Ok(None) => {}
             Err(()) => cx.mark(STUCK, u64::from(self.view.number)),
         }
-        cx.set_timer(Timer::PingCheck, self.options.ping_check);
+        cx.set_timer(Timer::PingCheck, PING_CHECK);
     }
 
     /// Whether a member that no longer pings may still hold a lease to answer reads. There is no new view until the

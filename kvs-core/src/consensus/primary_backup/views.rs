@@ -3,7 +3,7 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use super::options::IGNORED_VIEW;
+use super::options::{IGNORED_VIEW, PING_INTERVAL};
 use super::{BEHIND, Cx, ENTERED, Form, Message, PrimaryBackup, PrimaryView, Timer, Views};
 use crate::process::NodeId;
 use crate::routing::view::View;
@@ -13,7 +13,7 @@ impl PrimaryBackup {
     pub(super) fn on_ping_timer(&mut self, cx: &mut Cx<'_>) {
         if self.options.views == Views::Service {
             self.ping(cx);
-            cx.set_timer(Timer::Ping, self.options.ping_interval);
+            cx.set_timer(Timer::Ping, PING_INTERVAL);
         }
     }
 

@@ -11,6 +11,8 @@ use crate::process::NodeId;
 use crate::quorum::majority;
 use crate::sorted::SortedMap;
 
+/// The number from which all replicas compute the common coin.
+const COIN_SEED: u32 = 1;
 /// The number of the replica set, which never changes.
 const EPOCH: u32 = 1;
 
@@ -73,7 +75,7 @@ impl Parameters<'_> {
 
     /// Returns the common coin's result for a phase.
     pub fn coin(&self, phase: u32) -> bool {
-        common_coin(self.options.coin_seed, EPOCH, self.slot, phase)
+        common_coin(COIN_SEED, EPOCH, self.slot, phase)
     }
 }
 

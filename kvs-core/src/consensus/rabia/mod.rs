@@ -54,7 +54,6 @@ use crate::time::{Instant, Span, Time};
 /// How long a replica waits for more requests before it proposes a batch.
 const BATCH_WAIT: Span = Span::from_ms(20);
 
-const COMMON_COIN: &[Condition] = &[Condition::Is("coin", "common")];
 const EXPIRATION: &[Condition] = &[Condition::Is("expiration", "on")];
 
 options! {
@@ -66,9 +65,6 @@ options! {
         /// How many requests a replica proposes together, at most.
         #[option(ORDER.named("batch", "Requests per batch").between(1, 16))]
         pub batch_max: u32 = 1,
-        /// The number from which all replicas compute the common coin. Another number gives other tosses.
-        #[option(ORDER.named("coin-seed", "Coin seed").between(0, 1_000_000).only_with(COMMON_COIN))]
-        pub coin_seed: u32 = 1,
         /// How often an idle replica checks for expired values. 0s: never; values then expire only when the next
         /// request comes.
         // If it finds one, it proposes a request that carries the time.

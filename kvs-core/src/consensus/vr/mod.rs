@@ -77,10 +77,12 @@ use alloc::string::String;
 use alloc::sync::Arc;
 
 pub use message::{LogEntries, Message, Timer};
+pub(crate) use options::LONGEST_SILENCE;
 pub use options::{Rules, VrOptions};
 use serde::{Deserialize, Serialize};
 
 use self::normal::Acknowledged;
+use self::options::{COMMIT_INTERVAL, VIEW_CHANGE_TIMEOUT};
 use self::recovery::RecoveryProgress;
 use self::view_change::{Offer, ViewChangeProgress};
 use super::{LogCommand, ProtocolStatus, ReplicaContext, Slot, SlotState};
@@ -264,7 +266,7 @@ impl Vr {
             cx.cancel_timer(Timer::Again);
         }
         let timeouts = if let Status::ViewChange(change) = &self.status { change.timeouts } else { 0 };
-        let least = self.options.view_change_timeout.saturating_mul(1 << timeouts);
+        let least = VIEW_CHANGE_TIMEOUT.saturating_mul(1 << timeouts);
         let more = cx.choose(u32::try_from(least.as_us()).unwrap_or(u32::MAX));
         cx.set_timer(Timer::ViewChange, least + Span::from_us(u64::from(more)));
     }
@@ -275,7 +277,7 @@ impl Vr {
             Status::ViewChange(change) => change.resent,
             Status::Recovering(asked) => asked.resent,
         };
-        cx.set_timer(Timer::Again, self.options.commit_interval.saturating_mul(1 << resent));
+        cx.set_timer(Timer::Again, COMMIT_INTERVAL.saturating_mul(1 << resent));
     }
 
     fn last_op(&self) -> u64 {
@@ -340,8 +342,7 @@ impl Vr {
         };
         let shown = self.last_op().saturating_sub(ProtocolStatus::SLOTS_MAX as u64);
         let slots = (shown + 1..).zip(self.after(shown)).map(slot).collect();
-        let longest = self.options.view_change_timeout.saturating_mul(2);
-        let patience = (role != "primary").then(|| (Timer::ViewChange.into(), longest));
+        let patience = (role != "primary").then(|| (Timer::ViewChange.into(), LONGEST_SILENCE));
         ProtocolStatus {
             role,
             leads: self.leads(),

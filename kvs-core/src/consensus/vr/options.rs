@@ -2,6 +2,14 @@ use crate::options::{LIMITS, Limits, ORDER, SAFETY, options};
 use crate::process::Mark;
 use crate::time::Span;
 
+/// How long a replica waits for a heartbeat from the primary before it starts a view change. The actual time is random,
+/// up to [`LONGEST_SILENCE`].
+pub(super) const VIEW_CHANGE_TIMEOUT: Span = Span::from_ms(300);
+/// The longest possible timeout before a replica starts a view change.
+pub(crate) const LONGEST_SILENCE: Span = VIEW_CHANGE_TIMEOUT.saturating_mul(2);
+/// How often the primary sends a heartbeat, and a waiting replica resends its messages.
+pub(super) const COMMIT_INTERVAL: Span = Span::from_ms(75);
+
 // The marks of rules that are switched off.
 pub(super) const KEPT_OWN_LOG: Mark = Mark("kept its own log, although another one was newer");
 pub(super) const SKIPPED_RECOVERY: Mark = Mark("rejoined at once, with an empty log");
@@ -9,13 +17,6 @@ pub(super) const SKIPPED_RECOVERY: Mark = Mark("rejoined at once, with an empty 
 options! {
     /// Options of Viewstamped Replication.
     pub struct VrOptions {
-        /// How long a replica waits for a heartbeat from the primary before it starts a view change. The actual time is
-        /// random, up to twice as long.
-        #[option(ORDER.named("view-change-timeout", "View change timeout").between(10, 60_000))]
-        pub view_change_timeout: Span = Span::from_ms(300),
-        /// How often the primary sends a heartbeat, and a waiting replica resends its messages.
-        #[option(ORDER.named("commit-interval", "Heartbeat").between(5, 30_000))]
-        pub commit_interval: Span = Span::from_ms(75),
         /// How many executed requests a replica repeats in the messages of a view change, for replicas that are behind.
         // All of them would take longer than any timeout once the log is long.
         #[option(ORDER.named("view-change-overlap", "Requests repeated").between(0, 10_000))]
@@ -46,12 +47,5 @@ options! {
         // The report does not require this, but it is needed: see pitfall 3 of the module.
         #[option(SAFETY.named("keep-view", "View number on disk"))]
         pub keeps_view: bool = true,
-    }
-}
-
-impl VrOptions {
-    /// Returns the longest possible timeout before a replica starts a view change.
-    pub fn longest_silence(&self) -> Span {
-        self.view_change_timeout.saturating_mul(2)
     }
 }

@@ -1,7 +1,7 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use crate::consensus::vr::{Vr, VrOptions};
+use crate::consensus::vr::{LONGEST_SILENCE, Vr, VrOptions};
 use crate::process::NodeId;
 use crate::routing::RoutingOptions;
 use crate::server::{Agreement, Node};
@@ -60,17 +60,13 @@ impl StoreProtocol for VrOptions {
     }
 
     fn reacts_within(&self) -> Option<Span> {
-        Some(self.longest_silence())
+        Some(LONGEST_SILENCE)
     }
 
     fn validate(&self, store: &Architecture) -> Result<(), OptionError> {
-        let (interval, timeout) = (self.commit_interval, self.view_change_timeout);
         // With fewer than three replicas, none could recover from a crash.
         check((3..=9).contains(&store.group_size()), || {
             format!("Viewstamped Replication needs 3 to 9 replicas, not {}", store.group_size())
-        })?;
-        check(interval < timeout, || {
-            format!("commit-interval ({interval}) must be shorter than view-change-timeout ({timeout})")
         })
     }
 }
