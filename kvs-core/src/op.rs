@@ -42,8 +42,6 @@ pub enum OperationOf<B> {
     Batch(B),
     /// Store a value only if the key has this version, or, with [`Version::ABSENT`], only if the key does not exist.
     PutIf(Key, Value, Version),
-    /// Do nothing but advance the clock: expired values are dropped. Only for batches.
-    Tick,
     /// Compare and set: store the second value only if the key has the first. In simulations, only users' programs
     /// support it.
     Cas(Key, Value, Value),
@@ -211,7 +209,6 @@ impl<B: Commands> OperationOf<B> {
             | Self::Clear
             | Self::Size
             | Self::Batch(_)
-            | Self::Tick
             | Self::Keyless(_)
             | Self::Move(_) => None,
         }
@@ -287,7 +284,6 @@ impl<B: Commands> OperationOf<B> {
             | Self::Clear
             | Self::Size
             | Self::Batch(_)
-            | Self::Tick
             | Self::Cas(..) => true,
         }
     }
@@ -315,7 +311,6 @@ impl<B: Commands> fmt::Display for OperationOf<B> {
             Self::ListKeys => f.write_str("keys"),
             Self::Clear => f.write_str("clear"),
             Self::Size => f.write_str("size"),
-            Self::Tick => f.write_str("tick"),
             Self::Batch(batch) => {
                 f.write_str("batch {")?;
                 for (index, command) in batch.commands().iter().enumerate() {

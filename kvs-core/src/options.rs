@@ -95,8 +95,6 @@ pub(crate) enum Needs {
     Siblings,
     /// `values=causal`.
     Dependencies,
-    /// A replicated state machine, whose values can expire.
-    StateMachine,
 }
 
 // The headings of the form.

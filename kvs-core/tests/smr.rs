@@ -70,9 +70,8 @@ fn every_command_has_its_result() {
     assert_eq!(store.delete(key("k")), BatchResult::DONE);
     assert_eq!(store.delete(key("k")), BatchResult::NotFound);
     assert_eq!(store.apply_command(&BatchOperation::Clear), BatchResult::DONE);
-    assert_eq!(store.apply_command(&BatchOperation::Tick), BatchResult::DONE);
     assert_eq!(store.size(), 0);
-    assert_eq!(store.state().operation_count, 12);
+    assert_eq!(store.state().operation_count, 11);
     assert_eq!((store.state().created_at, store.state().last_modified), (at(5), at(5)));
 }
 
@@ -388,7 +387,7 @@ fn compressed_snapshots_are_shorter_and_compatible() {
 fn expiration_by_local_clocks_makes_replicas_diverge() {
     for (expiry, agree) in [(Expiry::Log, true), (Expiry::Local, false)] {
         let [mut one, mut other] = [(); 2].map(|()| store(KVStoreConfig { expiry, ..KVStoreConfig::default() }));
-        for (slot, command) in [(1, set_for("k", "x", 2_000)), (2, BatchOperation::Tick)] {
+        for (slot, command) in [(1, set_for("k", "x", 2_000)), (2, BatchOperation::Size)] {
             one.begin_slot(slot, at(slot), at(slot));
             other.begin_slot(slot, at(slot), at(5_000 + slot));
             one.apply_command(&command);
@@ -405,7 +404,7 @@ fn lru_with_local_reads_makes_replicas_diverge() {
     for (touch, agree) in [(Touch::Logged, true), (Touch::Local, false)] {
         let config = KVStoreConfig { max_entries: 2, eviction: Eviction::LruLogged, touch, ..KVStoreConfig::default() };
         let [mut one, mut other] = [(); 2].map(|()| store(config));
-        for (slot, command) in (1..).zip([set("a", "1"), set("b", "1"), BatchOperation::Tick, set("c", "1")]) {
+        for (slot, command) in (1..).zip([set("a", "1"), set("b", "1"), BatchOperation::Size, set("c", "1")]) {
             for store in [&mut one, &mut other] {
                 store.begin_slot(slot, at(slot), Time::ZERO);
                 store.apply_command(&command);
@@ -434,7 +433,6 @@ fn any_command() -> impl Strategy<Value = BatchOperation> {
         1 => any_key().prop_map(BatchOperation::Exists),
         1 => Just(BatchOperation::ListKeys),
         1 => Just(BatchOperation::Size),
-        1 => Just(BatchOperation::Tick),
         1 => Just(BatchOperation::Clear),
     ]
 }
@@ -516,7 +514,6 @@ impl Plain {
                     self.data.clear();
                     BatchResult::DONE
                 }
-                BatchOperation::Tick => BatchResult::DONE,
                 _ => BatchResult::Error(KVStoreError::Unsupported),
             };
             if let BatchResult::Error(_) = result {

@@ -138,7 +138,7 @@ fn commands_in_schedules_round_trip() {
     let text = "zoo local\nseed 1\n\
         C1: put k=x ttl=2s expect ok\nC1: exists k expect yes\nC1: keys expect {k, l}\nC1: size expect 2\nC1: clear \
         expect ok\n\
-        C1: batch { put a=1 ttl=5ms, put \"\"=\"b c\", get a, delete b, exists c, keys, size, clear, tick } expect \
+        C1: batch { put a=1 ttl=5ms, put \"\"=\"b c\", get a, delete b, exists c, keys, size, clear } expect \
         refused\n\
         C1: batch { get a, exists a } expect batch { 1, yes }\nC1: batch { put batch=\"refused\" } -> S1 expect ok\n";
     let schedule = Schedule::parse(text).expect("a valid schedule");
@@ -175,7 +175,6 @@ fn stores_without_notifications_refuse_subscriptions() {
 fn contradictory_options_get_clear_errors() {
     let refusals = [
         ("expiry=local expiration=off", "`expiry` has no effect without `expiration=on`"),
-        ("tick-every=1s expiration=off", "`tick-every` has no effect without `expiration=on`"),
         ("touches=local reads=local", "`touches` has no effect without `eviction=lru`"),
         ("touches=local eviction=lru", "`touches` has no effect without `reads=local`"),
         ("reads=lease", "reads must be log or local"),
@@ -184,9 +183,7 @@ fn contradictory_options_get_clear_errors() {
         let error = Schedule::parse(&format!("zoo smr {options}")).expect_err(options).to_string();
         assert!(error.contains(sentence), "{error}");
     }
-    for options in
-        ["reads=local touches=local eviction=lru", "expiry=local", "tick-every=1s", "max-entries=1 eviction=lru"]
-    {
+    for options in ["reads=local touches=local eviction=lru", "expiry=local", "max-entries=1 eviction=lru"] {
         assert!(Schedule::parse(&format!("zoo smr {options}")).is_ok(), "{options}");
     }
 }

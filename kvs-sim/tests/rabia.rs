@@ -211,7 +211,7 @@ fn announced_request_survives_a_crash() {
 
 #[test]
 fn timers_have_names() {
-    for timer in [Timer::Resend, Timer::SendBatch, Timer::Tick] {
+    for timer in [Timer::Resend, Timer::SendBatch] {
         assert!(kvs_core::server::Timer::ALL.contains(&kvs_core::server::Timer::Rabia(timer)));
     }
 }

@@ -218,9 +218,6 @@ impl<'a> Translator<'a> {
     fn command(&self, command: &Datum, result: Option<&Datum>) -> Result<StoreOp, String> {
         let unknown = || format!("expected [name key value] in a batch, not {command}");
         let name = item(command, 0).word().ok_or_else(unknown)?;
-        if name == "tick" {
-            return Ok(StoreOp::nothing());
-        }
         let function = Function::parse(name).map_err(|_| format!("a batch has no operation `{name}`"))?;
         let key = item(command, 1);
         if function.has_key() && *key == Datum::Nil {

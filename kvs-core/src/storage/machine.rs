@@ -219,22 +219,6 @@ impl Machine {
         }
     }
 
-    /// Returns the log time; zero if decided slots carry no time.
-    pub fn log_time(&self) -> Time {
-        match &self.state {
-            MachineState::Smr(store) => store.state().log_time,
-            MachineState::Core(_) | MachineState::Transactions(..) | MachineState::Custom(..) => Time::ZERO,
-        }
-    }
-
-    /// Returns when the next value expires, in log time; None if no stored value expires.
-    pub fn next_due(&self) -> Option<Time> {
-        match &self.state {
-            MachineState::Smr(store) => store.next_due(),
-            MachineState::Core(_) | MachineState::Transactions(..) | MachineState::Custom(..) => None,
-        }
-    }
-
     /// Returns the number of slots between two snapshots.
     pub fn snapshot_every(&self) -> u32 {
         const OTHERWISE: u32 = 16;
@@ -278,7 +262,6 @@ impl Machine {
             | KVSOperation::Delete(_)
             | KVSOperation::Clear
             | KVSOperation::Batch(_)
-            | KVSOperation::Tick
             | KVSOperation::Cas(..)
             | KVSOperation::Keyless(_)
             | KVSOperation::Move(_)

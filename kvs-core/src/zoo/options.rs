@@ -209,7 +209,6 @@ impl Architecture {
             Needs::SeveralCopies => !is_single && !is_versioned,
             Needs::Journal => has_journal,
             Needs::Disk => has_journal || self.is_one_copy() || is_versioned,
-            Needs::StateMachine => self.smr().is_some(),
             Needs::Unversioned => !is_versioned,
             Needs::MergedValues => matches!(self.storage, StorageOptions::Lattice(_)),
             Needs::LastWriteWins => self.storage == StorageOptions::Lattice(Values::Lww),

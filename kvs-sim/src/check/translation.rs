@@ -36,11 +36,9 @@ pub(super) fn called<B: Commands>(op: &OperationOf<B>) -> StoreOp {
         OperationOf::GetAll | OperationOf::ListKeys | OperationOf::Size => StoreOp::List(None),
         OperationOf::Clear => StoreOp::Clear,
         OperationOf::Batch(batch) => StoreOp::Batch(batch.commands().iter().map(called).collect()),
-        OperationOf::Tick
-        | OperationOf::Keyless(_)
-        | OperationOf::Move(_)
-        | OperationOf::Transaction(_)
-        | OperationOf::Custom(_) => StoreOp::nothing(),
+        OperationOf::Keyless(_) | OperationOf::Move(_) | OperationOf::Transaction(_) | OperationOf::Custom(_) => {
+            StoreOp::nothing()
+        }
     }
 }
 

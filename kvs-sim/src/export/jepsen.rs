@@ -209,7 +209,6 @@ fn name<B>(op: &OperationOf<B>) -> &'static str {
         OperationOf::Clear => "clear",
         OperationOf::Size => "size",
         OperationOf::Batch(_) => "batch",
-        OperationOf::Tick => "tick",
         OperationOf::Cas(..) => "cas",
         OperationOf::Keyless(Keyless::Echo(_)) => "echo",
         OperationOf::Keyless(Keyless::Generate) => "generate",

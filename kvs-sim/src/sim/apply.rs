@@ -181,7 +181,7 @@ impl Sim {
                 }
                 match self.task {
                     Some(workload) if !workload.has(op) => return Err(Refusal::OtherWorkload),
-                    None if matches!(op, KVSOperation::Tick | KVSOperation::Cas(..) | KVSOperation::Keyless(_)) => {
+                    None if matches!(op, KVSOperation::Cas(..) | KVSOperation::Keyless(_)) => {
                         return Err(Refusal::OnlyOwn);
                     }
                     _ if matches!(op, KVSOperation::Custom(_)) && !self.has_custom_types => {

@@ -232,7 +232,6 @@ fn expected_batch(commands: &[BatchOperation], results: &[BatchResult]) -> Edn {
             BatchOperation::ListKeys => ("keys", None),
             BatchOperation::Size => ("size", None),
             BatchOperation::Clear => ("clear", None),
-            BatchOperation::Tick => ("tick", None),
             _ => panic!("no command of a batch: {command}"),
         };
         let answered = match results.get(place) {

@@ -54,13 +54,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {
         id: "M34: values expire by the local clock",
         kind: StoreKind::Smr,
-        under: &[
-            ("replicas", "3"),
-            ("latency-max", "500ms"),
-            ("tick-every", "50ms"),
-            ("eviction", "none"),
-            ("max-entries", "10000"),
-        ],
+        under: &[("replicas", "3"), ("latency-max", "500ms"), ("eviction", "none"), ("max-entries", "10000")],
         mix: Mix::Everything,
         off: ("expiry", "local"),
         seen_by: &["P6", "B11"],

@@ -235,7 +235,6 @@ fn architecture<'a>(
             set("max-entries", luck.pick(&["1", "2", "10000"]));
             set("notification-buffer", luck.pick(&["1", "3", "64"]));
             set("snapshot-compression", luck.pick(&["on", "off"]));
-            set("tick-every", luck.pick(&["0s", "50ms", "1s"]));
         }
         StoreKind::Linearizable => {
             // A request passes through five nodes, and each message may take half a second.

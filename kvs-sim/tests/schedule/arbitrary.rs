@@ -130,7 +130,6 @@ fn command() -> impl Strategy<Value = BatchOperation> {
         Just(BatchOperation::ListKeys),
         Just(BatchOperation::Size),
         Just(BatchOperation::Clear),
-        Just(BatchOperation::Tick),
     ]
 }
 

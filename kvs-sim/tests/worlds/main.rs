@@ -686,14 +686,14 @@ fn past_failures_stay_fixed() {
             10_122,
             Mix::Everything,
             "smr replicas=5 clients=1 routing=round-robin retries=20 latency-min=0s latency-max=500ms loss=5% \
-             sync-latency=30ms resend-after=100ms batch=3 tick-every=50ms max-entries=2 eviction=lru \
+             sync-latency=30ms resend-after=100ms batch=3 max-entries=2 eviction=lru \
              snapshot-compression=on",
         ),
         // After that fix, the number of a notification that was sent by mistake was used again.
         (
             34_954,
             Mix::Everything,
-            "smr clients=1 retries=20 latency-min=0s latency-max=500ms loss=25% sync-latency=1ms tick-every=50ms \
+            "smr clients=1 retries=20 latency-min=0s latency-max=500ms loss=25% sync-latency=1ms \
              eviction=oldest-write",
         ),
         // A put with a guessed version was refused because that version did not exist yet. Later it did, and another

@@ -76,7 +76,6 @@ impl Rabia {
             let rules = Parameters { options: &self.options, ..self.rules() };
             self.agreement = SlotAgreement::restored(self.me, &self.said, held, rules);
         }
-        self.set_tick(cx);
         self.checkpoint(cx);
         // Messages written before the crash may not have been sent.
         self.resend_messages(cx);

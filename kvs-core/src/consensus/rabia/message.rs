@@ -97,8 +97,6 @@ pub enum Timer {
     Resend,
     /// Time to send a batch that is not full.
     SendBatch,
-    /// Time to check for expired values.
-    Tick,
 }
 
 impl Timer {
@@ -107,7 +105,6 @@ impl Timer {
         match self {
             Self::Resend => "resends its messages about the slot",
             Self::SendBatch => "stops waiting for more requests",
-            Self::Tick => "checks for expired values",
         }
     }
 }

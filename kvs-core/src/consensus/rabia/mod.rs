@@ -27,7 +27,6 @@ mod durable;
 mod message;
 mod pending;
 mod stragglers;
-mod tick;
 
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -40,21 +39,18 @@ pub use self::coin::{Coin, common_coin};
 use self::durable::{Checkpoint, Record};
 pub use self::message::{Message, Missed, Timer};
 use self::pending::Pending;
-pub use self::tick::is_tick;
 use super::{LogCommand, ProtocolStatus, READS, ReadMode, ReplicaContext, Slot, SlotState};
 use crate::consensus::reads::READ_ALONE;
 use crate::op::{KVSOperation, RequestId};
-use crate::options::{Condition, LIMITS, Limits, Needs, ORDER, SAFETY, choices, options};
+use crate::options::{LIMITS, Limits, ORDER, SAFETY, choices, options};
 use crate::process::{Event, Mark, NodeId, Protocol};
 use crate::request::Request;
 use crate::sorted::SortedMap;
 use crate::storage::journal::Journal;
-use crate::time::{Instant, Span, Time};
+use crate::time::{Span, Time};
 
 /// How long a replica waits for more requests before it proposes a batch.
 const BATCH_WAIT: Span = Span::from_ms(20);
-
-const EXPIRATION: &[Condition] = &[Condition::Is("expiration", "on")];
 
 options! {
     /// Options of Rabia. Changing a safety option from its default breaks a guarantee.
@@ -65,14 +61,6 @@ options! {
         /// How many requests a replica proposes together, at most.
         #[option(ORDER.named("batch", "Requests per batch").between(1, 16))]
         pub batch_max: u32 = 1,
-        /// How often an idle replica checks for expired values. 0s: never; values then expire only when the next
-        /// request comes.
-        // If it finds one, it proposes a request that carries the time.
-        #[option(ORDER.named("tick-every", "Expiration check")
-            .between(0, 60_000)
-            .needs(Needs::StateMachine)
-            .only_with(EXPIRATION))]
-        pub tick_every: Span = Span::ZERO,
         /// How reads are answered: in the log, or by the contacted replica from its own state.
         #[option(READS)]
         pub reads: ReadMode = ReadMode::Log,
@@ -143,8 +131,6 @@ pub const CAUGHT_UP: Mark = Mark("catches up with a snapshot");
 pub const COMPACTED: Mark = Mark("deletes decisions that a majority has");
 /// A restarted replica resends its messages about the open slot.
 pub const RESUMED: Mark = Mark("continues the slot after the crash");
-/// A value has expired, but there is no request that would carry the time.
-pub const TICKED: Mark = Mark("idle: proposes the current time");
 /// A message is about a slot or phase too far ahead.
 pub const TOO_FAR: Mark = Mark("ignored: too far ahead");
 
@@ -190,11 +176,6 @@ pub struct Rabia {
     /// Whether this replica has asked the others for the slot's request.
     has_asked: bool,
     resend_is_set: bool,
-    /// When the last slot was executed.
-    #[serde(skip)]
-    executed_at: Instant,
-    /// How many time requests (ticks) this replica has sent since it started.
-    ticks: u32,
 }
 
 impl Protocol for Rabia {
@@ -222,8 +203,6 @@ impl Rabia {
             gathering: Vec::new(),
             has_asked: false,
             resend_is_set: false,
-            executed_at: Instant::START,
-            ticks: 0,
         }
     }
 
@@ -243,7 +222,6 @@ impl Rabia {
             Event::Boot => self.on_boot(cx),
             Event::Timer(Timer::SendBatch) => self.send_batch(cx),
             Event::Timer(Timer::Resend) => self.on_resend(cx),
-            Event::Timer(Timer::Tick) => self.on_tick(cx),
             Event::Receive { from, .. } if from == self.me || !self.replicas.contains(&from) => {}
             Event::Receive { from, message } => match message {
                 Message::Forward { command } => self.on_forward(&command, cx),
@@ -474,7 +452,6 @@ impl Rabia {
     fn execute(&mut self, command: LogCommand, cx: &mut Cx<'_>) {
         let logged = command.requests().iter().map(|request| request.called).max().unwrap_or(Time::ZERO);
         cx.machine.begin_slot(logged, cx.wall_clock());
-        self.executed_at = cx.now();
         cx.execute(&command);
         self.pending.remove(&command, cx.machine);
         self.decided.insert(self.slot, command);

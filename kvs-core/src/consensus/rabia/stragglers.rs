@@ -52,8 +52,6 @@ impl Rabia {
             }
             Missed::Snapshot(snapshot) if until > self.slot => {
                 cx.machine.install(snapshot);
-                // The snapshot's log time includes the time of the slots that this replica has missed.
-                self.executed_at = cx.now();
                 self.decided.clear();
                 self.move_to_slot(until);
                 self.pending.remove(&LogCommand::Noop, cx.machine);

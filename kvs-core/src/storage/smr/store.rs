@@ -205,7 +205,6 @@ impl KVStoreSMR {
                 }
                 BatchResult::DONE
             }
-            OperationOf::Tick => BatchResult::DONE,
             // Values have no versions in this store, reads of several keys are batches, and `execute` turns a
             // compare-and-set into a put.
             OperationOf::Keyless(_)

@@ -6,7 +6,7 @@ use core::ops::Range;
 
 use kvs_core::consensus::LogCommand;
 use kvs_core::consensus::rabia::agreement::Parameters;
-use kvs_core::consensus::rabia::{Message, Missed, RabiaOptions, is_tick};
+use kvs_core::consensus::rabia::{Message, Missed, RabiaOptions};
 use kvs_core::op::{KVSOperation, RequestId};
 use kvs_core::process::NodeId;
 use kvs_core::quorum::majority;
@@ -194,7 +194,7 @@ impl RabiaInvariants {
             format!("slot {slot} is {command}, but only {supporters} replicas proposed it")
         })?;
         for request in command.requests() {
-            let is_of_server = is_tick(&request.op) || matches!(request.op, KVSOperation::Move(_));
+            let is_of_server = matches!(request.op, KVSOperation::Move(_));
             check(is_of_server || facts.requests.contains_key(&request.id), "B6", || {
                 format!("slot {slot} contains {}, which no client has requested", request.id)
             })?;

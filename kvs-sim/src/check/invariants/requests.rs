@@ -107,7 +107,7 @@ fn is_answer(op: &KVSOperation, result: &KVSResponse) -> bool {
         // Only users' code answers these, and its workload or model judges the answers.
         Op::Keyless(_) | Op::Custom(_) => true,
         // No client sends these.
-        Op::Tick | Op::Move(_) => false,
+        Op::Move(_) => false,
     }
 }
 

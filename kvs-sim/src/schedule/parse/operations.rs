@@ -175,7 +175,7 @@ impl Cursor<'_> {
 
     /// Parses `{ put a=1, delete b }`.
     pub(super) fn batch(&mut self) -> Parsed<KVSOperation> {
-        const COMMANDS: &str = "a command: put, get, delete, exists, keys, size, clear, tick or append";
+        const COMMANDS: &str = "a command: put, get, delete, exists, keys, size, clear or append";
         self.sign("{")?;
         let mut commands = Vec::new();
         while !self.take_sign("}") {
@@ -198,7 +198,6 @@ impl Cursor<'_> {
                 "keys" => BatchOperation::ListKeys,
                 "size" => BatchOperation::Size,
                 "clear" => BatchOperation::Clear,
-                "tick" => BatchOperation::Tick,
                 "append" => {
                     let (key, value, _) = self.put()?;
                     BatchOperation::Keyless(Keyless::Append(key, value))
