@@ -78,9 +78,6 @@ pub enum KVStoreError {
     /// The key has another value than the command expected.
     #[error("the key has another value")]
     ValueMismatch,
-    /// Too many other requests wait at the server. An earlier or later copy of the request may be executed.
-    #[error("the server is overloaded")]
-    Overloaded,
     /// The group of replicas doesn't own the key now. Clients never see this error: the server sends them the shard
     /// map.
     #[error("another shard owns the key")]

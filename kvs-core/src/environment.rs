@@ -4,7 +4,7 @@ use alloc::string::ToString;
 
 use crate::choice::Probability;
 use crate::disk::{CrashFate, Disk, Honesty};
-use crate::options::{Condition, DISKS, LINKS, LOAD, NamedOptions, Needs, OptionSpec, SAFETY, choices, options};
+use crate::options::{Condition, DISKS, LINKS, LOAD, NamedOptions, Needs, OptionSpec, SAFETY, options};
 use crate::time::Span;
 
 /// A view service keeps its view on disk, and each shard with an ordering has a log or a view service.
@@ -14,7 +14,6 @@ const DISK_IN_USE: &[Condition] = &[Condition::Any(&[
     Condition::Is("views", "service"),
     Condition::Has("ordering"),
 ])];
-const FULL_QUEUES: &[Condition] = &[Condition::IsNot("queue-limit", "0")];
 
 options! {
     /// The options of a link.
@@ -87,7 +86,7 @@ impl DiskOptions {
 }
 
 options! {
-    /// How long servers work on messages, and what they do when too many wait.
+    /// How long servers work on messages, and how many can wait.
     #[derive(Copy)]
     pub struct LoadOptions {
         /// How long a server works on a client's request. Meanwhile, other messages wait.
@@ -96,28 +95,14 @@ options! {
         /// How long a server works on any other message.
         #[option(LOAD.named("message-time", "Time per message").between(0, 1_000))]
         pub message_time: Span = Span::ZERO,
-        /// How many messages and timers can wait before a server turns requests away. 0: any number.
+        /// How many messages and timers can wait before a server drops requests. 0: any number.
         #[option(LOAD.named("queue-limit", "Queue limit").between(0, 100_000))]
         pub queue_limit: u32 = 0,
-        /// What a server does with a request if its queue is full. Drop: the client waits for its timeout. Refuse: the
-        /// client gets an error at once, and does not retry.
-        #[option(LOAD.named("overload", "Requests at a full queue").only_with(FULL_QUEUES))]
-        pub overload: Overload = Overload::Drop,
-    }
-}
-
-choices! {
-    /// What a server does with requests while its queue is full.
-    pub enum Overload {
-        /// Ignore them.
-        Drop = ("drop", "Drop"),
-        /// Reply with an error.
-        Refuse = ("refuse", "Refuse"),
     }
 }
 
 impl LoadOptions {
-    /// Whether another request is turned away, if this number of events waits.
+    /// Whether another request is dropped, if this number of events waits.
     pub fn is_full(&self, waiting: usize) -> bool {
         self.queue_limit > 0 && waiting >= self.queue_limit as usize
     }

@@ -55,11 +55,6 @@ pub trait Process: Protocol<Message: Clone, Timer: Copy + Ord> + Clone {
     fn work(&self, _message: &Self::Message) -> Work {
         Work::None
     }
-
-    /// Returns the reply by which the node refuses a request while too many others wait. None: it drops the request.
-    fn refusal(&self, _request: &Self::Message) -> Option<Self::Message> {
-        None
-    }
 }
 
 /// The kind of work that a message makes for its receiver. [`LoadOptions`](crate::environment::LoadOptions) say how

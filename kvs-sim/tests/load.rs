@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use kvs_core::op::Key;
 use kvs_core::process::NodeId;
-use kvs_core::server::OVERLOADED;
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::{Architecture, catalog};
 use kvs_sim::explore::load_curve::{Capacity, LoadPoint, capacity, measure, with_service_times};
@@ -139,18 +138,7 @@ fn answered_after_a_spike(options: &str) -> usize {
 #[test]
 fn retries_keep_a_server_overloaded_after_a_spike() {
     assert!(answered_after_a_spike("") < 100);
-    for option in ["retries=0", "queue-limit=20 overload=refuse"] {
+    for option in ["retries=0", "queue-limit=20"] {
         assert!(answered_after_a_spike(option) > 1_100, "{option}");
-    }
-}
-
-#[test]
-fn client_does_not_retry_what_an_overloaded_server_refuses() {
-    for store in ["local", "versioned"] {
-        let store = format!(
-            "zoo {store} clients=3 request-time=1s queue-limit=1 overload=refuse latency-min=10ms latency-max=10ms"
-        );
-        let mark = format!("expect mark \"{}\" C3", OVERLOADED.0);
-        run(&[&store, "C1: put k=x", "C2: put k=y", "run 1ms", "C3: put k=z expect unknown", &mark].join("\n"));
     }
 }

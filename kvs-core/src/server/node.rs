@@ -11,7 +11,6 @@ use super::packet_loss::PacketLoss;
 use super::program::{ProgramMessage, ProgramServer};
 use super::subscriptions::{Noticed, Watch};
 use super::{Server, TimestampServer, abd, open_traffic, subscriptions};
-use crate::command::KVStoreError;
 use crate::consensus::primary_backup::ViewService;
 use crate::consensus::{ProtocolStatus, paxos, primary_backup, rabia, raft, vr};
 use crate::op::{KVSOperation, KVSResponse, RequestId};
@@ -336,15 +335,6 @@ impl Process for Node {
             _ if message.as_request().is_some() => Work::Request,
             _ => Work::Message,
         }
-    }
-
-    fn refusal(&self, request: &Message) -> Option<Message> {
-        let result = KVSResponse::Refused(KVStoreError::Overloaded);
-        let response = Arc::new(Response { id: request.as_request()?.id, result, seen: Seen::default() });
-        Some(match request {
-            Message::Clerk(_) => ClerkMessage::Answer { response, incarnation: 0 }.into(),
-            _ => Message::Response(response),
-        })
     }
 }
 

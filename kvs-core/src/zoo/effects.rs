@@ -122,7 +122,6 @@ mod tests {
             "sharded-raft ordering=multi-paxos leases-bind=off",
             "versioned disk=lying",
             "raft one-change-at-a-time=off",
-            "local overload=refuse",
             "replicated rumor-identity=key rumors=off",
             "replicated rumors=off rumor-identity=key",
         ] {

@@ -3,8 +3,8 @@
 //! A message takes effect, and the messages that it causes are sent, when the node has finished its work. Timers wait
 //! as well, but take no time. Without [`LoadOptions`], nothing ever waits.
 
-use kvs_core::environment::{LoadOptions, Overload};
-use kvs_core::process::{Event, NodeId, Process, SourceLine, Work};
+use kvs_core::environment::LoadOptions;
+use kvs_core::process::{Event, NodeId, Process, Work};
 use kvs_core::time::Span;
 
 use super::{Due, Envelope, Loss, NodeSlot, Observer, Sequence, World, WorldEvent};
@@ -55,7 +55,8 @@ impl<P: Process> World<P> {
         if queue.is_empty() && slot.time_for(&envelope.message, &self.load) == Span::ZERO {
             self.deliver(id, envelope, observer);
         } else if is_request && self.load.is_full(queue.len().saturating_sub(1)) {
-            self.turn_away(id, &envelope, observer);
+            let Envelope { from, to, ref message, .. } = envelope;
+            observer.saw(self.now.time, WorldEvent::Lost { id, from, to, message, why: Loss::Overload });
         } else {
             let node = envelope.to;
             self.enqueue(node, id, Due::Arrival(envelope));
@@ -100,18 +101,6 @@ impl<P: Process> World<P> {
             _ => {}
         }
         self.start_work(node);
-    }
-
-    /// Drops or refuses a request, because the receiver's queue is full.
-    fn turn_away(&mut self, id: Sequence, envelope: &Envelope<P::Message>, observer: &mut dyn Observer<P>) {
-        let Envelope { from, to, ref message, .. } = *envelope;
-        observer.saw(self.now.time, WorldEvent::Lost { id, from, to, message, why: Loss::Overload });
-        if self.load.overload == Overload::Refuse
-            && let Some(message) = self.nodes[to.index()].process.refusal(message)
-        {
-            let refusal = Envelope { from: to, to: from, sent: self.now.time, message, line: SourceLine::Unknown };
-            self.dispatch(None, refusal, observer);
-        }
     }
 }
 
@@ -280,12 +269,8 @@ mod tests {
             }
         }
 
-        fn work(&self, message: &&'static str) -> Work {
-            if *message == "refused" { Work::None } else { Work::Request }
-        }
-
-        fn refusal(&self, _request: &&'static str) -> Option<&'static str> {
-            Some("refused")
+        fn work(&self, _message: &&'static str) -> Work {
+            Work::Request
         }
     }
 
@@ -350,11 +335,8 @@ mod tests {
     }
 
     #[test]
-    fn full_queue_drops_or_refuses_requests() {
-        for (overload, reply) in [(Overload::Drop, None), (Overload::Refuse, Some("refused"))] {
-            let mut world = worker(["a", "b", "c"], LoadOptions { queue_limit: 1, overload, ..LoadOptions::default() });
-            assert_eq!(noted(&mut world, 0, 0), Vec::from_iter(reply));
-            assert_eq!(noted(&mut world, 1, 50), ["a", "b", "timer"]);
-        }
+    fn full_queue_drops_requests() {
+        let mut world = worker(["a", "b", "c"], LoadOptions { queue_limit: 1, ..LoadOptions::default() });
+        assert_eq!(noted(&mut world, 1, 50), ["a", "b", "timer"]);
     }
 }

@@ -158,7 +158,7 @@ const RUNS: [Run; 48] = [
         ..Run::of("Counters and sets", StoreKind::Replicated)
     },
     Run {
-        options: &[("request-time", &["20ms"]), ("queue-limit", &["1", "3"]), ("overload", &["refuse", "drop"])],
+        options: &[("request-time", &["20ms"]), ("queue-limit", &["1", "3"])],
         worlds: 400,
         ..Run::of("Raft, full queues", StoreKind::Raft)
     },

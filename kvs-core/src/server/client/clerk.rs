@@ -302,9 +302,6 @@ impl Client {
         incarnation: u32,
         cx: &mut Context<'_, Node>,
     ) {
-        if response.result.refusal() == Some(KVStoreError::Overloaded) {
-            return self.on_overload(response.id, cx);
-        }
         let Some(clerk) = &mut self.clerk else { return };
         clerk.incarnation = clerk.incarnation.max(incarnation);
         let Some(pending) = self.pending.as_mut().filter(|pending| pending.request.id == response.id) else { return };

@@ -25,7 +25,6 @@ use transaction::{Coordinator, Next};
 
 use super::program::Workload;
 use super::{Message, Node, Subscription, Timer};
-use crate::command::KVStoreError;
 use crate::lattice::{Max, Merge, VectorClock};
 use crate::op::{ClientId, KVSOperation, KVSResponse, Kept, Key, Keyless, Outcome, RequestId, Value};
 use crate::options::{CLIENTS, Needs, choices, options};
@@ -121,8 +120,6 @@ choices! {
 pub const RETRIED: Mark = Mark("no reply: retries");
 /// The client has given up; the outcome of the operation is unknown.
 pub const GAVE_UP: Mark = Mark("request timed out: outcome unknown");
-/// A server has refused the request, because too many others wait there.
-pub const OVERLOADED: Mark = Mark("refused by an overloaded server: gives up");
 
 /// The client has learned that another shard owns its key.
 pub const REROUTED: Mark = Mark("wrong shard: contacts the owner");
@@ -499,9 +496,6 @@ impl Client {
     /// Handles a response. The first response ends the operation; a read of several keys ends when all keys have been
     /// answered. Ignores duplicates and responses to older operations.
     fn on_response(&mut self, from: NodeId, response: &Response, cx: &mut Context<'_, Node>) {
-        if response.result.refusal() == Some(KVStoreError::Overloaded) {
-            return self.on_overload(response.id, cx);
-        }
         let Some(mut pending) = self.pending.take_if(|pending| pending.request.id == response.id) else {
             return;
         };
@@ -663,15 +657,6 @@ impl Client {
         }
         cx.mark(GAVE_UP, u64::from(id.sequence));
         self.give_up(cx);
-    }
-
-    /// Gives up the request that an overloaded server refuses: a retry would only add to the load.
-    fn on_overload(&mut self, id: RequestId, cx: &mut Context<'_, Node>) {
-        if self.pending.as_ref().is_some_and(|pending| pending.request.id == id) {
-            cx.mark(OVERLOADED, u64::from(id.sequence));
-            cx.cancel_timer(Timer::Retry);
-            self.give_up(cx);
-        }
     }
 
     /// Ends the operation in progress without a result. A write has an unknown outcome, because a copy of it may still

@@ -141,7 +141,6 @@ use core::fmt;
 use core::ops::Range;
 
 use kvs_core::choice::Odometer;
-use kvs_core::command::KVStoreError;
 use kvs_core::disk::{CrashFate, Disk};
 use kvs_core::op::{KVSOperation, Key, Outcome, RequestId};
 use kvs_core::process::NodeId;
@@ -428,10 +427,6 @@ impl Invariants {
     fn on_response(&mut self, now: Time, server: NodeId, response: &Arc<Response>) {
         // Another server has asked for that, to move keys.
         if response.id.client.node.index() < self.servers {
-            return;
-        }
-        // The server never saw this copy of the request.
-        if response.result.refusal() == Some(KVStoreError::Overloaded) {
             return;
         }
         let answers = self.answers.entry(response.id).or_default();
