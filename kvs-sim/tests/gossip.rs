@@ -265,12 +265,3 @@ fn hybrid_clocks_lose_no_write_to_clock_skew() {
         ));
     }
 }
-
-/// A delete would lose to the put before it, so the store could give none of its guarantees.
-#[test]
-fn causal_values_are_refused_if_clients_forget_what_they_have_seen() {
-    for store in ["sharded-causal", "gossip values=causal"] {
-        let refusal = Schedule::parse(&format!("zoo {store} read-context=blind")).expect_err("it is refused");
-        assert!(refusal.to_string().contains("values=causal needs read-context=carried or nearest"), "{refusal}");
-    }
-}

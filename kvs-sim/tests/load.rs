@@ -45,7 +45,7 @@ fn open_traffic_arrives_at_its_rate() {
 #[test]
 fn requests_of_open_traffic_do_not_replace_each_other() {
     let traffic = "open-traffic 50/s keys 3 reads 50%\nrun 5s\nopen-traffic off\nsettle";
-    for store in ["abd", "linearizable", "linearizable reads=quorum", "linearizable reads=read-index"] {
+    for store in ["abd", "linearizable", "linearizable reads=read-index"] {
         let history = run(&format!("zoo {store} retry-after=500ms retries=0\nrun 2s\n{traffic}"));
         assert_eq!(answered(&history, 0, 60), history.operations().len(), "{store}");
     }

@@ -59,7 +59,6 @@ fn reads_outside_the_log_need_fewer_messages() {
     let by_leader = [("Propose", 1)];
     assert_eq!(read("read-index"), [&ends[..], &by_leader, &asked].concat());
     assert_eq!(read("lease"), [&ends[..], &by_leader, &asked[2..]].concat());
-    assert_eq!(read("quorum"), [&ends[..], &asked].concat());
     assert_eq!(read("local"), [&ends[..], &asked[2..]].concat());
 }
 

@@ -278,7 +278,10 @@ fn invalid_schedules_get_clear_errors() {
             "line 1, column 1: fanout (3) must not exceed the number of other replicas",
         ),
         ("zoo sharded-replicated shards=12 replicas=9", "line 1, column 1: this needs 108 servers"),
-        ("zoo sharded-replicated read-context=nearest", "line 1, column 1: read-context=nearest needs values=causal"),
+        (
+            "zoo sharded-replicated read-context=nearest",
+            "line 1, column 1: `read-context` has no effect without `values=causal`",
+        ),
         ("zoo sharded\nview S1 = S9", "line 2, column 11: expected a server (S1, S2, S3, S4), not `S9`"),
         ("zoo sharded\nview S1", "line 2, column 8: expected `=`, not the end of the line"),
         ("zoo sharded\njoin C1", "line 2, column 6: expected a server"),

@@ -14,9 +14,6 @@ choices! {
         /// The leader replies at once while it holds a lease: a majority has promised to follow no other leader.
         /// Depends on clocks that run at nearly the same speed. Ongaro 2014, section 6.4.1.
         Lease = ("lease", "Lease"),
-        /// Any replica replies once it has executed the newest slot that a majority of acceptors has accepted.
-        /// Charapko, Ailijiang and Demirbas 2019.
-        Quorum = ("quorum", "Quorum"),
         /// The contacted replica replies from its own state, which may be stale.
         Local = ("local", "Local (can be stale)"),
     }
@@ -28,6 +25,6 @@ pub(crate) const READ_ALONE: Mark = Mark("answered a read without asking the oth
 /// The option of each protocol that has several read modes.
 pub(crate) const READS: OptionSpec = ORDER.named("reads", "Reads").marked(READ_ALONE).help(
     "Through the log: like a write. Read index: the leader asks a majority whether it still leads. Lease: no other \
-     leader is elected for a while, if clocks run at nearly the same speed. Quorum: a majority reports its newest \
-     slot. Local: one server replies alone, and its value can be stale.",
+     leader is elected for a while, if clocks run at nearly the same speed. Local: one server replies alone, and \
+     its value can be stale.",
 );

@@ -1,8 +1,6 @@
 use super::error::check;
-use super::{Architecture, OptionError, StorageOptions};
+use super::{Architecture, OptionError};
 use crate::routing::RoutingOptions;
-use crate::server::ReadContext;
-use crate::storage::Values;
 
 impl Architecture {
     /// Checks that the options fit together.
@@ -15,13 +13,6 @@ impl Architecture {
         self.validate_program()?;
         self.validate_shards()?;
         self.validate_effects()?;
-        let knows_causes = self.storage == StorageOptions::Lattice(Values::CausalWrapper);
-        check(self.client.read_context != ReadContext::Nearest || knows_causes, || {
-            "read-context=nearest needs values=causal".into()
-        })?;
-        check(self.client.read_context != ReadContext::Blind || !knows_causes, || {
-            "values=causal needs read-context=carried or nearest: only clients know what their writes depend on".into()
-        })?;
         check(self.sharding.is_none() || self.workload().has_keys(), || {
             "values=set and values=counter need all data on every server: these requests name no keys".into()
         })?;

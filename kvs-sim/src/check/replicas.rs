@@ -10,7 +10,7 @@ use kvs_core::op::{KVSOperation, Key, Outcome, Value};
 use kvs_core::process::{Clocks, Context, Event, NodeId, Process as _};
 use kvs_core::request::Write;
 use kvs_core::routing::view::Shard;
-use kvs_core::server::{Message, Node, ReadContext, ReplicatedLog, Server};
+use kvs_core::server::{Message, Node, ReplicatedLog, Server};
 use kvs_core::sharding;
 use kvs_core::sharding::{Ownership, RESEND as HANDOFF_RESEND};
 use kvs_core::sorted::SortedSet;
@@ -286,17 +286,15 @@ fn lost_delete(run: &Run<'_>, excused_until: Time) -> Option<Missing> {
     })
 }
 
-/// Returns the values of a key that the client of an operation had written or (unless its writes are blind) read before
-/// it.
+/// Returns the values of a key that the client of an operation had written or read before it.
 fn known_before<'a>(run: &Run<'a>, index: usize, key: &Key) -> SortedSet<&'a Value> {
     let operations = run.operations();
     let client = operations[index].id.client;
-    let is_blind = run.architecture.client.read_context == ReadContext::Blind;
     let earlier = operations[..index].iter().enumerate().filter(|(_, operation)| operation.id.client == client);
     let mut known = SortedSet::new();
     for (at, operation) in earlier {
         known.extend(operation.op().puts().into_iter().filter(|(other, _)| *other == key).map(|(_, value)| value));
-        let Some(Ended { outcome: Outcome::Ok(response), .. }) = run.ended(at).filter(|_| !is_blind) else { continue };
+        let Some(Ended { outcome: Outcome::Ok(response), .. }) = run.ended(at) else { continue };
         let read = response.values().filter(|_| operation.op().key() == Some(key)).into_iter().flatten();
         let items = response.items().iter().filter(|item| item.key == *key).flat_map(|item| &item.values);
         known.extend(read.chain(items));

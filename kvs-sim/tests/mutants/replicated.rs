@@ -75,7 +75,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {
         id: "a write doesn't replace earlier writes of its client",
         kind: StoreKind::Replicated,
-        under: &[("values", "mv-register"), ("read-context", "carried")],
+        under: &[("values", "mv-register")],
         mix: Mix::NoCrashes,
         off: ("own-writes", "off"),
         seen_by: &["Read your writes", "Monotonic reads", "Eventually consistent", "Durable"],

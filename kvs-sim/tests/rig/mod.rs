@@ -152,7 +152,6 @@ fn architecture<'a>(
     match kind {
         StoreKind::ShardedReplicated => {
             set("values", luck.pick(&["mv-register", "mv-register", "lww"]));
-            set("read-context", luck.pick(&["carried", "carried", "blind"]));
         }
         StoreKind::Sharded | StoreKind::ShardedCausal | StoreKind::Own | StoreKind::Followers | StoreKind::Dynamo => {}
         StoreKind::Raft | StoreKind::ShardedRaft => {
@@ -242,7 +241,7 @@ fn architecture<'a>(
             set("f", luck.pick(&["1", "1", "2"]));
             set("replicas", luck.pick(&["3", "4"]));
             set("proposers", luck.pick(&["3", "4"]));
-            set("reads", luck.pick(&["log", "log", "read-index", "lease", "quorum"]));
+            set("reads", luck.pick(&["log", "log", "read-index", "lease", "read-index"]));
             set("batch", luck.pick(&["1", "4"]));
             set("window", luck.pick(&["1", "4", "16"]));
             set("checkpoint-frequency", luck.pick(&["1", "4", "16"]));
@@ -293,7 +292,6 @@ fn architecture<'a>(
             set("contacts", luck.pick(&["feedback", "blind"]));
             set("cooling", luck.pick(&["counter", "coin"]));
             set("counter-limit", luck.pick(&["1", "2", "3"]));
-            set("read-context", luck.pick(&["carried", "carried", "blind"]));
             set("anti-entropy-interval", luck.pick(&["100ms", "1s"]));
             set("certificate-age", luck.pick(&["20s", "60s"]));
             set("dormant-age", luck.pick(&["1s", "3600s"]));

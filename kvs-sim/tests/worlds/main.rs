@@ -167,8 +167,8 @@ const RUNS: [Run; 48] = [
         ..Run::rare("Multi-Paxos, lease reads", StoreKind::Linearizable)
     },
     Run {
-        options: &[("reads", &["quorum", "read-index"]), ("f", &["1"]), ("clients", &["3"])],
-        ..Run::rare("Multi-Paxos, quorum reads", StoreKind::Linearizable)
+        options: &[("reads", &["read-index"]), ("f", &["1"]), ("clients", &["3"])],
+        ..Run::rare("Multi-Paxos, read index", StoreKind::Linearizable)
     },
     Run {
         options: &[
@@ -604,7 +604,7 @@ fn competing_leaders_agree_on_one_log() {
 
 #[test]
 fn majorities_agree_on_one_key() {
-    run("Multi-Paxos, quorum reads");
+    run("Multi-Paxos, read index");
     assert_seen(run("ABD registers, one key"), &[kvs_core::server::abd::HAS_NEWER, kvs_core::server::abd::WRITES_BACK]);
     run("Viewstamped Replication, many clients");
 }

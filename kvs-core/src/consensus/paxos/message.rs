@@ -104,7 +104,7 @@ pub enum Message {
         /// The commands, by slot.
         decisions: Arc<[(u64, LogCommand)]>,
     },
-    /// Leader or proxy to acceptor, for a read: asks for the promised ballot and the last accepted slot.
+    /// Leader to acceptor, for a read: asks for the promised ballot and the last accepted slot.
     ReadIndex {
         /// The ID of the read.
         id: RequestId,

@@ -7,18 +7,8 @@ use super::{Ballot, Cluster, Message, Paxos, PaxosConfig, Timer};
 use crate::consensus::{ProtocolStatus, ReadMode};
 use crate::op::{RequestId, Sender};
 use crate::process::{Context, Event, NodeId};
-use crate::quorum::Votes;
 use crate::request::Request;
 use crate::sorted::SortedMap;
-
-/// A request without a reply so far.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-struct ProxiedRequest {
-    request: Arc<Request>,
-    /// With [`ReadMode::Quorum`]: the acceptors that have replied, and the highest slot that they reported.
-    asked: Votes,
-    next: u64,
-}
 
 /// The proxy: takes requests from clients, finds the leader, and returns the first reply. Keeps no state on disk.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -28,7 +18,7 @@ pub struct Proxy {
     #[serde(skip)]
     cluster: Arc<Cluster>,
     /// The open request of each client; a client has one at a time.
-    pending: SortedMap<Sender, ProxiedRequest>,
+    pending: SortedMap<Sender, Arc<Request>>,
     /// The highest ballot seen. Its proposer is assumed to lead.
     leader: Ballot,
     /// If that proposer does not reply, the proxy sends requests to the one this many positions after it.
@@ -54,7 +44,6 @@ impl Proxy {
                 // Forwarded by a replica that a client contacted directly.
                 Message::Propose { request } => self.on_request(&request, cx),
                 Message::NotLeader { id, ballot } => self.on_not_leader(from, id, ballot, cx),
-                Message::ReadIndexReply { id, next, .. } => self.on_read_index_reply(from, id, next, cx),
                 // Messages for other roles.
                 _ => {}
             },
@@ -65,7 +54,7 @@ impl Proxy {
     /// Takes a client's request. It replaces the client's previous request, for which the client no longer waits.
     pub fn on_request(&mut self, request: &Arc<Request>, cx: &mut Context<'_, Paxos>) {
         let sender = request.id.client.sender();
-        let is_older = |pending: &ProxiedRequest| pending.request.id >= request.id;
+        let is_older = |pending: &Arc<Request>| pending.id >= request.id;
         if self.pending.get(&sender).is_some_and(is_older) {
             // A retry: the request is in progress, and the timer will forward it again.
             return;
@@ -73,20 +62,13 @@ impl Proxy {
         if self.pending.is_empty() {
             cx.set_timer(Timer::ProxyRetry, self.config.i_am_leader_check_timeout);
         }
-        let asked = Votes::new(self.config.safety.counted);
-        self.pending.insert(sender, ProxiedRequest { request: request.clone(), asked, next: 0 });
+        self.pending.insert(sender, request.clone());
         self.forward(sender, cx);
     }
 
     fn forward(&mut self, sender: Sender, cx: &mut Context<'_, Paxos>) {
-        let Some(ProxiedRequest { request, .. }) = self.pending.get(&sender) else { return };
-        let request = request.clone();
+        let Some(request) = self.pending.get(&sender).cloned() else { return };
         match (request.op.is_write(), self.config.reads) {
-            (false, ReadMode::Quorum) => {
-                for acceptor in self.cluster.acceptors.iter() {
-                    cx.send(*acceptor, Message::ReadIndex { id: request.id });
-                }
-            }
             (false, ReadMode::Local) => {
                 if let Some(replica) = super::next_in_turn(&self.cluster.replicas, &mut self.reader) {
                     cx.send(replica, Message::ReadAt { slot: 0, request });
@@ -112,7 +94,7 @@ impl Proxy {
         }
         (self.leader, self.turn) = (ballot, 0);
         let sender = id.client.sender();
-        let waits = self.pending.get(&sender).is_some_and(|pending| pending.request.id == id);
+        let waits = self.pending.get(&sender).is_some_and(|pending| pending.id == id);
         // If the ballot belongs to the sender itself, the proxy waits for the retry timer.
         if waits && ballot != Ballot::default() && self.target() != from {
             self.forward(sender, cx);
@@ -136,28 +118,11 @@ impl Proxy {
         cx.set_timer(Timer::ProxyRetry, self.config.i_am_leader_check_timeout);
     }
 
-    /// Handles an acceptor's reply to a quorum read. For each command chosen before the read began, any `f + 1`
-    /// acceptors include one that has accepted it. A replica that has executed all slots they report has therefore
-    /// executed those commands. Charapko, Ailijiang and Demirbas 2019.
-    fn on_read_index_reply(&mut self, from: NodeId, id: RequestId, next: u64, cx: &mut Context<'_, Paxos>) {
-        let is_it = |pending: &&mut ProxiedRequest| pending.request.id == id;
-        let Some(pending) = self.pending.get_mut(&id.client.sender()).filter(is_it) else { return };
-        pending.next = pending.next.max(next);
-        if pending.asked.add(from) == self.config.f + 1
-            && let Some(replica) = super::next_in_turn(&self.cluster.replicas, &mut self.reader)
-        {
-            let read = Message::ReadAt { slot: pending.next, request: pending.request.clone() };
-            cx.send(replica, read);
-            pending.asked = Votes::new(self.config.safety.counted);
-            pending.next = 0;
-        }
-    }
-
     /// Handles a replica's reply to a request. Returns the client to send it to, or None if the client no longer waits
     /// for it.
     pub fn on_reply(&mut self, id: RequestId) -> Option<NodeId> {
         let sender = id.client.sender();
-        let waits = self.pending.get(&sender).is_some_and(|pending| pending.request.id == id);
+        let waits = self.pending.get(&sender).is_some_and(|pending| pending.id == id);
         waits.then(|| self.pending.remove(&sender)).map(|_| id.client.node)
     }
 

@@ -27,7 +27,7 @@ use super::program::Workload;
 use super::{Message, Node, Subscription, Timer};
 use crate::lattice::{Max, Merge, VectorClock};
 use crate::op::{ClientId, KVSOperation, KVSResponse, Kept, Key, Keyless, Outcome, RequestId, Value};
-use crate::options::{CLIENTS, Needs, choices, options};
+use crate::options::{CLIENTS, Condition, Needs, choices, options};
 use crate::process::{Context, Event, EventOf, Mark, NodeId};
 use crate::request::{Request, Response, Seen};
 use crate::routing::Router;
@@ -85,12 +85,13 @@ pub struct Fill {
     pub index: u32,
 }
 
+const CAUSAL_VALUES: &[Condition] = &[Condition::Is("values", "causal")];
+
 options! {
     /// How a client behaves.
     pub struct ClientOptions {
-        /// What the client has read; only the result of its last read; or nothing that it has read, which leaves old
-        /// versions behind.
-        #[option(CLIENTS.named("read-context", "Writes replace").needs(Needs::MergedValues))]
+        /// All that the client has read, or only the result of its last read.
+        #[option(CLIENTS.named("read-context", "Writes depend on").needs(Needs::MergedValues).only_with(CAUSAL_VALUES))]
         pub read_context: ReadContext = ReadContext::Carried,
         /// How long a client waits for a reply before it retries.
         #[option(CLIENTS.named("retry-after", "Retry after").between(10, 60_000))]
@@ -106,13 +107,10 @@ options! {
 choices! {
     /// The reads on which a client's write depends.
     pub enum ReadContext {
-        /// All reads of the written key. In stores that track dependencies: everything that the client has ever read or
-        /// written.
+        /// Everything that the client has ever read or written.
         Carried = ("carried", "All that was read"),
-        /// In stores that track dependencies: only the client's last read or write.
+        /// Only the client's last read or write.
         Nearest = ("nearest", "The last read"),
-        /// None. (A write still replaces the client's own earlier writes.)
-        Blind = ("blind", "Nothing read"),
     }
 }
 
@@ -392,8 +390,7 @@ impl Client {
     fn new_request(&mut self, op: KVSOperation, cx: &Context<'_, Node>) -> Arc<Request> {
         self.last_sequence += 1;
         let client = ClientId { node: cx.me(), session: self.session };
-        let read = op.key().filter(|_| self.options.read_context != ReadContext::Blind);
-        let context = read.and_then(|key| self.contexts.get(key)).cloned().unwrap_or_default();
+        let context = op.key().and_then(|key| self.contexts.get(key)).cloned().unwrap_or_default();
         Arc::new(Request {
             id: RequestId { client, sequence: self.last_sequence },
             op,
@@ -564,7 +561,6 @@ impl Client {
         self.seen.time = self.seen.time.max(response.seen.time);
         let Some(new) = &response.seen.versions else { return };
         self.seen.versions = match self.options.read_context {
-            ReadContext::Blind => None,
             ReadContext::Nearest => Some(new.clone()),
             ReadContext::Carried => {
                 let mut all = self.seen.versions.take().unwrap_or_default();

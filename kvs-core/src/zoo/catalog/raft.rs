@@ -76,9 +76,6 @@ impl StoreProtocol for RaftOptions {
         })?;
         check(heartbeat < timeout, || {
             format!("heartbeat ({heartbeat}) must be shorter than election-timeout ({timeout})")
-        })?;
-        check(self.reads != ReadMode::Quorum, || {
-            "Raft doesn't support reads=quorum: only Multi-Paxos has acceptors to ask".into()
         })
     }
 }

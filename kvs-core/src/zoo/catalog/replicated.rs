@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 use crate::gossip::{Delivery, GossipConfig};
 use crate::process::NodeId;
 use crate::routing::{Retries, RoutingOptions};
-use crate::server::{Node, ReadContext};
+use crate::server::Node;
 use crate::storage::Values;
 use crate::time::Span;
 use crate::zoo::architecture::StoreProtocol;
@@ -50,7 +50,7 @@ pub(super) fn claims(store: &Architecture) -> Vec<Claim> {
     let mut claims = vec![Claim::new(Guarantee::Convergence, &[]), Claim::new(Guarantee::Durability, &lost_by)];
     if store.is_causal() {
         claims.push(Claim::new(Guarantee::CausalConvergence, crashes));
-    } else if store.routing == RoutingOptions::Sticky && store.client.read_context == ReadContext::Carried {
+    } else if store.routing == RoutingOptions::Sticky {
         // A client that stays with one replica reads at least what that replica has shown before.
         let ended_by = [&[Fault::Crash, Fault::Wipe, Fault::Roaming, Fault::Resharding], clocks].concat();
         claims.push(Claim::new(Guarantee::ReadYourWrites, &ended_by));
