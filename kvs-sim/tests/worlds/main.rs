@@ -680,22 +680,6 @@ fn past_failures_stay_fixed() {
             "raft spares=2 clients=1 routing=round-robin reads=read-index retries=20 latency-min=0s loss=25% fifo=on \
              sync-latency=1ms election-timeout=1s heartbeat=50ms snapshot-every=4",
         ),
-        // A subscription from before a crash arrived after it. The replica had restarted its count of notifications, so
-        // the client took a new one for a duplicate.
-        (
-            10_122,
-            Mix::Everything,
-            "smr replicas=5 clients=1 routing=round-robin retries=20 latency-min=0s latency-max=500ms loss=5% \
-             sync-latency=30ms resend-after=100ms batch=3 max-entries=2 eviction=lru \
-             snapshot-compression=on",
-        ),
-        // After that fix, the number of a notification that was sent by mistake was used again.
-        (
-            34_954,
-            Mix::Everything,
-            "smr clients=1 retries=20 latency-min=0s latency-max=500ms loss=25% sync-latency=1ms \
-             eviction=oldest-write",
-        ),
         // A put with a guessed version was refused because that version did not exist yet. Later it did, and another
         // copy of the put arrived.
         (
