@@ -10,7 +10,6 @@
 
 use alloc::vec::{self, Vec};
 use core::borrow::Borrow;
-use core::cmp::Ordering;
 use core::ops::{BitAnd, Bound, Index, RangeBounds};
 use core::{fmt, slice};
 
@@ -18,39 +17,6 @@ use serde::de::{MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::shared::Shared;
-
-/// Sorts elements. Those that are equal keep their order.
-pub fn sort<T: Ord>(elements: &mut [T]) {
-    rearrange(elements, Ord::cmp);
-}
-
-/// Sorts elements by a key. Those with equal keys keep their order.
-pub fn sort_by_key<T, K: Ord>(elements: &mut [T], key: impl Fn(&T) -> K) {
-    rearrange(elements, |one, other| key(one).cmp(&key(other)));
-}
-
-/// Sorts indices, with the same machine code for all element types, and then moves the elements.
-///
-/// The standard library's sort adds several kilobytes to the WebAssembly program for each element type. Use it only for
-/// numbers and node IDs, and where speed matters.
-fn rearrange<T>(elements: &mut [T], compare: impl Fn(&T, &T) -> Ordering) {
-    let mut indices = sorted_indices(elements.len(), &|one, other| compare(&elements[one], &elements[other]));
-    for to in 0..elements.len() {
-        // An earlier swap may have moved the element. Then `indices` has its new index.
-        let mut from = indices[to];
-        while from < to {
-            from = indices[from];
-        }
-        indices[to] = from;
-        elements.swap(to, from);
-    }
-}
-
-fn sorted_indices(length: usize, compare: &dyn Fn(usize, usize) -> Ordering) -> Vec<usize> {
-    let mut indices: Vec<usize> = (0..length).collect();
-    indices.sort_by(|one, other| compare(*one, *other));
-    indices
-}
 
 /// A map whose entries are sorted by key.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -560,18 +526,6 @@ mod tests {
     use super::*;
 
     proptest! {
-        #[test]
-        fn sorts_like_the_standard_library(numbers: Vec<(u8, u8)>) {
-            let (mut ours, mut theirs) = (numbers.clone(), numbers.clone());
-            sort(&mut ours);
-            theirs.sort();
-            prop_assert_eq!(&ours, &theirs);
-            let (mut ours, mut theirs) = (numbers.clone(), numbers);
-            sort_by_key(&mut ours, |(key, _)| *key);
-            theirs.sort_by_key(|(key, _)| *key);
-            prop_assert_eq!(ours, theirs);
-        }
-
         /// After any sequence of steps, the map has the same content as the standard library's tree.
         #[test]
         fn map_behaves_like_btree_map(steps in prop::collection::vec((0..5u8, 0..12u8, any::<u8>()), 0..60)) {

@@ -131,8 +131,8 @@ impl<M: Model> Linearizability<M> {
             return Verdict::Broken(proof.clone());
         }
         let mut left = budget;
-        let mut open = order_of(self.parts.iter().map(|part| part.search.len()));
-        open.retain(|at| !self.parts[*at].search.is_decided());
+        let mut open: Vec<usize> = (0..self.parts.len()).filter(|at| !self.parts[*at].search.is_decided()).collect();
+        open.sort_by_key(|at| self.parts[*at].search.len());
         // Work in rounds: a part that is hard to decide must not delay one that is easy to refute.
         let mut round = 10_000;
         let mut why = Undecided::OutOfSteps;
@@ -192,12 +192,4 @@ impl<M: Model> Linearizability<M> {
             cannot_be_placed: whole(search.operation_of(event)),
         }
     }
-}
-
-/// Returns the indices of numbers, from that of the lowest. Equal numbers keep their order.
-// Each type that is sorted adds to the page's download, so all callers share one.
-fn order_of(numbers: impl Iterator<Item = usize>) -> Vec<usize> {
-    let mut pairs: Vec<(u64, u32)> = numbers.map(|number| number as u64).zip(0..).collect();
-    pairs.sort_unstable();
-    pairs.into_iter().map(|(_, index)| index as usize).collect()
 }

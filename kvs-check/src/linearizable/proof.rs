@@ -3,17 +3,14 @@
 //! An operation outside the proof may have happened at any time or never. So the proof holds whatever the others did.
 //! It is minimal if all of its operations are needed.
 
-use alloc::collections::BTreeMap;
-use alloc::vec;
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 use core::hash::Hash;
 
 use super::memo::fingerprint;
-use super::order_of;
 use super::search::{Completion, OrderSearch, SearchStatus};
 use crate::Budget;
 use crate::model::Model;
-use crate::numbers::{Numbers, number};
 
 /// The budget of one attempt.
 const ATTEMPT: Budget = Budget { steps: 30_000, configurations: 30_000 };
@@ -98,9 +95,11 @@ impl<M: Model> Prover<'_, M> {
     /// The history breaks at its end, so this tries the last operation, then the last two, the last four, and so on.
     /// Each set is also tried together with all operations that could explain what it saw.
     fn find_contradiction(&mut self) -> Vec<usize> {
-        let ends = self.operations.iter().map(|operation| operation.returned.unwrap_or(operation.call));
-        let mut latest = order_of(ends);
-        latest.reverse();
+        let mut latest: Vec<usize> = (0..self.operations.len()).collect();
+        latest.sort_by_key(|at| {
+            let ProofOperation { returned, call, .. } = self.operations[*at];
+            core::cmp::Reverse(returned.unwrap_or(call))
+        });
         let mut size = 1;
         while size < latest.len() && self.budget > 0 {
             let (window, earlier) = latest.split_at(size);
@@ -185,9 +184,9 @@ impl<M: Model> Prover<'_, M> {
         kept.iter().for_each(|at| is_known[*at] = true);
         let mut helpers = Vec::new();
         let mut to_help: Vec<_> = kept.iter().map(|at| operations[*at].known).collect();
-        let mut helped = Numbers::new();
+        let mut helped = BTreeSet::new();
         while let Some((by, fingerprint)) = to_help.pop() {
-            if helped.insert(fingerprint, 0).is_some() {
+            if !helped.insert(fingerprint) {
                 continue;
             }
             *budget = budget.checked_sub(operations.len() as u64)?;
@@ -208,10 +207,10 @@ impl<M: Model> Prover<'_, M> {
         let Self { model, operations, .. } = self;
         let mut search = OrderSearch::new((*model).clone());
         // The number of equal helpers by fingerprint, and the last one.
-        let (mut kinds, mut equal) = (Numbers::new(), vec![(0, None); helpers.len()]);
+        let mut equal: BTreeMap<u128, (usize, Option<u32>)> = BTreeMap::new();
         for at in helpers {
             let (op, fingerprint) = operations[*at].possible;
-            let (count, last) = &mut equal[number(&mut kinds, &fingerprint) as usize];
+            let (count, last) = equal.entry(fingerprint).or_default();
             // If the operation leads to the same state from anywhere, one copy per kept operation is enough.
             if *count < kept.len() || !model.settles(op) {
                 *last = Some(search.call_like(op.clone(), *last));
@@ -223,13 +222,14 @@ impl<M: Model> Prover<'_, M> {
             events.push((operations[at].call, at, true));
             events.extend(operations[at].returned.map(|index| (index, at, false)));
         }
-        let mut numbers = vec![None; operations.len()];
-        for (_, at, is_call) in order_of(events.iter().map(|event| event.0)).into_iter().map(|index| events[index]) {
+        events.sort_unstable();
+        let mut numbers = BTreeMap::new();
+        for (_, at, is_call) in events {
             let ProofOperation { known: (op, _), end, .. } = &operations[at];
             if is_call {
-                numbers[at] = Some(search.call((*op).clone()));
-            } else if let Some(number) = numbers[at] {
-                search.returned(number, (*op).clone(), *end);
+                numbers.insert(at, search.call((*op).clone()));
+            } else if let Some(number) = numbers.get(&at) {
+                search.returned(*number, (*op).clone(), *end);
             }
         }
         search

@@ -7,7 +7,6 @@ use core::fmt;
 use serde::{Deserialize, Serialize};
 
 use crate::process::NodeId;
-use crate::sorted;
 
 /// The name of a shard: letters, digits, `-` and `_`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -106,7 +105,7 @@ impl View {
             _ => return Err(ViewError::TooManyShards),
         }
         let mut names: Vec<&str> = self.shards.iter().map(|shard| shard.name.as_str()).collect();
-        sorted::sort(&mut names);
+        names.sort();
         if names.iter().any(|name| ShardName::new(name).is_none()) {
             return Err(ViewError::NoName);
         }

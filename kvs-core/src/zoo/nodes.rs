@@ -35,7 +35,7 @@ impl Architecture {
             }
             (None, StorageOptions::Versioned(options)) => {
                 let server = VersionedServer::new(*options, self.custom.engine.clone());
-                self.server_ids().map(|_| Node::Server(Server::Versioned(server.clone()))).collect()
+                vec![Node::Server(Server::Versioned(server)); self.servers as usize]
             }
             (None, _) => self.stores(),
         };
@@ -47,8 +47,7 @@ impl Architecture {
 
     /// Creates the servers, if all are copies of this one.
     pub(super) fn custom_servers(&self, server: Part<dyn CustomServer>) -> Vec<Node> {
-        let server = CustomProgram::new(server);
-        self.server_ids().map(|_| Node::Server(Server::Custom(server.clone()))).collect()
+        vec![Node::Server(Server::Custom(CustomProgram::new(server))); self.servers as usize]
     }
 
     /// Creates the servers that run a program from outside.

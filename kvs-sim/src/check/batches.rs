@@ -8,7 +8,7 @@ use kvs_check::transactions::{CommitStatus, MicroOp, Transaction, check};
 use kvs_check::{Budget, Verdict};
 use kvs_core::op::{BatchOperation, KVSOperation, Key, Keyless, Outcome, Value};
 use kvs_core::server::program::Workload;
-use kvs_core::sorted::{self, SortedSet};
+use kvs_core::sorted::SortedSet;
 use kvs_core::time::Time;
 use kvs_core::transaction::IsolationLevel;
 
@@ -68,7 +68,7 @@ fn judge(
     // If one ends when another one begins, they overlap.
     let moments = begun.iter().flat_map(|one| [Some((one.called, false)), ended(one).map(|at| (at, true))]);
     let mut moments: Vec<(Time, bool)> = moments.flatten().collect();
-    sorted::sort(&mut moments);
+    moments.sort();
     let instant =
         |at, is_end| u32::try_from(moments.partition_point(|moment| *moment < (at, is_end))).unwrap_or(u32::MAX);
     let (mut keys, mut values) = (Numbers::new(), Numbers::new());
@@ -89,7 +89,7 @@ fn judge(
     drop_unwritten(&mut transactions);
     check(&transactions, checked(level), budget).map(|anomaly| {
         let mut by_number: Vec<(u32, &Key)> = keys.into_iter().map(|(key, number)| (number, key)).collect();
-        sorted::sort(&mut by_number);
+        by_number.sort();
         let keys = by_number.into_iter().map(|(_, key)| key.clone()).collect();
         Mistake::NotIsolated { asked: index, anomaly, keys }
     })

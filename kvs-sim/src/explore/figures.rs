@@ -7,7 +7,7 @@ use kvs_check::Budget;
 use kvs_core::op::{KVSOperation, Key, Outcome, Value};
 use kvs_core::process::NodeId;
 use kvs_core::server::Node;
-use kvs_core::sorted::{self, SortedMap};
+use kvs_core::sorted::SortedMap;
 use kvs_core::time::{Span, Time};
 
 use super::served::{PATIENCE, Share, served};
@@ -60,7 +60,7 @@ pub struct Percentiles {
 impl Percentiles {
     /// Returns the percentiles of these durations; None if there are none.
     pub fn of(mut spans: Vec<Span>) -> Option<Self> {
-        sorted::sort(&mut spans);
+        spans.sort();
         let at = |percent: usize| spans.get((spans.len() * percent).div_ceil(100).saturating_sub(1)).copied();
         Some(Self { p50: at(50)?, p95: at(95)?, p99: at(99)? })
     }

@@ -12,7 +12,6 @@ use kvs_core::environment::LinkOptions;
 use kvs_core::op::{KVSOperation, Key, Value};
 use kvs_core::process::NodeId;
 use kvs_core::server::Call;
-use kvs_core::sorted;
 use kvs_core::sorted::SortedSet;
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::{Architecture, Sites};
@@ -133,7 +132,7 @@ impl ScenarioRun {
         let begins = self.periods.iter().map(|period| (period.from, true, period.fault));
         let ends = self.periods.iter().map(|period| (period.until, false, period.fault));
         let mut changes: Vec<(Time, bool, PeriodFault)> = begins.chain(ends).collect();
-        sorted::sort(&mut changes);
+        changes.sort();
         let faults = changes.into_iter().flat_map(|(at, begins, fault)| {
             let inputs = if begins { sites.begins(fault) } else { sites.ends(fault) };
             inputs.into_iter().map(move |input| (at, input))
@@ -141,7 +140,7 @@ impl ScenarioRun {
         let mut inputs: Vec<(Time, Input)> = faults.collect();
         inputs.extend(requests);
         // The sort is stable: at one instant, faults come before requests.
-        sorted::sort_by_key(&mut inputs, |(at, _)| *at);
+        inputs.sort_by_key(|(at, _)| *at);
         let mut recording = Recording::new(architecture, self.seed);
         for (time, input) in inputs {
             recording.record(Moment { time, events: 0 }, input);
@@ -167,7 +166,7 @@ fn draw_requests(random: &mut Stream) -> Vec<PlannedRequest> {
             at += Span::from_us(ScenarioRun::EVERY.as_us() / 2 + u64::from(random.choose(400_000)));
         }
     }
-    sorted::sort_by_key(&mut asks, |ask| (ask.at, ask.client));
+    asks.sort_by_key(|ask| (ask.at, ask.client));
     asks
 }
 
@@ -206,7 +205,7 @@ fn draw_faults(scenario: FaultScenario, random: &mut Stream) -> Vec<FaultPeriod>
                     periods.push(FaultPeriod { from, until, fault });
                 }
             }
-            sorted::sort_by_key(&mut periods, |period| (period.from, period.fault));
+            periods.sort_by_key(|period| (period.from, period.fault));
             periods
         }
     }

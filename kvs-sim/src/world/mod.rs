@@ -26,7 +26,6 @@ use kvs_core::custom::{Guard, Part};
 use kvs_core::disk::{Disk, WriteNumber};
 use kvs_core::environment::{DiskOptions, LinkOptions, LoadOptions};
 use kvs_core::process::{EffectOf, Event, NodeId, Process, SourceLine};
-use kvs_core::sorted;
 use kvs_core::time::{Instant, Span, Time};
 use network::Network;
 pub use observer::{Loss, Observer, WorldEvent};
@@ -336,7 +335,7 @@ impl<P: Process> World<P> {
                 timers.iter().find(|(_, ticket)| ticket.sequence == sequence).map(|(timer, _)| (*timer, at))
             })
             .collect();
-        sorted::sort(&mut due);
+        due.sort();
         due
     }
 

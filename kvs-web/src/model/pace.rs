@@ -2,7 +2,6 @@
 
 use kvs_core::process::NodeId;
 use kvs_core::server::{Node, Server};
-use kvs_core::sorted;
 use kvs_core::time::{Span, Time};
 use kvs_sim::Replay;
 use kvs_sim::schedule::ScheduleOutcome;
@@ -37,7 +36,7 @@ impl Pace {
         let answers = outcome.history.operations().iter().filter_map(|operation| Some(operation.ended.as_ref()?.at));
         let mut turns: Vec<Time> = inputs.chain(answers).flat_map(|at| [at, at + FLIGHT]).collect();
         turns.extend(events(outcome));
-        sorted::sort(&mut turns);
+        turns.sort();
         turns.dedup();
         Self { turns }
     }

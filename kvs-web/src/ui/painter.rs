@@ -1,7 +1,8 @@
 //! Paints a picture into a document, without a virtual DOM: changes only the attributes and elements that differ from
 //! the last picture.
 
-use kvs_core::sorted;
+use std::collections::BTreeSet;
+
 use wasm_bindgen::JsValue;
 use web_sys::{Document, Element as Node};
 
@@ -88,10 +89,9 @@ impl Painted {
         if are_the_same {
             return self.children.iter_mut().zip(new).try_for_each(|(old, new)| old.become_(new, document));
         }
-        // Sorted, because there can be a thousand children in every frame.
-        let mut stay: Vec<(&str, &str)> = new.iter().map(|child| (child.key.as_str(), child.tag)).collect();
-        sorted::sort(&mut stay);
-        let stays = |old: &Painted| stay.binary_search(&(old.element.key.as_str(), old.element.tag)).is_ok();
+        // A set, because there can be a thousand children in every frame.
+        let stay: BTreeSet<(&str, &str)> = new.iter().map(|child| (child.key.as_str(), child.tag)).collect();
+        let stays = |old: &Painted| stay.contains(&(old.element.key.as_str(), old.element.tag));
         let (kept, gone): (Vec<_>, Vec<_>) = core::mem::take(&mut self.children).into_iter().partition(stays);
         drop(stay);
         for painted in gone {

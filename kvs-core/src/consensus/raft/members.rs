@@ -7,7 +7,6 @@ use super::{CATCHES_UP, Cx, JOINS, LEAVES, RETIRED, Raft, RaftRole, Timer};
 use crate::consensus::{LogCommand, Members};
 use crate::process::NodeId;
 use crate::routing::view::View;
-use crate::sorted;
 
 impl Raft {
     /// Returns the current members by this server's log. A membership entry counts as soon as it is in the log, until
@@ -102,7 +101,7 @@ impl Raft {
             return None;
         }
         let (me, mut leaving): (NodeId, Vec<NodeId>) = (self.me, leaving().collect());
-        sorted::sort_by_key(&mut leaving, |server| *server == me);
+        leaving.sort_by_key(|server| *server == me);
         if leaving.is_empty() {
             return None;
         }

@@ -1,6 +1,5 @@
 //! The time axis. It is spaced by events, so that a message of 20 ms and a partition of 20 s both have room.
 
-use kvs_core::sorted;
 use kvs_core::time::Time;
 
 use crate::figure::faults::Stamp;
@@ -17,7 +16,7 @@ pub struct Axis {
 impl Axis {
     pub(super) fn new(mut stamps: Vec<Stamp>, left: f64, right: f64, height: f64) -> Self {
         stamps.push((Time::ZERO, 0));
-        sorted::sort(&mut stamps);
+        stamps.sort();
         stamps.dedup();
         let (mut knots, mut total, mut last) = (Vec::new(), 0.0, Time::ZERO);
         for stamp in stamps {

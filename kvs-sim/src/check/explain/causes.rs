@@ -8,7 +8,6 @@ use core::cmp::Reverse;
 
 use kvs_core::disk::Honesty;
 use kvs_core::process::{Mark, NodeId};
-use kvs_core::sorted;
 use kvs_core::time::Time;
 
 use super::doubts::Cause;
@@ -36,7 +35,7 @@ impl Lab<'_> {
         let roles: Vec<Role> = self.suspects.iter().map(|suspect| self.role(*suspect, story)).collect();
         let Some(base) = self.reduce(&roles)? else { return Some(Causes::default()) };
         let mut needed: Vec<usize> = (0..roles.len()).filter(|it| !base.without.contains(it)).collect();
-        sorted::sort_by_key(&mut needed, |suspect| (Reverse(roles[*suspect]), *suspect));
+        needed.sort_by_key(|suspect| (Reverse(roles[*suspect]), *suspect));
         let (mut named, mut recurrences) = (Vec::new(), None);
         let has_option = needed.iter().any(|it| self.suspects[*it].step().is_none());
         for suspect in needed.iter().copied() {
@@ -127,7 +126,7 @@ impl Lab<'_> {
         };
         // If either of two suspects is enough, the one that is tried last stays: the more suspicious, or the earlier.
         let mut order: Vec<usize> = (0..roles.len()).collect();
-        sorted::sort_by_key(&mut order, |suspect| (roles[*suspect], Reverse(*suspect)));
+        order.sort_by_key(|suspect| (roles[*suspect], Reverse(*suspect)));
         // Other faults come first. Those on the write's way come after the safety options, so that one that had no part
         // in this run can't take their place. The remaining options come last: some of them protect the store.
         let (faults, options): (Vec<usize>, Vec<usize>) =

@@ -30,7 +30,7 @@ pub use event::{Event, EventKind, Possession, Remnant};
 use kvs_check::Budget;
 use kvs_core::op::Outcome;
 use kvs_core::process::{Mark, NodeId};
-use kvs_core::sorted::{self, SortedSet};
+use kvs_core::sorted::SortedSet;
 use kvs_core::time::Time;
 use kvs_core::zoo::catalog::StoreInfo;
 use kvs_core::zoo::{Architecture, Fault, Guarantee, Names, OptionSpec, OptionValue};
@@ -296,7 +296,7 @@ impl Explanation {
         let claim = claim.or_else(|| ended_by(&reduced.as_ref().unwrap_or(&record.run).run()));
         let mut facts = story.into_facts(&mut causes);
         facts.extend(causes);
-        sorted::sort_by_key(&mut facts, Fact::place);
+        facts.sort_by_key(Fact::place);
         facts.extend(remedy);
         let path = path(&record, anomaly, contradiction, &facts);
         Some(Self { facts, path, claim, is_complete, seen: record.seen, ..outline })

@@ -6,7 +6,6 @@ use kvs_check::linearizable::Linearizability;
 use kvs_check::model::{Access, Modification, Observed, StoreModel, StoreOp};
 use kvs_check::{Budget, Verdict};
 use kvs_core::op::ClientId;
-use kvs_core::sorted;
 
 /// The budget for checking one answer.
 const ANSWER: Budget = Budget { steps: 20_000, configurations: 20_000 };
@@ -228,7 +227,7 @@ impl KeyHistory {
         let may_be_last = |at: &usize| ended[*at].is_some() && ended[*at] > last_call;
         let mut last: Vec<usize> = writes.into_iter().filter(may_be_last).collect();
         // Keep one of several writes of the same value, preferably one that has certainly taken effect.
-        sorted::sort_by_key(&mut last, |at| (!is_done[*at], core::cmp::Reverse(*at)));
+        last.sort_by_key(|at| (!is_done[*at], core::cmp::Reverse(*at)));
         let mut kept: Vec<usize> = Vec::new();
         for at in last {
             if kept.iter().all(|known| self.operations[*known].access != self.operations[at].access) {

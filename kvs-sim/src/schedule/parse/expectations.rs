@@ -3,7 +3,6 @@
 use alloc::vec::Vec;
 
 use kvs_core::op::Value;
-use kvs_core::sorted;
 use kvs_core::version::Versioned;
 use kvs_core::zoo::Guarantee;
 
@@ -87,7 +86,7 @@ impl Cursor<'_> {
             }
             values.push(self.value()?);
         }
-        sorted::sort(&mut values);
+        values.sort();
         Ok(values)
     }
 
@@ -102,7 +101,7 @@ impl Cursor<'_> {
                 self.sign("=")?;
                 items.push((key, self.values()?));
             }
-            sorted::sort(&mut items);
+            items.sort();
             return Ok(Expected::Items(items));
         }
         let is_batch = matches!(self.tokens.get(self.index + 1), Some((_, Token::Sign("{"))));

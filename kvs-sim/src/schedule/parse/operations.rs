@@ -7,7 +7,6 @@ use alloc::vec::Vec;
 use kvs_core::op::{BatchOperation, KVSOperation, Key, Keyless, Value};
 use kvs_core::process::NodeId;
 use kvs_core::server::Call;
-use kvs_core::sorted;
 use kvs_core::time::Span;
 use kvs_core::transaction::TransactionOp;
 use kvs_core::version::Version;
@@ -228,7 +227,7 @@ impl Cursor<'_> {
             }
             keys.push(self.key()?);
         }
-        sorted::sort(&mut keys);
+        keys.sort();
         keys.dedup();
         Ok(KVSOperation::MGet(keys.into()))
     }

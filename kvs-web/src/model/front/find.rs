@@ -1,6 +1,5 @@
 //! Finds stores, lessons, challenges, guarantees, and the terms that lessons explain.
 
-use kvs_core::sorted;
 use kvs_core::zoo::Guarantee;
 use kvs_core::zoo::catalog::built_in;
 
@@ -68,7 +67,7 @@ pub fn find<'a>(entries: &'a [Findable], query: &str) -> Vec<&'a Findable> {
         query.split_whitespace().map(last_field).try_fold(0, |most, index| Some(most.max(index?)))
     };
     let mut found: Vec<_> = entries.iter().filter_map(|entry| Some((rank(entry)?, entry))).collect();
-    sorted::sort_by_key(&mut found, |(rank, _)| *rank);
+    found.sort_by_key(|(rank, _)| *rank);
     found.into_iter().map(|(_, entry)| entry).take(FOUND_MAX).collect()
 }
 

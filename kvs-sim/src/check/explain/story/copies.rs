@@ -5,7 +5,7 @@ use core::ops::RangeInclusive;
 
 use kvs_core::disk::Honesty;
 use kvs_core::process::NodeId;
-use kvs_core::sorted::{self, SortedSet};
+use kvs_core::sorted::SortedSet;
 use kvs_core::time::Time;
 
 use super::teller::Teller;
@@ -269,7 +269,7 @@ impl<'a> Teller<'a> {
             .filter(|it| it.content == Content::Write && it.transit.to == node && it.sent <= until && end(it).0 > since)
             .filter(|it| it.arrived().is_none_or(|at| at > until))
             .collect();
-        sorted::sort_by_key(&mut missing, |it| end(it).0);
+        missing.sort_by_key(|it| end(it).0);
         // A message to a server that is down would not have arrived on a good link either.
         missing.retain(|it| {
             is_optional

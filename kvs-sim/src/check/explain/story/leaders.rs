@@ -6,7 +6,6 @@ use core::ops::RangeInclusive;
 use kvs_core::consensus::ReadMode;
 use kvs_core::op::RequestId;
 use kvs_core::process::NodeId;
-use kvs_core::sorted;
 use kvs_core::time::Time;
 use kvs_core::zoo::Role;
 
@@ -61,7 +60,7 @@ impl<'a> Teller<'a> {
             let steps = self.trail.changes(node, until).windows(2).filter(|it| !it[0].state.is_down);
             elections.extend(steps.filter(|it| it[1].state.leads && !it[0].state.leads).map(|it| (node, &it[1])));
         }
-        sorted::sort_by_key(&mut elections, |(_, change)| change.at);
+        elections.sort_by_key(|(_, change)| change.at);
         elections
     }
 

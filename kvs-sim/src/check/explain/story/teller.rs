@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 
 use kvs_core::op::RequestId;
 use kvs_core::process::NodeId;
-use kvs_core::sorted::{self, SortedMap, SortedSet};
+use kvs_core::sorted::{SortedMap, SortedSet};
 use kvs_core::time::Time;
 use kvs_core::zoo::{Architecture, OptionValue, Role};
 
@@ -109,7 +109,7 @@ impl<'a> Teller<'a> {
         self.story.events.retain(|told| {
             !rank(told).1 || !all.iter().any(|(other, its)| *other == outage(told) && *its < rank(told))
         });
-        sorted::sort_by_key(&mut self.story.events, |told| told.at);
+        self.story.events.sort_by_key(|told| told.at);
         let has_rival = |told: &Told| {
             matches!(
                 told.event.kind,
@@ -222,7 +222,7 @@ impl<'a> Teller<'a> {
                 }
             }
         }
-        sorted::sort_by_key(&mut self.story.events, |told| told.at);
+        self.story.events.sort_by_key(|told| told.at);
         self.story
     }
 
@@ -263,7 +263,7 @@ impl<'a> Teller<'a> {
             let first = self.store.server_ids().find(|node| self.trail.state(*node, at).writes.contains(&write));
             first.into_iter().for_each(|node| _ = self.add(at, node, write, EventKind::Stored, Vec::new()));
         }
-        sorted::sort_by_key(&mut self.story.events, |told| told.at);
+        self.story.events.sort_by_key(|told| told.at);
         Some(Story { unaware: is_unaware.then_some(writes.into()), ..self.story })
     }
 

@@ -6,7 +6,6 @@ use core::ops::RangeInclusive;
 use kvs_core::disk::Honesty;
 use kvs_core::op::KVSResponse;
 use kvs_core::process::NodeId;
-use kvs_core::sorted;
 use kvs_core::time::Time;
 use kvs_core::transaction::Timestamp;
 
@@ -44,7 +43,7 @@ pub(super) fn of_transactions(record: &Record, anomaly: &Anomaly, misses: &[Miss
         let is_optional = (wrong.is_none() && !misses.is_empty()) || story.events.iter().any(is_in_snapshot);
         story.events.extend(amnesia(record, server, since..=anomaly.at, anomaly.subject, is_optional));
     }
-    sorted::sort_by_key(&mut story.events, |told| told.at);
+    story.events.sort_by_key(|told| told.at);
     story
 }
 

@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 
 use kvs_core::lattice::HybridTimestamp;
 use kvs_core::process::NodeId;
-use kvs_core::sorted::{self, SortedSet};
+use kvs_core::sorted::SortedSet;
 use kvs_core::storage::{Timestamps, Values};
 use kvs_core::zoo::{Architecture, StorageOptions};
 
@@ -28,15 +28,15 @@ impl<'a> Teller<'a> {
             let requests = requests.filter(|(_, it)| self.store.dynamo().is_some() || confirmer == Some(it.transit.to));
             // A server ignores a copy of a request that it is still working on.
             let (mut requests, mut servers) = (Vec::from_iter(requests), SortedSet::new());
-            sorted::sort_by_key(&mut requests, |(at, _)| *at);
+            requests.sort_by_key(|(at, _)| *at);
             let requests =
                 requests.into_iter().filter(|(_, it)| servers.insert(it.transit.to) || it.disk[0] < it.disk[1]);
             let stamp = |it: &Passage| Stamp::Time(HybridTimestamp { time: it.clock, count: 0 });
             stamps.extend(requests.map(|(at, it)| (stamp(it), it.transit.to, at)));
         }
-        sorted::sort_by_key(&mut stamps, |(stamp, _, at)| (*stamp, *at));
+        stamps.sort_by_key(|(stamp, _, at)| (*stamp, *at));
         stamps.dedup_by_key(|(stamp, ..)| *stamp);
-        sorted::sort_by_key(&mut stamps, |(.., at)| *at);
+        stamps.sort_by_key(|(.., at)| *at);
         stamps
     }
 
