@@ -48,14 +48,7 @@ impl EventType {
 
 /// Returns the number or name of a client process. None for the nemesis, which injects faults.
 pub(super) fn client(process: Datum) -> Result<Option<Datum>, String> {
-    let is_fraction = |word: &str| {
-        let is_number = |part: &str| part.starts_with(|c: char| c.is_ascii_digit());
-        let of_a_fraction = |c: char| c.is_ascii_digit() || "eE+-".contains(c);
-        let parts = word.trim_start_matches('-').split_once('.');
-        parts.is_some_and(|(whole, rest)| {
-            is_number(whole) && is_number(rest) && [whole, rest].iter().all(|part| part.chars().all(of_a_fraction))
-        })
-    };
+    let is_fraction = |word: &str| word.contains('.') && word.parse::<f64>().is_ok();
     match process {
         Datum::Int(_) => Ok(Some(process)),
         Datum::Text(name) => Ok(named(&name)),

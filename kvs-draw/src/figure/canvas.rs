@@ -4,7 +4,7 @@
 //! A *look* is a list of CSS classes without their prefix `f-`: see `styles/figures.css`.
 
 use super::Figure;
-use crate::picture::markup::{Element, element, number, push_number};
+use crate::picture::markup::{Element, element, number};
 
 /// A position in pixels: to the right, and down.
 pub(super) type Point = (f64, f64);
@@ -65,10 +65,7 @@ pub(super) fn fitted(look: &str, text: &str, room: f64) -> String {
 
 /// Appends a command and its point to an SVG path.
 pub(super) fn extend(path: &mut String, command: char, (x, y): Point) {
-    path.push(command);
-    push_number(path, x);
-    path.push(' ');
-    push_number(path, y);
+    path.push_str(&format!("{command}{} {}", number(x), number(y)));
 }
 
 /// Whether a line crosses a text with these edges and this vertical middle.

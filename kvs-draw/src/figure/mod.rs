@@ -180,9 +180,6 @@ fn count(number: f64) -> usize {
 fn duration(us: u64) -> String {
     match us / 1_000 {
         ms @ ..1_000 => format!("{ms} ms"),
-        ms => {
-            format!("{}.{:02}", ms / 1_000, ms % 1_000 / 10).trim_end_matches('0').trim_end_matches('.').to_owned()
-                + " s"
-        }
+        ms => format!("{} s", (ms / 10) as f64 / 100.0),
     }
 }

@@ -25,28 +25,10 @@ pub fn element(tag: &'static str) -> Element {
 
 /// Formats a number with one decimal, which is enough for a screen.
 pub fn number(value: f64) -> String {
-    let mut text = String::new();
-    push_number(&mut text, value);
-    text
-}
-
-/// Appends a [`number`] to a text.
-pub fn push_number(text: &mut String, value: f64) {
-    // A picture has a thousand numbers, and `format!` would take much of a frame.
-    fn push_digits(text: &mut String, number: u32) {
-        if number >= 10 {
-            push_digits(text, number / 10);
-        }
-        text.extend(char::from_digit(number % 10, 10));
-    }
+    // An integer has neither -0 nor NaN.
     #[expect(clippy::cast_possible_truncation, reason = "coordinates are small")]
     let tenths = (value * 10.0).round() as i32;
-    text.push_str(if tenths < 0 { "-" } else { "" });
-    push_digits(text, tenths.unsigned_abs() / 10);
-    if tenths % 10 != 0 {
-        text.push('.');
-        push_digits(text, tenths.unsigned_abs() % 10);
-    }
+    (f64::from(tenths) / 10.0).to_string()
 }
 
 impl Element {

@@ -85,7 +85,7 @@ impl Measured {
             let served = trial.served.iter().map(Share::to_string).collect::<Vec<_>>().join(" | ");
             let durable = trial.durable.map_or("?", |is_durable| if is_durable { "yes" } else { "no" });
             let tenths = cost.tenths_of_messages_an_operation();
-            let messages = tenths.map_or("–".into(), |tenths| format!("{}.{}", tenths / 10, tenths % 10));
+            let messages = tenths.map_or("–".into(), |tenths| format!("{:.1}", tenths as f64 / 10.0));
             let latency = cost.latency.map_or("–".into(), |latency| latency.p50.to_string());
             say!("{}", row([faults.title(), &level, &served, durable, &messages, &latency]))?;
         }

@@ -149,15 +149,13 @@ fn stale(figures: &Figures) -> (String, Tone) {
 
 fn messages(figures: &Figures) -> (String, Tone) {
     let each = figures.tenths_of_messages_an_operation();
-    let text = each.map_or_else(
-        || format!("{}", figures.messages),
-        |tenths| format!("{}.{} per operation", tenths / 10, tenths % 10),
-    );
+    let text = each
+        .map_or_else(|| format!("{}", figures.messages), |tenths| format!("{:.1} per operation", tenths as f64 / 10.0));
     (text, Tone::Plain)
 }
 
 /// Formats a span: in milliseconds below a second, otherwise in seconds with one decimal.
 pub fn span_words(span: Span) -> String {
     let ms = span.as_us() / 1_000;
-    if ms < 1_000 { format!("{ms} ms") } else { format!("{}.{} s", ms / 1_000, ms % 1_000 / 100) }
+    if ms < 1_000 { format!("{ms} ms") } else { format!("{:.1} s", (ms / 100) as f64 / 10.0) }
 }

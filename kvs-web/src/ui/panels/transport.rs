@@ -118,5 +118,5 @@ pub fn slider_key(event: &KeyboardEvent, now: Time, end: Time) -> Option<Time> {
 /// Formats a time with three decimals, so that its width stays the same while the run plays.
 pub fn clock(time: Time) -> String {
     let ms = time.as_us() / 1_000;
-    format!("{}.{:03} s", ms / 1_000, ms % 1_000)
+    format!("{:.3} s", ms as f64 / 1_000.0)
 }

@@ -5,7 +5,7 @@ mod facts;
 mod outcome;
 mod rules;
 
-use alloc::string::{String, ToString};
+use alloc::string::String;
 use alloc::vec::Vec;
 
 use kvs_core::op::{KVSOperation, Key, Value};
@@ -123,9 +123,7 @@ fn list(mut words: Vec<String>) -> String {
 fn span(span: Span) -> String {
     match span.as_us() / 1_000 {
         ms @ ..1_000 => format!("{ms} ms"),
-        ms => {
-            format!("{}.{:03}", ms / 1_000, ms % 1_000).trim_end_matches('0').trim_end_matches('.').to_string() + " s"
-        }
+        ms => format!("{} s", ms as f64 / 1_000.0),
     }
 }
 
