@@ -58,13 +58,14 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 use kvs_core::choice::{Purpose, Stream};
-use kvs_core::custom::{CustomEngine, OpenEngine, Part};
+use kvs_core::custom::Part;
 use kvs_core::disk::{Disk, Honesty};
 pub use kvs_core::key::{Key, Value};
 pub use kvs_core::storage::engine::{
     Batch, BatchEffect, Change, ExpectedVersion, Files, Generation, Incarnation, KeyRange, Plan, Storage, StorageError,
     StorageFault,
 };
+use kvs_core::storage::engine::{CustomEngine, OpenEngine};
 use kvs_core::zoo::StoreKind;
 
 use crate::server::Blueprint;

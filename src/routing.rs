@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use kvs_core::custom::{CustomRouter, Part};
+use kvs_core::custom::Part;
 use kvs_core::op::{KVSOperation as Op, Key, RequestId};
-use kvs_core::routing::RoutingOptions;
+use kvs_core::routing::{CustomRouter, RoutingOptions};
 
 use crate::NodeId;
 use crate::guard::fail;

@@ -6,11 +6,12 @@ use std::marker::PhantomData;
 use std::sync::Arc;
 use std::time::Duration;
 
-use kvs_core::custom::{CustomParts, CustomServer, Part};
+use kvs_core::custom::Part;
 use kvs_core::op::KVSOperation as Op;
 use kvs_core::routing::RoutingOptions;
+use kvs_core::server::CustomServer;
 use kvs_core::time::Span;
-use kvs_core::zoo::{Architecture, Guarantee, StorageOptions, StoreKind, catalog, options};
+use kvs_core::zoo::{Architecture, CustomParts, Guarantee, StorageOptions, StoreKind, catalog, options};
 use kvs_sim::explore::CustomCheck;
 
 use crate::data::span;

@@ -1,43 +1,20 @@
 //! Parts of a store that a user has written in Rust, with their types erased.
 //!
-//! The crate `kvs-zoo` and [`typed`](crate::typed) adapt the traits that users implement to the ones here. Their data
-//! travels through messages and journals as [`Encoded`]. So servers, protocols and the simulator are compiled once,
-//! and run a user's parts and the built-in ones with the same code.
+//! The crate `kvs-zoo` and [`typed`](crate::typed) adapt the traits that users implement to those of
+//! [`CustomParts`](crate::zoo::CustomParts). Their data travels through messages and journals as [`Encoded`]. So
+//! servers, protocols and the simulator are compiled once, and run a user's parts and the built-in ones with the same
+//! code.
 
 use alloc::string::String;
 use alloc::sync::Arc;
-use alloc::vec::Vec;
-use core::any::Any;
 use core::fmt;
 use core::ops::Deref;
 
 use serde::{Deserialize, Serialize, Serializer};
 
-use crate::disk::StorageFault;
-use crate::key::{Key, RequestId};
+use crate::key::Key;
 use crate::lattice::ReplicaId;
-use crate::op::KVSOperation;
-use crate::process::{Context, EventOf, NodeId};
-use crate::server::Node;
-use crate::storage::engine::{Files, Incarnation, Storage};
 use crate::time::Time;
-
-/// The parts of a store that a user has written. Each replaces the built-in part that the store's options name.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct CustomParts {
-    /// The values of replicas that gossip.
-    pub values: Option<Part<dyn CustomValues>>,
-    /// The state machine of servers that agree on an order.
-    pub machine: Option<Part<dyn CustomMachine>>,
-    /// The engine of a server of versioned values.
-    pub engine: Option<Part<dyn CustomEngine>>,
-    /// How clients choose a server.
-    pub router: Option<Part<dyn CustomRouter>>,
-    /// The whole program of the servers, before it has started.
-    pub server: Option<Part<dyn CustomServer>>,
-    /// Catches the panics of these parts.
-    pub guard: Option<Part<dyn Guard>>,
-}
 
 /// A value of a user's type.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -84,39 +61,6 @@ pub trait CustomValues: Send + Sync {
 pub trait CustomMachine: Send + Sync {
     /// Executes a command, and returns the next state and the response. `state` is None before the first write.
     fn apply(&self, state: Option<&Encoded>, command: &Encoded) -> (Encoded, Encoded);
-}
-
-/// A type of storage engines.
-pub trait CustomEngine: Send + Sync {
-    /// Opens the store in these files, or an empty one.
-    fn open(&self, files: &mut dyn Files, incarnation: Incarnation) -> Result<Part<dyn OpenEngine>, StorageFault>;
-}
-
-/// An engine that is open.
-pub trait OpenEngine: Storage + Send + Sync {
-    /// Returns a copy, for a copy of the world.
-    fn duplicate(&self) -> Arc<dyn OpenEngine>;
-}
-
-/// A way to choose a server.
-pub trait CustomRouter: Send + Sync {
-    /// Returns the server for the first attempt of a request. `servers` store its key, and there is at least one.
-    fn route(&self, id: RequestId, op: &KVSOperation, servers: &[NodeId]) -> NodeId;
-}
-
-/// The program of a server, with its state. `Debug` shows the state.
-pub trait CustomServer: Any + fmt::Debug + Send + Sync {
-    /// Handles one event.
-    fn step(&mut self, event: EventOf<Node>, cx: &mut Context<'_, Node>);
-
-    /// Returns the keys and values that it shows. A later value of a key replaces an earlier one.
-    fn values(&self) -> Vec<(&str, &str)>;
-
-    /// Says whether it leads or follows. None if the protocol has no leader.
-    fn is_leader(&self) -> Option<bool>;
-
-    /// Returns a copy, for a copy of the world.
-    fn duplicate(&self) -> Arc<dyn CustomServer>;
 }
 
 /// Catches panics, which needs `std`.

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use kvs_core::disk::WriteNumber;
 use kvs_core::op::{Outcome, RequestId};
-use kvs_core::server::{Message, Node, ProgramMessage};
+use kvs_core::server::{Message, Node, ProgramMessage, fields};
 use kvs_core::storage::StorageRef;
 use kvs_core::time::Time;
 use kvs_core::zoo::OptionValue;
@@ -15,7 +15,6 @@ use kvs_sim::{Fate, Input, Links, Pattern, Runner, Trace, TraceEntry, TraceEvent
 use super::naming::Naming;
 use super::search::check_that_run_ends;
 use crate::NodeId;
-use crate::process::fields;
 
 /// What happens in a run.
 pub(super) struct Story {

@@ -6,10 +6,11 @@ use std::path::PathBuf;
 use std::sync::OnceLock;
 
 use kvs_core::process::SourceLine;
+use kvs_core::server::fields;
 use serde_json::{Map, Value as Json, json};
 
 use super::host::{Hosted, Input, Output};
-use super::{Process, RequestId, fields};
+use super::{Process, RequestId};
 use crate::data::span;
 use crate::{KVSOperation, KVSResponse, KeyValue, NodeId};
 

@@ -4,10 +4,8 @@ pub(crate) mod export;
 
 use std::marker::PhantomData;
 
-use kvs_core::typed::host;
-pub(crate) use kvs_core::typed::host::fields;
-use kvs_core::typed::{new_server, process_of};
-use kvs_core::zoo::StoreKind;
+use kvs_core::typed::{host, process_of};
+use kvs_core::zoo::{Architecture, StoreKind};
 use kvs_sim::Runner;
 use kvs_sim::check::invariants::Violation;
 use kvs_sim::explore::CustomCheck;
@@ -101,7 +99,7 @@ impl<P> Default for Servers<P> {
 impl<M: StateMachine, P: Process<M>> Backend<M> for Servers<P> {
     fn into_blueprint(self) -> Blueprint {
         let mut blueprint = machine::specify::<M>(Blueprint::of(StoreKind::Local));
-        blueprint.server = Some(new_server::<P, M>);
+        blueprint.server = Some(Architecture::process_server::<P, M>);
         blueprint.settings = P::OPTIONS;
         blueprint.invariants = Some(new_check::<P, M>);
         blueprint

@@ -16,8 +16,8 @@ use serde::Serialize;
 use self::hash::HashOf;
 use self::map::ShardMap;
 use self::view::{Shard, ShardName, View};
-use crate::custom::{CustomRouter, Part};
-use crate::op::Key;
+use crate::custom::Part;
+use crate::op::{KVSOperation, Key, RequestId};
 use crate::options::choices;
 use crate::process::NodeId;
 use crate::request::Request;
@@ -46,6 +46,12 @@ pub enum Retries {
     ReadsAnywhere,
     /// At the next server.
     Anywhere,
+}
+
+/// A user's way to choose a server.
+pub trait CustomRouter: Send + Sync {
+    /// Returns the server for the first attempt of a request. `servers` store its key, and there is at least one.
+    fn route(&self, id: RequestId, op: &KVSOperation, servers: &[NodeId]) -> NodeId;
 }
 
 /// The routing component of a client.

@@ -1,17 +1,36 @@
 //! A server that is written with the typed API, as checks and figures see it.
 
 use alloc::boxed::Box;
+use alloc::string::String;
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+use core::any::Any;
+use core::fmt::Debug;
 
 use once_cell::race::OnceBox;
 use serde::{Serialize, Serializer};
 
 use super::{Node, ServerProgram};
 use crate::consensus::ProtocolStatus;
-use crate::custom::{CustomServer, Part};
+use crate::custom::Part;
 use crate::op::{Key, Value};
 use crate::process::{Context, EventOf};
 use crate::storage::{KVSCore, StorageRef};
-use crate::typed::host::fields;
+
+/// A user's program of a server, with its state. `Debug` shows the state.
+pub trait CustomServer: Any + Debug + Send + Sync {
+    /// Handles one event.
+    fn step(&mut self, event: EventOf<Node>, cx: &mut Context<'_, Node>);
+
+    /// Returns the keys and values that it shows. A later value of a key replaces an earlier one.
+    fn values(&self) -> Vec<(&str, &str)>;
+
+    /// Says whether it leads or follows. None if the protocol has no leader.
+    fn is_leader(&self) -> Option<bool>;
+
+    /// Returns a copy, for a copy of the world.
+    fn duplicate(&self) -> Arc<dyn CustomServer>;
+}
 
 /// A [`CustomServer`], with the values that it shows.
 #[derive(Debug)]
@@ -71,4 +90,23 @@ impl Serialize for CustomProgram {
         let fields = fields(&self.server());
         serializer.collect_map(fields.iter().map(|field| field.split_once(": ").unwrap_or(("state", field))))
     }
+}
+
+/// Returns the fields of a struct as `Debug` prints them, such as `term: 3`. Other types are a single field.
+pub fn fields(state: &dyn Debug) -> Vec<String> {
+    let text = format!("{state:?}");
+    let inner = text.split_once(" { ").filter(|(name, _)| name.chars().all(char::is_alphanumeric));
+    let Some(inner) = inner.and_then(|(_, rest)| rest.strip_suffix(" }")) else { return vec![text] };
+    let (mut depth, mut is_quoted, mut is_escaped) = (0, false, false);
+    let ends_field = |sign: char| {
+        match sign {
+            '"' if !is_escaped => is_quoted = !is_quoted,
+            '(' | '[' | '{' if !is_quoted => depth += 1,
+            ')' | ']' | '}' if !is_quoted => depth -= 1,
+            _ => {}
+        }
+        is_escaped = sign == '\\' && !is_escaped;
+        sign == ',' && depth == 0 && !is_quoted
+    };
+    inner.split(ends_field).map(|field| field.trim().into()).collect()
 }

@@ -34,7 +34,7 @@ pub use client::{
     IN_ANOTHER_LIFE, MAY_HAVE_ARRIVED, MAY_STILL_ARRIVE, NEVER_LEFT, NEVER_THERE, OVERWRITES, OnMismatch, PUT_ON_TOP,
     REDIRECTED, REROUTED, RETRIED, ReadContext, Recovery, Return, SECOND_ROUND, TAKEN_FOR_SUCCESS, Traffic,
 };
-pub use custom::CustomProgram;
+pub use custom::{CustomProgram, CustomServer, fields};
 pub use node::{Message, Node, Timer};
 pub use open_traffic::OpenTraffic;
 pub use packet_loss::{PacketLoss, PacketLossWrapper};
@@ -53,7 +53,6 @@ use crate::consensus::paxos::Replica;
 use crate::consensus::primary_backup::PrimaryBackup;
 use crate::consensus::raft::Raft;
 use crate::consensus::vr::Vr;
-use crate::custom::CustomServer;
 use crate::gossip::EpidemicGossip;
 use crate::op::{ClientId, KVSResponse, Key};
 use crate::process::{Context, EventOf, Mark};

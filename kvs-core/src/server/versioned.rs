@@ -8,12 +8,13 @@ use serde::Serialize;
 use super::packet_loss::PacketLossWrapper;
 use super::{ClerkMessage, Message, Node, ServerProgram, Timer};
 use crate::command::KVStoreError;
-use crate::custom::{CustomEngine, Part};
+use crate::custom::Part;
 use crate::op::{KVSOperation, KVSResponse};
 use crate::process::{Context, Event, EventOf, Mark, NodeId};
 use crate::request::{Request, Response, Seen};
 use crate::sorted::SortedMap;
 use crate::storage::StorageRef;
+use crate::storage::engine::CustomEngine;
 use crate::storage::versioned::{Insert, KeyValueServer, VersionedOptions};
 use crate::time::Span;
 

@@ -3,12 +3,11 @@
 use serde::Serialize;
 
 use super::engine::{
-    Engine, EngineOptions, ExpectedVersion, Files, Incarnation, KeyRange, Storage as _, StorageError, StorageFault,
-    admit_put,
+    CustomEngine, Engine, EngineOptions, ExpectedVersion, Files, Incarnation, KeyRange, Storage as _, StorageError,
+    StorageFault, admit_put,
 };
 use crate::choice::Probability;
 use crate::command::KVStoreError;
-use crate::custom::CustomEngine;
 use crate::op::{KVSResponse, Key, Value};
 use crate::options::{CLUSTER, SAFETY, choices, options};
 use crate::sorted::SortedMap;

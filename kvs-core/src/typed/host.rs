@@ -1,9 +1,7 @@
 //! Runs a [`Process`]: the part that the simulator and the page have in common.
 
-use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
-use core::fmt::Debug;
 use core::marker::PhantomData;
 use core::time::Duration;
 
@@ -95,23 +93,4 @@ impl<P: Process<M>, M: StateMachine> Hosted<P, M> {
     pub fn next_timer(&self) -> Option<&(Duration, P::Timer)> {
         self.host.timers.first()
     }
-}
-
-/// Returns the fields of a struct as `Debug` prints them, such as `term: 3`. Other types are a single field.
-pub fn fields(state: &dyn Debug) -> Vec<String> {
-    let text = format!("{state:?}");
-    let inner = text.split_once(" { ").filter(|(name, _)| name.chars().all(char::is_alphanumeric));
-    let Some(inner) = inner.and_then(|(_, rest)| rest.strip_suffix(" }")) else { return vec![text] };
-    let (mut depth, mut is_quoted, mut is_escaped) = (0, false, false);
-    let ends_field = |sign: char| {
-        match sign {
-            '"' if !is_escaped => is_quoted = !is_quoted,
-            '(' | '[' | '{' if !is_quoted => depth += 1,
-            ')' | ']' | '}' if !is_quoted => depth -= 1,
-            _ => {}
-        }
-        is_escaped = sign == '\\' && !is_escaped;
-        sign == ',' && depth == 0 && !is_quoted
-    };
-    inner.split(ends_field).map(|field| field.trim().into()).collect()
 }

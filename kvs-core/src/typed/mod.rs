@@ -15,4 +15,5 @@ pub use machine::{
     KVSOperation, KVSResponse, KeyValue, StateMachine, from_answer, from_op, is_key_value, to_answer, to_op,
 };
 pub use process::{Context, Process, RequestId, Setting};
-pub use simulated::{new_server, process_of};
+pub use simulated::process_of;
+pub(crate) use simulated::{Setup, new_server};

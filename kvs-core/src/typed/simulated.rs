@@ -9,16 +9,15 @@ use core::{fmt, mem};
 use super::host::{Hosted, Input, Output};
 use super::{Process, RequestId, Setting, StateMachine, decode, fail, from_op, span, to_answer, to_bytes};
 use crate::command::KVStoreError;
-use crate::custom::{CustomServer, Encoded, Part};
+use crate::custom::{Encoded, Part};
 use crate::key::{self, ClientId};
 use crate::op::KVSResponse as Answer;
 use crate::process::{Context, Event, EventOf, NodeId};
 use crate::request::{Response, Seen};
-use crate::server::{Message, Node, ProgramMessage, Timer};
+use crate::server::{CustomServer, Message, Node, ProgramMessage, Timer};
 use crate::sorted::SortedSet;
 use crate::storage::journal::Journal;
 use crate::time::Instant;
-use crate::zoo::Architecture;
 
 /// When runs begin: 2026-01-01, in µs since 1970, as on the page.
 const EPOCH_US: u64 = 1_767_225_600_000_000;
@@ -36,15 +35,20 @@ struct Server<P: Process<M>, M: StateMachine> {
     prints_timers: bool,
 }
 
-/// Creates a server of a store that runs `P`. `settings` has a value for each of its [`OPTIONS`](Process::OPTIONS).
-pub fn new_server<P: Process<M>, M: StateMachine>(
-    store: &Architecture,
-    settings: &[(&'static str, Setting)],
-) -> Part<dyn CustomServer> {
-    let mut hosted = Hosted::new(NodeId(0), store.servers);
+/// What a server needs to know of its store.
+pub(crate) struct Setup<'a> {
+    pub(crate) servers: u32,
+    pub(crate) settings: &'a [(&'static str, Setting)],
+    pub(crate) clients_retry: bool,
+    pub(crate) prints_timers: bool,
+}
+
+/// Creates a server that runs `P`.
+pub(crate) fn new_server<P: Process<M>, M: StateMachine>(setup: &Setup<'_>) -> Part<dyn CustomServer> {
+    let Setup { servers, settings, clients_retry, prints_timers } = *setup;
+    let mut hosted = Hosted::new(NodeId(0), servers);
     hosted.host.settings = settings.into();
-    let requests = (store.client.retries == 0).then(SortedSet::new);
-    let prints_timers = !store.is_example();
+    let requests = (!clients_retry).then(SortedSet::new);
     Part(Arc::new(Server::<P, M> { hosted, journal: Journal::default(), wakes_at: None, requests, prints_timers }))
 }
 

@@ -9,14 +9,13 @@ use serde::{Deserialize, Serialize};
 
 use super::catalog::{DynamoOptions, FollowersOptions};
 use super::part::{Part, part};
-use super::{GivenNames, OptionError, Role, Shards, StoreKind};
+use super::{CustomParts, GivenNames, OptionError, Role, Shards, StoreKind};
 use crate::consensus::paxos::PaxosConfig;
 use crate::consensus::primary_backup::Views;
 use crate::consensus::rabia::RabiaOptions;
 use crate::consensus::raft::RaftOptions;
 use crate::consensus::vr::VrOptions;
 use crate::consensus::{ReadMode, primary_backup};
-use crate::custom::CustomParts;
 use crate::environment::{DiskOptions, LinkOptions, LoadOptions};
 use crate::gossip::GossipConfig;
 use crate::options::{NamedOptions, OptionSpec};

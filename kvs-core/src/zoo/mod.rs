@@ -5,6 +5,7 @@ mod architecture;
 pub mod catalog;
 mod claims;
 mod components;
+mod custom;
 mod difference;
 mod effects;
 mod error;
@@ -21,6 +22,7 @@ pub use architecture::{Architecture, OrderingOptions, ReplicationOptions, Storag
 pub use catalog::StoreKind;
 pub use claims::{Claim, Fault, Guarantee};
 pub use components::StoreComponent;
+pub use custom::CustomParts;
 pub use difference::ClaimChange;
 pub use error::OptionError;
 pub use names::{GivenNames, Names};

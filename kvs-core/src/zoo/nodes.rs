@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 use super::architecture::StoreProtocol;
 use super::{Architecture, StorageOptions};
 use crate::consensus::primary_backup;
-use crate::custom::{CustomServer, Part};
+use crate::custom::Part;
 use crate::gossip::EpidemicGossip;
 use crate::process::NodeId;
 use crate::routing::hash::HashOf;
@@ -15,14 +15,15 @@ use crate::routing::view::{Shard, ShardName, View};
 use crate::routing::{Retries, Router};
 use crate::server::program::{ProgramCluster, Task};
 use crate::server::{
-    Agreement, Client, CustomProgram, Node, Program, ProgramServer, ReplicatedLog, Server, Store, TimestampServer,
-    VersionedServer,
+    Agreement, Client, CustomProgram, CustomServer, Node, Program, ProgramServer, ReplicatedLog, Server, Store,
+    TimestampServer, VersionedServer,
 };
 use crate::sharding::Sharding;
 use crate::sorted::SortedMap;
 use crate::storage::smr::KVStoreSMR;
 use crate::storage::transactions::Records;
 use crate::storage::{Entries, Group, KVSCore, LatticeKVSCore, Machine, MachineState};
+use crate::typed::{Process, Setting, Setup, StateMachine, new_server};
 
 impl Architecture {
     /// Creates the nodes: servers first, then clients.
@@ -43,6 +44,15 @@ impl Architecture {
         let map = Arc::new(self.first_map());
         nodes.extend((0..self.clients).map(|index| Node::Client(self.client(index, &map))));
         nodes
+    }
+
+    /// Creates a server that runs `P`. `settings` has a value for each of its [`OPTIONS`](Process::OPTIONS).
+    pub fn process_server<P: Process<M>, M: StateMachine>(
+        &self,
+        settings: &[(&'static str, Setting)],
+    ) -> Part<dyn CustomServer> {
+        let (clients_retry, prints_timers) = (self.client.retries > 0, !self.is_example());
+        new_server::<P, M>(&Setup { servers: self.servers, settings, clients_retry, prints_timers })
     }
 
     /// Creates the servers, if all are copies of this one.

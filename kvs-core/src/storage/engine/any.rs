@@ -1,3 +1,4 @@
+use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use serde::Serialize;
@@ -6,7 +7,7 @@ use super::{
     Batch, EmbeddedDbOptions, EmbeddedDbStorage, Files, FlatFileOptions, FlatFileStorage, InMemoryStorage, Incarnation,
     KeyRange, Storage, StorageError, StorageFault, Version, Versioned,
 };
-use crate::custom::{OpenEngine, Part};
+use crate::custom::Part;
 use crate::op::Key;
 use crate::options::choices;
 
@@ -22,6 +23,18 @@ choices! {
         /// In an embedded database.
         Embedded(EmbeddedDbOptions = EmbeddedDbOptions::SMALL) = ("embedded", "Embedded database"),
     }
+}
+
+/// A user's type of storage engines.
+pub trait CustomEngine: Send + Sync {
+    /// Opens the store in these files, or an empty one.
+    fn open(&self, files: &mut dyn Files, incarnation: Incarnation) -> Result<Part<dyn OpenEngine>, StorageFault>;
+}
+
+/// A user's engine that is open.
+pub trait OpenEngine: Storage + Send + Sync {
+    /// Returns a copy, for a copy of the world.
+    fn duplicate(&self) -> Arc<dyn OpenEngine>;
 }
 
 /// Any of the engines.

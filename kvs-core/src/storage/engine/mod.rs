@@ -42,7 +42,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::fmt::Write as _;
 
-pub use any::{Engine, EngineOptions};
+pub use any::{CustomEngine, Engine, EngineOptions, OpenEngine};
 #[cfg(feature = "std")]
 pub use directory::{Database, Directory};
 pub use embedded::{EmbeddedDbOptions, EmbeddedDbStorage};

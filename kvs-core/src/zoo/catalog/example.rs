@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 use crate::options::{NamedOptions, OptionValue};
 use crate::server::{ClientOptions, Node};
 use crate::time::Span;
-use crate::typed::{KeyValue, Process, Setting, new_server};
+use crate::typed::{KeyValue, Process, Setting};
 use crate::zoo::error::check;
 use crate::zoo::{Architecture, OptionError, ReplicationOptions, StoreKind};
 
@@ -17,7 +17,7 @@ pub(super) fn architecture(kind: StoreKind, replication: ReplicationOptions) -> 
 
 /// Creates the servers, and passes them the store's options.
 pub(super) fn build<P: Process>(store: &Architecture, options: &dyn NamedOptions) -> Vec<Node> {
-    store.custom_servers(new_server::<P, KeyValue>(store, &settings(P::OPTIONS, options)))
+    store.custom_servers(store.process_server::<P, KeyValue>(&settings(P::OPTIONS, options)))
 }
 
 fn settings(declared: &[(&'static str, Setting)], options: &dyn NamedOptions) -> Vec<(&'static str, Setting)> {

@@ -1,13 +1,12 @@
 use alloc::vec::Vec;
 
-use crate::custom::CustomParts;
 use crate::environment::{DiskOptions, LinkOptions, LoadOptions};
 use crate::routing::RoutingOptions;
 use crate::server::program::Task;
 use crate::server::{ClientOptions, ServerOptions};
 use crate::zoo::catalog::StoreInfo;
 use crate::zoo::{
-    Architecture, Claim, Fault, Guarantee, OrderingOptions, ReplicationOptions, StorageOptions, StoreKind,
+    Architecture, Claim, CustomParts, Fault, Guarantee, OrderingOptions, ReplicationOptions, StorageOptions, StoreKind,
 };
 
 pub(super) const INFO: StoreInfo = StoreInfo {

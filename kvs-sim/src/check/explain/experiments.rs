@@ -6,10 +6,11 @@ use alloc::vec::Vec;
 
 use kvs_check::transactions::Phenomenon;
 use kvs_check::{Budget, Verdict};
-use kvs_core::custom::CustomParts;
 use kvs_core::op::{KVSResponse, Outcome};
 use kvs_core::time::{Span, Time};
-use kvs_core::zoo::{Architecture, ClaimChange, Guarantee, Kind, Names, OptionSpec, OptionValue, StoreKind, catalog};
+use kvs_core::zoo::{
+    Architecture, ClaimChange, CustomParts, Guarantee, Kind, Names, OptionSpec, OptionValue, StoreKind, catalog,
+};
 
 use super::contradiction::{found, signs, writers};
 use super::event::CATCH_UP;

@@ -1,0 +1,23 @@
+//! The places in a store where a user's parts can go.
+
+use crate::custom::{CustomMachine, CustomValues, Guard, Part};
+use crate::routing::CustomRouter;
+use crate::server::CustomServer;
+use crate::storage::engine::CustomEngine;
+
+/// The parts of a store that a user has written. Each replaces the built-in part that the store's options name.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct CustomParts {
+    /// The values of replicas that gossip.
+    pub values: Option<Part<dyn CustomValues>>,
+    /// The state machine of servers that agree on an order.
+    pub machine: Option<Part<dyn CustomMachine>>,
+    /// The engine of a server of versioned values.
+    pub engine: Option<Part<dyn CustomEngine>>,
+    /// How clients choose a server.
+    pub router: Option<Part<dyn CustomRouter>>,
+    /// The whole program of the servers, before it has started.
+    pub server: Option<Part<dyn CustomServer>>,
+    /// Catches the panics of these parts.
+    pub guard: Option<Part<dyn Guard>>,
+}
