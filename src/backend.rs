@@ -2,7 +2,7 @@
 
 use kvs_core::zoo::StoreKind;
 
-use crate::server::Blueprint;
+use crate::blueprint::Blueprint;
 use crate::{Causal, Crdt, KVStoreSMR, KeyValue, LastWriteWins, Siblings, StateMachine, Versioned, crdt, machine};
 
 /// A way to store and replicate values `V`: the `S` of a [`KVSServer`](crate::KVSServer).

@@ -17,10 +17,10 @@ use kvs_sim::explore::CustomCheck;
 use kvs_sim::{Input, Runner};
 use serde::{Deserialize, Serialize};
 
+use crate::blueprint::Blueprint;
 use crate::data::{decode, decode_or_default, encode_state, to_bytes};
 use crate::guard::fail;
-use crate::hunt::violation;
-use crate::server::Blueprint;
+use crate::violation::violation;
 use crate::{Data, Guarantee, Merge, NodeId, Random, ReplicaId};
 
 /// Your own type of values for [`Gossip`](crate::Gossip): a state-based CRDT.

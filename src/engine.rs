@@ -68,7 +68,7 @@ pub use kvs_core::storage::engine::{
 use kvs_core::storage::engine::{CustomEngine, OpenEngine};
 use kvs_core::zoo::StoreKind;
 
-use crate::server::Blueprint;
+use crate::blueprint::Blueprint;
 use crate::{Backend, Error, Random, Version, Versioned};
 
 /// A [`Storage`] that the simulator can open, copy and crash.

@@ -121,12 +121,13 @@
 #![cfg(not(all(doctest, target_arch = "wasm32")))]
 
 mod backend;
-mod client;
+mod blueprint;
 mod cluster;
 mod crdt;
 mod data;
 pub mod engine;
 mod error;
+mod failure;
 mod guard;
 mod hunt;
 pub mod lattice;
@@ -135,6 +136,7 @@ mod process;
 mod routing;
 mod server;
 mod values;
+mod violation;
 
 pub use kvs_core::command::KVStoreError;
 pub use kvs_core::lattice::{Dot, Merge, ReplicaId, VectorClock};
@@ -146,12 +148,12 @@ pub use crate::backend::{
     Abd, Backend, Chain, EmbeddedDb, FlatFile, Gossip, InMemory, Local, MultiPaxos, PrimaryBackup, Rabia, Raft,
     Shardable, Sharded, Viewstamped,
 };
-pub use crate::client::Client;
-pub use crate::cluster::Cluster;
+pub use crate::cluster::{Client, Cluster};
 pub use crate::crdt::{Crdt, Replica};
 pub use crate::data::{Data, Random, Seed};
 pub use crate::error::Error;
-pub use crate::hunt::{Failure, Fault, Hunt, Summary, hunt};
+pub use crate::failure::Failure;
+pub use crate::hunt::{Fault, Hunt, Summary, hunt};
 // Only a glob keeps the docs that these modules add to traits of `kvs-core`.
 pub use crate::machine::*;
 #[doc(hidden)]

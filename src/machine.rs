@@ -15,10 +15,10 @@ use kvs_sim::check::invariants::Violation;
 use kvs_sim::explore::CustomCheck;
 use kvs_sim::{HistoryEvent, Runner};
 
+use crate::blueprint::Blueprint;
 use crate::data::{decode, decode_or_default, encode, encode_state, to_bytes};
 use crate::guard::{catch, fail};
-use crate::hunt::{operations_text, violation};
-use crate::server::Blueprint;
+use crate::violation::{operations_text, violation};
 use crate::{Guarantee, Random};
 
 /// Your own state machine, for [`Raft`](crate::Raft), [`MultiPaxos`](crate::MultiPaxos), [`Rabia`](crate::Rabia) and

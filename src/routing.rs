@@ -7,8 +7,8 @@ use kvs_core::op::{KVSOperation as Op, Key, RequestId};
 use kvs_core::routing::{CustomRouter, RoutingOptions};
 
 use crate::NodeId;
+use crate::blueprint::Blueprint;
 use crate::guard::fail;
-use crate::server::Blueprint;
 
 /// A way to choose a server: the `R` of a [`KVSServer`](crate::KVSServer).
 ///

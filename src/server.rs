@@ -3,20 +3,13 @@
 use std::any::type_name;
 use std::fmt;
 use std::marker::PhantomData;
-use std::sync::Arc;
 use std::time::Duration;
 
-use kvs_core::custom::Part;
-use kvs_core::op::KVSOperation as Op;
-use kvs_core::routing::RoutingOptions;
-use kvs_core::server::CustomServer;
-use kvs_core::time::Span;
-use kvs_core::zoo::{Architecture, CustomParts, Guarantee, StorageOptions, StoreKind, catalog, options};
-use kvs_sim::explore::CustomCheck;
+use kvs_core::zoo::Architecture;
 
+use crate::blueprint::Blueprint;
 use crate::data::span;
-use crate::guard::CatchUnwind;
-use crate::{Backend, Error, Random, Routing, Setting};
+use crate::{Backend, Error, Routing};
 
 /// A store, composed of values `V`, a backend `S` that stores and replicates them, and a router `R`.
 ///
@@ -117,125 +110,4 @@ fn short_name<T>() -> String {
     let paths = type_name::<T>().split(|sign: char| !sign.is_alphanumeric() && !matches!(sign, '_' | ':'));
     let names = paths.filter_map(|path| path.rsplit(':').next()).filter(|name| !name.is_empty());
     names.collect::<Vec<_>>().join("-")
-}
-
-/// Creates a check for one run.
-pub(crate) type NewCheck = fn() -> Box<dyn CustomCheck>;
-
-/// Creates a user's server, which has to know the size of its cluster.
-type NewServer = fn(&Architecture, &[(&'static str, Setting)]) -> Part<dyn CustomServer>;
-
-/// A store without its types.
-#[derive(Clone, Debug)]
-pub struct Blueprint {
-    pub(crate) name: String,
-    /// The store of the catalog that this one is a variant of.
-    pub(crate) kind: StoreKind,
-    pub(crate) options: Vec<(String, String)>,
-    pub(crate) routing: RoutingOptions,
-    pub(crate) custom: CustomParts,
-    pub(crate) server: Option<NewServer>,
-    /// The options of a user's server, with their defaults.
-    pub(crate) settings: &'static [(&'static str, Setting)],
-    /// Draws a request for a user's type.
-    pub(crate) request: Option<fn(&mut Random<'_>) -> Op>,
-    /// The check of a user's laws and invariants.
-    pub(crate) invariants: Option<NewCheck>,
-    /// The only guarantee that a user's type can be checked for, with its check unless the built-in judge has one.
-    pub(crate) guarantee: Option<(Guarantee, Option<NewCheck>)>,
-}
-
-impl Blueprint {
-    pub(crate) fn of(kind: StoreKind) -> Self {
-        Self {
-            name: String::new(),
-            kind,
-            options: Vec::new(),
-            routing: RoutingOptions::Sticky,
-            custom: CustomParts::default(),
-            server: None,
-            settings: &[],
-            request: None,
-            invariants: None,
-            guarantee: None,
-        }
-    }
-
-    pub(crate) fn with(mut self, option: &str, value: impl fmt::Display) -> Self {
-        self.options.push((option.into(), value.to_string()));
-        self
-    }
-
-    /// Whether all parts are built in, so that the page can run the store.
-    pub(crate) fn is_built_in(&self) -> bool {
-        self.custom == CustomParts::default() && self.server.is_none()
-    }
-
-    fn unknown_option(&self, name: &str, store: &Architecture) -> Error {
-        let built_in = store.options().map(|(option, _)| option.name);
-        let known: Vec<_> = self.settings.iter().map(|(name, _)| *name).chain(built_in).collect();
-        Error::Invalid(format!("there is no option `{name}`; this store has {}", known.join(", ")))
-    }
-
-    /// Returns the store for the simulator, with this number of clients.
-    pub(crate) fn architecture(&self, clients: u32) -> Result<Architecture, Error> {
-        let mut store = Architecture { clients, routing: self.routing, ..catalog::info(self.kind).architecture() };
-        if self.custom.machine.is_some() {
-            store.storage = StorageOptions::Core;
-        }
-        if self.server.is_some() {
-            (store.servers, store.client.retries, store.client.retry_after) = (3, 0, Span::from_secs(1));
-        }
-        let mut settings = self.settings.to_vec();
-        for (name, value) in &self.options {
-            match self.server {
-                _ if let Some((_, own)) = settings.iter_mut().find(|(own, _)| own == name) => set(own, name, value)?,
-                _ if name != "replicas" && options().all(|option| option.name != name) => {
-                    return Err(self.unknown_option(name, &store));
-                }
-                Some(_) => set_for_process(&mut store, name, value)?,
-                None => store.set(name, value).map_err(Error::invalid)?,
-            }
-        }
-        // The options of disks have an effect on a user's server, as on a built-in one with a journal.
-        let mut checked = store.clone();
-        checked.server.journal |= self.server.is_some();
-        checked.validate().map_err(Error::invalid)?;
-        store.custom = self.custom.clone();
-        store.custom.server = self.server.map(|new| new(&store, &settings));
-        if !self.is_built_in() {
-            store.custom.guard = Some(Part(Arc::new(CatchUnwind)));
-        }
-        Ok(store)
-    }
-}
-
-/// Sets one of the options that a user's server declares.
-fn set(setting: &mut Setting, name: &str, value: &str) -> Result<(), Error> {
-    let wrong = |expected| Error::Invalid(format!("`{name}` must be {expected}, not `{value}`"));
-    *setting = match (*setting, value) {
-        (Setting::Number(_), _) => Setting::Number(value.parse().map_err(|_| wrong("a whole number"))?),
-        (Setting::Switch(_), "on" | "off") => Setting::Switch(value == "on"),
-        (Setting::Switch(_), _) => return Err(wrong("on or off")),
-    };
-    Ok(())
-}
-
-/// Sets an option of a store whose servers a user has written. Only clients, links and disks have options there.
-fn set_for_process(store: &mut Architecture, name: &str, value: &str) -> Result<(), Error> {
-    const SERVERS_MAX: u32 = 25;
-    if name == "replicas" {
-        let servers = value.parse().ok().filter(|servers| (1..=SERVERS_MAX).contains(servers));
-        let wrong = || Error::Invalid(format!("`replicas` must be a number from 1 to {SERVERS_MAX}, not `{value}`"));
-        store.servers = servers.ok_or_else(wrong)?;
-        return Ok(());
-    }
-    let before = store.server.clone();
-    store.set(name, value).map_err(Error::invalid)?;
-    if store.server != before {
-        return Err(Error::Invalid(format!(
-            "the option `{name}` is for built-in servers: a `Process` does that itself"
-        )));
-    }
-    Ok(())
 }

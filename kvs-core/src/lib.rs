@@ -39,6 +39,7 @@ pub mod examples;
 pub mod gossip;
 pub mod key;
 pub mod lattice;
+mod mark;
 pub mod op;
 pub(crate) mod options;
 pub mod process;

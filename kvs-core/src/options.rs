@@ -18,7 +18,7 @@
 use core::fmt;
 
 use crate::choice::Probability;
-use crate::process::Mark;
+use crate::mark::Mark;
 use crate::time::Span;
 
 /// An option: its texts, its range, and what it needs.

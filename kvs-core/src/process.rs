@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::choice::Choose;
 use crate::disk::{Disk, StorageFault, WriteNumber};
+pub use crate::mark::Mark;
 use crate::time::{Instant, Span, Time};
 
 /// The number of a node in its world.
@@ -103,14 +104,6 @@ impl<M, T> Event<M, T> {
         }
     }
 }
-
-/// The text of an event-log entry, for facts that neither messages nor the state show, such as "ignored: duplicate
-/// request".
-///
-/// Each protocol defines its marks as constants.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-#[serde(transparent)]
-pub struct Mark(pub &'static str);
 
 /// A node refuses to start: its disk is damaged, and without the lost part it could break its promises.
 pub const DAMAGED: Mark = Mark("refuses to start: its disk is damaged");

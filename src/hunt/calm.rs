@@ -12,7 +12,7 @@ use kvs_sim::explore::CustomCheck;
 use kvs_sim::world::MessageStatus;
 use kvs_sim::{Input, Operation, Runner};
 
-use super::{operations_text, violation};
+use crate::violation::{operations_text, violation};
 
 /// How long a process may take to recover from faults, and to spread a write.
 pub(crate) const RECOVERY: Span = Span::from_secs(5);

@@ -1,9 +1,9 @@
 //! Searches random runs with faults for one that fails.
 
 pub(crate) mod calm;
-mod failure;
 mod naming;
 mod opening;
+mod report;
 mod script;
 mod search;
 mod shrink;
@@ -15,13 +15,12 @@ use std::sync::Arc;
 use kvs_core::zoo::Architecture;
 use kvs_sim::explore::{self, CustomSearch, Faults, Finding, RandomRun, RequestMix};
 
-pub use self::failure::Failure;
-pub(crate) use self::search::{Search, violation};
+pub(crate) use self::search::Search;
 use self::shrink::shrink;
-pub(crate) use self::story::{contents, operations_text};
+pub(crate) use self::story::contents;
+use crate::blueprint::Blueprint;
 use crate::guard::catch;
-use crate::server::Blueprint;
-use crate::{Error, Guarantee, KVSServer, Seed};
+use crate::{Error, Failure, Guarantee, KVSServer, Seed};
 
 /// Prepares a search for a run in which a store fails. [`Hunt::check`] starts it.
 ///

@@ -11,8 +11,9 @@ use kvs_sim::check::invariants::Violation;
 use kvs_sim::explore::{self, CustomCheck, CustomSearch, PANIC};
 
 use super::calm::{Agreement, Progress, RECOVERY};
+use crate::blueprint::{Blueprint, NewCheck};
 use crate::guard::catch;
-use crate::server::{Blueprint, NewCheck};
+use crate::violation::violation;
 use crate::{Error, Guarantee, NodeId, Random};
 
 /// What to ask a store, and what to check.
@@ -104,11 +105,6 @@ impl CustomSearch for Search {
     fn checks(&self) -> Box<dyn CustomCheck> {
         Box::new(Checks(self.checks.iter().map(|new| new()).collect()))
     }
-}
-
-/// Returns a violation that belongs to no single node. Shrinking keeps the `kind`.
-pub(crate) fn violation(kind: &'static str, what: String, runner: &Runner) -> Violation {
-    Violation { id: kind, time: runner.now(), node: NodeId::OUTSIDE, what }
 }
 
 /// All checks of a run. They call a user's code, which may panic.

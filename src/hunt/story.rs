@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use kvs_core::disk::WriteNumber;
-use kvs_core::op::{Outcome, RequestId};
+use kvs_core::op::RequestId;
 use kvs_core::server::{Message, Node, ProgramMessage, fields};
 use kvs_core::storage::StorageRef;
 use kvs_core::time::Time;
@@ -15,6 +15,7 @@ use kvs_sim::{Fate, Input, Links, Pattern, Runner, Trace, TraceEntry, TraceEvent
 use super::naming::Naming;
 use super::search::check_that_run_ends;
 use crate::NodeId;
+use crate::violation::{milliseconds, outcome_text};
 
 /// What happens in a run.
 pub(super) struct Story {
@@ -224,38 +225,8 @@ fn message_text(message: &Message) -> String {
     }
 }
 
-fn outcome_text(outcome: &Outcome) -> String {
-    match outcome {
-        Outcome::Ok(response) => format!("gets the reply: {response}"),
-        Outcome::Unavailable => "gives up".into(),
-        Outcome::Maybe | Outcome::MaybeClosed => "gives up: the outcome is unknown".into(),
-    }
-}
-
-fn milliseconds(time: Time) -> String {
-    format!("{}.{} ms", time.as_us() / 1_000, time.as_us() % 1_000 / 100)
-}
-
 fn listed(data: &[String]) -> String {
     if data.is_empty() { "nothing".into() } else { data.join(", ") }
-}
-
-/// Lists these operations of a run with their outcomes, each on a new line.
-pub(crate) fn operations_text(indices: impl IntoIterator<Item = usize>, runner: &Runner) -> String {
-    let line = |index: usize| {
-        let operation = &runner.history().operations()[index];
-        let end = operation.ended.as_ref().map_or_else(
-            || "still waits".into(),
-            |ended| format!("at {} {}", milliseconds(ended.at), outcome_text(&ended.outcome)),
-        );
-        format!(
-            "\n  {:?} sends `{}` at {}, and {end}",
-            operation.client(),
-            operation.op(),
-            milliseconds(operation.called)
-        )
-    };
-    indices.into_iter().collect::<BTreeSet<_>>().into_iter().map(line).collect()
 }
 
 /// Returns the data of a server, one key or one field of a process in each string.

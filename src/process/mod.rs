@@ -10,8 +10,8 @@ use kvs_sim::Runner;
 use kvs_sim::check::invariants::Violation;
 use kvs_sim::explore::CustomCheck;
 
-use crate::hunt::violation;
-use crate::server::Blueprint;
+use crate::blueprint::Blueprint;
+use crate::violation::violation;
 use crate::{Backend, StateMachine, machine};
 
 /// Your own protocol: the state of one server, and what it does on each event.

@@ -26,6 +26,7 @@ use kvs_sim::world::World;
 pub use time::Axis;
 pub use time::{PLAIN, is_periodic};
 
+use crate::picture::hue;
 use crate::picture::markup::Element;
 use crate::player::Player;
 
@@ -100,11 +101,6 @@ pub fn to_svg(figure: Figure, player: &Player, view: &View<'_>) -> String {
     let mut text = String::new();
     draw(figure, player, view).root.with("xmlns", "http://www.w3.org/2000/svg").print(&mut text);
     text.replacen("><", &format!("><style><![CDATA[{STYLES}]]></style><"), 1)
-}
-
-/// Returns the color of the client, term or shard with this number. Its CSS class is this name after `f-`.
-pub fn hue(number: u64) -> &'static str {
-    ["hue0", "hue1", "hue2", "hue3", "hue4"][(number % 5) as usize]
 }
 
 /// What all figures are drawn from.

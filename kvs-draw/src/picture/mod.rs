@@ -13,6 +13,11 @@ use crate::player::Player;
 /// The styles of exported pictures, with plain colors.
 const STYLES: &str = include_str!(concat!(env!("OUT_DIR"), "/picture.css"));
 
+/// Returns the color of the client, term or shard with this number. Its CSS class is this name after `f-`.
+pub fn hue(number: u64) -> &'static str {
+    ["hue0", "hue1", "hue2", "hue3", "hue4"][(number % 5) as usize]
+}
+
 /// Returns the picture as SVG text with its styles included, for use as an image.
 pub fn to_styled_svg_string(player: &Player, width: f64, height: f64) -> String {
     let picture = to_svg_string(player, width, height);

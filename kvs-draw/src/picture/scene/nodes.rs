@@ -9,7 +9,7 @@ use kvs_core::sorted::SortedMap;
 
 use super::text::{breadth, clip, fit};
 use super::{Artist, rect, status, translate};
-use crate::figure::hue;
+use crate::picture::hue;
 use crate::picture::layout::Detail;
 use crate::picture::markup::{Element, element};
 use crate::player::Player;

@@ -1,5 +1,7 @@
 //! Runs a store step by step.
 
+mod client;
+
 use std::marker::PhantomData;
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,11 +17,12 @@ use kvs_sim::explore::{Breach, CustomSearch, Finding, RunCheck, first_found};
 use kvs_sim::world::{Observer, WorldEvent};
 use kvs_sim::{Input, Links, Recording, Runner};
 
+pub use self::client::Client;
+use crate::blueprint::Blueprint;
 use crate::data::span;
 use crate::hunt::calm::RECOVERY;
 use crate::hunt::{Search, contents};
-use crate::server::Blueprint;
-use crate::{Client, Error, Failure, Guarantee, KVSServer, KVStoreSMR, NodeId, Seed};
+use crate::{Error, Failure, Guarantee, KVSServer, KVStoreSMR, NodeId, Seed};
 
 const CLIENTS_MAX: u32 = 8;
 

@@ -1,54 +1,21 @@
-//! The report of a run that fails.
+//! Makes a [`Failure`] of a run that fails, and writes its files.
 
 use std::path::{Path, PathBuf};
-use std::{fmt, fs, io, thread};
+use std::{fs, io, thread};
 
 use kvs_sim::Runner;
 use kvs_sim::explore::{Breach, Finding};
 use kvs_sim::export::mermaid;
 
-use super::story::{FAILS, Story, operations_text};
-use crate::server::Blueprint;
-use crate::{Error, NodeId, Seed};
+use super::story::{FAILS, Story};
+use crate::blueprint::Blueprint;
+use crate::violation::operations_text;
+use crate::{Error, Failure, NodeId, Seed};
 
 /// Where reports are written, relative to the working directory.
 const FOLDER: &str = "target/kvs-zoo";
 
-/// A run that fails. `Display` prints why, what happens in it, and how to repeat and to watch it.
-///
-/// To be watched, the run is written to `target/kvs-zoo/` in the working directory: as Markdown with a sequence
-/// diagram, every message and every change of state. If all parts of the store are built in, also as a schedule for the
-/// [page](crate#further). In a test, the name of a file begins with that of the test.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Failure {
-    reason: String,
-    seed: Seed,
-    inputs: usize,
-    /// Whether a search has found the run.
-    is_shrunk: bool,
-    story: Vec<String>,
-    /// The data of each server at the end.
-    servers: Vec<String>,
-    /// The files to watch, or why they can't be written.
-    files: Result<Vec<PathBuf>, String>,
-}
-
 impl Failure {
-    /// Returns why the run fails, in one or a few lines.
-    pub fn reason(&self) -> &str {
-        &self.reason
-    }
-
-    /// Returns the seed with which a hunt or a cluster gets to this run.
-    pub fn seed(&self) -> Seed {
-        self.seed
-    }
-
-    /// Returns how many requests and faults the run has. The end of a fault, such as a restart, counts as one, too.
-    pub fn inputs(&self) -> usize {
-        self.inputs
-    }
-
     /// Reports the run that a search has found and shrunk.
     pub(crate) fn found(finding: &Finding, seed: Seed, store: &Blueprint) -> Error {
         Error::Failed(Box::new(Self { is_shrunk: true, ..Self::new(finding, seed, store) }))
@@ -121,26 +88,4 @@ fn write(name: &str, ending: &str, text: &str) -> io::Result<PathBuf> {
     fs::create_dir_all(FOLDER)?;
     fs::write(&path, text)?;
     Ok(path)
-}
-
-impl fmt::Display for Failure {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(f, "{}\n", self.reason)?;
-        writeln!(f, "{}", if self.is_shrunk { "The smallest run that was found:" } else { "The run:" })?;
-        self.story.iter().try_for_each(|line| writeln!(f, "{line}"))?;
-        writeln!(f, "\nAt the end:")?;
-        self.servers.iter().try_for_each(|line| writeln!(f, "  {line}"))?;
-        if self.is_shrunk {
-            write!(f, "\nTo repeat only this run, add `.seed({:?}).runs(1)` to the hunt.", self.seed)?;
-        }
-        match &self.files {
-            Ok(files) => files.iter().try_for_each(|file| match file.extension() {
-                Some(ending) if ending == "kvs" => {
-                    write!(f, "\nTo play it, use `kvs run {}`, or open it on the page.", file.display())
-                }
-                _ => write!(f, "\nTo watch it, open {} in a viewer that draws Mermaid diagrams.", file.display()),
-            }),
-            Err(why) => write!(f, "\nThere is no diagram: {why}"),
-        }
-    }
 }
