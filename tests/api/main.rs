@@ -6,6 +6,7 @@ mod composition;
 mod engines;
 mod examples;
 mod machines;
+mod modules;
 mod paxos;
 mod protocols;
 mod reports;

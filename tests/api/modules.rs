@@ -1,0 +1,169 @@
+//! Checks that the modules of each crate of the workspace don't depend on each other in a cycle.
+//!
+//! The test compares a crate's top-level modules, each with everything below it. It follows re-exports, except those
+//! with `*`. Modules of tests may use anything.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use proc_macro2::{TokenStream, TokenTree};
+use syn::visit::{self, Visit};
+use syn::{ItemMod, ItemUse, Meta, UseTree};
+
+/// A path such as `["kvs_core", "consensus", "raft"]`.
+type Names = Vec<String>;
+
+#[test]
+fn no_modules_depend_on_each_other_in_a_cycle() {
+    let arguments = ["metadata", "--no-deps", "--format-version=1"];
+    let metadata = Command::new(env!("CARGO")).args(arguments).output().unwrap();
+    let metadata: serde_json::Value = serde_json::from_slice(&metadata.stdout).unwrap();
+    let packages = metadata["packages"].as_array().unwrap();
+    let mut found = Vec::new();
+    for target in packages.iter().flat_map(|package| package["targets"].as_array().unwrap()) {
+        if !["test", "example", "bench"].contains(&target["kind"][0].as_str().unwrap()) {
+            let root = Path::new(target["src_path"].as_str().unwrap());
+            let mut krate = Crate::new(target["name"].as_str().unwrap(), root.parent().unwrap());
+            krate.read(root);
+            found.extend(krate.cycles());
+        }
+    }
+    assert!(found.is_empty(), "these modules depend on each other in a cycle:\n{}", found.join("\n"));
+}
+
+#[test]
+fn cycles_are_found_through_imports_paths_macros_and_reexports() {
+    let source = "
+        pub use c::C as Renamed;
+        mod a { use crate::{b::{self}, outside::Item}; }
+        mod b { fn f(_: super::Renamed) {} }
+        mod c { pub struct C; fn f() { println!(\"{}\", (crate::d::D)); } }
+        mod d { pub struct D; mod inner { use super::super::a::*; } }
+        mod outside { #[cfg(test)] mod tests { use crate::a; } }";
+    let mut krate = Crate::new("x", Path::new(""));
+    krate.visit_file(&syn::parse_file(source).unwrap());
+    assert_eq!(krate.cycles(), ["x: a -> b", "x: b -> c", "x: c -> d", "x: d -> a"]);
+}
+
+/// What the modules of a crate define and name.
+#[derive(Default)]
+struct Crate {
+    /// The folder of the crate's first file.
+    folder: PathBuf,
+    /// The module that is being read.
+    here: Names,
+    modules: BTreeSet<Names>,
+    /// For each `use`, the module with the name that it gets, and the path as written.
+    imports: BTreeMap<Names, Names>,
+    /// Each path as written, with its module.
+    paths: BTreeSet<(Names, Names)>,
+}
+
+impl Crate {
+    fn new(name: &str, folder: &Path) -> Self {
+        Self { folder: folder.into(), here: vec![name.into()], ..Self::default() }
+    }
+
+    fn read(&mut self, file: &Path) {
+        let text = fs::read_to_string(file).unwrap_or_else(|error| panic!("{}: {error}", file.display()));
+        self.visit_file(&syn::parse_file(&text).unwrap());
+    }
+
+    fn add_import(&mut self, path: &[String], tree: &UseTree) {
+        let (name, path) = match tree {
+            UseTree::Path(tree) => return self.add_import(&joined(path, &tree.ident), &tree.tree),
+            UseTree::Group(group) => return group.items.iter().for_each(|tree| self.add_import(path, tree)),
+            UseTree::Name(tree) if tree.ident == "self" => (path[path.len() - 1].clone(), path.to_vec()),
+            UseTree::Name(tree) => (tree.ident.to_string(), joined(path, &tree.ident)),
+            UseTree::Rename(tree) => (tree.rename.to_string(), joined(path, &tree.ident)),
+            UseTree::Glob(_) => ("*".into(), path.to_vec()),
+        };
+        self.paths.insert((self.here.clone(), path.clone()));
+        self.imports.insert(joined(&self.here, &name), path);
+    }
+
+    /// Returns the module in which the search for what `module` calls `path` ends. It follows imports, so that is the
+    /// module with the definition, or with the import from another crate.
+    fn resolve(&self, module: &[String], path: &[String]) -> Names {
+        let Some((first, rest)) = path.split_first() else { return module.to_vec() };
+        let inner = joined(module, first);
+        match (first.as_str(), self.imports.get(&inner)) {
+            ("crate", _) => self.resolve(&module[..1], rest),
+            ("super", _) => self.resolve(&module[..module.len() - 1], rest),
+            ("self", _) => self.resolve(module, rest),
+            _ if self.modules.contains(&inner) => self.resolve(&inner, rest),
+            (_, Some(origin)) if origin[0] != *first => self.resolve(module, &[origin, rest].concat()),
+            _ => module.to_vec(),
+        }
+    }
+
+    /// Returns the dependencies between top-level modules that are part of a cycle.
+    fn cycles(&self) -> Vec<String> {
+        let edge =
+            |(from, path): &(Names, Names)| Some((from.get(1)?.clone(), self.resolve(from, path).get(1)?.clone()));
+        let edges = self.paths.iter().filter_map(edge).filter(|(from, to)| from != to).collect::<BTreeSet<_>>();
+        let in_cycle = edges.iter().filter(|(from, to)| reaches(&edges, to, from));
+        in_cycle.map(|(from, to)| format!("{}: {from} -> {to}", self.here[0])).collect()
+    }
+}
+
+impl Visit<'_> for Crate {
+    fn visit_item_mod(&mut self, module: &ItemMod) {
+        let is_for_tests = |meta: &Meta| matches!(meta, Meta::List(list) if list.tokens.to_string() == "test");
+        if module.attrs.iter().any(|attribute| is_for_tests(&attribute.meta)) {
+            return;
+        }
+        self.here.push(module.ident.to_string());
+        self.modules.insert(self.here.clone());
+        let path = self.folder.join(self.here[1..].join("/"));
+        match &module.content {
+            Some(_) => visit::visit_item_mod(self, module),
+            None if path.with_extension("rs").exists() => self.read(&path.with_extension("rs")),
+            None => self.read(&path.join("mod.rs")),
+        }
+        self.here.pop();
+    }
+
+    fn visit_item_use(&mut self, item: &ItemUse) {
+        self.add_import(&[], &item.tree);
+    }
+
+    fn visit_path(&mut self, path: &syn::Path) {
+        self.paths.insert((self.here.clone(), path.segments.iter().map(|part| part.ident.to_string()).collect()));
+        visit::visit_path(self, path);
+    }
+
+    /// Finds the paths in macros and attributes, whose arguments `syn` doesn't parse.
+    fn visit_token_stream(&mut self, tokens: &TokenStream) {
+        let (mut path, mut colons) = (Names::new(), 0);
+        for token in tokens.clone() {
+            match token {
+                TokenTree::Punct(sign) if sign.as_char() == ':' => colons += 1,
+                TokenTree::Ident(name) => {
+                    path = joined(if colons == 2 { &path } else { &[] }, &name);
+                    self.paths.insert((self.here.clone(), path.clone()));
+                    colons = 0;
+                }
+                TokenTree::Group(group) => self.visit_token_stream(&group.stream()),
+                _ => path.clear(),
+            }
+        }
+    }
+}
+
+fn joined(path: &[String], name: &impl ToString) -> Names {
+    [path, &[name.to_string()]].concat()
+}
+
+/// Whether the edges lead from one module to another.
+fn reaches(edges: &BTreeSet<(String, String)>, from: &str, to: &str) -> bool {
+    let (mut seen, mut open) = (BTreeSet::new(), vec![from]);
+    while let Some(module) = open.pop() {
+        if seen.insert(module) {
+            open.extend(edges.iter().filter(|edge| edge.0 == module).map(|edge| edge.1.as_str()));
+        }
+    }
+    seen.contains(to)
+}
