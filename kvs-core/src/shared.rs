@@ -26,8 +26,6 @@ impl<T> Shared<T> {
 
 impl<T: Clone> Shared<T> {
     /// Returns the vector for changes. Copies the elements if another copy shares them.
-    // Not inlined: the copying would be compiled into each of some hundred callers.
-    #[inline(never)]
     pub fn to_mut(&mut self) -> &mut Vec<T> {
         Arc::make_mut(self.0.get_or_insert_default())
     }

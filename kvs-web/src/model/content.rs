@@ -63,21 +63,18 @@ impl Stack {
     }
 
     /// Puts the last value into a struct or variant.
-    #[inline(never)]
     fn wrap(&mut self, whole: Whole, name: &'static str) -> Result<(), Refused> {
         let fields = self.values.pop().map_or(Fields::None, |content| Fields::One(content.into()));
         self.add(whole.with_fields(name, fields))
     }
 
     /// Begins a value of several parts.
-    #[inline(never)]
     fn begin(&mut self, whole: Whole, name: &'static str) -> Result<&mut Self, Refused> {
         self.open.push(Open { from: self.values.len(), whole, name, names: Vec::new() });
         Ok(self)
     }
 
     /// Names the next part.
-    #[inline(never)]
     fn name(&mut self, name: &'static str) {
         if let Some(open) = self.open.last_mut() {
             open.names.push(name);
@@ -85,7 +82,6 @@ impl Stack {
     }
 
     /// Builds the value that was begun last from its parts.
-    #[inline(never)]
     fn finish(&mut self) -> Result<(), Refused> {
         let Some(Open { from, whole, name, names }) = self.open.pop() else { return Ok(()) };
         let mut parts = self.values.split_off(from);
