@@ -1,16 +1,17 @@
 //! Maps and sets as sorted vectors.
 //!
-//! Most maps of a node have only a few entries: votes, followers, open requests. The exhaustive search copies a node at
-//! every step, so copies [share](Shared) their entries until one of them changes.
-//! [`BTreeMap`](alloc::collections::BTreeMap) made up 44 % of the compiled crate. It is still used where thousands of
-//! entries arrive in any order, as in the checkers of long histories.
+//! Most maps of a node have only a few entries: votes, followers, open requests. Searches and checks copy a node at
+//! every step, so copies [share](Shared) their entries until one of them changes. With
+//! [`BTreeMap`](alloc::collections::BTreeMap) and its set, random runs of Raft, Multi-Paxos and gossip take 27 to 45 %
+//! more processor time, and the exhaustive search of Raft 35 % more. Use those where thousands of entries arrive in any
+//! order, as in the checkers of long histories.
 //!
 //! Inserting and removing an entry moves all entries behind it, so appending in order is cheap. Methods are named as in
 //! the standard library.
 
 use alloc::vec::{self, Vec};
 use core::borrow::Borrow;
-use core::ops::{BitAnd, Bound, Index, RangeBounds};
+use core::ops::{Bound, Index, RangeBounds};
 use core::{fmt, slice};
 
 use serde::de::{MapAccess, Visitor};
@@ -24,8 +25,6 @@ pub struct SortedMap<K, V>(Shared<(K, V)>);
 
 /// The iterator over borrowed entries.
 pub type Iter<'a, K, V> = core::iter::Map<slice::Iter<'a, (K, V)>, fn(&'a (K, V)) -> (&'a K, &'a V)>;
-/// The iterator over entries with mutable values.
-pub type IterMut<'a, K, V> = core::iter::Map<slice::IterMut<'a, (K, V)>, fn(&'a mut (K, V)) -> (&'a K, &'a mut V)>;
 
 impl<K, V> SortedMap<K, V> {
     /// Creates an empty map without allocating.
@@ -76,7 +75,7 @@ impl<K, V> SortedMap<K, V> {
 
 impl<K: Clone, V: Clone> SortedMap<K, V> {
     /// Returns the entries, sorted by key, with mutable values.
-    pub fn iter_mut(&mut self) -> IterMut<'_, K, V> {
+    pub fn iter_mut(&mut self) -> impl Iterator<Item = (&K, &mut V)> {
         self.0.to_mut().iter_mut().map(|(key, value)| (&*key, value))
     }
 
@@ -290,15 +289,6 @@ impl<'a, K, V> IntoIterator for &'a SortedMap<K, V> {
     }
 }
 
-impl<'a, K: Clone, V: Clone> IntoIterator for &'a mut SortedMap<K, V> {
-    type Item = (&'a K, &'a mut V);
-    type IntoIter = IterMut<'a, K, V>;
-
-    fn into_iter(self) -> Self::IntoIter {
-        self.iter_mut()
-    }
-}
-
 /// Panics if there is no such key.
 impl<Q: Ord + ?Sized, K: Ord + Borrow<Q>, V> Index<&Q> for SortedMap<K, V> {
     type Output = V;
@@ -381,11 +371,6 @@ impl<T> SortedSet<T> {
 }
 
 impl<T: Clone> SortedSet<T> {
-    /// Removes the lowest element and returns it.
-    pub fn pop_first(&mut self) -> Option<T> {
-        (!self.0.is_empty()).then(|| self.0.to_mut().remove(0))
-    }
-
     /// Keeps the elements for which `keep` is true.
     pub fn retain(&mut self, keep: impl FnMut(&T) -> bool) {
         self.0.to_mut().retain(keep);
@@ -442,15 +427,6 @@ impl<T: Ord + Clone> SortedSet<T> {
             self.0.to_mut().remove(index);
         }
         index.is_ok()
-    }
-}
-
-/// `&a & &b` is the intersection of two sets.
-impl<T: Ord + Clone> BitAnd for &SortedSet<T> {
-    type Output = SortedSet<T>;
-
-    fn bitand(self, other: Self) -> SortedSet<T> {
-        SortedSet(self.intersection(other).cloned().collect())
     }
 }
 

@@ -97,7 +97,7 @@ impl Judge {
     /// Returns the claim about a guarantee and the faults of this run that end it.
     pub(super) fn claim(&self, run: &Run<'_>, guarantee: Guarantee) -> Option<(Claim, SortedSet<Fault>)> {
         let claim = self.claims.iter().find(|claim| claim.guarantee == guarantee)?;
-        Some((claim.clone(), &claim.ended_by & &run.faults(&self.first)))
+        Some((claim.clone(), claim.ended_by.intersection(&run.faults(&self.first)).copied().collect()))
     }
 
     /// Judges every guarantee that applies to this run, in the order of [`Guarantee::ALL`].

@@ -307,7 +307,7 @@ impl Leader {
     /// Resends chosen commands to replicas that should have executed them by now.
     fn resend_chosen(&mut self, cx: &mut Context<'_, Paxos>) {
         let most = self.config.limits.records(RESENT_AT_ONCE) as usize;
-        for (replica, progress) in &mut self.replicas {
+        for (replica, progress) in self.replicas.iter_mut() {
             let missing = self.log.range(progress.slot_out..progress.owed.max(progress.slot_out));
             for (slot, proposal) in missing.filter(|(_, proposal)| proposal.is_chosen).take(most) {
                 cx.send(*replica, Message::Decide { slot: *slot, command: proposal.command.clone() });
