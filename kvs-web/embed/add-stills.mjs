@@ -44,9 +44,9 @@ async function loadProgram() {
       ),
     );
   // As a `data:` URL it is a module, whatever the folder around the file says.
-  const module = await import(`data:text/javascript;base64,${read(/^kvs-web-[0-9a-f]+\.js$/).toString("base64")}`);
-  await module.default({ module_or_path: read(/^kvs-web-[0-9a-f]+_bg\.wasm$/) });
-  module.provideTexts(String(read(/^texts-/)));
+  const module = await import(`data:text/javascript;base64,${read(/^playground-[0-9a-f]+\.js$/).toString("base64")}`);
+  await module.default({ module_or_path: read(/^playground-[0-9a-f]+_bg\.wasm$/) });
+  module.provideTexts(String(read(/_texts\.txt$/)));
   return module;
 }
 

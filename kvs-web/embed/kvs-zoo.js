@@ -7,8 +7,8 @@ import { crashNotice, onCrash } from "./crash.js";
 import { Slider } from "./slider.js";
 
 const HERE = new URL(".", import.meta.url);
-/** The address of the playground's own page. The package for npm doesn't have it. */
-const PAGE = new URL("index.html", HERE).href;
+/** The address of the playground's own page. The build defines HAS_PAGE: the package for npm has none. */
+const PAGE = HAS_PAGE ? new URL("index.html", HERE).href : "";
 /** Elements load when they are this close to the window. */
 const NEAR = "400px";
 /** The attributes that describe a run: a change of one of them starts another run. */

@@ -1,4 +1,4 @@
-// Starts the playground's own page. Trunk writes the name of this build's program into the page.
+// Starts the playground's own page.
 import { crashNotice, onCrash } from "./crash.js";
 
 const page = document.getElementById("kvs-zoo-page");
@@ -26,7 +26,7 @@ onCrash((crash) => {
 });
 
 try {
-  const { default: start } = await import(document.querySelector("link[rel=modulepreload]").href);
+  const { default: start } = await import("./playground.js");
   await start();
 } catch (error) {
   const isBlocked = typeof WebAssembly === "undefined" || error instanceof WebAssembly.CompileError;

@@ -1,5 +1,5 @@
-// Keeps all files of one build of the playground, so that it opens without a network. scripts/lib/after-build.sh writes their names into this file.
-const FILES = [/*FILES*/];
+// Keeps all files of one build of the playground, so that it opens without a network. The build defines FILES.
+
 /** Several playgrounds may share an origin, such as a release in a folder of its own. Each has its own caches. */
 const PREFIX = `kvs-zoo ${registration.scope} `;
 /** The name of the cache for this build: it changes with the name of any file. */

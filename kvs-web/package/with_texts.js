@@ -1,6 +1,6 @@
 // Adds the texts of the page to the program in the package for JavaScript, because bundlers don't find a file that a program fetches.
 import start, { initSync as startSync, provideTexts } from "./playground.js";
-import texts from "./texts.txt";
+import texts from "./playground_texts.txt";
 
 export * from "./playground.js";
 

@@ -7,7 +7,7 @@
 // rules    the safety rules that are off, each in a line: `option=value`, a space, and the option's help
 // playing  present while the run plays
 
-// scripts/lib/excerpts.mjs makes this when the page is built.
+// scripts/excerpts makes this when the page is built.
 import { files, rules } from "excerpts";
 import { around, functions, tokens } from "./rust.js";
 

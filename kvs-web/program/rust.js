@@ -1,4 +1,5 @@
 // Reads Rust as far as showing it needs: its tokens, and where its functions begin and end.
+// This runs in the browser, for colors and for the files in a user's module. scripts/excerpts reads kvs-core.
 
 /** The kinds of tokens, in the order in which they are tried. */
 const KINDS = Object.entries({
@@ -39,7 +40,7 @@ const DEPTHS = { "(": 1, "[": 1, "{": 1, ")": -1, "]": -1, "}": -1 };
 
 /**
  * Returns the functions that have a body, outer ones before those within them. Each has its `name`, the number of its
- * `first` line, its `text` with its doc comment, and its `code`: its tokens without comments and spaces.
+ * `first` line, and its `text` with its doc comment.
  */
 export function functions(source) {
   const lines = source.split(/\r?\n/);
@@ -56,7 +57,7 @@ export function functions(source) {
     let first = line;
     while (/^\s*(\/\/\/|#\[.*\]$)/.test(lines[first - 2] ?? "")) first--;
     const whole = lines.slice(first - 1, code[end].line).join("\n");
-    return [{ name: code[start + 1].text, first, text: whole, code: code.slice(start, end + 1) }];
+    return [{ name: code[start + 1].text, first, text: whole }];
   });
 }
 

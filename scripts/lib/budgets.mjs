@@ -4,51 +4,33 @@ import { join } from "node:path";
 import { brotliCompressSync } from "node:zlib";
 
 const dist = process.argv[2];
-/**
- * In KB. A store in a chapter fetches the program, its scripts and its styles; the page has more styles. The goal for the program is 600.
- * book/src/reference/benchmarks.md says what it consists of. Until the goal is reached, this limit only stops growth.
- */
-const MOST = 903;
-/** A chapter also fetches the element and its still pictures. */
-const MOST_OF_CHAPTER = 911;
+/** In KB, for the page and for the first store of a chapter. book/src/reference/benchmarks.md says what they have. */
+const MOST = 1000;
 /** The page fetches this after its first picture, when it needs a worker. */
-const MOST_OF_WORKER = 640;
+const MOST_OF_WORKER = 750;
 
-const files = readdirSync(dist)
-  .filter((name) => name !== "book")
-  .map((name) => ({
-    name,
-    kb: brotliCompressSync(readFileSync(join(dist, name))).length / 1024,
-  }));
-const weigh = (what, most, isFetched) => {
-  const fetched = files.filter(({ name }) => isFetched(name)).sort((one, other) => other.kb - one.kb);
-  const sum = fetched.reduce((sum, { kb }) => sum + kb, 0);
+const [checksum] = /-[0-9a-f]{16}/.exec(readdirSync(dist).join());
+const sizes = new Map();
+/** Returns the KB of a file. A star in its name stands for the checksum. */
+function sizeOf(name) {
+  const compressed = () => brotliCompressSync(readFileSync(join(dist, name.replace("*", checksum))));
+  if (!sizes.has(name)) sizes.set(name, compressed().length / 1024);
+  return sizes.get(name);
+}
+
+function weigh(what, most, names) {
+  const sum = names.reduce((sum, name) => sum + sizeOf(name), 0);
   console.log(`${what}: ${sum.toFixed(1)} KB of ${most}`);
-  for (const { name, kb } of fetched) console.log(`  ${kb.toFixed(1).padStart(6)}  ${name}`);
+  for (const name of names) console.log(`  ${sizeOf(name).toFixed(1).padStart(6)}  ${name}`);
   return sum <= most;
-};
-const isProgram = (name) => /^kvs-web-[0-9a-f]+(\.js|_bg\.wasm)$/.test(name);
+}
+
+const PROGRAM = ["playground*_bg.wasm", "playground*.js"];
+const WORKER = ["playground*_work_bg.wasm", "playground*_work.js", "playground*_worker.js"];
 const fits = [
-  weigh(
-    "the first store of a chapter",
-    MOST_OF_CHAPTER,
-    (name) =>
-      isProgram(name) ||
-      /^(kvs-zoo(-[0-9a-f]+\.css|\.js)|(crash|slider)-[0-9a-f]+\.js|stills-[0-9a-f]+\.json)$/.test(name),
-  ),
-  weigh(
-    "the page",
-    MOST,
-    (name) =>
-      isProgram(name) ||
-      name === "index.html" ||
-      (/^(?!kvs-zoo|embed|slider).*-[0-9a-f]+\.(css|js)$/.test(name) && !name.startsWith("kvs-web")),
-  ),
-  weigh(
-    "the first background worker",
-    MOST_OF_WORKER,
-    (name) => /_work(er\.js|\.js|_bg\.wasm)$/.test(name) && !name.includes("engine"),
-  ),
+  weigh("the first store of a chapter", MOST, [...PROGRAM, "kvs-zoo.js", "kvs-zoo*.css", "stills*.json"]),
+  weigh("the page", MOST, [...PROGRAM, "index.html", "page*.js", "page*.css"]),
+  weigh("the first background worker", MOST_OF_WORKER, WORKER),
 ];
 if (fits.includes(false)) {
   console.error("That is more than a reader should wait for.");

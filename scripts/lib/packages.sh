@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs the packages from npm that the editor for users' programs consists of, with esbuild. Prints their folder.
+# Installs the packages from npm that the page is built with, and those of its editor. Prints their folder.
 set -euo pipefail
 
 sources=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../kvs-web/program" && pwd)

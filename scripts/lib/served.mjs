@@ -7,7 +7,7 @@ async function get(name) {
 }
 
 const page = await (await get(".")).text();
-const [program] = /kvs-web-[0-9a-f]+_bg\.wasm/.exec(page) ?? [];
+const [program] = /playground-[0-9a-f]+_bg\.wasm/.exec(page) ?? [];
 if (!program) throw new Error("the page names no program");
 await WebAssembly.compile(await (await get(program)).arrayBuffer());
 if (!(await (await get("book/merge.html")).text()).includes("<kvs-zoo")) throw new Error("the book is not served");

@@ -57,7 +57,7 @@ need_c_compiler() {
 }
 
 need_node() {
-    have node || need "Node.js" nodejs
+    { have node && have npm; } || need "Node.js with npm" nodejs npm
 }
 
 need_browser() {

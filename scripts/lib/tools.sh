@@ -113,10 +113,6 @@ compile_tool() {
         cargo install "$@"
 }
 
-need_npm() {
-    { wasm_opt_is_recent && [ -e "$axe" ] && [ -e "$prettier" ]; } || have npm || need "Node.js with npm" nodejs npm
-}
-
 wasm_opt_is_recent() { at_least "$(version_of wasm-opt)" "$oldest_binaryen_version"; }
 
 # From npm, since distributions are years behind and cargo's package is, too.

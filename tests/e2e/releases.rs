@@ -119,7 +119,7 @@ async fn the_page_never_mixes_two_releases() {
             page.until("the new release is kept, too", is_waiting).await;
             page.go("about:blank").await;
             page.show_tab(before).await;
-            let is_clean = "return caches.keys().then((names) => names.length === 1 && /kvs-web-b/.test(names[0]))";
+            let is_clean = "return caches.keys().then((names) => names.length === 1 && /playground-b/.test(names[0]))";
             page.go("about:blank").await;
             page.go(&own.address).await;
             page.until("the old release is gone", is_clean).await;

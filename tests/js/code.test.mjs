@@ -5,9 +5,10 @@ import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { test } from "node:test";
 import { around, functions } from "../../kvs-web/program/rust.js";
+import { excerpts } from "../../scripts/build/rust.mjs";
 
 const root = resolve(import.meta.dirname, "../..");
-const { files, rules } = JSON.parse(execFileSync(process.execPath, [join(root, "scripts/lib/excerpts.mjs")]));
+const { files, rules } = await import(`data:text/javascript,${encodeURIComponent(await excerpts())}`);
 const linesOf = (path) => readFileSync(join(root, path), "utf8").split("\n");
 const grep = (pattern) =>
   execFileSync("grep", ["-rnE", pattern, "kvs-core/src", "--exclude=test*", "--exclude-dir=tests"], { cwd: root })

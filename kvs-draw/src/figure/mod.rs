@@ -30,8 +30,8 @@ use crate::picture::hue;
 use crate::picture::markup::Element;
 use crate::player::Player;
 
-/// The styles of exported figures, with plain colors.
-const STYLES: &str = include_str!(concat!(env!("OUT_DIR"), "/figures.css"));
+/// The styles of exported figures, with plain colors. `tests/scripts/styles.test.mjs` generates them.
+const STYLES: &str = include_str!("../../styles/plain/figures.css");
 /// Figures are never drawn narrower than this, in pixels.
 const WIDTH_MIN: f64 = 300.0;
 /// How many of the latest operations are searched for the one that wrote a value.

@@ -10,8 +10,8 @@ use scene::SceneState;
 
 use crate::player::Player;
 
-/// The styles of exported pictures, with plain colors.
-const STYLES: &str = include_str!(concat!(env!("OUT_DIR"), "/picture.css"));
+/// The styles of exported pictures, with plain colors. `tests/scripts/styles.test.mjs` generates them.
+const STYLES: &str = include_str!("../../styles/plain/picture.css");
 
 /// Returns the color of the client, term or shard with this number. Its CSS class is this name after `f-`.
 pub fn hue(number: u64) -> &'static str {

@@ -1,24 +1,35 @@
 //! The texts that only some readers need: lessons and challenges, and the measurements of the stores.
 //!
-//! In a browser they are a file beside the program, fetched when something needs them. Native
-//! programs have them compiled in, and the package for JavaScript has them in its script. The build script collects
-//! them.
+//! They are not compiled in, so an edit of a lesson compiles nothing. For browsers, `scripts/build/lessons.mjs` joins
+//! them in a file beside the program, each after a line `=== NAME`. The page fetches that when something needs it, and
+//! the package for JavaScript has it in its script. Native programs, which are tests, read the repository.
 
+use std::fs;
+use std::path::Path;
 use std::sync::OnceLock;
 
-/// The file's name. It contains a hash of the contents, so that a program never gets the texts of another release.
-pub const FILE: &str = env!("KVS_TEXTS");
-
-const COMPILED_IN: Option<&str> = if cfg!(not(target_arch = "wasm32")) {
-    Some(include_str!(concat!(env!("OUT_DIR"), "/", env!("KVS_TEXTS"))))
-} else {
-    None
-};
-
-static FETCHED: OnceLock<String> = OnceLock::new();
+static ALL: OnceLock<String> = OnceLock::new();
 
 fn all() -> Option<&'static str> {
-    COMPILED_IN.or_else(|| FETCHED.get().map(String::as_str))
+    if cfg!(target_arch = "wasm32") { ALL.get().map(String::as_str) } else { Some(ALL.get_or_init(read_repository)) }
+}
+
+#[expect(clippy::panic, reason = "only tests call this")]
+fn read_repository() -> String {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
+    let read = |path: &str| fs::read_to_string(root.join(path)).unwrap_or_else(|error| panic!("{path}: {error}"));
+    let entry = |name: &str, path: &str| format!("\n=== {name}\n{}", read(path).trim_end());
+    let mut all = entry("order", "book/lessons/order.txt");
+    for name in ["surveyed", "uses"] {
+        all += &entry(name, &format!("kvs-web/src/ui/front/{name}.txt"));
+    }
+    for (shelf, folder) in [("lessons", "book/lessons"), ("levels", "book/lessons/levels")] {
+        let order = read(&format!("{folder}/order.txt"));
+        for name in order.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#')) {
+            all += &entry(&format!("{shelf}/{name}"), &format!("{folder}/{name}.kvs"));
+        }
+    }
+    all
 }
 
 /// Whether the texts are loaded.
@@ -38,5 +49,5 @@ pub fn text(name: &str) -> &'static str {
 
 /// Makes the fetched texts readable. If they were fetched twice at the same time, the first ones stay.
 pub fn provide(texts: String) {
-    FETCHED.get_or_init(|| texts);
+    ALL.get_or_init(|| texts);
 }

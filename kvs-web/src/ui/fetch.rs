@@ -5,15 +5,15 @@ use std::cell::Cell;
 use js_sys::{Function, Promise};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::JsFuture;
-use web_sys::{HtmlScriptElement, Response, Url};
+use web_sys::{HtmlScriptElement, Response};
 
-use crate::model::texts::{FILE, are_here, provide};
+use crate::model::texts::{are_here, provide};
 
 #[wasm_bindgen]
 extern "C" {
     /// The URL of the script that starts this program.
     #[wasm_bindgen(thread_local_v2, js_namespace = ["import", "meta"], js_name = url)]
-    pub(crate) static PROGRAM: String;
+    static PROGRAM: String;
 
     /// Returns the class of a custom element, or undefined.
     #[wasm_bindgen(js_namespace = customElements, js_name = get)]
@@ -25,6 +25,12 @@ thread_local! {
     static FAILURES: Cell<u32> = const { Cell::new(0) };
 }
 
+/// Returns the URL of a part of this program: `NAME_PART` belongs to `NAME.js`. The name contains a checksum of all
+/// parts, so a program never gets those of another release.
+pub(super) fn address_of(part: &str) -> String {
+    PROGRAM.with(|program| format!("{}_{part}", program.trim_end_matches(".js")))
+}
+
 /// Fetches the texts unless they are loaded already. The error is a message to show to the user.
 pub async fn texts() -> Result<(), &'static str> {
     if !are_here() {
@@ -34,7 +40,7 @@ pub async fn texts() -> Result<(), &'static str> {
 }
 
 async fn download() -> Option<String> {
-    let address = PROGRAM.with(|program| Url::new_with_base(FILE, program)).ok()?.href();
+    let address = address_of("texts.txt");
     let answer: Response = JsFuture::from(web_sys::window()?.fetch_with_str(&address)).await.ok()?.dyn_into().ok()?;
     if !answer.ok() {
         return None;
@@ -54,7 +60,7 @@ pub(crate) async fn code() -> Result<(), &'static str> {
     wait_for_script(loaded, "The code could not be loaded. Is there a connection to the network?").await
 }
 
-/// Adds a module to the page: `NAME_PART.js` belongs to the program `NAME.js`. Calls `done` when it has run.
+/// Adds a module of this program to the page. Calls `done` when it has run.
 pub(super) fn add_script(part: &str, done: Option<&Function>, failed: &Function) {
     let add = || {
         let document = web_sys::window()?.document()?;
@@ -64,7 +70,7 @@ pub(super) fn add_script(part: &str, done: Option<&Function>, failed: &Function)
             0 => String::new(),
             failures => format!("?{failures}"),
         };
-        script.set_src(&PROGRAM.with(|program| format!("{}_{part}.js{attempt}", program.trim_end_matches(".js"))));
+        script.set_src(&address_of(&format!("{part}.js{attempt}")));
         script.set_type("module");
         script.set_onload(done);
         script.set_onerror(Some(failed));

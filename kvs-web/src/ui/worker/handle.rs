@@ -7,7 +7,7 @@ use web_sys::{ErrorEvent, Event, MessageEvent, WorkerOptions, WorkerType};
 
 use super::{decode, encode};
 use crate::model::work::{Job, Report};
-use crate::ui::fetch::PROGRAM;
+use crate::ui::fetch::address_of;
 
 /// A web worker. It is terminated when this is dropped.
 pub struct Worker {
@@ -32,7 +32,7 @@ impl Worker {
         // the engine for users' programs.
         let has_engine = order.needs_engine();
         let kind = if has_engine { "engine_worker" } else { "worker" };
-        let script = PROGRAM.with(|program| format!("{}_{kind}.js", program.trim_end_matches(".js")));
+        let script = address_of(&format!("{kind}.js"));
         let worker = web_sys::Worker::new_with_options(&script, &options).map_err(refused)?;
         let report = Rc::new(report);
         let order = RefCell::new(Some(order));

@@ -1,7 +1,7 @@
-// Prints the licenses of all code from others in the built program: node scripts/lib/licenses.mjs NODE_MODULES
-import { execFileSync } from "node:child_process";
+// The licenses of all code from others in the built program.
 import { readFileSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { packages as modules, run } from "./tools.mjs";
 
 /** For each text of a license, the packages that have it. */
 const texts = new Map();
@@ -15,12 +15,9 @@ function add(name, license, folder) {
 }
 
 /** Adds the crates that a crate of ours is compiled from. Macros and build scripts don't become part of it. */
-function addCrates(root) {
-  const options = ["metadata", "--format-version=1", "--locked", "--filter-platform=wasm32-unknown-unknown"];
-  const ours = join(import.meta.dirname, "../..");
-  const { packages, resolve } = JSON.parse(
-    execFileSync("cargo", options, { cwd: ours, encoding: "utf8", maxBuffer: 1 << 28 }),
-  );
+async function addCrates(root) {
+  const options = ["--format-version=1", "--locked", "--filter-platform=wasm32-unknown-unknown"];
+  const { packages, resolve } = JSON.parse(await run("cargo", "metadata", ...options, `--features=${root}/ui`));
   const crates = new Map(packages.map((crate) => [crate.id, crate]));
   const nodes = new Map(resolve.nodes.map((node) => [node.id, node]));
   const seen = new Set();
@@ -36,7 +33,7 @@ function addCrates(root) {
 }
 
 /** Adds the packages from npm, except for those that only hold types. */
-function addPackages(modules) {
+function addPackages() {
   const { packages } = JSON.parse(readFileSync(join(modules, "../package-lock.json"), "utf8"));
   for (const [path, { dev, version, license }] of Object.entries(packages)) {
     const name = path.replace(/^node_modules\//, "");
@@ -44,7 +41,9 @@ function addPackages(modules) {
   }
 }
 
-addCrates("kvs-web");
-addPackages(process.argv[2]);
-console.log("The program contains code from these packages.");
-for (const [text, names] of texts) console.log(`\n${"-".repeat(80)}\n${names.join(", ")}\n\n${text}`);
+export async function licenses() {
+  await addCrates("kvs-web");
+  addPackages();
+  const sections = [...texts].map(([text, names]) => `\n${"-".repeat(80)}\n${names.join(", ")}\n\n${text}\n`);
+  return `The program contains code from these packages.\n${sections.join("")}`;
+}

@@ -1,0 +1,101 @@
+// Collects the files of the page, and names them for a release.
+import { createHash } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { basename, join } from "node:path";
+import { texts } from "./lessons.mjs";
+import { styles } from "./styles.mjs";
+import { esbuild, packages, read, root } from "./tools.mjs";
+
+/** The sources of the scripts. The program finds those named `playground_PART.js` by its own name. */
+const SCRIPTS = {
+  page: "kvs-web/embed/page.js",
+  embed: "kvs-web/embed/embed.js",
+  "kvs-zoo": "kvs-web/embed/kvs-zoo.js",
+  playground_worker: "kvs-web/embed/worker.js",
+  playground_engine: "kvs-web/program/engine.js",
+  playground_engine_worker: "kvs-web/program/engine_worker.js",
+  playground_editor: "kvs-web/program/editor.js",
+  playground_code: "kvs-web/program/code.js",
+};
+const COPIED = ["embed.html", "kvs-zoo-frame.js", "kvs-zoo.d.ts", "add-stills.mjs"];
+const ENGINE = "@jitl/quickjs-wasmfile-release-sync/dist/emscripten-module.wasm";
+
+export const SCRIPT_OPTIONS = { format: "esm", target: "es2022", minify: true, charset: "utf8", legalComments: "none" };
+
+/** Bundles scripts with all that they import, except for the other files of the page. */
+export async function bundle(entryPoints, options) {
+  const { outputFiles } = await esbuild.build({
+    ...SCRIPT_OPTIONS,
+    entryPoints,
+    bundle: true,
+    external: ["./playground*", "./kvs-zoo*"],
+    absWorkingDir: root,
+    nodePaths: [packages],
+    conditions: ["browser"],
+    outdir: "dist",
+    write: false,
+    ...options,
+  });
+  return new Map(outputFiles.map(({ path, text }) => [basename(path), text]));
+}
+
+/** Returns a plugin for esbuild that provides a module which is no file. */
+const provide = (path, contents) => ({
+  name: path,
+  setup({ onResolve, onLoad }) {
+    onResolve({ filter: new RegExp(`^${path}$`) }, () => ({ path, namespace: path }));
+    onLoad({ filter: /^/, namespace: path }, () => ({ contents }));
+  },
+});
+
+/** Returns the files that all builds have, by the names that the sources use. `rust` has the files from rust.mjs. */
+export async function collect(rust) {
+  const plugins = [provide("excerpts", rust.get("excerpts.js"))];
+  const files = new Map([
+    ...(await bundle(SCRIPTS, { plugins, define: { HAS_PAGE: "true" } })),
+    ...styles(),
+    ...COPIED.map((name) => [name, read(`kvs-web/embed/${name}`)]),
+    ["playground_texts.txt", texts()],
+    ["playground_engine.wasm", readFileSync(join(packages, ENGINE))],
+    // The types use `Symbol.dispose`, which TypeScript knows only by this library.
+    ["playground.d.ts", `/// <reference lib="esnext.disposable" />\n${rust.get("playground.d.ts")}`],
+  ]);
+  for (const name of ["playground", "playground_work"]) {
+    files.set(`${name}.js`, (await esbuild.transform(rust.get(`${name}.js`), SCRIPT_OPTIONS)).code);
+    files.set(`${name}_bg.wasm`, rust.get(`${name}_bg.wasm`));
+  }
+  // The engine is started with its compiled program, and users' bundlers would look for this file in vain.
+  return files.set("playground_engine.js", files.get("playground_engine.js").replaceAll(`"${basename(ENGINE)}"`, '""'));
+}
+
+/** The files that keep their names in all releases, because authors and readers know them. */
+const KNOWN = ["index.html", ...COPIED, "playground.d.ts", "licenses.txt"];
+
+/**
+ * Puts a checksum of all files into their names: `playground_work.js` becomes `playground-CHECKSUM_work.js`. Browsers
+ * can keep such files forever. The files with known names refer only to these, so a page never mixes two releases.
+ */
+export function withChecksum(files) {
+  const hash = createHash("sha256");
+  for (const name of [...files.keys()].sort()) hash.update(`\0${name}\0`).update(files.get(name));
+  const checksum = hash.digest("hex").slice(0, 16);
+  const rename = (name) => (files.has(name) && !KNOWN.includes(name) ? name.replace(/[._]/, `-${checksum}$&`) : name);
+  const withNewNames = (text) => text.replace(/(?<=["'](?:\.\/)?)[\w-]+\.\w+(?=["'])/g, rename);
+
+  const named = new Map();
+  for (const [name, contents] of files)
+    named.set(rename(name), /\.(js|html)$/.test(name) ? withNewNames(String(contents)) : contents);
+  // Authors know these two as well. The element is a copy, which saves a chapter one request.
+  const program = `"./${rename("playground.js")}"`;
+  named.set("playground.js", `export * from ${program}; export { default } from ${program};\n`);
+  return named.set("kvs-zoo.js", named.get(rename("kvs-zoo.js")));
+}
+
+/** Files that few readers need, or none: the editor with its engine, the code of the stores, and those for authors. */
+const SELDOM_NEEDED = /_(engine|editor|code)|\.d\.ts$|\.mjs$|^licenses/;
+
+/** Returns a service worker that keeps these files. */
+export async function serviceWorker(names) {
+  const FILES = JSON.stringify(names.filter((name) => !SELDOM_NEEDED.test(name)).sort());
+  return (await esbuild.transform(read("kvs-web/embed/sw.js"), { minify: true, define: { FILES } })).code;
+}

@@ -1,0 +1,42 @@
+// Makes the package for JavaScript from the built page: see scripts/package.
+import { rmSync } from "node:fs";
+import { basename, join } from "node:path";
+import { SCRIPT_OPTIONS, bundle } from "./files.mjs";
+import { esbuild, read, readFiles, run, writeFiles } from "./tools.mjs";
+
+const FROM_PAGE = /^(playground|kvs-zoo\.(css|d\.ts)|stills\.json|licenses\.txt)/;
+/** The command `kvs-zoo`. */
+const JUDGE = "judge judge_worker threads show offline process_worker processes sources challenges".split(" ");
+const COPIED = [
+  ...["LICENSE-MIT", "LICENSE-APACHE", "kvs-web/package/README.md", "kvs-web/package/with_texts.js"],
+  ...JUDGE.map((name) => `kvs-web/program/${name}.js`),
+  ...["kvs-web/program/prelude.py", "kvs-core/src/server/program/starter.js"],
+];
+
+const [dist, folder] = process.argv.slice(2);
+const files = await bundle(["kvs-web/embed/kvs-zoo.js"], { define: { HAS_PAGE: "false" } });
+for (const path of COPIED) files.set(basename(path), read(path));
+
+// The names in a package have no checksum, because npm's versions tell releases apart.
+const page = readFiles(dist);
+page.delete("playground.js");
+const [checksum] = /-[0-9a-f]{16}/.exec([...page.keys()].join());
+for (const [named, contents] of page) {
+  const name = named.replace(checksum, "");
+  if (FROM_PAGE.test(name))
+    files.set(name, name.endsWith(".js") ? String(contents).replaceAll(checksum, "") : contents);
+}
+
+const { packages: crates } = JSON.parse(await run("cargo", "metadata", "--format-version=1", "--no-deps"));
+const manifest = {
+  ...JSON.parse(read("kvs-web/package/package.json")),
+  version: crates.find(({ name }) => name === "kvs-web").version,
+  optionalDependencies: { esbuild: esbuild.version },
+};
+files.set("package.json", `${JSON.stringify(manifest, null, 2)}\n`);
+writeFiles(folder, files);
+
+// Puts the texts into the program's script.
+const [withTexts, outfile] = ["with_texts.js", "playground.js"].map((name) => join(folder, name));
+await esbuild.build({ ...SCRIPT_OPTIONS, entryPoints: [withTexts], bundle: true, outfile, allowOverwrite: true });
+for (const file of [withTexts, join(folder, "playground_texts.txt")]) rmSync(file);

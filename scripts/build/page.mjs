@@ -1,0 +1,52 @@
+// Builds the page and its book. Trunk calls this after it has written index.html, and serves the result.
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { appendFileSync, readFileSync, readdirSync } from "node:fs";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import { collect, serviceWorker, withChecksum } from "./files.mjs";
+import { stills } from "./lessons.mjs";
+import { licenses } from "./licenses.mjs";
+import { fromRust } from "./rust.mjs";
+import { root, run, writeFiles } from "./tools.mjs";
+
+const dist = process.env.TRUNK_STAGING_DIR;
+const isRelease = process.env.TRUNK_PROFILE === "release";
+const index = readFileSync(join(dist, "index.html"), "utf8");
+
+try {
+  await Promise.all([buildPage(), buildBook()]);
+  if (isRelease) await run(process.execPath, join(dist, "add-stills.mjs"), join(dist, "book"));
+} catch (error) {
+  const isMissing = error.code === "ENOENT" && error.syscall.startsWith("spawn");
+  console.error(isMissing ? `${error.path} is missing: scripts/setup installs it.` : error.message);
+  process.exitCode = 1;
+}
+
+/** A development build has no still pictures and no licenses, which take some seconds. */
+async function buildPage() {
+  const rust = await fromRust(isRelease);
+  const files = await collect(rust);
+  files.set("index.html", index);
+  const pictures = isRelease ? await stills(rust.get("playground.js"), rust.get("playground_bg.wasm")) : {};
+  files.set("stills.json", JSON.stringify(pictures));
+  if (isRelease) files.set("licenses.txt", await licenses());
+  const named = withChecksum(files);
+  // During development, the browser would keep the files of every build.
+  named.set("sw.js", await serviceWorker(isRelease ? ["./", ...named.keys()] : []));
+  writeFiles(dist, named);
+}
+
+/** Fails at warnings, too: mdBook only logs a listing that it can't include, and goes on. */
+async function buildBook() {
+  const options = { cwd: root, env: { ...process.env, MDBOOK_LOG: "warn" }, stdio: ["ignore", "inherit", "pipe"] };
+  const mdbook = spawn("mdbook", ["build", "book", "--dest-dir", join(dist, "book")], options);
+  const [problems, [status]] = await Promise.all([text(mdbook.stderr), once(mdbook, "close")]);
+  if (problems || status !== 0) throw new Error(`mdbook has failed.\n${problems}`);
+
+  // `trunk serve` adds a script to index.html that reloads it after each build. The chapters get that, too.
+  const [reload] = /<script>.*?<\/script>/s.exec(index) ?? [];
+  if (!reload) return;
+  for (const page of readdirSync(join(dist, "book"), { recursive: true }))
+    if (page.endsWith(".html")) appendFileSync(join(dist, "book", page), reload);
+}

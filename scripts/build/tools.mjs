@@ -1,0 +1,34 @@
+// What the steps of the build share. A step returns its files as a Map from their names to their contents.
+import { execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import { fileURLToPath } from "node:url";
+
+export const root = fileURLToPath(new URL("../..", import.meta.url));
+/** The folder with the packages from npm. */
+export const packages = execFileSync(join(root, "scripts/lib/packages.sh"), { encoding: "utf8" }).trim();
+export const [esbuild, lightningcss] = ["esbuild", "lightningcss"].map((name) => createRequire(packages)(name));
+
+/** Returns the text of a file of the repository. */
+export const read = (path) => readFileSync(join(root, path), "utf8");
+
+export function readFiles(folder) {
+  const files = readdirSync(folder, { withFileTypes: true }).filter((entry) => entry.isFile());
+  return new Map(files.map(({ name }) => [name, readFileSync(join(folder, name))]));
+}
+
+export function writeFiles(folder, files) {
+  mkdirSync(folder, { recursive: true });
+  for (const [name, contents] of files) writeFileSync(join(folder, name), contents);
+}
+
+/** Runs a command in the repository, and returns its standard output. The user sees its messages. */
+export async function run(command, ...words) {
+  const child = spawn(command, words, { cwd: root, stdio: ["ignore", "pipe", "inherit"] });
+  const [output, [status]] = await Promise.all([text(child.stdout), once(child, "close")]);
+  if (status !== 0) throw new Error(`${command} has failed: the lines above say why.`);
+  return output;
+}

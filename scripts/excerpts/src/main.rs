@@ -1,0 +1,90 @@
+//! Cuts out of `kvs-core` what the page can show of it: the functions that have a context, and the lines at which
+//! safety options have their effect. Prints them as a JavaScript module, which `kvs-web/program/code.js` imports.
+//!
+//! Runs in the top folder of the repository.
+
+mod source;
+
+use std::error::Error;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use source::{Function, Rule, Source};
+
+/// A line that reads the field of a safety option.
+struct Place<'a> {
+    path: &'a Path,
+    function: &'a Function,
+    line: usize,
+    /// Higher if the field is more likely the option's, and not another one of the same name.
+    rank: usize,
+}
+
+fn main() -> Result<(), Box<dyn Error>> {
+    let mut sources = Vec::new();
+    for path in files_in(Path::new("kvs-core/src"))? {
+        sources.push(Source::read(&path).map_err(|error| format!("{}: {error}", path.display()))?);
+    }
+
+    // JavaScript reads a string as `Debug` prints it.
+    let mut with_rules = Vec::new();
+    println!("export const rules = [");
+    for source in &sources {
+        for rule in &source.rules {
+            let places = places_of(rule, &source.path, &sources);
+            let lines: Vec<_> = places.iter().map(|place| format!("{}:{}", place.path.display(), place.line)).collect();
+            println!("{{ name: {:?}, help: {:?}, places: {lines:?} }},", rule.name, rule.help);
+            with_rules.extend(places.iter().map(|place| (place.path, place.function.first)));
+        }
+    }
+    println!("];\nexport const files = {{");
+    for Source { path, functions, .. } in &sources {
+        println!("{path:?}: [");
+        for Function { name, first, text, has_context, .. } in functions {
+            if *has_context || with_rules.contains(&(path, *first)) {
+                println!("{{ name: {name:?}, first: {first}, text: {text:?} }},");
+            }
+        }
+        println!("],");
+    }
+    println!("}};");
+    Ok(())
+}
+
+/// Returns the Rust files below a folder in the order of their paths, without those of tests.
+fn files_in(folder: &Path) -> std::io::Result<Vec<PathBuf>> {
+    let mut files = Vec::new();
+    for entry in fs::read_dir(folder)? {
+        let path = entry?.path();
+        if path.file_stem().is_some_and(|name| name == "tests" || name == "test_host") {
+            continue;
+        }
+        if path.is_dir() {
+            files.extend(files_in(&path)?);
+        } else if path.extension().is_some_and(|extension| extension == "rs") {
+            files.push(path);
+        }
+    }
+    files.sort();
+    Ok(files)
+}
+
+/// Returns the lines that read an option, those in functions with a context first.
+fn places_of<'a>(rule: &Rule, declared_in: &Path, sources: &'a [Source]) -> Vec<Place<'a>> {
+    let mut places = Vec::new();
+    for Source { path, functions, .. } in sources {
+        let closeness = path.iter().zip(declared_in).take_while(|(one, other)| one == other).count();
+        // The catalog reads options only to describe a store, or to set it up.
+        let is_catalog = path.starts_with("kvs-core/src/zoo");
+        for function in functions {
+            for read in function.reads.iter().filter(|read| read.field == rule.field) {
+                let rank = if is_catalog { 0 } else { closeness + 10 * usize::from(read.is_of_options) };
+                places.push(Place { path, function, line: read.line, rank });
+            }
+        }
+    }
+    let best = places.iter().map(|place| place.rank).max();
+    places.retain(|place| Some(place.rank) == best);
+    places.sort_by_key(|place| !place.function.has_context);
+    places
+}
