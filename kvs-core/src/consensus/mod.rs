@@ -8,18 +8,18 @@ mod command;
 mod members;
 pub mod paxos;
 pub mod primary_backup;
-mod protocol_status;
 pub mod rabia;
 pub mod raft;
 mod reads;
 mod replica_context;
+mod status;
 #[cfg(test)]
 mod test_host;
 pub mod vr;
 
 pub use command::{LogCommand, Reply};
 pub use members::Members;
-pub use protocol_status::{ProtocolStatus, Slot, SlotState};
 pub(crate) use reads::READS;
 pub use reads::ReadMode;
 pub use replica_context::ReplicaContext;
+pub use status::{EntryState, LogEntry, ServerRole, ServerStatus, Term};

@@ -11,7 +11,7 @@ use once_cell::race::OnceBox;
 use serde::{Serialize, Serializer};
 
 use super::{Node, ServerProgram};
-use crate::consensus::ProtocolStatus;
+use crate::consensus::{ServerRole, ServerStatus};
 use crate::custom::Part;
 use crate::op::{Key, Value};
 use crate::process::{Context, EventOf};
@@ -64,9 +64,9 @@ impl ServerProgram for CustomProgram {
         StorageRef::Core(self.values.get_or_init(collect))
     }
 
-    fn protocol_status(&self) -> Option<ProtocolStatus> {
+    fn status(&self) -> Option<ServerStatus> {
         let leads = self.server.is_leader()?;
-        Some(ProtocolStatus { role: if leads { "leader" } else { "follower" }, leads, ..ProtocolStatus::default() })
+        Some(ServerStatus { leads, ..ServerStatus::new(if leads { ServerRole::Leader } else { ServerRole::Follower }) })
     }
 }
 

@@ -48,7 +48,7 @@ pub use timestamps::{RESERVED, TimestampServer};
 pub use versioned::{ANSWER_DROPPED, CHECKED, COPY_DROPPED, VersionedServer};
 
 use self::abd::Abd;
-use crate::consensus::ProtocolStatus;
+use crate::consensus::ServerStatus;
 use crate::consensus::paxos::Replica;
 use crate::consensus::primary_backup::PrimaryBackup;
 use crate::consensus::raft::Raft;
@@ -91,8 +91,8 @@ trait ServerProgram {
         None
     }
 
-    /// Returns a summary of the protocol's state for display, if the program runs one.
-    fn protocol_status(&self) -> Option<ProtocolStatus> {
+    /// Returns the protocol's status, if the program runs one.
+    fn status(&self) -> Option<ServerStatus> {
         None
     }
 }
@@ -147,9 +147,9 @@ impl Server {
         program!(self.held())
     }
 
-    /// Returns a summary of the protocol's state for display, if the server runs one.
-    pub fn protocol_status(&self) -> Option<ProtocolStatus> {
-        program!(self.protocol_status())
+    /// Returns the protocol's status, if the server runs one.
+    pub fn status(&self) -> Option<ServerStatus> {
+        program!(self.status())
     }
 
     /// Returns the last response to each client, if the server remembers them.

@@ -12,7 +12,7 @@ use super::program::{ProgramMessage, ProgramServer};
 use super::subscriptions::{Noticed, Watch};
 use super::{Server, TimestampServer, abd, open_traffic, subscriptions};
 use crate::consensus::primary_backup::ViewService;
-use crate::consensus::{ProtocolStatus, paxos, primary_backup, rabia, raft, vr};
+use crate::consensus::{ServerStatus, paxos, primary_backup, rabia, raft, vr};
 use crate::op::{KVSOperation, KVSResponse, RequestId};
 use crate::process::{Context, Event, EventOf, NodeId, Process, Protocol, Work};
 use crate::request::{Request, Response, Seen, Write};
@@ -347,15 +347,15 @@ impl Node {
         }
     }
 
-    /// Returns a summary of the node's protocol state, if it takes part in a protocol.
-    pub fn protocol_status(&self) -> Option<ProtocolStatus> {
+    /// Returns the node's status, if it takes part in a protocol.
+    pub fn status(&self) -> Option<ServerStatus> {
         match self {
-            Self::Server(server) => server.protocol_status(),
-            Self::ViewService(service) => Some(service.protocol_status()),
-            Self::Proxy(proxy) => Some(proxy.protocol_status()),
-            Self::Proposer(proposer) => Some(proposer.protocol_status()),
-            Self::Acceptor(acceptor) => Some(acceptor.protocol_status()),
-            Self::Timestamps(server) => Some(server.protocol_status()),
+            Self::Server(server) => server.status(),
+            Self::ViewService(service) => Some(service.status()),
+            Self::Proxy(proxy) => Some(proxy.status()),
+            Self::Proposer(proposer) => Some(proposer.status()),
+            Self::Acceptor(acceptor) => Some(acceptor.status()),
+            Self::Timestamps(server) => Some(server.status()),
             Self::Client(_) | Self::Program(_) => None,
         }
     }

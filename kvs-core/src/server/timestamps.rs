@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use crate::consensus::ProtocolStatus;
+use crate::consensus::{ServerRole, ServerStatus};
 use crate::process::{Context, Mark, Protocol};
 use crate::storage::journal::Journal;
 use crate::storage::transactions::{COUNTED_ANEW, TransactionOptions};
@@ -31,9 +31,9 @@ impl TimestampServer {
         Self { keeps_bound: options.keeps_bound, last: 0, bound: 0, journal: Journal::default() }
     }
 
-    /// Returns a summary for display.
-    pub fn protocol_status(&self) -> ProtocolStatus {
-        ProtocolStatus { role: "timestamp server", ballot: format!("last {}", self.last), ..ProtocolStatus::default() }
+    /// Returns the status for figures and explanations.
+    pub fn status(&self) -> ServerStatus {
+        ServerStatus { activity: format!("last {}", self.last), ..ServerStatus::new(ServerRole::TimestampServer) }
     }
 
     /// Starts the server.

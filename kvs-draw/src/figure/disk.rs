@@ -8,7 +8,7 @@ use kvs_sim::TraceEvent;
 use kvs_sim::world::World;
 
 use super::canvas::{Canvas, LINE, MARGIN, MIDDLE, Point, START, fitted};
-use super::{Run, count, outcome_words};
+use super::{Run, count, outcome_words, restarted};
 use crate::disk_view::{is_used, size, unsynced};
 use crate::player::Held;
 
@@ -23,24 +23,17 @@ const FILE_WIDTH: f64 = 160.0;
 
 /// Returns what a server has in its memory, each with its color: its log if it has one, else its values.
 fn contents(run: Run<'_>, world: &World<Node>, node: NodeId) -> Vec<(&'static str, String)> {
-    match world.node(node).protocol_status() {
+    match world.node(node).status() {
         _ if !world.is_up(node) => Vec::new(),
-        Some(status) if !status.slots.is_empty() => {
-            status.slots.iter().map(|slot| ("muted", format!("{}: {}", slot.number, slot.command))).collect()
+        Some(status) if !status.log.is_empty() => {
+            let known = status.log.iter().filter_map(|entry| Some((entry.index, entry.command.as_ref()?)));
+            known.map(|(index, command)| ("muted", format!("{index}: {command}"))).collect()
         }
         _ => Held::all(world.node(node))
             .iter()
             .map(|held| (run.hue_of_value(&held.key, &held.value), held.line()))
             .collect(),
     }
-}
-
-/// Returns the world after a server has crashed and read its disk again.
-fn restarted(world: &World<Node>, node: NodeId) -> World<Node> {
-    let mut later = world.clone();
-    later.crash(node, &mut ());
-    later.restart(node, &mut ());
-    later
 }
 
 /// Returns each file that a process sees, with its size: `wal-1: 41 B`.

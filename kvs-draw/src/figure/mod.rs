@@ -16,7 +16,8 @@ mod versions;
 mod votes;
 
 use canvas::Canvas;
-use kvs_core::op::Outcome;
+use kvs_core::consensus::LogCommand;
+use kvs_core::op::{KVSOperation, Outcome};
 use kvs_core::process::NodeId;
 use kvs_core::server::Node;
 use kvs_core::zoo::Architecture;
@@ -164,6 +165,22 @@ fn outcome_words(operation: &Operation, outcome: Option<&Outcome>) -> (&'static 
         Some(_) => ("muted", "no reply"),
     };
     (tone, words.into())
+}
+
+/// Returns the world after a server has crashed and read its disk again.
+fn restarted(world: &World<Node>, node: NodeId) -> World<Node> {
+    let mut later = world.clone();
+    later.crash(node, &mut ());
+    later.restart(node, &mut ());
+    later
+}
+
+/// Describes a command in a log or a vote. A plain write is only `x=1`.
+fn short(command: &LogCommand) -> String {
+    match command.requests() {
+        [only] if let KVSOperation::Put(key, value) = &only.op => format!("{key}={value}"),
+        _ => command.to_string(),
+    }
 }
 
 /// Rounds down to a count.

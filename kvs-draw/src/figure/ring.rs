@@ -87,6 +87,12 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
             dots(canvas, &look, count(gap * 0.8).max(1) as u64, &mut points);
         }
         let (x, stay) = (start + gap * place.div_ceil(lines) as f64 + 8.0, share.keys - share.gained);
+        y += pitch;
+        // The keys on the disk of a server that is down are not known.
+        if is_down {
+            canvas.say(&format!("{name} is down"));
+            continue;
+        }
         if before.is_some() {
             canvas.text("muted", (x, middle - LINE / 2.0), START, &format!("{stay} stay"));
             canvas.text("", (x, middle + LINE / 2.0), START, &format!("{} move in", share.gained));
@@ -94,7 +100,6 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
             canvas.text("", (x, middle), START, &format!("{stay} {}", if stay == 1 { "key" } else { "keys" }));
         }
         canvas.say(&format!("{name} owns {} keys, of which {} have moved there", share.keys, share.gained));
-        y += pitch;
     }
 
     if let Some(before) = before.filter(|_| !keys.dots.is_empty()) {

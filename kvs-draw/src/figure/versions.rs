@@ -39,9 +39,10 @@ impl Card<'_> {
 
     /// Returns its value, or its siblings or elements.
     fn values(&self) -> Vec<&str> {
-        match self.held.value.strip_prefix('{').and_then(|rest| rest.strip_suffix('}')) {
-            Some(several) => several.split(", ").collect(),
-            None => vec![&self.held.value],
+        if self.held.siblings.is_empty() {
+            vec![&self.held.value]
+        } else {
+            self.held.siblings.iter().map(String::as_str).collect()
         }
     }
 }
@@ -141,7 +142,7 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
         canvas.rect(&format!("outline {hue} {}", if is_last { "thick" } else { "" }), (x, y - size.1 / 2.0), size);
         let (middle, room) = (x + (size.0 - side) / 2.0, size.0 - side);
         let (look, cause) = match card.from {
-            _ if is_merge => ("", if values.len() > 1 { "keeps both" } else { "merged" }.into()),
+            _ if is_merge => ("", if values.len() == 2 { "keeps both" } else { "merged" }.into()),
             Some(from) if run.store.is_server(from) => ("muted", format!("from {}", run.name(from))),
             Some(from) => written_by(run, from, card.since),
             None => ("", String::new()),

@@ -1,6 +1,7 @@
 //! The votes of Paxos and ABD: a row for each voter, a column for each round, and the majority outlined. Two outlines
 //! that share a row are two quorums that overlap.
 
+use kvs_core::consensus::Term;
 use kvs_core::consensus::paxos::{self, Ballot, P2a};
 use kvs_core::process::NodeId;
 use kvs_core::server::{Message, abd};
@@ -9,7 +10,8 @@ use kvs_sim::TraceEvent;
 use kvs_sim::world::Loss;
 
 use super::canvas::{Canvas, LINE, MARGIN, START, breadth};
-use super::{Figure, Run, count, culprit, hue, outcome_words};
+use super::{Figure, Run, count, culprit, hue, outcome_words, short};
+use crate::picture::hue_of_term;
 
 /// How many of the latest trace entries are read.
 const ENTRIES_MAX: usize = 8_000;
@@ -33,6 +35,9 @@ struct Round {
     /// The value to store; empty if the round only asks.
     value: String,
     votes: Vec<(NodeId, Vote)>,
+    /// In phase 1 of Paxos: the first slot that the leader asks about, and the acceptors that have forgotten a vote.
+    first_slot: u64,
+    forgetful: Vec<NodeId>,
 }
 
 #[derive(Clone, PartialEq)]
@@ -54,10 +59,6 @@ impl Round {
     fn has_yes(&self, voter: NodeId) -> bool {
         matches!(self.vote(voter), Some(Vote::Yes(_)))
     }
-}
-
-fn short(command: &impl ToString) -> String {
-    command.to_string().trim_start_matches("put ").into()
 }
 
 /// Returns the round that a message opens, with its question and value.
@@ -101,6 +102,31 @@ fn reply(message: &Message) -> Option<(RoundId, Vote)> {
     })
 }
 
+/// Whether a message is a promise that lacks a slot which the acceptor has accepted in one of these rounds. A promise
+/// need not report slots before `first_slot`, or those that were deleted because they are chosen.
+fn omits_a_vote(rounds: &[Round], first_slot: u64, acceptor: NodeId, message: &Message) -> bool {
+    let Message::Paxos(paxos::Message::P1b { accepted, truncated, .. }) = message else { return false };
+    rounds.iter().any(|round| {
+        let RoundId::Accept(_, slot) = round.id else { return false };
+        let is_reported = accepted.iter().any(|(reported, _)| *reported == slot);
+        round.has_yes(acceptor) && slot >= first_slot.max(*truncated) && !is_reported
+    })
+}
+
+/// Returns how many voters must agree in a round.
+fn quorum(run: Run<'_>, round: &Round, voters: usize) -> usize {
+    let Some(options) = run.store.abd() else { return voters / 2 + 1 };
+    let (read, write) = options.quorums(run.store.servers);
+    (if round.value.is_empty() { read } else { write }) as usize
+}
+
+/// Whether a proposer has led with this ballot. A majority of promises isn't enough: they may not have arrived.
+fn has_led(run: Run<'_>, proposer: NodeId, ballot: Ballot) -> bool {
+    let states = run.player.server_states();
+    let own = states.iter().filter(|state| state.node == proposer && state.step <= run.player.progress());
+    own.filter_map(|state| state.status.as_ref()).any(|it| it.leads && it.term == Some(Term::Ballot(ballot)))
+}
+
 /// Returns the latest rounds, at most `most`.
 fn rounds(run: Run<'_>, most: usize) -> Vec<Round> {
     let trace = run.player.trace();
@@ -116,10 +142,17 @@ fn rounds(run: Run<'_>, most: usize) -> Vec<Round> {
         let (leader, voter, id, vote) = if let Some((id, question, value)) = question(message) {
             if !rounds.iter().any(|round| (round.leader, round.id) == (from, id)) {
                 rounds.drain(..(rounds.len() + 1).saturating_sub(most));
-                rounds.push(Round { leader: from, id, question, value, votes: Vec::new() });
+                let first_slot = if let Message::Paxos(paxos::Message::P1a { from, .. }) = message { *from } else { 0 };
+                let (votes, forgetful) = (Vec::new(), Vec::new());
+                rounds.push(Round { leader: from, id, question, value, votes, first_slot, forgetful });
             }
             (from, to, id, sent)
         } else if let Some((id, vote)) = reply(message) {
+            if let Some(index) = rounds.iter().position(|round| (round.leader, round.id) == (to, id))
+                && omits_a_vote(&rounds, rounds[index].first_slot, from, message)
+            {
+                rounds[index].forgetful.push(from);
+            }
             (to, from, id, vote)
         } else {
             continue;
@@ -174,10 +207,10 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
         );
     }
     for (column, round) in rounds.iter().enumerate() {
-        let (x, earlier) = (left + width * (column as f64 + 0.5), &rounds[..column]);
+        let x = left + width * (column as f64 + 0.5);
         let (ballot, color) = match round.id {
             RoundId::Prepare(ballot) | RoundId::Accept(ballot, _) => {
-                (format!("ballot {ballot}"), hue(u64::from(ballot.proposer_id) + 4))
+                (format!("ballot {ballot}"), hue_of_term(Term::Ballot(ballot)))
             }
             RoundId::Abd(_) if round.value.is_empty() => ("read quorum".into(), hue(0)),
             RoundId::Abd(_) => ("write quorum".into(), hue(2)),
@@ -195,16 +228,11 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
 
         for (index, voter) in voters.iter().enumerate() {
             let (y, size) = (row(index), (width - 10.0, pitch - 10.0));
-            let forgot = || {
-                matches!(round.id, RoundId::Prepare(_))
-                    && earlier.iter().any(|it| !it.value.is_empty() && it.has_yes(*voter))
-                    && run.world.incarnation(*voter) > 0
-            };
             let (shape, tone, main, detail) = match round.vote(*voter) {
                 Some(Vote::Yes(_)) if !round.value.is_empty() => {
                     ("solid", color, round.value.clone(), "accepted".into())
                 }
-                Some(Vote::Yes(has)) if has.is_empty() && forgot() => {
+                Some(Vote::Yes(has)) if has.is_empty() && round.forgetful.contains(voter) => {
                     ("tint", "bad", "forgot".into(), "its vote".into())
                 }
                 Some(Vote::Yes(has)) if has.is_empty() => ("tint", color, String::new(), "promises".into()),
@@ -226,15 +254,18 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
 
         let yes = voters.iter().filter(|voter| round.has_yes(**voter)).count();
         let no = voters.iter().filter(|voter| matches!(round.vote(**voter), Some(Vote::No(_)))).count();
+        let needed = quorum(run, round, voters.len());
+        let name = if needed == voters.len() / 2 + 1 { "majority" } else { "quorum" };
         let (look, result) = match round.id {
             _ if 2 * no > voters.len() => ("strong muted", "rejected".into()),
-            _ if 2 * yes <= voters.len() => ("muted", "no majority".into()),
-            RoundId::Prepare(_) => ("", format!("{leader} leads")),
+            _ if yes < needed => ("muted", format!("no {name}")),
+            RoundId::Prepare(ballot) if has_led(run, round.leader, ballot) => ("", format!("{leader} leads")),
+            RoundId::Prepare(_) => ("", name.into()),
             RoundId::Accept(..) if breadth("", &round.value) > width - 48.0 => ("strong good", "chosen".into()),
             RoundId::Accept(..) => ("strong good", format!("{} chosen", round.value)),
-            RoundId::Abd(_) => (if round.value.is_empty() { "" } else { "strong good" }, "majority".into()),
+            RoundId::Abd(_) => (if round.value.is_empty() { "" } else { "strong good" }, name.into()),
         };
-        if 2 * yes > voters.len() {
+        if yes >= needed {
             let mut top = HEAD;
             for part in voters.chunk_by(|one, next| round.has_yes(*one) == round.has_yes(*next)) {
                 let height = pitch * part.len() as f64;

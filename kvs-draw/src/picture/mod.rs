@@ -5,6 +5,7 @@ pub mod layout;
 pub mod markup;
 pub mod scene;
 
+use kvs_core::consensus::{ServerStatus, Term};
 use layout::Layout;
 use scene::SceneState;
 
@@ -30,4 +31,19 @@ pub fn to_svg_string(player: &Player, width: f64, height: f64) -> String {
     let mut text = String::new();
     scene::scene(player, &layout, SceneState::default()).with("xmlns", "http://www.w3.org/2000/svg").print(&mut text);
     text
+}
+
+/// Returns the color of a term or view, or that of a ballot's proposer. The first one has the first hue.
+pub(crate) fn hue_of_term(term: Term) -> &'static str {
+    let number = match term {
+        Term::Election(term) => term,
+        Term::View(view) => view.into(),
+        Term::Ballot(ballot) => ballot.proposer_id.into(),
+    };
+    hue(number + 4)
+}
+
+/// Returns the words that follow a server's role. They may be empty.
+pub(crate) fn term_or_activity(status: &ServerStatus) -> String {
+    status.term.map_or_else(|| status.activity.clone(), |term| term.to_string())
 }

@@ -2,7 +2,7 @@
 
 use std::cell::{Ref, RefCell};
 
-use kvs_core::consensus::ProtocolStatus;
+use kvs_core::consensus::ServerStatus;
 use kvs_core::lattice::VectorClock;
 use kvs_core::process::NodeId;
 use kvs_core::server::{Message, Node, RETRIED};
@@ -77,6 +77,8 @@ pub(crate) struct ServerLoad {
 pub(crate) struct Held {
     pub(crate) key: String,
     pub(crate) value: String,
+    /// The siblings or elements of the value, if it has several.
+    pub(crate) siblings: Vec<String>,
     pub(crate) clock: VectorClock,
     /// The timestamp that decides, if the last write wins.
     pub(crate) stamp: Option<Time>,
@@ -95,7 +97,7 @@ pub(crate) struct ServerState {
     /// Empty while the server is down.
     pub(crate) held: Vec<Held>,
     /// None while the server is down.
-    pub(crate) status: Option<ProtocolStatus>,
+    pub(crate) status: Option<ServerStatus>,
 }
 
 /// The past of a run, up to the last step that was simulated.
@@ -141,7 +143,7 @@ impl Past {
             let servers = servers.map(|node| ServerLoad {
                 queue: world.queue_length(node).saturating_sub(1),
                 worked: world.time_worked(node),
-                leads: world.is_up(node) && world.node(node).protocol_status().is_some_and(|status| status.leads),
+                leads: world.is_up(node) && world.node(node).status().is_some_and(|status| status.leads),
             });
             let requests = present.seen.requests;
             push(&mut self.samples, LoadSample { step, time: world.now(), requests, servers: servers.collect() });
@@ -217,7 +219,7 @@ fn note_state(all: &mut Vec<ServerState>, replay: &Replay, node: NodeId, from: O
     }
     let world = replay.sim().world();
     let running = world.is_up(node).then(|| world.node(node));
-    let (held, status) = running.map(|node| (Held::all(node), node.protocol_status())).unwrap_or_default();
+    let (held, status) = running.map(|node| (Held::all(node), node.status())).unwrap_or_default();
     if all.iter().rfind(|state| state.node == node).is_none_or(|last| last.held != held || last.status != status) {
         let (step, time, inputs) = (replay.progress(), world.now(), replay.inputs_done());
         all.push(ServerState { step, time, inputs, node, from, held, status });
@@ -234,12 +236,21 @@ impl Held {
                 let stored = if let StorageRef::Lattice(entries) = server.storage() { entries.get(key) } else { None };
                 let stamp =
                     if let Some(Stored::Lww(last)) = stored.map(|it| &**it) { Some(last.time.time) } else { None };
-                all.push(Self { key: key.to_string(), value: server.read(key).to_string(), clock, stamp });
+                let read = server.read(key);
+                let siblings = read.values().filter(|values| values.len() > 1).unwrap_or_default();
+                let siblings = siblings.iter().map(ToString::to_string).collect();
+                all.push(Self { key: key.to_string(), value: read.to_string(), siblings, clock, stamp });
             }
         } else if let Some(program) = node.as_program() {
             for line in program.entries().take(KEYS_MAX) {
                 let (key, value) = line.split_once(" = ").unwrap_or(("state", line));
-                all.push(Self { key: key.into(), value: value.into(), clock: VectorClock::default(), stamp: None });
+                all.push(Self {
+                    key: key.into(),
+                    value: value.into(),
+                    siblings: Vec::new(),
+                    clock: VectorClock::default(),
+                    stamp: None,
+                });
             }
         }
         all

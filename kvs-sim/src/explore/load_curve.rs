@@ -120,7 +120,7 @@ fn efforts(store: &Architecture, runner: &Runner) -> Vec<Effort> {
     let effort = |server| Effort {
         server,
         worked: world.time_worked(server),
-        leads: world.node(server).protocol_status().is_some_and(|status| status.leads),
+        leads: world.node(server).status().is_some_and(|status| status.leads),
     };
     store.server_ids().map(effort).collect()
 }

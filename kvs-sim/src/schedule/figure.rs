@@ -1,4 +1,4 @@
-//! The figures in which a run can be shown. `kvs-web` draws them.
+//! The figures in which a run can be shown. `kvs-draw` draws them.
 
 use kvs_core::zoo::{Architecture, StoreKind};
 use strum::IntoStaticStr;

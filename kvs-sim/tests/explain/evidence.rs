@@ -1,6 +1,6 @@
 //! Checks the facts of an explanation against the trace, and replays their experiments as any recording is replayed.
 
-use kvs_core::consensus::ProtocolStatus;
+use kvs_core::consensus::{LogEntry, ServerStatus};
 use kvs_core::op::{KVSResponse, Outcome, RequestId};
 use kvs_core::process::NodeId;
 use kvs_core::time::Time;
@@ -59,7 +59,8 @@ fn has_happened(event: &Event, cited: &[Sequence], run: &Runner, trace: &Trace) 
         let then = Runner::until(run.recording().clone(), at);
         then.world().is_up(node).then(|| then.world().node(node).clone())
     };
-    let status = |node, at| state(node, at).and_then(|it| it.protocol_status()).unwrap_or_default();
+    let status = |node, at| state(node, at).and_then(|it| it.status());
+    let log = |node, at| status(node, at).map_or_else(Vec::new, |status| status.log);
     let shows = |write: usize, node, at| {
         let values = state(node, at).zip(key).and_then(|(state, key)| {
             let server = state.as_server()?;
@@ -76,10 +77,9 @@ fn has_happened(event: &Event, cited: &[Sequence], run: &Runner, trace: &Trace) 
         run.architecture().transactions().is_some() && id.client.sender() == operations[write].id.client.sender()
     };
     let logs = |node, at| {
-        let mut requests = status(node, at).slots.into_iter().flat_map(|slot| slot.requests);
-        requests.any(|id| id == operations[write].id || is_of_client(&id))
+        log(node, at).iter().flat_map(LogEntry::requests).any(|id| id == operations[write].id || is_of_client(&id))
     };
-    let is_long = |node, at| status(node, at).slots.len() == ProtocolStatus::SLOTS_MAX;
+    let is_long = |node, at| log(node, at).len() == ServerStatus::LOG_MAX;
     let holds = |node, at| shows(write, node, at) || logs(node, at) || is_long(node, at);
     let is_unique = !op.puts().is_empty() && operations.iter().filter(|it| it.op().puts() == op.puts()).count() == 1;
     let lacks = |node, at| !is_unique || !shows(write, node, at);
@@ -175,15 +175,15 @@ fn has_happened(event: &Event, cited: &[Sequence], run: &Runner, trace: &Trace) 
         EventKind::Truncated(_) => holds(node, before(at)) && !logs(node, at),
         EventKind::Elected { is_lacking, is_log_short, voter, rival, .. } => {
             let mut lacking = voter.iter().chain(is_lacking.then_some(&node));
-            status(node, at).leads
-                && !status(node, before(at)).leads
+            status(node, at).is_some_and(|it| it.leads)
+                && !status(node, before(at)).is_some_and(|it| it.leads)
                 && !(*is_log_short && logs(node, at))
                 && rival != &Some(node)
                 && lacking.all(|it| lacks(*it, at))
         }
         EventKind::Conflict { slot, earlier: (first, then, _), .. } => {
             let command =
-                |node, at| status(node, at).slots.into_iter().find(|it| it.number == *slot).map(|it| it.requests);
+                |node, at| log(node, at).iter().find(|it| it.index == *slot).map(|it| Vec::from_iter(it.requests()));
             command(node, at).zip(command(*first, *then)).is_some_and(|(one, other)| one != other)
         }
         EventKind::Acquired => {

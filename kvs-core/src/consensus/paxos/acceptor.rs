@@ -1,11 +1,10 @@
-use alloc::string::ToString;
 use alloc::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
 use super::options::FORGOT_VOTES;
 use super::{Ballot, LogValue, Message, P2a, Paxos, PaxosConfig, Timer};
-use crate::consensus::{ProtocolStatus, ReadMode, Slot, SlotState};
+use crate::consensus::{EntryState, LogEntry, ReadMode, ServerRole, ServerStatus};
 use crate::op::RequestId;
 use crate::process::{Context, Event, Mark, NodeId};
 use crate::sorted::SortedMap;
@@ -257,17 +256,14 @@ impl Acceptor {
         self.durable.truncated
     }
 
-    /// Returns a summary of the acceptor's state for display.
-    pub fn protocol_status(&self) -> ProtocolStatus {
-        let newest = self.durable.accepted.iter().rev().take(ProtocolStatus::SLOTS_MAX).rev();
-        let slots = newest
-            .map(|(slot, value)| Slot::of(*slot, &value.value, value.ballot.to_string(), SlotState::Accepted))
-            .collect();
-        ProtocolStatus {
-            role: "acceptor",
-            ballot: super::shown(self.durable.promised),
-            slots,
-            ..ProtocolStatus::default()
+    /// Returns the status for figures and explanations.
+    pub fn status(&self) -> ServerStatus {
+        let newest = self.durable.accepted.iter().rev().take(ServerStatus::LOG_MAX).rev();
+        let log = newest.map(|(slot, it)| LogEntry::new(*slot, &it.value, it.ballot.as_term(), EntryState::Accepted));
+        ServerStatus {
+            term: self.durable.promised.as_term(),
+            log: log.collect(),
+            ..ServerStatus::new(ServerRole::Acceptor)
         }
     }
 }

@@ -1,14 +1,13 @@
 //! The work of a leading proposer: phase 2, reads, and truncation of slots that are in snapshots.
 
 use alloc::collections::VecDeque;
-use alloc::string::ToString;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use serde::Serialize;
 
 use super::{Ballot, Cluster, Message, P2a, Paxos, PaxosConfig, Timer, TruncatesAt};
-use crate::consensus::{LogCommand, ProtocolStatus, ReadMode, Slot, SlotState};
+use crate::consensus::{EntryState, LogCommand, LogEntry, ReadMode, ServerStatus};
 use crate::op::{RequestId, Sender};
 use crate::process::{Context, Mark, NodeId};
 use crate::quorum::Votes;
@@ -417,13 +416,13 @@ impl Leader {
         }
     }
 
-    /// Returns the newest slots for display.
-    pub(super) fn slots(&self) -> Vec<Slot> {
-        let newest = self.log.iter().rev().take(ProtocolStatus::SLOTS_MAX).rev();
+    /// Returns the end of the log, for the proposer's status.
+    pub(super) fn newest_entries(&self) -> Vec<LogEntry> {
+        let newest = self.log.iter().rev().take(ServerStatus::LOG_MAX).rev();
         newest
             .map(|(slot, proposal)| {
-                let state = if proposal.is_chosen { SlotState::Chosen } else { SlotState::Proposed };
-                Slot::of(*slot, &proposal.command, self.ballot.to_string(), state)
+                let state = if proposal.is_chosen { EntryState::Chosen } else { EntryState::Proposed };
+                LogEntry::new(*slot, &proposal.command, self.ballot.as_term(), state)
             })
             .collect()
     }

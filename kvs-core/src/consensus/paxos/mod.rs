@@ -25,7 +25,6 @@ mod proposer;
 mod proxy;
 mod replica;
 
-use alloc::string::{String, ToString};
 use core::fmt;
 
 pub use acceptor::{Acceptor, LEASED, LOST_VOTES, STALE_BALLOT};
@@ -38,7 +37,7 @@ pub use proxy::Proxy;
 pub use replica::{ASKED, BEHIND, CAUGHT_UP, CHECKPOINT, LOST_SNAPSHOT, Replica};
 use serde::{Deserialize, Serialize};
 
-use crate::consensus::LogCommand;
+use crate::consensus::{LogCommand, Term};
 use crate::process::{NodeId, Protocol};
 use crate::time::Span;
 
@@ -59,6 +58,13 @@ pub struct Ballot {
     pub num: u32,
     /// The proposer's position among the proposers, from 1: L1 is 1.
     pub proposer_id: u32,
+}
+
+impl Ballot {
+    /// Returns the ballot for a status. The default ballot means that there is none.
+    fn as_term(self) -> Option<Term> {
+        (self != Self::default()).then_some(Term::Ballot(self))
+    }
 }
 
 impl fmt::Display for Ballot {
@@ -91,9 +97,4 @@ fn next_in_turn(nodes: &[NodeId], turn: &mut u32) -> Option<NodeId> {
     let node = nodes[(*turn % count) as usize];
     *turn = turn.wrapping_add(1);
     Some(node)
-}
-
-/// Formats a ballot for display. The default ballot means "none" and gives an empty string.
-fn shown(ballot: Ballot) -> String {
-    if ballot == Ballot::default() { String::new() } else { ballot.to_string() }
 }

@@ -5,8 +5,8 @@ use alloc::vec::Vec;
 use serde::Serialize;
 
 use super::leader::Leader;
-use super::{Adopts, Ballot, Cluster, LogValue, Message, Paxos, PaxosConfig, Reproposes, Timer, shown};
-use crate::consensus::{LogCommand, ProtocolStatus, ReadMode};
+use super::{Adopts, Ballot, Cluster, LogValue, Message, Paxos, PaxosConfig, Reproposes, Timer};
+use crate::consensus::{LogCommand, ReadMode, ServerRole, ServerStatus};
 use crate::process::{Context, Event, Mark, NodeId};
 use crate::quorum::Votes;
 use crate::request::Request;
@@ -330,20 +330,25 @@ impl Proposer {
         }
     }
 
-    /// Returns a summary of the proposer's state for display.
-    pub fn protocol_status(&self) -> ProtocolStatus {
+    /// Returns the status for figures and explanations.
+    pub fn status(&self) -> ServerStatus {
         let (role, ballot) = match &self.phase {
-            Phase::Follower => ("follower", self.seen),
-            Phase::Prepare(_) => ("candidate", self.ballot),
-            Phase::Lead(_) => ("leader", self.ballot),
+            Phase::Follower => (ServerRole::Follower, self.seen),
+            Phase::Prepare(_) => (ServerRole::Candidate, self.ballot),
+            Phase::Lead(_) => (ServerRole::Leader, self.ballot),
         };
-        let slots = self.leader().map(Leader::slots).unwrap_or_default();
         let votes = match &self.phase {
             Phase::Prepare(prepare) => Some((prepare.votes.count(), self.config.f + 1)),
             Phase::Follower | Phase::Lead(_) => None,
         };
         let longest = self.config.i_am_leader_check_timeout.saturating_mul(2) + self.config.stagger(self.proposer_id);
-        let patience = matches!(self.phase, Phase::Follower).then(|| (Timer::CheckIAmLeader.into(), longest));
-        ProtocolStatus { role, leads: self.leader().is_some(), ballot: shown(ballot), slots, votes, patience }
+        ServerStatus {
+            leads: role == ServerRole::Leader,
+            term: ballot.as_term(),
+            log: self.leader().map(Leader::newest_entries).unwrap_or_default(),
+            votes,
+            timer: (role == ServerRole::Follower).then(|| (Timer::CheckIAmLeader.into(), longest)),
+            ..ServerStatus::new(role)
+        }
     }
 }

@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 use serde::Serialize;
 
 use super::{Ballot, Cluster, Message, Paxos, PaxosConfig, Timer};
-use crate::consensus::{ProtocolStatus, ReadMode};
+use crate::consensus::{ReadMode, ServerRole, ServerStatus};
 use crate::op::{RequestId, Sender};
 use crate::process::{Context, Event, NodeId};
 use crate::request::Request;
@@ -131,8 +131,8 @@ impl Proxy {
         &self.cluster.replicas
     }
 
-    /// Returns a summary of the proxy's state for display.
-    pub fn protocol_status(&self) -> ProtocolStatus {
-        ProtocolStatus { role: "proxy", ballot: super::shown(self.leader), ..ProtocolStatus::default() }
+    /// Returns the status for figures and explanations.
+    pub fn status(&self) -> ServerStatus {
+        ServerStatus { term: self.leader.as_term(), ..ServerStatus::new(ServerRole::Proxy) }
     }
 }

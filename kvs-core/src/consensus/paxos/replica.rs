@@ -1,13 +1,12 @@
-use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
 use super::options::LOST_ORDER;
-use super::{Ballot, Cluster, GapBuffer, Message, Paxos, PaxosConfig, SlotOrderEnforcer, Timer, shown};
+use super::{Ballot, Cluster, GapBuffer, Message, Paxos, PaxosConfig, SlotOrderEnforcer, Timer};
 use crate::consensus::reads::READ_ALONE;
-use crate::consensus::{LogCommand, ProtocolStatus, ReadMode, ReplicaContext, Slot, SlotState};
+use crate::consensus::{EntryState, LogCommand, LogEntry, ReadMode, ReplicaContext, ServerRole, ServerStatus};
 use crate::disk::Disk;
 use crate::op::Sender;
 use crate::process::{Event, Mark, NodeId};
@@ -280,19 +279,23 @@ impl Replica {
         kept.map_or(0, |(snapshot, _)| snapshot.slot_out)
     }
 
-    /// Returns a summary of the replica's state for display.
-    pub fn protocol_status(&self) -> ProtocolStatus {
-        let executed = self.executed.iter().map(|(slot, command)| (*slot, command, SlotState::Applied));
-        let waiting = self.enforcer.waiting().iter().map(|(slot, command)| (*slot, command, SlotState::Chosen));
-        let slot = |(number, command, state)| Slot::of(number, command, String::new(), state);
-        let mut slots: Vec<Slot> = executed.chain(waiting).map(slot).collect();
+    /// Returns the status for figures and explanations.
+    pub fn status(&self) -> ServerStatus {
+        let executed = self.executed.iter().map(|(slot, command)| (*slot, command, EntryState::Applied));
+        let waiting = self.enforcer.waiting().iter().map(|(slot, command)| (*slot, command, EntryState::Chosen));
+        let mut log: Vec<LogEntry> =
+            executed.chain(waiting).map(|(slot, command, state)| LogEntry::new(slot, command, None, state)).collect();
         let missing = self.enforcer.next();
         if self.enforcer.has_gap() && self.config.safety.gap_buffer == GapBuffer::Kept {
-            let hole = Slot { command: String::new(), ..slot((missing, &LogCommand::Noop, SlotState::Hole)) };
-            let index = slots.iter().position(|slot| slot.number > missing).unwrap_or(slots.len());
-            slots.insert(index, hole);
+            let position = log.iter().position(|entry| entry.index > missing).unwrap_or(log.len());
+            log.insert(position, LogEntry { index: missing, command: None, term: None, state: EntryState::Hole });
         }
-        let slots = slots.split_off(slots.len().saturating_sub(ProtocolStatus::SLOTS_MAX));
-        ProtocolStatus { role: "replica", ballot: shown(self.leader), slots, ..ProtocolStatus::default() }
+        log.drain(..log.len().saturating_sub(ServerStatus::LOG_MAX));
+        ServerStatus {
+            term: self.leader.as_term(),
+            log,
+            next_to_apply: missing,
+            ..ServerStatus::new(ServerRole::Replica)
+        }
     }
 }

@@ -25,6 +25,7 @@
 use alloc::sync::Arc;
 
 use super::{Cx, Message, PrimaryBackup, REPEATED};
+use crate::consensus::ServerRole;
 use crate::op::KVSOperation;
 use crate::process::{Mark, NodeId};
 use crate::request::Request;
@@ -45,13 +46,13 @@ impl PrimaryBackup {
     }
 
     /// Returns the name of the server's position, for display.
-    pub(super) fn role_in_chain(&self) -> &'static str {
+    pub(super) fn role_in_chain(&self) -> ServerRole {
         match self.position() {
-            None => "idle",
-            Some(0) if self.view.backups.is_empty() => "head and tail",
-            Some(0) => "head",
-            Some(index) if index == self.view.backups.len() => "tail",
-            Some(_) => "middle",
+            None => ServerRole::Idle,
+            Some(0) if self.view.backups.is_empty() => ServerRole::HeadAndTail,
+            Some(0) => ServerRole::Head,
+            Some(index) if index == self.view.backups.len() => ServerRole::Tail,
+            Some(_) => ServerRole::Middle,
         }
     }
 

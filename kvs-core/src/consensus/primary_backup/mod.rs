@@ -52,7 +52,7 @@ pub use view::{Member, PrimaryView};
 pub use view_service::{STUCK, VIEW_CHANGED, ViewService};
 
 use crate::command::KVStoreError;
-use crate::consensus::{LogCommand, ProtocolStatus, ReplicaContext, Slot, SlotState};
+use crate::consensus::{EntryState, LogCommand, LogEntry, ReplicaContext, ServerRole, ServerStatus, Term};
 use crate::process::{Event, Mark, NodeId, Protocol};
 use crate::request::{Request, Response};
 use crate::sorted::SortedMap;
@@ -277,7 +277,7 @@ impl PrimaryBackup {
         {
             cx.answer(response);
         }
-        if self.recent.len() >= ProtocolStatus::SLOTS_MAX {
+        if self.recent.len() >= ServerStatus::LOG_MAX {
             self.recent.remove(0);
         }
         self.recent.push((opn, self.view.number, request.clone()));
@@ -400,33 +400,38 @@ impl PrimaryBackup {
         view == self.view.number || !self.options.fences_views
     }
 
-    /// Returns a summary of the server's state for display.
-    pub fn protocol_status(&self) -> ProtocolStatus {
+    /// Returns the status for figures and explanations.
+    pub fn status(&self) -> ServerStatus {
         let role = if self.options.form == Form::Chain {
             self.role_in_chain()
         } else if self.leads() {
-            "primary"
+            ServerRole::Primary
         } else if self.follows() {
-            "backup"
+            ServerRole::Backup
         } else {
-            "idle"
+            ServerRole::Idle
         };
         let open_state = match self.options.form {
-            Form::PrimaryBackup => SlotState::Proposed,
+            Form::PrimaryBackup => EntryState::Proposed,
             // Applied here, but not known to be applied at all servers.
-            Form::Chain => SlotState::Accepted,
+            Form::Chain => EntryState::Accepted,
         };
-        let slot = |number: u64, view: u32, request: &Arc<Request>, state| {
-            Slot::of(number, &LogCommand::Op(request.clone()), format!("view {view}"), state)
+        let entry = |index: u64, view: u32, request: &Arc<Request>, state| {
+            LogEntry::new(index, &LogCommand::Op(request.clone()), Some(Term::View(view)), state)
         };
-        let is_done = |number: u64| self.options.form == Form::PrimaryBackup || !self.pending.contains_key(&number);
-        let done = self.recent.iter().filter(|(number, ..)| is_done(*number));
-        let done = done.map(|(number, view, request)| slot(*number, *view, request, SlotState::Applied));
-        let open = self.pending.iter();
-        let open = open.map(|(number, request)| slot(*number, self.view.number, request, open_state));
-        let mut slots: Vec<Slot> = done.chain(open).collect();
-        slots.drain(..slots.len().saturating_sub(ProtocolStatus::SLOTS_MAX));
-        let ballot = if self.view.number == 0 { "".into() } else { format!("view {}", self.view.number) };
-        ProtocolStatus { role, leads: self.is_in_place(), ballot, slots, ..ProtocolStatus::default() }
+        let is_done = |index: u64| self.options.form == Form::PrimaryBackup || !self.pending.contains_key(&index);
+        let done = self.recent.iter().filter(|(index, ..)| is_done(*index));
+        let done = done.map(|(index, view, request)| entry(*index, *view, request, EntryState::Applied));
+        let open = self.pending.iter().map(|(index, request)| entry(*index, self.view.number, request, open_state));
+        let mut log: Vec<LogEntry> = done.chain(open).collect();
+        log.drain(..log.len().saturating_sub(ServerStatus::LOG_MAX));
+        let term = (self.view.number > 0).then_some(Term::View(self.view.number));
+        ServerStatus {
+            leads: self.is_in_place(),
+            term,
+            log,
+            next_to_apply: self.last_op + 1,
+            ..ServerStatus::new(role)
+        }
     }
 }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::options::PING_CHECK;
 use super::{Form, Member, Message, Options, PrimaryBackup, PrimaryView, Reads, Timer};
-use crate::consensus::ProtocolStatus;
+use crate::consensus::{ServerRole, ServerStatus};
 use crate::process::{Context, Event, Mark, NodeId};
 use crate::sorted::SortedMap;
 use crate::storage::journal::Journal;
@@ -75,14 +75,13 @@ impl ViewService {
         self.acked
     }
 
-    /// Returns a summary for display. A question mark follows the view's number until the primary has confirmed it.
-    pub fn protocol_status(&self) -> ProtocolStatus {
-        let mark = if self.acked { "" } else { "?" };
-        ProtocolStatus {
-            role: "view service",
-            ballot: format!("view {}{mark}", self.view.number),
-            patience: Some((Timer::PingCheck.into(), PING_CHECK)),
-            ..ProtocolStatus::default()
+    /// Returns the status for figures and explanations.
+    pub fn status(&self) -> ServerStatus {
+        // A question mark follows the number until the primary has confirmed the view.
+        ServerStatus {
+            activity: format!("view {}{}", self.view.number, if self.acked { "" } else { "?" }),
+            timer: Some((Timer::PingCheck.into(), PING_CHECK)),
+            ..ServerStatus::new(ServerRole::ViewService)
         }
     }
 

@@ -39,7 +39,7 @@ pub use self::coin::{Coin, common_coin};
 use self::durable::{Checkpoint, Record};
 pub use self::message::{Message, Missed, Timer};
 use self::pending::Pending;
-use super::{LogCommand, ProtocolStatus, READS, ReadMode, ReplicaContext, Slot, SlotState};
+use super::{EntryState, LogCommand, LogEntry, READS, ReadMode, ReplicaContext, ServerRole, ServerStatus};
 use crate::consensus::reads::READ_ALONE;
 use crate::op::{KVSOperation, RequestId};
 use crate::options::{LIMITS, Limits, ORDER, SAFETY, choices, options};
@@ -491,18 +491,21 @@ impl Rabia {
         }
     }
 
-    /// Returns a summary of the replica's state for display.
-    pub fn protocol_status(&self) -> ProtocolStatus {
-        let applied = self.decided.iter().rev().take(ProtocolStatus::SLOTS_MAX - 1).rev();
-        let applied = applied.map(|(number, command)| Slot::of(*number, command, String::new(), SlotState::Applied));
-        let mut slots: Vec<Slot> = applied.collect();
+    /// Returns the status for figures and explanations.
+    pub fn status(&self) -> ServerStatus {
+        let decided = self.decided.iter().rev().take(ServerStatus::LOG_MAX - 1).rev();
+        let mut log: Vec<LogEntry> =
+            decided.map(|(slot, command)| LogEntry::new(*slot, command, None, EntryState::Applied)).collect();
         let phase = self.agreement.phase();
         if let Some(Said::Proposal(command)) = self.said.first() {
-            let ballot = if phase == 0 { String::new() } else { format!("phase {phase}") };
-            let state = if phase == 0 { SlotState::Proposed } else { SlotState::Accepted };
-            slots.push(Slot::of(self.slot, command, ballot, state));
+            let state = if phase == 0 { EntryState::Proposed } else { EntryState::Accepted };
+            log.push(LogEntry::new(self.slot, command, None, state));
         }
-        let ballot = if self.said.is_empty() { String::new() } else { format!("slot {}", self.slot) };
-        ProtocolStatus { role: "replica", ballot, slots, ..ProtocolStatus::default() }
+        let activity = match phase {
+            _ if self.said.is_empty() => String::new(),
+            0 => format!("slot {}", self.slot),
+            _ => format!("phase {phase}"),
+        };
+        ServerStatus { activity, log, next_to_apply: self.slot, ..ServerStatus::new(ServerRole::Replica) }
     }
 }

@@ -190,7 +190,6 @@ mod replication;
 mod tests;
 
 use alloc::boxed::Box;
-use alloc::string::ToString;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -202,7 +201,7 @@ use serde::Serialize;
 use self::durable::RaftJournal;
 use self::reads::WaitingRead;
 use self::replication::Leadership;
-use super::{Members, ProtocolStatus, ReplicaContext, Slot, SlotState};
+use super::{EntryState, LogEntry, Members, ReplicaContext, ServerRole, ServerStatus, Term};
 use crate::process::{Event, Mark, NodeId, Protocol};
 use crate::quorum::Votes;
 use crate::storage::MachineSnapshot;
@@ -428,31 +427,39 @@ impl Raft {
         self.applied
     }
 
-    /// Returns a summary of the server's state for display.
-    pub fn protocol_status(&self) -> ProtocolStatus {
+    /// Returns the status for figures and explanations.
+    pub fn status(&self) -> ServerStatus {
         let role = match &self.role {
-            RaftRole::Follower if !self.may_start_election() && self.leader.is_none() => ProtocolStatus::NO_MEMBER,
-            RaftRole::Follower if !self.may_start_election() => ProtocolStatus::LEARNER,
-            RaftRole::Follower => "follower",
-            RaftRole::PreCandidate(_) => "pre-candidate",
-            RaftRole::Candidate(_) => "candidate",
-            RaftRole::Leader(_) => "leader",
+            RaftRole::Follower if !self.may_start_election() && self.leader.is_none() => ServerRole::NotAMember,
+            RaftRole::Follower if !self.may_start_election() => ServerRole::Learner,
+            RaftRole::Follower => ServerRole::Follower,
+            RaftRole::PreCandidate(_) => ServerRole::PreCandidate,
+            RaftRole::Candidate(_) => ServerRole::Candidate,
+            RaftRole::Leader(_) => ServerRole::Leader,
         };
-        let state = |index| match index {
-            _ if index <= self.applied => SlotState::Applied,
-            _ if index <= self.commit => SlotState::Chosen,
-            _ => SlotState::Accepted,
+        let entry = |(index, entry): (u64, &Entry)| {
+            let state = match index {
+                _ if index <= self.applied => EntryState::Applied,
+                _ if index <= self.commit => EntryState::Chosen,
+                _ => EntryState::Accepted,
+            };
+            LogEntry::new(index, &entry.command, Some(Term::Election(entry.term)), state)
         };
-        let slot = |(number, it): (u64, &Entry)| Slot::of(number, &it.command, it.term.to_string(), state(number));
-        let slots = self.log.iter().rev().take(ProtocolStatus::SLOTS_MAX).rev().map(slot).collect();
         let votes = match &self.role {
             RaftRole::PreCandidate(votes) | RaftRole::Candidate(votes) => {
                 Some((votes.count(), self.members().majority()))
             }
             RaftRole::Follower | RaftRole::Leader(_) => None,
         };
-        let longest = self.options.election_timeout.saturating_mul(2);
-        let patience = (!self.leads() && self.may_start_election()).then(|| (Timer::Election.into(), longest));
-        ProtocolStatus { role, leads: self.leads(), ballot: format!("term {}", self.term), slots, votes, patience }
+        let is_timed = !self.leads() && self.may_start_election();
+        ServerStatus {
+            leads: self.leads(),
+            term: Some(Term::Election(self.term)),
+            log: self.log.iter().rev().take(ServerStatus::LOG_MAX).rev().map(entry).collect(),
+            next_to_apply: self.applied + 1,
+            votes,
+            timer: is_timed.then(|| (Timer::Election.into(), self.options.longest_election_timeout())),
+            ..ServerStatus::new(role)
+        }
     }
 }

@@ -73,7 +73,6 @@ mod recovery;
 mod tests;
 mod view_change;
 
-use alloc::string::String;
 use alloc::sync::Arc;
 
 pub use message::{LogEntries, Message, Timer};
@@ -85,7 +84,7 @@ use self::normal::Acknowledged;
 use self::options::{COMMIT_INTERVAL, VIEW_CHANGE_TIMEOUT};
 use self::recovery::RecoveryProgress;
 use self::view_change::{Offer, ViewChangeProgress};
-use super::{LogCommand, ProtocolStatus, ReplicaContext, Slot, SlotState};
+use super::{EntryState, LogCommand, LogEntry, ReplicaContext, ServerRole, ServerStatus, Term};
 use crate::process::{Event, Mark, NodeId, Protocol};
 use crate::quorum::majority;
 use crate::request::Request;
@@ -328,28 +327,26 @@ impl Vr {
         self.commit
     }
 
-    /// Returns a summary of the replica's state for display.
-    pub fn protocol_status(&self) -> ProtocolStatus {
+    /// Returns the status for figures and explanations.
+    pub fn status(&self) -> ServerStatus {
         let role = match &self.status {
-            Status::Normal(_) if self.leads() => "primary",
-            Status::Normal(_) => "backup",
-            Status::ViewChange(_) => "changing",
-            Status::Recovering(_) => "recovering",
+            Status::Normal(_) if self.leads() => ServerRole::Primary,
+            Status::Normal(_) => ServerRole::Backup,
+            Status::ViewChange(_) => ServerRole::Changing,
+            Status::Recovering(_) => ServerRole::Recovering,
         };
-        let slot = |(number, request): (u64, &Arc<Request>)| {
-            let state = if number <= self.commit { SlotState::Applied } else { SlotState::Accepted };
-            Slot::of(number, &LogCommand::Op(request.clone()), String::new(), state)
+        let entry = |(index, request): (u64, &Arc<Request>)| {
+            let state = if index <= self.commit { EntryState::Applied } else { EntryState::Accepted };
+            LogEntry::new(index, &LogCommand::Op(request.clone()), None, state)
         };
-        let shown = self.last_op().saturating_sub(ProtocolStatus::SLOTS_MAX as u64);
-        let slots = (shown + 1..).zip(self.after(shown)).map(slot).collect();
-        let patience = (role != "primary").then(|| (Timer::ViewChange.into(), LONGEST_SILENCE));
-        ProtocolStatus {
-            role,
+        let older = self.last_op().saturating_sub(ServerStatus::LOG_MAX as u64);
+        ServerStatus {
             leads: self.leads(),
-            ballot: format!("view {}", self.view),
-            slots,
-            votes: None,
-            patience,
+            term: Some(Term::View(self.view)),
+            log: (older + 1..).zip(self.after(older)).map(entry).collect(),
+            next_to_apply: self.commit + 1,
+            timer: (role != ServerRole::Primary).then(|| (Timer::ViewChange.into(), LONGEST_SILENCE)),
+            ..ServerStatus::new(role)
         }
     }
 }

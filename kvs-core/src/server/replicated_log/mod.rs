@@ -21,7 +21,7 @@ use crate::consensus::primary_backup::PrimaryBackup;
 use crate::consensus::rabia::Rabia;
 use crate::consensus::raft::Raft;
 use crate::consensus::vr::Vr;
-use crate::consensus::{ProtocolStatus, ReplicaContext, Reply};
+use crate::consensus::{ReplicaContext, Reply, ServerStatus};
 use crate::op::{ClientId, KVSOperation, KVSResponse, Key, RequestId};
 use crate::process::{Context, Event, EventOf, NodeId};
 use crate::request::{Request, Response, Seen};
@@ -122,9 +122,9 @@ impl Agreement {
         }
     }
 
-    /// Returns a summary of the protocol's state for display.
-    pub fn protocol_status(&self) -> ProtocolStatus {
-        with_protocol!(self, |protocol| protocol.protocol_status())
+    /// Returns the protocol's status.
+    pub fn status(&self) -> ServerStatus {
+        with_protocol!(self, |protocol| protocol.status())
     }
 }
 
@@ -183,8 +183,8 @@ impl ServerProgram for ReplicatedLog {
         Some(&self.machine.served)
     }
 
-    fn protocol_status(&self) -> Option<ProtocolStatus> {
-        Some(self.agreement.protocol_status())
+    fn status(&self) -> Option<ServerStatus> {
+        Some(self.agreement.status())
     }
 }
 

@@ -133,7 +133,7 @@ fn changes(states: &[ServerState]) -> Vec<&ServerState> {
 }
 
 fn role(state: &ServerState) -> (&'static str, bool) {
-    state.status.as_ref().map_or(("", false), |status| (status.role, status.leads))
+    state.status.as_ref().map_or(("", false), |status| (status.role.name(), status.leads))
 }
 
 /// Returns the nodes that get a row: the first client, the servers, the other clients.

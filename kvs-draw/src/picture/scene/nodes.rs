@@ -1,6 +1,6 @@
 //! Draws servers with their entries, and clients with their requests.
 
-use kvs_core::consensus::ProtocolStatus;
+use kvs_core::consensus::ServerStatus;
 use kvs_core::gossip::Updates;
 use kvs_core::op::{KVSResponse, Outcome, ShownValues};
 use kvs_core::process::NodeId;
@@ -9,9 +9,9 @@ use kvs_core::sorted::SortedMap;
 
 use super::text::{breadth, clip, fit};
 use super::{Artist, rect, status, translate};
-use crate::picture::hue;
 use crate::picture::layout::Detail;
 use crate::picture::markup::{Element, element};
+use crate::picture::{hue, hue_of_term};
 use crate::player::Player;
 use crate::player::script::Lit;
 use crate::{Selection, disk_view};
@@ -50,7 +50,7 @@ impl Artist<'_> {
             (true, false) => NodeState::Up,
         };
         let client = self.world().node(node).as_client();
-        let status = self.world().node(node).protocol_status().filter(|_| state != NodeState::Down);
+        let status = self.world().node(node).status().filter(|_| state != NodeState::Down);
         let unsynced = disk_view::unsynced(self.world().disk(node));
         let (role, mut label, shape) = match client {
             Some(client) => self.client(node, client),
@@ -68,13 +68,11 @@ impl Artist<'_> {
             _ => "",
         };
         // As in the figures, the first client and the first term have the first hue.
-        let number = match client {
-            Some(_) => node.0.checked_sub(self.player.architecture().servers).map(u64::from),
-            None => {
-                status.as_ref().filter(|status| status.leads).and_then(status::ballot_number).map(|number| number + 4)
-            }
+        let color = match client {
+            Some(_) => node.0.checked_sub(self.player.architecture().servers).map(|index| hue(index.into())),
+            None => status.as_ref().filter(|status| status.leads).and_then(|status| status.term).map(hue_of_term),
         };
-        let color = number.map_or_else(String::new, |number| format!(" f-{}", hue(number)));
+        let color = color.map_or_else(String::new, |hue| format!(" f-{hue}"));
         let queue = self.world().queue_length(node);
         if queue > 0 {
             label.push_str(&format!(" Messages to handle: {queue}."));
@@ -121,7 +119,7 @@ impl Artist<'_> {
         &self,
         node: NodeId,
         state: NodeState,
-        status: Option<&ProtocolStatus>,
+        status: Option<&ServerStatus>,
     ) -> (&'static str, String, Vec<Element>) {
         let server = self.world().node(node).as_server();
         let program = self.world().node(node).as_program();
@@ -153,7 +151,7 @@ impl Artist<'_> {
         &self,
         node: NodeId,
         state: NodeState,
-        status: Option<&ProtocolStatus>,
+        status: Option<&ServerStatus>,
         held: Option<&[String]>,
     ) -> Vec<Element> {
         let is_card = self.layout.detail == Detail::Card;
@@ -184,8 +182,8 @@ impl Artist<'_> {
     }
 
     /// A bar at the lower edge of a node: the time left until it suspects a failure, such as Raft's election timeout.
-    fn patience(&self, node: NodeId, status: &ProtocolStatus) -> Option<Element> {
-        let (name, longest) = status.patience?;
+    fn patience(&self, node: NodeId, status: &ServerStatus) -> Option<Element> {
+        let (name, longest) = status.timer?;
         let timers = self.world().timers(node);
         let (_, due) = timers.into_iter().find(|(timer, _)| timer.name() == name)?;
         let left = due.since(self.player.now());

@@ -9,7 +9,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_core::consensus::primary_backup::PrimaryBackup;
-use kvs_core::consensus::{ProtocolStatus, Slot, SlotState};
+use kvs_core::consensus::{EntryState, LogEntry, Term};
 use kvs_core::disk::WriteNumber;
 use kvs_core::lattice::{CausalVersion, HybridTimestamp};
 use kvs_core::op::{BatchOperation, KVSOperation, Key, KeyMove, MoveStep, RequestId, Value};
@@ -57,8 +57,8 @@ pub(super) struct State {
     pub(super) is_blocked: bool,
     pub(super) role: &'static str,
     pub(super) leads: bool,
-    /// If it leads: its ballot, term or view, as text.
-    pub(super) ballot: String,
+    /// If it leads: its ballot, term or view.
+    pub(super) term: Option<Term>,
     /// Whether its shard map gives the key to other servers.
     pub(super) is_foreign: bool,
     /// With primary-backup: the members of its view.
@@ -312,7 +312,9 @@ impl<'a> Trail<'a> {
             self.logs[node.index()].applied = None;
             return Some(State { is_down: true, ..State::default() });
         }
-        let (server, status) = (world.node(node).as_server(), world.node(node).protocol_status().unwrap_or_default());
+        let (server, status) = (world.node(node).as_server(), world.node(node).status());
+        let log = status.as_ref().map_or(&[][..], |status| &status.log);
+        let leading = status.as_ref().filter(|status| status.leads);
         let mut writes = self.writers_of(&shown(world, node, self.key).unwrap_or_default())?;
         if writes.is_empty() {
             writes.extend(server.and_then(|server| self.deletion(server, node)));
@@ -324,13 +326,13 @@ impl<'a> Trail<'a> {
         let map = server.and_then(Server::shard_map);
         // With primary-backup, only the primary has requests that wait.
         let id = self.operations[self.write.0].id;
-        let open = status.slots.iter().find(|slot| slot.state == SlotState::Proposed && slot.requests.contains(&id));
+        let open = log.iter().find(|slot| slot.state == EntryState::Proposed && slot.has(id));
         // A status has only the newest slots, and a primary finishes them in order.
         let is_hidden = |waiting: &u64| {
-            status.slots.first().is_some_and(|first| first.number > *waiting && first.state == SlotState::Proposed)
+            log.first().is_some_and(|first| first.index > *waiting && first.state == EntryState::Proposed)
         };
         let hidden = self.state(node, self.now).waits_in.filter(|slot| is_hidden(slot) && writes != [self.write.0]);
-        let open = hidden.or(open.map(|slot| slot.number)).filter(|_| view.is_some());
+        let open = hidden.or(open.map(|slot| slot.index)).filter(|_| view.is_some());
         // In the log of another shard than the one that confirmed it, the write has no effect.
         let is_home = self.confirmer.is_none_or(|confirmer| self.group(confirmer) == self.group(node));
         let has_log = server.and_then(Server::applied).is_some() || matches!(**world.node(node), Node::Acceptor(_));
@@ -338,12 +340,12 @@ impl<'a> Trail<'a> {
             is_down: false,
             writes,
             stamp: server.and_then(|server| stamp(server, self.key)),
-            waits_in: if has_log { self.look_at_log(node, &status) } else { open }.filter(|_| is_home),
+            waits_in: if has_log { self.look_at_log(node, log) } else { open }.filter(|_| is_home),
             slot: self.logs[node.index()].slot,
-            is_blocked: status.slots.iter().any(|slot| slot.state == SlotState::Chosen && slot.requests.contains(&id)),
-            role: status.role,
-            leads: status.leads,
-            ballot: if status.leads { status.ballot.clone() } else { String::new() },
+            is_blocked: log.iter().any(|slot| slot.state == EntryState::Chosen && slot.has(id)),
+            role: status.as_ref().map_or("", |status| status.role.name()),
+            leads: leading.is_some(),
+            term: leading.and_then(|status| status.term),
             view: Vec::from_iter(view.iter().flat_map(|it| it.primary.iter().chain(&*it.backups)).map(|it| it.node)),
             has_one_owner: map.is_some_and(|map| map.shard_of(self.key).nodes.len() == 1),
             is_foreign: map.is_some_and(|map| !map.owns(node, self.key)),
@@ -367,13 +369,14 @@ impl<'a> Trail<'a> {
     }
 
     /// Notes the slots that a node has applied. Returns the one in which the followed write waits.
-    fn look_at_log(&mut self, node: NodeId, ProtocolStatus { slots, .. }: &ProtocolStatus) -> Option<u64> {
+    fn look_at_log(&mut self, node: NodeId, slots: &[LogEntry]) -> Option<u64> {
         let LogView { slot: before, applied, .. } = self.logs[node.index()];
-        let done = || slots.iter().filter(|slot| slot.state == SlotState::Applied);
-        for Slot { number, requests, .. } in done() {
+        let done = || slots.iter().filter(|slot| slot.state == EntryState::Applied);
+        for entry in done() {
+            let (number, requests) = (&entry.index, Vec::from_iter(entry.requests()));
             let execution = Execution { at: self.now, node, slot: *number, requests: requests.clone() };
             let first = self.executions.entry((self.group(node), *number)).or_insert_with(|| execution.clone());
-            if first.requests != *requests && Some(*number) > applied {
+            if first.requests != requests && Some(*number) > applied {
                 self.conflicts.push([first.clone(), execution.clone()]);
             }
             if Some(*number) > applied || !self.executed.contains_key(&(node, *number)) {
@@ -382,17 +385,17 @@ impl<'a> Trail<'a> {
         }
         let id = self.operations[self.write.0].id;
         // In Rabia, a replica only proposes a request until the slot is decided.
-        let stored = if self.store.smr().is_some() { SlotState::Chosen } else { SlotState::Accepted };
-        let seen = slots.iter().find(|slot| slot.state >= stored && slot.requests.contains(&id));
+        let stored = if self.store.smr().is_some() { EntryState::Chosen } else { EntryState::Accepted };
+        let seen = slots.iter().find(|slot| slot.state >= stored && slot.has(id));
         // A status has only the newest slots.
-        let older = before.filter(|number| slots.first().is_some_and(|first| first.number > *number));
+        let older = before.filter(|number| slots.first().is_some_and(|first| first.index > *number));
         let view = LogView {
-            slot: seen.map(|slot| slot.number).or(older),
-            applied: done().map(|slot| slot.number).max().max(applied),
+            slot: seen.map(|slot| slot.index).or(older),
+            applied: done().map(|slot| slot.index).max().max(applied),
             ..self.logs[node.index()]
         };
         self.logs[node.index()] = view;
-        view.slot.filter(|_| seen.map_or(view.slot > view.applied, |slot| slot.state != SlotState::Applied))
+        view.slot.filter(|_| seen.map_or(view.slot > view.applied, |slot| slot.state != EntryState::Applied))
     }
 
     fn content(&self, message: &Message) -> Option<Content> {

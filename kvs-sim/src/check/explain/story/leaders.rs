@@ -72,9 +72,8 @@ impl<'a> Teller<'a> {
         for (actor, at) in [(node, until), (confirmer, confirmed)] {
             let has_missed = |(leader, election): &(NodeId, &Change)| {
                 let since = self.trail.changes(actor, at).iter().skip(self.trail.changes(actor, election.at).len() - 1);
-                // A slow server can win an old election after a newer one. Ballots are numbers behind the same word.
-                let [new, old] = [&election.state, self.trail.state(actor, at)].map(|it| (it.ballot.len(), &it.ballot));
-                new > old
+                // A slow server can win an old election after a newer one.
+                election.state.term > self.trail.state(actor, at).term
                     && *leader != actor
                     && since.map(|it| &it.state).all(|it| it.leads)
                     && (self.trail.state(actor, at).waits_in.is_none() || *leader == confirmer)
