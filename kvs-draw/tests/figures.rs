@@ -16,12 +16,12 @@ const BOOK: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../book/src/figures");
 const LESSONS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../book/lessons");
 const SCENARIOS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../kvs-sim/tests/scenarios");
 
-fn lesson(name: &str) -> Schedule {
+pub(crate) fn lesson(name: &str) -> Schedule {
     Schedule::parse(&fs::read_to_string(Path::new(LESSONS).join(name).with_extension("kvs")).unwrap()).unwrap()
 }
 
 /// Returns a player at the end of a schedule's first half.
-fn played(schedule: &Schedule) -> Player {
+pub(crate) fn played(schedule: &Schedule) -> Player {
     let outcome = play(schedule, &mut ());
     assert_eq!(outcome.failure, None);
     let mut player = Player::at(outcome.recording, outcome.end);
@@ -29,7 +29,7 @@ fn played(schedule: &Schedule) -> Player {
     player
 }
 
-fn run(text: &str) -> Player {
+pub(crate) fn run(text: &str) -> Player {
     played(&Schedule::parse(text).unwrap())
 }
 
@@ -37,16 +37,16 @@ fn wide(figure: Figure, player: &Player) -> Drawing {
     draw(figure, player, &View::new(780.0, 290.0))
 }
 
-fn attribute<'a>(element: &'a Element, name: &str) -> &'a str {
+pub(crate) fn attribute<'a>(element: &'a Element, name: &str) -> &'a str {
     element.attributes.iter().find(|(known, _)| *known == name).map_or("", |(_, value)| value)
 }
 
-fn parts(drawing: &Drawing) -> impl Iterator<Item = &Element> {
+pub(crate) fn parts(drawing: &Drawing) -> impl Iterator<Item = &Element> {
     drawing.root.children.iter().flat_map(|layer| &layer.children)
 }
 
 /// Returns the texts that have a class, or all texts.
-fn texts<'a>(drawing: &'a Drawing, class: &str) -> Vec<&'a str> {
+pub(crate) fn texts<'a>(drawing: &'a Drawing, class: &str) -> Vec<&'a str> {
     let found = parts(drawing).filter(|part| part.tag == "text" && attribute(part, "class").contains(class));
     found.map(|text| text.text.as_str()).collect()
 }
