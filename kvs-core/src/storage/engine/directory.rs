@@ -18,13 +18,12 @@ use alloc::collections::BTreeMap;
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 use core::cell::RefCell;
-use std::fs::{self, File, OpenOptions, TryLockError};
+use std::fs::{self, File, OpenOptions};
 use std::io::{ErrorKind, Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
-use std::thread;
-use std::time::Duration;
 
-use super::ledger::{Entry, LEDGER, Ledger};
+use super::folder::{Folder, LOCK};
+use super::ledger::{Entry, LEDGER, Ledger, NEW_LEDGER};
 use super::{
     Batch, Engine, EngineOptions, ExpectedVersion, Files, Incarnation, KeyRange, Storage, StorageError, StorageFault,
     Version, Versioned,
@@ -32,12 +31,10 @@ use super::{
 use crate::disk::SyncedEnd;
 use crate::op::{Key, Value};
 
-/// The lock file, which keeps other processes out. Engines do not see it.
-const LOCK: &str = "lock";
-/// How often to try again, every 10 ms, while another process holds the lock.
-const LOCK_RETRIES: u32 = 500;
-/// A file with one byte per opening of this directory. Engines do not see it.
+/// A file with one byte per opening of this directory.
 const INCARNATIONS: &str = "incarnations";
+/// The files that engines do not see.
+const HIDDEN: [&str; 4] = [LOCK, INCARNATIONS, LEDGER, NEW_LEDGER];
 /// The least and the most bytes at the end of a file that the ledger has a checksum of. Between these, it covers what
 /// the last sync has added: only there, damage looks like a torn write.
 const CHECKED_MIN: u64 = 64;
@@ -46,14 +43,11 @@ const CHECKED_MAX: u64 = 1 << 20;
 /// The files in a directory, locked for exclusive use.
 ///
 /// It records how each file ended at its last sync, and so notices [losses](Self::losses) when it is opened again.
+/// A sync fails if another program has removed, moved or replaced the file or the directory.
 #[derive(Debug)]
 pub struct Directory {
-    path: PathBuf,
+    folder: Folder,
     incarnation: u32,
-    /// Locked until it is dropped.
-    _lock: File,
-    /// See [`open_names`].
-    names: Option<File>,
     /// Open file handles, for reading and appending.
     open: RefCell<BTreeMap<String, File>>,
     ledger: Ledger,
@@ -67,29 +61,11 @@ impl Directory {
     /// Opens a directory, and creates it if necessary. Fails while another process, or another `Directory` in this one,
     /// has it open.
     pub fn open(path: impl AsRef<Path>) -> Result<Self, StorageFault> {
-        let path = path.as_ref().to_owned();
-        create_durably(&path).map_err(|error| io(&path.to_string_lossy(), &error))?;
-        let lock = OpenOptions::new().create(true).truncate(false).write(true).open(path.join(LOCK));
-        let lock = lock.map_err(|error| io(LOCK, &error))?;
-        let mut retries = 0..LOCK_RETRIES;
-        // A process that was killed keeps its lock until the system has ended it.
-        while matches!(lock.try_lock(), Err(TryLockError::WouldBlock)) && retries.next().is_some() {
-            thread::sleep(Duration::from_millis(10));
-        }
-        lock.try_lock().map_err(|error| match error {
-            TryLockError::Error(error) => io(LOCK, &error),
-            TryLockError::WouldBlock => StorageFault::Io {
-                file: LOCK.into(),
-                why: "another process uses this directory: stop it, or choose another directory".into(),
-            },
-        })?;
-        let names = open_names(&path).map_err(|error| io(".", &error))?;
-        let ledger = Ledger::open(&path).map_err(|error| io(LEDGER, &error))?;
+        let folder = Folder::lock(path.as_ref()).map_err(|error| io(&path.as_ref().to_string_lossy(), &error))?;
+        let ledger = Ledger::open(&folder).map_err(|error| io(LEDGER, &error))?;
         let mut directory = Self {
-            path,
+            folder,
             incarnation: 0,
-            _lock: lock,
-            names,
             open: RefCell::default(),
             ledger,
             unnamed: BTreeMap::new(),
@@ -140,7 +116,12 @@ impl Directory {
         let found = self.length(INCARNATIONS)?.unwrap_or(0);
         let count = found.max(self.synced_length(INCARNATIONS));
         self.incarnation = u32::try_from(count).unwrap_or(u32::MAX);
-        self.append(INCARNATIONS, &(found..=count).map(|_| b'.').collect::<Vec<_>>())?;
+        // The ledger comes first. Otherwise, a kill during the first opening would look as if it were lost.
+        if self.ledger.entries().is_empty() {
+            self.enter(INCARNATIONS.into(), Entry::new(0, &[]))?;
+        }
+        let dots: Vec<u8> = (found..=count).map(|_| b'.').collect();
+        self.with(INCARNATIONS, true, |file| file.write_all(&dots))?;
         self.sync(INCARNATIONS)?;
         self.sync_directory()
     }
@@ -151,25 +132,45 @@ impl Directory {
             self.unnamed.remove(*file);
             self.losses.remove(*file);
         }
-        self.ledger.forget(files).map_err(|error| io(LEDGER, &error))
+        self.ledger.forget(&self.folder, files).map_err(|error| io(LEDGER, &error))
     }
 
     /// Records the end of a file that was just synced.
     fn record(&mut self, file: &str) -> Result<(), StorageFault> {
         // A loss must not be recorded as the new end, or the next opening would miss it.
-        let Some(length) = self.length(file)?.filter(|_| !self.losses.contains_key(file)) else { return Ok(()) };
-        let known = self.ledger.entries().get(file).map(|entry| &entry.end);
-        if let Some(known) = known.filter(|known| length <= known.length) {
-            return if length < known.length { Err(known.fault(file, Some(length))) } else { Ok(()) };
+        if self.losses.contains_key(file) {
+            return Ok(());
+        }
+        let Some(length) = self.checked_length(file)? else { return Ok(()) };
+        let is_known = self.ledger.entries().contains_key(file);
+        if is_known && length == self.synced_length(file) {
+            return Ok(());
         }
         let added = length - self.synced_length(file);
         let from = length.saturating_sub(added.clamp(CHECKED_MIN, CHECKED_MAX));
         let bytes = self.with(file, false, |file| read_from(file, from, length - from))?.unwrap_or_default();
-        if known.is_none() {
+        if !is_known {
             self.unnamed.insert(file.to_owned(), Entry::new(from, &bytes));
             return Ok(());
         }
-        self.ledger.record(file.to_owned(), Entry::new(from, &bytes)).map_err(|error| io(LEDGER, &error))
+        self.enter(file.to_owned(), Entry::new(from, &bytes))
+    }
+
+    fn enter(&mut self, file: String, entry: Entry) -> Result<(), StorageFault> {
+        self.ledger.record(&self.folder, file, entry).map_err(|error| io(LEDGER, &error))
+    }
+
+    /// Returns the length of a file. Fails if another program has cut off synced bytes since the opening.
+    fn checked_length(&self, file: &str) -> Result<Option<u64>, StorageFault> {
+        let length = self.length(file)?;
+        match self.ledger.entries().get(file).filter(|_| !self.losses.contains_key(file)) {
+            Some(known) if length.unwrap_or(0) < known.end.length => Err(known.end.fault(file, length)),
+            _ => Ok(length),
+        }
+    }
+
+    fn path(&self, file: &str) -> Result<PathBuf, StorageFault> {
+        self.folder.path(file).map_err(|error| io(file, &error))
     }
 
     /// Runs `act` on a file, and opens the file first if necessary. Returns None if it does not exist and `make` is
@@ -182,7 +183,7 @@ impl Directory {
     ) -> Result<Option<T>, StorageFault> {
         let mut open = self.open.borrow_mut();
         if !open.contains_key(file) {
-            match OpenOptions::new().read(true).append(true).create(make).open(self.path.join(file)) {
+            match OpenOptions::new().read(true).append(true).create(make).open(self.path(file)?) {
                 Ok(opened) => {
                     open.insert(file.to_owned(), opened);
                 }
@@ -198,29 +199,6 @@ fn io(file: &str, error: &std::io::Error) -> StorageFault {
     StorageFault::Io { file: file.to_owned(), why: error.to_string() }
 }
 
-/// Opens a directory for syncing its names. None on systems where a directory can't be opened, and names are written
-/// along with the files.
-fn open_names(directory: &Path) -> std::io::Result<Option<File>> {
-    cfg!(unix).then(|| File::open(directory)).transpose()
-}
-
-fn sync_names(names: Option<&File>) -> std::io::Result<()> {
-    names.map_or(Ok(()), File::sync_all)
-}
-
-/// Creates a directory and its missing parents, so that they survive a power failure.
-fn create_durably(path: &Path) -> std::io::Result<()> {
-    if path.is_dir() {
-        return Ok(());
-    }
-    let parent = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    create_durably(parent)?;
-    match fs::create_dir(path) {
-        Err(error) if error.kind() != ErrorKind::AlreadyExists => Err(error),
-        _ => sync_names(open_names(parent)?.as_ref()),
-    }
-}
-
 fn read_from(file: &mut File, position: u64, length: u64) -> std::io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     file.seek(SeekFrom::Start(position))?;
@@ -230,12 +208,11 @@ fn read_from(file: &mut File, position: u64, length: u64) -> std::io::Result<Vec
 
 impl Files for Directory {
     fn list(&self) -> Result<Vec<String>, StorageFault> {
-        let here = self.path.to_string_lossy();
         let mut names = Vec::new();
-        for entry in fs::read_dir(&self.path).map_err(|error| io(&here, &error))? {
-            let name = entry.map_err(|error| io(&here, &error))?.file_name();
+        for entry in fs::read_dir(self.path(".")?).map_err(|error| io(".", &error))? {
+            let name = entry.map_err(|error| io(".", &error))?.file_name();
             // Skips names that are not valid Unicode: no engine creates such files.
-            names.extend(name.into_string().ok().filter(|name| ![LOCK, INCARNATIONS, LEDGER].contains(&name.as_str())));
+            names.extend(name.into_string().ok().filter(|name| !HIDDEN.contains(&name.as_str())));
         }
         names.sort_unstable();
         Ok(names)
@@ -254,6 +231,8 @@ impl Files for Directory {
     }
 
     fn append(&mut self, file: &str, bytes: &[u8]) -> Result<(), StorageFault> {
+        // Afterwards, the new bytes could hide that others are missing.
+        self.checked_length(file)?;
         self.with(file, true, |file| file.write_all(bytes)).map(drop)
     }
 
@@ -262,7 +241,7 @@ impl Files for Directory {
         self.forget(&[file])?;
         self.with(file, true, |file| file.set_len(0))?;
         match has_durable_name {
-            true => self.ledger.record(file.to_owned(), Entry::new(0, &[])).map_err(|error| io(LEDGER, &error)),
+            true => self.enter(file.to_owned(), Entry::new(0, &[])),
             false => Ok(()),
         }
     }
@@ -274,27 +253,26 @@ impl Files for Directory {
         let open = self.open.get_mut();
         open.remove(from);
         open.remove(to);
-        fs::rename(self.path.join(from), self.path.join(to)).map_err(|error| io(from, &error))
+        fs::rename(self.path(from)?, self.path(to)?).map_err(|error| io(from, &error))
     }
 
     fn remove(&mut self, file: &str) -> Result<(), StorageFault> {
         self.forget(&[file])?;
         self.open.get_mut().remove(file);
-        match fs::remove_file(self.path.join(file)) {
+        match fs::remove_file(self.path(file)?) {
             Err(error) if error.kind() != ErrorKind::NotFound => Err(io(file, &error)),
             _ => Ok(()),
         }
     }
 
     fn sync(&mut self, file: &str) -> Result<(), StorageFault> {
-        self.with(file, false, |file| file.sync_data())?;
+        self.with(file, false, |open| open.sync_data().and_then(|()| self.folder.check(file, open)))?;
         self.record(file)
     }
 
     fn sync_directory(&mut self) -> Result<(), StorageFault> {
-        sync_names(self.names.as_ref()).map_err(|error| io(".", &error))?;
-        let mut named = core::mem::take(&mut self.unnamed).into_iter();
-        named.try_for_each(|(file, entry)| self.ledger.record(file, entry)).map_err(|error| io(LEDGER, &error))
+        self.folder.sync().map_err(|error| io(".", &error))?;
+        core::mem::take(&mut self.unnamed).into_iter().try_for_each(|(file, entry)| self.enter(file, entry))
     }
 
     fn verify(&self) -> Result<(), StorageFault> {

@@ -3,26 +3,30 @@
 //! A record is appended after the sync that it describes. A thread syncs it soon afterwards: to wait for that would
 //! double the time of each write. So after a power failure, the ledger can lack the records of the last tenth of a
 //! second. But it never claims too much: before a file is removed or emptied, the ledger is written anew without it,
-//! and synced. Therefore any prefix of it is true.
+//! and synced. Therefore any prefix of it is true. The new ledger replaces the old one by a rename, so that a crash
+//! leaves one of the two.
 
 use alloc::collections::BTreeMap;
 use alloc::string::String;
 use alloc::vec::Vec;
-use std::fs::{File, OpenOptions};
+use std::fs::{self, File, OpenOptions};
 use std::io::{Error, Read, Result, Write};
-use std::path::Path;
 use std::sync::mpsc::{Receiver, SyncSender, channel, sync_channel};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::thread;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh64::xxh64;
 
+use super::folder::Folder;
 use crate::disk::SyncedEnd;
 use crate::storage::frame::{frame, take_frame};
 
 /// The name of the ledger's file.
 pub(super) const LEDGER: &str = "synced";
+/// The name of a new ledger until it is complete.
+pub(super) const NEW_LEDGER: &str = "synced.new";
 /// The ledger is written anew when it has grown by this many bytes.
 const GROWTH_MAX: usize = 1 << 18;
 /// The pause between two syncs of the ledger, so that they hardly slow down those of other files.
@@ -51,7 +55,9 @@ impl Entry {
 
 #[derive(Debug)]
 pub(super) struct Ledger {
-    file: File,
+    file: Arc<File>,
+    /// The same file, for the thread that syncs it.
+    shared: Arc<Mutex<Arc<File>>>,
     entries: BTreeMap<String, Entry>,
     /// The number of bytes that were appended since the file was written anew.
     growth: usize,
@@ -60,8 +66,8 @@ pub(super) struct Ledger {
 
 impl Ledger {
     /// Reads the ledger of a directory up to its first unreadable record, and creates it if necessary.
-    pub(super) fn open(directory: &Path) -> Result<Self> {
-        let mut file = OpenOptions::new().read(true).append(true).create(true).open(directory.join(LEDGER))?;
+    pub(super) fn open(folder: &Folder) -> Result<Self> {
+        let mut file = OpenOptions::new().read(true).append(true).create(true).open(folder.path(LEDGER)?)?;
         let mut bytes = Vec::new();
         file.read_to_end(&mut bytes)?;
         let (mut rest, mut entries) = (&bytes[..], BTreeMap::new());
@@ -71,8 +77,14 @@ impl Ledger {
         // A record after a torn one would be lost.
         let intact = bytes.len() - rest.len();
         file.set_len(intact as u64)?;
-        let copy = file.try_clone()?;
-        Ok(Self { file, entries, growth: intact, syncer: Syncer::start(move || copy.sync_data())? })
+        let file = Arc::new(file);
+        let shared = Arc::new(Mutex::new(file.clone()));
+        let current = shared.clone();
+        let syncer = Syncer::start(move || {
+            let file = current.lock().unwrap_or_else(PoisonError::into_inner).clone();
+            file.sync_data()
+        })?;
+        Ok(Self { file, shared, entries, growth: intact, syncer })
     }
 
     pub(super) fn entries(&self) -> &BTreeMap<String, Entry> {
@@ -80,30 +92,34 @@ impl Ledger {
     }
 
     /// Records the end of a file whose content and name are durable.
-    pub(super) fn record(&mut self, name: String, entry: Entry) -> Result<()> {
+    pub(super) fn record(&mut self, folder: &Folder, name: String, entry: Entry) -> Result<()> {
         let record = frame(&(&name, &entry));
         self.entries.insert(name, entry);
         self.growth += record.len();
         if self.growth > GROWTH_MAX {
-            return self.rewrite();
+            return self.rewrite(folder);
         }
         self.file.write_all(&record)?;
+        folder.check(LEDGER, &self.file)?;
         self.syncer.request()
     }
 
     /// Forgets files before they are removed, emptied or renamed.
-    pub(super) fn forget(&mut self, names: &[&str]) -> Result<()> {
+    pub(super) fn forget(&mut self, folder: &Folder, names: &[&str]) -> Result<()> {
         let before = self.entries.len();
         self.entries.retain(|name, _| !names.contains(&name.as_str()));
-        if self.entries.len() < before { self.rewrite() } else { Ok(()) }
+        if self.entries.len() < before { self.rewrite(folder) } else { Ok(()) }
     }
 
-    fn rewrite(&mut self) -> Result<()> {
+    fn rewrite(&mut self, folder: &Folder) -> Result<()> {
         let records: Vec<u8> = self.entries.iter().flat_map(|record| frame(&record)).collect();
-        self.growth = 0;
-        self.file.set_len(0)?;
-        self.file.write_all(&records)?;
-        self.file.sync_data()
+        let mut file = File::create(folder.path(NEW_LEDGER)?)?;
+        file.write_all(&records)?;
+        file.sync_data()?;
+        fs::rename(folder.path(NEW_LEDGER)?, folder.path(LEDGER)?)?;
+        (self.file, self.growth) = (Arc::new(file), 0);
+        *self.shared.lock().unwrap_or_else(PoisonError::into_inner) = self.file.clone();
+        folder.sync()
     }
 }
 

@@ -30,6 +30,8 @@ mod files;
 mod filter;
 mod flat_file;
 #[cfg(feature = "std")]
+mod folder;
+#[cfg(feature = "std")]
 mod ledger;
 mod lines;
 mod memory;
