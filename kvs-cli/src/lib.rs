@@ -12,7 +12,7 @@
 //! [`server`] puts these together as one process, and [`cluster`] starts, pauses and kills such processes on one
 //! machine. [`survival`] says which of them must not die. [`session`] sends single requests, and [`load`] random ones,
 //! whose history the checkers judge. [`maelstrom`] replaces the network by standard input and output, for the test
-//! program of that name.
+//! program of that name. [`text`] decodes the files that users write.
 //!
 //! The command `kvs` is built on this library. To run a store that is composed with `kvs-zoo`, see the example
 //! `serve_my_engine`.
@@ -33,6 +33,7 @@ pub mod server;
 pub mod session;
 mod store;
 pub mod survival;
+pub mod text;
 
 pub use store::{assign, find_store, parse_store, set_options, suggestion};
 

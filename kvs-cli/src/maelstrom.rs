@@ -6,7 +6,7 @@
 //! that the page shows.
 
 use std::collections::BTreeMap;
-use std::io::{Write, stdin, stdout};
+use std::io::{BufRead, BufReader, Write, stdin, stdout};
 use std::path::Path;
 use std::str::FromStr;
 use std::sync::mpsc::{Sender, SyncSender, channel, sync_channel};
@@ -22,7 +22,7 @@ use serde_json::{Value, json};
 
 use crate::client::{Client, new_client};
 use crate::host::{Envelope, Host, Transport};
-use crate::{Result, assign, error, log};
+use crate::{Result, assign, error, log, text};
 
 const QUEUE: usize = 4_096;
 
@@ -67,9 +67,10 @@ const NO_MATCH: u32 = 22;
 /// Runs this process's share of a store, until the input ends. `data`: where its nodes keep their files; without it,
 /// they forget all in a crash.
 pub fn run(architecture: &Architecture, workload: Workload, data: Option<&Path>) -> Result<()> {
-    let mut lines = stdin().lines();
+    let unreadable = |why| error(format!("standard input: {why}"));
+    let mut lines = BufReader::new(text::decode(stdin()).map_err(unreadable)?).lines();
     let mut next = || {
-        let line = lines.next()?.map_err(|why| error(format!("standard input: {why}")));
+        let line = lines.next()?.map_err(unreadable);
         let parse = |line: String| {
             serde_json::from_str::<Value>(&line).map_err(|why| error(format!("{line:?} is not valid JSON: {why}")))
         };

@@ -3,6 +3,7 @@
 //! Both sides prove that they know the secret, and agree on new keys for each connection. Without a secret, connections
 //! are not encrypted, which [`check_addresses`] allows on one machine only.
 
+use std::fs::File;
 use std::io::{self, BufReader, BufWriter, Read, Write};
 use std::net::ToSocketAddrs;
 use std::path::Path;
@@ -12,7 +13,7 @@ use std::sync::Arc;
 use snow::{Builder, StatelessTransportState};
 
 use crate::connection::Connection;
-use crate::{Error, Result, error, log};
+use crate::{Error, Result, error, log, text};
 
 /// No identity but the shared secret (`psk`), and a new key for each connection (`NN`).
 const PATTERN: &str = "Noise_NNpsk0_25519_ChaChaPoly_BLAKE2s";
@@ -45,7 +46,10 @@ impl Secret {
     /// Reads the secret in a file.
     pub fn read(path: &Path) -> Result<Self> {
         let fail = |why: String| error(format!("--secret {}: {why}", path.display()));
-        let text = std::fs::read_to_string(path).map_err(|why| fail(why.to_string()))?;
+        let text = File::open(path)
+            .and_then(text::decode)
+            .and_then(io::read_to_string)
+            .map_err(|why| fail(why.to_string()))?;
         #[cfg(unix)]
         {
             use std::os::unix::fs::MetadataExt;

@@ -5,6 +5,7 @@
 mod client;
 mod commands;
 mod damage;
+mod encodings;
 mod maelstrom;
 mod simulate;
 

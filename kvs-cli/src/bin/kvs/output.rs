@@ -10,7 +10,7 @@ use anstream::{AutoStream, ColorChoice};
 use anstyle::{AnsiColor, Style};
 use clap::builder::Styles;
 use indicatif::{ProgressBar, ProgressStyle};
-use kvs_cli::{Result, error, log};
+use kvs_cli::{Result, error, log, text};
 use serde_json::json;
 
 pub(crate) const GOOD: Style = AnsiColor::Green.on_default().bold();
@@ -97,9 +97,9 @@ pub(crate) fn progress(length: u64, template: &str) -> ProgressBar {
     bar
 }
 
-/// Opens a file, or standard input for `-`.
+/// Opens a text file, or standard input for `-`. The result is in UTF-8.
 pub(crate) fn open(file: &str) -> io::Result<Box<dyn Read>> {
-    Ok(if file == "-" { Box::new(io::stdin()) } else { Box::new(File::open(file)?) })
+    if file == "-" { text::decode(io::stdin()) } else { text::decode(File::open(file)?) }
 }
 
 /// Reads a text file, or standard input for `-`.
