@@ -54,8 +54,15 @@ struct Member {
 
 impl Cluster {
     /// Starts the processes, with their files in a folder. `program` is the path of `kvs`, `store` the store and
-    /// its options.
+    /// its options. Fails unless all of them accept connections.
     pub fn start(program: &Path, store: &[String], processes: usize, data: &Path, settings: Settings) -> Result<Self> {
+        let mut cluster = Self::spawn(program, store, processes, data, settings)?;
+        (0..cluster.size()).try_for_each(|member| cluster.wait_for(member))?;
+        Ok(cluster)
+    }
+
+    /// Like [`start`](Self::start), but doesn't [wait for](Self::wait_for) the processes.
+    pub fn spawn(program: &Path, store: &[String], processes: usize, data: &Path, settings: Settings) -> Result<Self> {
         let secret = settings.secret.as_deref().map(Secret::read).transpose()?;
         let architecture = parse_store(store)?;
         let assigned = assign(&architecture, processes);
@@ -72,7 +79,6 @@ impl Cluster {
         let (program, store, data) = (program.to_owned(), store.to_owned(), data.to_owned());
         let mut cluster = Self { program, store, architecture, data, members, settings, secret };
         (0..cluster.members.len()).try_for_each(|member| cluster.run(member))?;
-        (0..cluster.members.len()).try_for_each(|member| cluster.wait_for(member))?;
         Ok(cluster)
     }
 
@@ -173,14 +179,15 @@ impl Cluster {
         Ok(())
     }
 
-    /// Waits until a process accepts connections.
+    /// Waits until a process accepts connections. If it doesn't, it is no longer [up](Self::is_up).
     pub fn wait_for(&mut self, member: usize) -> Result<()> {
         let began = Instant::now();
         let Member { address, process, .. } = &mut self.members[member];
         while let Err(why) = network::ask(address, self.secret.as_ref()) {
             let has_ended = process.as_mut().is_none_or(|process| !matches!(process.try_wait(), Ok(None)));
             if has_ended || began.elapsed() > START {
-                let why = if has_ended { self.log(member) } else { why.to_string() };
+                let why = if has_ended { self.take_log(member) } else { why.to_string() };
+                self.kill(member);
                 return Err(error(format!("{} did not start:\n{why}", self.names(member))));
             }
             thread::sleep(Duration::from_millis(20));
@@ -243,7 +250,7 @@ impl Cluster {
     /// Returns the number and the log of a process that has ended by itself, if there is one.
     pub fn failure(&mut self) -> Option<String> {
         let ended = self.ended()?;
-        Some(format!("process {} has exited:\n{}", ended + 1, self.log(ended)))
+        Some(format!("process {} has exited:\n{}", ended + 1, self.take_log(ended)))
     }
 
     /// Returns the lines that the processes have written to their logs since the last call, except those about
@@ -260,9 +267,10 @@ impl Cluster {
         news
     }
 
-    /// Returns the last new lines of a process's log.
-    fn log(&self, member: usize) -> String {
+    /// Returns the last new lines of a process's log. They are no news afterwards.
+    fn take_log(&mut self, member: usize) -> String {
         let text = self.unread(member);
+        self.members[member].log_start += text.len() as u64;
         let text = String::from_utf8_lossy(&text);
         let lines: Vec<&str> = text.lines().filter(|line| !line.starts_with("connection ")).collect();
         lines[lines.len().saturating_sub(LINES)..].join("\n")

@@ -5,6 +5,7 @@
 //! it would in a power failure.
 
 use std::fs::File;
+use std::io;
 use std::path::{Path, PathBuf};
 
 use kvs_core::disk::{Disk, DiskWrite, Honesty};
@@ -14,6 +15,10 @@ use kvs_core::zoo::{Architecture, catalog};
 
 /// The file that says which node of which store wrote the others. Nodes don't see it.
 const STORE: &str = "written-by";
+/// The name of that file until it is complete.
+const NEW_STORE: &str = "written-by.new";
+/// The extension of the file beside a node's directory that shows that the node has run.
+const USED: &str = "used";
 /// The options that decide which files a store writes, and what they contain.
 const OPTIONS: [&str; 4] = ["values", "journal", "engine", "file-lines"];
 
@@ -36,7 +41,7 @@ pub fn open(path: &Path, name: &str, architecture: &Architecture) -> Result<Open
     let mut directory = Directory::open(path)?;
     check_store(&mut directory, &format!("{}, node {name}", store(architecture)))?;
     if !used.exists() {
-        File::create(&used)
+        create_durably(&used)
             .map_err(|why| StorageFault::Io { file: used.display().to_string(), why: why.to_string() })?;
     }
     let (mut disk, mut warnings) = (Disk::new(Honesty::Honest), Vec::new());
@@ -64,10 +69,15 @@ pub fn open(path: &Path, name: &str, architecture: &Architecture) -> Result<Open
     Ok(Opened { directory, disk, warnings })
 }
 
+/// Whether the node with this directory has run before.
+pub fn has_run(path: &Path) -> bool {
+    path.with_extension(USED).exists()
+}
+
 /// Returns the path of the file beside a node's directory that shows that the node has run. Fails if it has, but its
 /// directory is missing or empty.
 fn mark_of_use(path: &Path) -> Result<PathBuf, StorageFault> {
-    let used = path.with_extension("used");
+    let used = path.with_extension(USED);
     if used.exists() && !path.join(STORE).exists() {
         let why = format!(
             "this file is missing, but the node has run before. Without its files, it could lose confirmed writes. \
@@ -77,6 +87,12 @@ fn mark_of_use(path: &Path) -> Result<PathBuf, StorageFault> {
         return Err(StorageFault::Io { file: STORE.into(), why });
     }
     Ok(used)
+}
+
+/// Creates an empty file that survives a power failure.
+fn create_durably(path: &Path) -> io::Result<()> {
+    File::create(path)?.sync_all()?;
+    File::open(path.with_file_name("."))?.sync_all()
 }
 
 /// Returns how many bytes at the end of a log belong to no record.
@@ -117,8 +133,11 @@ fn check_store(directory: &mut Directory, store: &str) -> Result<(), StorageFaul
             Err(StorageFault::Io { file: STORE.into(), why })
         }
         _ => {
-            directory.append(STORE, store.as_bytes())?;
-            directory.sync(STORE)?;
+            // A part of the text would look like the name of another store.
+            directory.truncate(NEW_STORE)?;
+            directory.append(NEW_STORE, store.as_bytes())?;
+            directory.sync(NEW_STORE)?;
+            directory.rename(NEW_STORE, STORE)?;
             directory.sync_directory()
         }
     }

@@ -64,6 +64,8 @@ pub struct Host {
     fault: Option<StorageFault>,
     transport: Arc<dyn Transport>,
     has_booted: bool,
+    /// Whether no other node can have a copy of what this one writes.
+    is_alone: bool,
     /// What is wrong with the files, until the node has booted.
     warnings: Vec<String>,
     /// The node's name in what it prints.
@@ -84,7 +86,8 @@ impl Host {
         let name = Names::new(architecture).name(me).to_owned();
         let Opened { directory, disk, warnings } = files::open(path, &name, architecture)?;
         let (incarnation, disk, directory) = (directory.incarnation(), disk.into(), Some(directory));
-        Ok(Self { incarnation, disk, directory, name, warnings, ..Self::new(me, node, transport) })
+        let is_alone = is_alone(me, architecture);
+        Ok(Self { incarnation, disk, directory, name, warnings, is_alone, ..Self::new(me, node, transport) })
     }
 
     /// Creates a node without files.
@@ -104,6 +107,7 @@ impl Host {
             fault: None,
             transport,
             has_booted: false,
+            is_alone: false,
             warnings: Vec::new(),
             name: me.to_string(),
             prints_events: false,
@@ -202,7 +206,7 @@ impl Host {
                 Effect::Changed(_) => {}
                 Effect::Mark { mark, subject, .. } => {
                     if is_boot && DAMAGE_MARKS.contains(&mark) {
-                        self.warnings.push(mark.0.to_owned());
+                        self.note_damage(mark);
                     }
                     if self.prints_events {
                         let (name, seconds) = (&self.name, self.booted.elapsed().as_secs_f32());
@@ -213,6 +217,17 @@ impl Host {
             }
         }
         self.effects = effects;
+    }
+
+    /// Warns that the node needs the others to recover. If there are none, it must not start: it would wait forever,
+    /// and replace the files that its operator could still repair.
+    fn note_damage(&mut self, mark: Mark) {
+        if self.is_alone {
+            let details: String = self.warnings.iter().map(|warning| format!("\n  {warning}")).collect();
+            let why = format!("a file is damaged, and no other node has a copy of its data: restore it{details}");
+            self.fault = Some(StorageFault::Io { file: "journal-*".into(), why });
+        }
+        self.warnings.push(mark.0.to_owned());
     }
 
     /// Makes the node's writes durable if a message waits for them or they have waited for long, then sends the
@@ -236,6 +251,12 @@ impl Host {
         }
         Ok(())
     }
+}
+
+/// Whether a server is the only one with its role in its instance of the protocol.
+fn is_alone(me: NodeId, architecture: &Architecture) -> bool {
+    let mut group = architecture.groups().filter(|group| group.contains(&me.0)).flatten().map(NodeId);
+    group.all(|node| node == me || architecture.role(node) != architecture.role(me))
 }
 
 fn span(duration: Duration) -> Span {

@@ -31,6 +31,35 @@ pub fn warnings(architecture: &Architecture, processes: &[Vec<NodeId>]) -> Vec<S
     processes.iter().filter_map(warning).collect()
 }
 
+/// How much of a store takes writes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Availability {
+    /// Every shard.
+    All,
+    /// Some shards, but not all.
+    Partial,
+    /// No shard.
+    Stopped,
+}
+
+/// Finds out what is left of a store if all its processes have ended, and these nodes don't start again.
+pub fn without(architecture: &Architecture, absent: &[NodeId]) -> Availability {
+    let (mut experiment, mut probes) = (Experiment::new(architecture), probes(architecture));
+    let mut servers: Vec<NodeId> = architecture.server_ids().collect();
+    experiment.fill(&probes);
+    // A write that fails even now says nothing about the restart.
+    probes.retain(|(write, _)| experiment.call(write).is_some());
+    experiment.act(&servers, Input::Crash);
+    servers.retain(|server| !absent.contains(server));
+    experiment.asked.retain(|server| !absent.contains(server));
+    experiment.act(&servers, Input::Restart);
+    match experiment.stopped(&probes).len() {
+        0 => Availability::All,
+        stopped if stopped < probes.len() => Availability::Partial,
+        _ => Availability::Stopped,
+    }
+}
+
 /// What the death of a process costs.
 struct Loss {
     /// Whether no shard takes writes.
@@ -56,16 +85,12 @@ impl Experiment {
     /// Writes to each shard before and after these nodes crash. None if all writes succeed afterwards.
     fn kill(mut self, nodes: &[NodeId]) -> Option<Loss> {
         let probes = probes(self.runner.architecture());
-        self.wait();
-        for (write, _) in &probes {
-            self.call(write);
-        }
-        self.wait();
+        self.fill(&probes);
         let before: Vec<_> = probes.iter().map(|(_, read)| self.read(read)).collect();
         let all = self.asked.clone();
         self.asked.retain(|server| !nodes.contains(server));
         self.act(nodes, Input::Crash);
-        let stopped: Vec<usize> = (0..probes.len()).filter(|shard| self.call(&probes[*shard].0).is_none()).collect();
+        let stopped = self.stopped(&probes);
         if stopped.is_empty() {
             return None;
         }
@@ -73,6 +98,20 @@ impl Experiment {
         self.act(nodes, Input::Restart);
         let loses_data = stopped.iter().any(|shard| self.read(&probes[*shard].1) != before[*shard]);
         Some(Loss { is_total: stopped.len() == probes.len(), loses_data })
+    }
+
+    /// Writes to each shard of a new store.
+    fn fill(&mut self, probes: &[Probe]) {
+        self.wait();
+        for (write, _) in probes {
+            self.call(write);
+        }
+        self.wait();
+    }
+
+    /// Returns the shards that take no write.
+    fn stopped(&mut self, probes: &[Probe]) -> Vec<usize> {
+        (0..probes.len()).filter(|shard| self.call(&probes[*shard].0).is_none()).collect()
     }
 
     fn act(&mut self, nodes: &[NodeId], input: fn(NodeId) -> Input) {
@@ -108,8 +147,11 @@ impl Experiment {
     }
 }
 
-/// Returns a write and a read for each shard.
-fn probes(architecture: &Architecture) -> Vec<(KVSOperation, KVSOperation)> {
+/// A write and a read of the same key.
+type Probe = (KVSOperation, KVSOperation);
+
+/// Returns a probe for each shard.
+fn probes(architecture: &Architecture) -> Vec<Probe> {
     let value = Value::new("1").unwrap_or_default();
     if !architecture.workload().has_keys() {
         return vec![(KVSOperation::Keyless(Keyless::Add(value)), KVSOperation::Keyless(Keyless::Read))];
@@ -123,8 +165,36 @@ fn probes(architecture: &Architecture) -> Vec<(KVSOperation, KVSOperation)> {
 
 #[cfg(test)]
 mod tests {
+    use kvs_core::zoo::catalog;
+
     use super::*;
     use crate::{Result, assign, parse_store};
+
+    #[test]
+    fn what_is_left_after_a_restart_without_some_nodes() -> Result<()> {
+        use Availability::{All, Partial, Stopped};
+        for (store, absent, left) in [
+            ("raft", &["S1"][..], All),
+            ("raft", &["S1", "S2"], Stopped),
+            ("paxos", &["R1", "L1", "A1", "P1"], All),
+            ("rabia", &["N1"], All),
+            ("abd", &["R1"], All),
+            ("gossip", &["R1"], All),
+            ("primary-backup journal=on", &[], All),
+            ("sharded journal=on", &["S2"], Partial),
+            ("transactions", &["T1"], Stopped),
+        ] {
+            let architecture = parse_store(&store.split(' ').map(String::from).collect::<Vec<_>>())?;
+            let names = Names::new(&architecture);
+            let nodes: Vec<NodeId> = absent.iter().map(|name| names.node(name).expect(name)).collect();
+            assert_eq!(without(&architecture, &nodes), left, "{store} without {absent:?}");
+        }
+        for name in catalog::built_in().map(|store| store.name) {
+            let left = if ["vr", "primary-backup"].contains(&name) { Stopped } else { All };
+            assert_eq!(without(&parse_store(&[name.into()])?, &[]), left, "{name}");
+        }
+        Ok(())
+    }
 
     #[test]
     fn exactly_the_processes_that_must_not_die_are_named() -> Result<()> {

@@ -2,12 +2,14 @@
 
 use std::collections::BTreeMap;
 use std::error::Error;
-use std::io::{Read, Write};
+use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 use std::{fs, thread};
+
+use kvs_cli::cluster::{Cluster, Settings};
 
 type Result<T> = std::result::Result<T, Box<dyn Error>>;
 
@@ -99,10 +101,11 @@ fn put_everywhere(address: &str, key: &str, value: &str, folders: &[PathBuf]) ->
 fn place_of(folder: &Path, text: &str) -> Result<Option<(PathBuf, usize)>> {
     for entry in fs::read_dir(folder)? {
         let path = entry?.path();
-        let content = fs::read(&path)?;
-        let place = content.windows(text.len()).position(|part| part == text.as_bytes());
         // The record of syncs repeats the last bytes of each file.
-        if let Some(place) = place.filter(|_| !path.ends_with("synced")) {
+        if path.with_extension("").ends_with("synced") {
+            continue;
+        }
+        if let Some(place) = fs::read(&path)?.windows(text.len()).position(|part| part == text.as_bytes()) {
             return Ok(Some((path, place)));
         }
     }
@@ -265,11 +268,7 @@ fn a_raft_server_without_its_last_block_elects_no_leader_that_lacks_it() -> Resu
     let up = |place: usize| {
         Server::start("raft", &format!("S{place}"), &peers.join(","), data.path())?.wait_for(&addresses[place - 1])
     };
-    // An election can take longer than a client waits.
-    let insist = |words: &str| {
-        let mut replies = (0..20).map(|_| ask(&addresses[1], words).unwrap_or_default());
-        replies.find(|reply| !reply.starts_with("un")).unwrap_or_default()
-    };
+    let insist = |words| insist(&addresses[1], words);
     let (first, second, third) = (up(1)?, up(2)?, up(3)?);
     assert_eq!(insist("put x old"), "ok\n");
     drop(third);
@@ -286,6 +285,105 @@ fn a_raft_server_without_its_last_block_elects_no_leader_that_lacks_it() -> Resu
     assert_eq!(insist("get x"), "new\n");
     let said = second.stop()?;
     assert!(said.contains("warning: S2: its disk is damaged"), "{said}");
+    Ok(())
+}
+
+#[test]
+fn a_server_whose_folder_is_moved_confirms_no_more_writes() -> Result<()> {
+    let data = tempfile::tempdir()?;
+    let ([address], folder, moved) = (free_addresses()?, data.path().join("S1"), data.path().join("moved"));
+    let start = || Server::start("local journal=on retries=1", "S1", &format!("S1={address}"), data.path());
+    let server = start()?.wait_for(&address)?;
+    assert_eq!(insist(&address, "put a 1"), "ok\n");
+    fs::rename(&folder, &moved)?;
+    assert_eq!(ask(&address, "put b 2")?, "unknown\n");
+    let said = server.refusal()?;
+    assert!(said.contains("the directory was removed, moved or replaced while it was in use"), "{said}");
+    fs::rename(&moved, &folder)?;
+    let _server = start()?.wait_for(&address)?;
+    assert_eq!(insist(&address, "get a"), "1\n");
+    Ok(())
+}
+
+/// Repeats a request until the store answers it: an election can take longer than a client waits.
+fn insist(servers: &str, words: &str) -> String {
+    let mut replies = (0..20).map(|_| ask(servers, words).unwrap_or_default());
+    replies.find(|reply| !reply.starts_with("un")).unwrap_or_default()
+}
+
+/// Runs `kvs serve` for a whole cluster. Returns the addresses of the processes that run, with commas.
+fn start_cluster(store: &str, data: &Path) -> Result<(Server, String)> {
+    let mut command = Command::new(crate::KVS);
+    command.arg("serve").args(store.split(' ')).args(["--port", "0", "--data"]).arg(data);
+    let mut cluster = Server(command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?);
+    let lines =
+        BufReader::new(cluster.0.stdout.take().ok_or("there is a pipe")?).lines().map_while(std::io::Result::ok);
+    let address = |line: String| Some(line.split_once(" runs at ")?.1.split_once(',')?.0.to_owned());
+    Ok((cluster, lines.map_while(address).collect::<Vec<_>>().join(",")))
+}
+
+/// Writes `x`, stops the cluster, damages the nodes, and starts it again.
+fn restart_damaged(store: &str, nodes: &[&str], damage: Damage, data: &Path) -> Result<(Server, String)> {
+    let words: Vec<String> = store.split(' ').map(String::from).collect();
+    let cluster = Cluster::start(Path::new(crate::KVS), &words, 3, data, Settings::default())?;
+    assert!(insist(&cluster.addresses().join(","), "put x 1").starts_with("ok"), "{store}");
+    let journals = |node: &str| -> Result<Vec<PathBuf>> {
+        let paths = fs::read_dir(data.join(node))?.map(|entry| Ok(entry?.path())).collect::<Result<Vec<_>>>()?;
+        Ok(paths.into_iter().filter(|path| path.to_string_lossy().contains("journal-")).collect())
+    };
+    // A node may keep writes in memory for a second if no message waits for them.
+    thread::sleep(Duration::from_millis(1_500));
+    drop(cluster);
+    for node in nodes {
+        assert!(!journals(node)?.is_empty(), "{store}: {node} has no journal");
+        for path in journals(node)? {
+            damage(fs::read(&path)?).map_or_else(|| fs::remove_file(&path), |content| fs::write(&path, content))?;
+        }
+    }
+    start_cluster(store, data)
+}
+
+#[test]
+fn a_cluster_goes_on_with_a_damaged_node() -> Result<()> {
+    for (store, node, processes, piece) in [
+        ("abd", "R2", 2, "Without R2, the store goes on."),
+        ("raft", "S1", 3, "warning: S1: its disk is damaged"),
+        ("paxos", "A1", 3, "warning: A1: its disk is damaged"),
+        ("sharded-raft replicas=3", "B2", 3, "warning: B2: its disk is damaged"),
+        ("rabia", "N1", 3, "warning: N1: "),
+        ("primary-backup journal=on", "S1", 3, "warning: S1: its disk is damaged"),
+    ] {
+        let data = tempfile::tempdir()?;
+        let (mut cluster, servers) = restart_damaged(store, &[node], zero_last_block, data.path())?;
+        assert_eq!(servers.split(',').count(), processes, "{store}");
+        assert_eq!([insist(&servers, "get x"), insist(&servers, "put x 2")], ["1\n", "ok\n"], "{store}");
+        let mut said = BufReader::new(cluster.0.stderr.take().ok_or("there is a pipe")?).lines();
+        // The cluster passes on what its processes print ten times a second.
+        thread::sleep(Duration::from_millis(500));
+        drop(cluster);
+        assert!(said.any(|line| line.is_ok_and(|line| line.contains(piece))), "{store}");
+    }
+    Ok(())
+}
+
+#[test]
+fn a_cluster_that_cannot_go_on_says_why() -> Result<()> {
+    for (store, nodes, piece) in [
+        ("abd", &["R1", "R3"][..], "The store can't run without R1 and R3."),
+        ("local journal=on", &["S1"], "The store can't run without S1."),
+        ("primary-backup journal=on", &["VS"], "The store can't run without VS."),
+        ("raft replicas=1", &["S1"], "no other node has a copy of its data"),
+        ("transactions", &["S1"], "The store can't run without S1,T1."),
+        ("vr", &[], "stops for good when all its processes end"),
+        ("primary-backup", &[], "stops for good when all its processes end"),
+    ] {
+        let data = tempfile::tempdir()?;
+        let (cluster, servers) = restart_damaged(store, nodes, |_| None, data.path())?;
+        assert_eq!(servers, "", "{store}");
+        let said = cluster.refusal()?;
+        assert!(said.contains(piece), "{store}: {said}");
+        assert_eq!(said.matches("this file is missing").count(), nodes.len(), "{store}: {said}");
+    }
     Ok(())
 }
 

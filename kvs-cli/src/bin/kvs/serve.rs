@@ -11,7 +11,8 @@ use kvs_cli::maelstrom::{self, Workload};
 use kvs_cli::network::ClusterConfig;
 use kvs_cli::seal::Secret;
 use kvs_cli::server::Server;
-use kvs_cli::{Result, assign, error, log, parse_store, survival};
+use kvs_cli::survival::Availability;
+use kvs_cli::{Result, assign, error, files, log, parse_store, survival};
 use kvs_core::process::NodeId;
 use kvs_core::zoo::{Architecture, Names};
 use serde_json::json;
@@ -104,7 +105,7 @@ impl Arguments {
         let data = self.data.clone().unwrap_or_else(|| Path::new("kvs-data").join(&self.store));
         match self.member.id.as_deref().zip(self.member.peers.as_deref()) {
             Some((id, peers)) => self.run_member(&architecture, id, peers, data),
-            None => self.run_cluster(&words, &data, format),
+            None => check_restart(&architecture, &data).and_then(|()| self.run_cluster(&words, &data, format)),
         }
     }
 
@@ -134,7 +135,8 @@ impl Arguments {
         let program = std::env::current_exe().map_err(|why| error(why.to_string()))?;
         let settings =
             Settings { secret: self.secret.clone(), prints_events: self.events, first_port: self.local.port };
-        let mut cluster = Cluster::start(&program, words, self.local.cluster.into(), data, settings)?;
+        let mut cluster = Cluster::spawn(&program, words, self.local.cluster.into(), data, settings)?;
+        wait_for_start(&mut cluster)?;
         self.announce(&cluster, data, format)?;
         while (0..cluster.size()).any(|member| cluster.is_up(member)) {
             cluster.take_news().iter().for_each(log);
@@ -152,7 +154,8 @@ impl Arguments {
     fn announce(&self, cluster: &Cluster, data: &Path, format: Format) -> Result<()> {
         let (store, addresses) = (cluster.architecture(), cluster.addresses());
         for (member, address) in addresses.iter().enumerate() {
-            let (names, process) = (cluster.names(member), cluster.process_id(member).unwrap_or_default());
+            let Some(process) = cluster.process_id(member) else { continue };
+            let names = cluster.names(member);
             match format {
                 Format::Text => say!("{} runs at {address}, process {process}", paint(BOLD, names))?,
                 Format::Json => {
@@ -179,6 +182,46 @@ impl Arguments {
         }
         say!("The files are in {}. Ctrl-C stops the cluster. In another terminal, try: kvs {request}", data.display())
     }
+}
+
+/// Fails if the store has run in this folder, and would never answer again.
+fn check_restart(architecture: &Architecture, data: &Path) -> Result<()> {
+    let names = Names::new(architecture);
+    let has_run = architecture.server_ids().all(|node| files::has_run(&data.join(names.name(node))));
+    if has_run && survival::without(architecture, &[]) == Availability::Stopped {
+        return Err(error(format!(
+            "this store has run in {}, and stops for good when all its processes end, because its data is only in \
+             their memory. Remove that folder, or choose another --data",
+            data.display()
+        )));
+    }
+    Ok(())
+}
+
+/// Waits for all processes. If some don't start, says why, and what is left of the store. Fails if nothing is.
+fn wait_for_start(cluster: &mut Cluster) -> Result<()> {
+    let refusals: Vec<_> = (0..cluster.size()).filter_map(|member| cluster.wait_for(member).err()).collect();
+    if refusals.is_empty() {
+        return Ok(());
+    }
+    let refusals = refusals.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n");
+    let absent: Vec<usize> = (0..cluster.size()).filter(|member| !cluster.is_up(*member)).collect();
+    let nodes: Vec<NodeId> = absent.iter().flat_map(|member| cluster.nodes(*member)).copied().collect();
+    let names = absent.iter().map(|member| cluster.names(*member)).collect::<Vec<_>>().join(" and ");
+    let rest = match survival::without(cluster.architecture(), &nodes) {
+        Availability::All => "the store goes on",
+        Availability::Partial => "some keys are unavailable",
+        Availability::Stopped => {
+            return Err(error(format!(
+                "{refusals}\nThe store can't run without {names}. For an empty store, choose another --data."
+            )));
+        }
+    };
+    warn(format_args!("{refusals}\nWithout {names}, {rest}."));
+    for member in absent {
+        log(format_args!("To start {} after a repair:\n  {}", cluster.names(member), cluster.command(member)));
+    }
+    Ok(())
 }
 
 fn node(architecture: &Architecture, option: &str, name: &str) -> Result<NodeId> {
