@@ -1,7 +1,7 @@
 //! Checks the facts of an explanation against the trace, and replays their experiments as any recording is replayed.
 
 use kvs_core::consensus::{LogEntry, ServerStatus};
-use kvs_core::op::{KVSResponse, Outcome, RequestId};
+use kvs_core::op::{KVSResponse, Key, Outcome, RequestId};
 use kvs_core::process::NodeId;
 use kvs_core::time::Time;
 use kvs_sim::check::AnomalyKind;
@@ -17,18 +17,23 @@ use crate::runs::{Found, first_anomaly};
 pub(crate) fn check(found: &Found, explanation: &Explanation, name: &str) {
     let (mut runner, mut trace) = (Runner::new(found.recording.clone(), &mut ()), Trace::default());
     runner.advance_to(found.anomaly.at, &mut trace);
+    let asked = runner.history().operations()[found.anomaly.subject].op().key();
     for fact in &explanation.facts {
         let about = format!("{name}: {}", explanation.tell(fact));
-        assert!(is_in_trace(fact, &runner, &trace), "{about}");
+        assert!(is_in_trace(fact, asked, &runner, &trace), "{about}");
         assert!(fact.experiment.is_some() || !matches!(fact.statement, Statement::Fault { .. }), "{about}");
         if let Some(experiment) = &fact.experiment {
             assert!(has_the_change(fact, &runner, experiment), "{about}");
             assert!(ends_as_told(found, &runner, experiment), "{about}");
+            if matches!(fact.statement, Statement::Fault { .. }) {
+                let wrong = first_anomaly(&experiment.recording, experiment.at).map(|it| (it.kind, it.guarantee));
+                assert_ne!(wrong, Some((AnomalyKind::WrongAnswer, found.anomaly.guarantee)), "{about}");
+            }
         }
     }
 }
 
-fn is_in_trace(fact: &Fact, run: &Runner, trace: &Trace) -> bool {
+fn is_in_trace(fact: &Fact, asked: Option<&Key>, run: &Runner, trace: &Trace) -> bool {
     let is_stated = match &fact.statement {
         Statement::Fault { at, input, .. } => run.inputs().iter().any(|(when, it)| (when.time, it) == (*at, input)),
         Statement::Option { option, value, mark } => {
@@ -42,19 +47,20 @@ fn is_in_trace(fact: &Fact, run: &Runner, trace: &Trace) -> bool {
         }
         _ => true,
     };
-    is_stated && fact.event().is_none_or(|event| has_happened(event, &fact.evidence.messages, run, trace))
+    is_stated && fact.event().is_none_or(|event| has_happened(event, asked, &fact.evidence.messages, run, trace))
 }
 
 fn has(trace: &Trace, at: Time, is_it: impl Fn(&TraceEvent) -> bool) -> bool {
     trace.entries().iter().any(|entry| entry.time == at && is_it(&entry.what))
 }
 
-/// Checks an event by the values that servers show in the run itself, so it can't tell equal values apart.
-fn has_happened(event: &Event, cited: &[Sequence], run: &Runner, trace: &Trace) -> bool {
+/// Checks an event by the values that servers show in the run itself, so it can't tell equal values apart. Of a
+/// batch, only the last value for the key that was `asked` for counts.
+fn has_happened(event: &Event, asked: Option<&Key>, cited: &[Sequence], run: &Runner, trace: &Trace) -> bool {
     let Event { at, node, write, ref kind } = *event;
     let operations = run.history().operations();
     let (op, before) = (operations[write].op(), |at: Time| at.shifted(-1));
-    let key = op.puts().first().map(|(key, _)| *key).or(op.written());
+    let key = asked.filter(|key| op.writes(key)).or(op.puts().first().map(|(key, _)| *key)).or(op.written());
     let state = |node: NodeId, at: Time| {
         let then = Runner::until(run.recording().clone(), at);
         then.world().is_up(node).then(|| then.world().node(node).clone())
@@ -68,9 +74,8 @@ fn has_happened(event: &Event, cited: &[Sequence], run: &Runner, trace: &Trace) 
             Some([server.storage().kept(key).values, leaving.unwrap_or_default()].concat())
         });
         // A deletion can be one of several siblings, or be of all keys.
-        key.is_none()
-            || values
-                .is_some_and(|values| operations[write].op().puts().iter().all(|(_, value)| values.contains(value)))
+        let put = operations[write].op().puts().into_iter().rfind(|(written, _)| Some(*written) == key);
+        key.is_none() || values.is_some_and(|values| put.is_none_or(|(_, value)| values.contains(value)))
     };
     // The log has the writes of a transaction as requests of their own.
     let is_of_client = |id: &RequestId| {

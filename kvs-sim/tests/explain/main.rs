@@ -13,30 +13,40 @@ mod runs;
 use std::fmt::Write;
 use std::sync::Arc;
 
+use kvs_check::Budget;
 use kvs_core::op::{KVSOperation, Value};
 use kvs_core::process::NodeId;
 use kvs_core::time::Time;
 use kvs_core::zoo::{catalog, options};
+use kvs_sim::check::Anomaly;
 use kvs_sim::check::explain::{Explanation, Statement};
 use kvs_sim::schedule::Schedule;
 use kvs_sim::world::Moment;
 use kvs_sim::{Input, Recording, Runner, Trace, TraceEvent};
 use runs::Found;
 
-/// Returns the names and schedules of the cases.
+/// Returns the names and schedules in a file.
+fn named(file: &str) -> impl Iterator<Item = (&str, &str)> {
+    file.split("\n== ").skip(1).map(|case| case.split_once('\n').expect("a name"))
+}
+
 fn cases() -> impl Iterator<Item = (&'static str, &'static str)> {
-    include_str!("cases.txt").split("\n== ").skip(1).map(|case| case.split_once('\n').expect("a name"))
+    named(include_str!("cases.txt"))
 }
 
 fn case(name: &str) -> &'static str {
     cases().find(|(each, _)| *each == name).expect("a case").1
 }
 
-fn first_anomaly(schedule: &str) -> Found {
+fn any_anomaly(schedule: &str) -> Option<Found> {
     let outcome = Schedule::parse(&format!("{schedule}\nrun 1s")).expect("a schedule").run(&mut ());
     assert_eq!(outcome.failure, None, "{schedule}");
-    let anomaly = runs::first_anomaly(&outcome.recording, outcome.end).unwrap_or_else(|| panic!("{schedule}"));
-    Found { recording: outcome.recording, anomaly }
+    let anomaly = runs::first_anomaly(&outcome.recording, outcome.end)?;
+    Some(Found { recording: outcome.recording, anomaly })
+}
+
+fn first_anomaly(schedule: &str) -> Found {
+    any_anomaly(schedule).unwrap_or_else(|| panic!("{schedule}"))
 }
 
 fn explain(found: &Found) -> Explanation {
@@ -74,6 +84,26 @@ fn sentences_of_the_cases() {
         let explanation = explain(&found);
         evidence::check(&found, &explanation, name);
         writeln!(text, "== {name}\n{}\n", explanation.sentences().join("\n")).unwrap();
+    }
+    insta::assert_snapshot!(text);
+}
+
+#[test]
+fn sentences_of_what_each_store_tells_readers_to_try() {
+    let mut text = String::new();
+    for store in catalog::built_in() {
+        writeln!(text, "# {}: {}\n", store.name, store.try_this).unwrap();
+        let is_own = |(name, _): &(&str, &str)| name.split(' ').next() == Some(store.name);
+        let own = Vec::from_iter(named(include_str!("try_it.txt")).filter(is_own));
+        assert!(!own.is_empty(), "try_it.txt has no run of {}", store.name);
+        for (name, schedule) in own {
+            let sentences = any_anomaly(schedule).map_or("No anomaly.".into(), |found| {
+                let explanation = explain(&found);
+                evidence::check(&found, &explanation, name);
+                explanation.sentences().join("\n")
+            });
+            writeln!(text, "== {name}\n{sentences}\n").unwrap();
+        }
     }
     insta::assert_snapshot!(text);
 }
@@ -147,6 +177,15 @@ fn a_fault_that_would_defeat_the_remedy_changes_no_other_fact() {
     let with = case("wipe_that_does_not_matter");
     let [one, other] = [with, &with.replace("wipe T1\nrestart T1\n", "")].map(|it| gist(&explain(&first_anomaly(it))));
     assert_eq!([one, vec!["set isolation to snapshot".into()]].concat(), other);
+}
+
+#[test]
+fn a_fault_is_not_blamed_if_the_replay_without_it_is_wrong_too() {
+    // The page stops at a later read. `kvs run` explains the two refusals before it.
+    let Found { recording, anomaly } = first_anomaly(case("lost_disk_whose_replay_has_the_anomaly"));
+    let anomaly = Anomaly::first(&recording, anomaly.at, Budget::GLANCE).expect("an anomaly");
+    assert_eq!(anomaly.at.to_string(), "9.693748s");
+    assert_eq!(gist(&explain(&Found { recording, anomaly })), ["drop-copies is off", "duplication is 25%"]);
 }
 
 /// Returns the options whose marks are in a run.

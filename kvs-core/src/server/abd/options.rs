@@ -18,7 +18,8 @@ options! {
         /// together are no more than all replicas, a read can miss the newest value.
         #[option(ORDER.named("read-quorum", "Read quorum").between(0, 9))]
         pub read_quorum: u32 = 0,
-        /// How many replicas must store a value before the client gets its reply. 0: a majority.
+        /// How many replicas must store a value before the client gets its reply. 0: a majority. If read and write
+        /// quorums together are no more than all replicas, a read can miss the newest value.
         #[option(ORDER.named("write-quorum", "Write quorum").between(0, 9))]
         pub write_quorum: u32 = 0,
         /// On: a read stores its value at a majority before it returns it. Off: a later read can return an older value.

@@ -32,13 +32,14 @@ pub(super) const INFO: StoreInfo = StoreInfo {
 options! {
     /// Options of Dynamo's quorums.
     pub struct DynamoOptions {
-        /// How many of the servers store each key.
+        /// How many of the servers store each key. If R + W is no more than N, a read can miss a confirmed write.
         #[option(CLUSTER.named("n", "N, copies of a key").between(1, 9))]
         pub n: u32 = 3,
         /// How many servers must answer a read. If R + W is no more than N, a read can miss a confirmed write.
         #[option(CLUSTER.named("r", "R, read quorum").between(1, 9))]
         pub r: u32 = 2,
-        /// How many servers must store a write before it is confirmed.
+        /// How many servers must store a write before it is confirmed. If R + W is no more than N, a read can miss a
+        /// confirmed write.
         #[option(CLUSTER.named("w", "W, write quorum").between(1, 9))]
         pub w: u32 = 2,
         /// On: after a read, the replicas with an older value get the newest one. Off: they stay stale.

@@ -125,7 +125,7 @@ pub(super) fn found<'a>(operation: &'a Operation, key: &Key) -> Option<&'a [Valu
     }
 }
 
-fn is_refused(operation: &Operation) -> bool {
+pub(super) fn is_refused(operation: &Operation) -> bool {
     operation.ended.as_ref().is_some_and(|ended| ended.outcome.is_refused())
 }
 

@@ -89,11 +89,19 @@ impl Lab<'_> {
             let is_hidden = self.is_overwritten(ending) || (has_told_cause && ending.is_silent());
             !it.is_told() && (!it.is_enough() || *is_broken || is_hidden || lucky.contains(&it.suspect))
         };
+        // No fault is blamed if its replay is wrong, too, or may only have escaped the anomaly.
+        let is_in_doubt = |it: &Cause| {
+            let Experiment { elsewhere, early, is_broken, .. } = &it.experiment;
+            *is_broken || is_weak(it) || (!it.is_told() && (elsewhere.is_some() || early.is_some()))
+        };
+        causes.retain(|it| it.is_option || !is_in_doubt(it));
         if has_loss || !causes.iter().all(is_weak) {
             // A rule that was missing in this run stays, unless there is a better one.
             let has_better_option = causes.iter().any(|it| it.is_option && !is_weak(it));
-            let has_acted = |it: &Cause| it.is_marked || (it.is_option && !has_loss);
-            causes.retain(|it| !is_weak(it) || (has_acted(it) && it.is_enough() && !has_better_option));
+            let needs_no_fault =
+                |it: &Cause| it.experiment.also_without.iter().all(|other| matches!(other, Statement::Option { .. }));
+            causes
+                .retain(|it| !is_weak(it) || ((it.is_marked || !has_loss) && needs_no_fault(it) && !has_better_option));
         }
         Some(())
     }

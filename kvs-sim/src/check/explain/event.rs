@@ -113,8 +113,6 @@ pub enum EventKind {
         message: (NodeId, &'static str),
         /// The writes that it kept.
         kept: Vec<usize>,
-        /// Whether it applies writes only in the order of their numbers, and this one was not the next.
-        has_gap: bool,
         /// Whether it had executed a later request of the same client.
         is_overtaken: bool,
         /// The mark that it left.
@@ -283,10 +281,6 @@ impl Event {
             EventKind::Down { restart, .. } => {
                 let is_crash = matches!(*fault, Input::Crash(it) | Input::Wipe(it) if it == node);
                 is_crash && *period.start() >= at && overlaps(restart.unwrap_or(Time::MAX))
-            }
-            EventKind::Unapplied { message: (from, _), has_gap: true, .. } => {
-                let has_slow_clock = matches!(*fault, Input::ClockSpeed { node: it, percent: ..100 } if it == node);
-                *period.start() <= at && (cuts(from) || has_slow_clock || fault.fault() == Some(FaultKind::Links))
             }
             EventKind::Confirmed { outsiders, .. } if matches!(fault, Input::ClockSpeed { .. }) => {
                 overlaps(at) && !outsiders.is_empty()

@@ -23,6 +23,8 @@ use crate::{Input, Recording};
 
 /// The number of seeds that are tried, including that of the run.
 pub(super) const SEEDS: u64 = 9;
+/// The most values of a number that are tried. That is enough for each size of a quorum.
+const COUNTS_MAX: usize = 10;
 /// How long a replay waits for a reply. By default, clients give up much earlier.
 const PATIENCE: Span = Span::from_secs(10);
 /// A reply that comes so much earlier in a replay may just have escaped the other faults.
@@ -210,9 +212,8 @@ impl<'a> Lab<'a> {
             AnomalyKind::WrongAnswer => run.wait(&witnesses, run.world().now().max(self.anomaly.at) + PATIENCE),
             _ => run.advance(Moment { events: u32::MAX, ..self.record.run.world().moment() }, &witnesses),
         }
-        // A server that gives up a handoff does so after a while. A change can put that off.
-        let has_move = self.steps.iter().any(|step| matches!(step.input, Input::View { .. }));
-        if *self.contradiction == Contradiction::Lost && has_move {
+        // A change may only have put the loss off.
+        if *self.contradiction == Contradiction::Lost && self.ending(&run) == Ending::Kept {
             run.advance((self.anomaly.at + CATCH_UP).into(), &[]);
         }
         let judging = (run.operations().len() as u64).pow(2) / PAIRS_PER_EVENT;
@@ -399,14 +400,32 @@ pub(super) fn is_built_in(store: &Architecture) -> bool {
         && router.is_none()
 }
 
-/// Returns the changes of options that may have weakened a store. Sizes and times are left out: they describe the
-/// cluster, and are no mistakes.
+/// Returns the values of an option that are worth a try: all of them, but of a number only the smallest ones.
+pub(super) fn alternatives(option: &OptionSpec) -> Vec<OptionValue> {
+    match option.kind {
+        Kind::Switch => [false, true].map(OptionValue::Switch).into(),
+        Kind::Choice(names) => names.iter().map(|(name, _)| OptionValue::Choice(name)).collect(),
+        Kind::Count { min, max } => (min..=max).take(COUNTS_MAX).map(OptionValue::Count).collect(),
+        Kind::Span { .. } | Kind::Percent => Vec::new(),
+    }
+}
+
+/// Whether a store would guarantee more with the default of an option, or with another value.
+fn costs_a_claim(store: &Architecture, option: &OptionSpec, default: OptionValue) -> bool {
+    let mut others = alternatives(option).into_iter().chain([default]).filter_map(|it| with_option(store, option, it));
+    others.any(|other| store.changes_of_claims(&other).iter().any(ClaimChange::is_gain))
+}
+
+/// Returns the changes of options that may have weakened a store. A size or a time is one only if it costs a claim, as
+/// a small quorum does. Otherwise it describes the cluster, and is no mistake.
 fn changed_options(store: &Architecture, guarantee: Guarantee) -> Vec<Suspect> {
     // A change can bring further options, with defaults of their own.
     let (mut plain, mut suspects) = (catalog::info(store.kind).architecture(), Vec::new());
     for (option, value) in store.changes() {
         let Some(default) = plain.option(option.name).filter(|default| *default != value) else { continue };
-        let is_choice = matches!(option.kind, Kind::Switch | Kind::Choice(_)) || option.group == "Safety";
+        let is_choice = matches!(option.kind, Kind::Switch | Kind::Choice(_))
+            || option.group == "Safety"
+            || costs_a_claim(store, option, default);
         let is_no_worse = |reset: Architecture| {
             let changes = store.changes_of_claims(&reset);
             // If keys are placed otherwise, the faults hit other keys.

@@ -120,7 +120,7 @@ pub enum Statement {
     },
     /// The anomaly needs no fault. If the run has some, the experiment is a run without them.
     NoFault,
-    /// With this value of an option, the store guarantees what broke.
+    /// This value of an option prevents the anomaly, and the store guarantees more with it.
     BetterOption(&'static OptionSpec, OptionValue),
     /// Another store guarantees what broke.
     BetterStore {
@@ -271,12 +271,10 @@ impl Explanation {
         let mut lab = Lab::new(&record, anomaly, contradiction, story.read(), Self::EVENTS_MAX);
         let Causes { facts: mut causes, reduced } = lab.causes(&story).unwrap_or_default();
         let remedy = reduced.as_ref().and_then(|needed| remedy::find(&mut lab, &causes, needed));
-        if let Some(Fact { statement: Statement::BetterOption(better, _), .. }) = &remedy {
+        if let Some(Fact { statement: Statement::BetterOption(..), experiment: Some(better), .. }) = &remedy {
             // The remedy has the same experiment.
             for fact in &mut causes {
-                if matches!(fact.statement, Statement::Option { option, .. } if option.name == better.name) {
-                    fact.experiment = None;
-                }
+                fact.experiment.take_if(|it| it.recording.architecture == better.recording.architecture);
             }
         }
         let is_complete = !lab.is_exhausted;

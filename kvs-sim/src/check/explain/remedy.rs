@@ -1,15 +1,16 @@
 //! Finds what prevents an anomaly: one of the store's own options, or else another store.
 //!
-//! A change counts only if the changed store guarantees what broke, under the faults that the anomaly needs, and if the
-//! anomaly recurs there with none of several seeds.
+//! A change counts only if the anomaly recurs there with none of several seeds, and if the changed store guarantees
+//! what broke, under the faults that the anomaly needs. To correct a changed option, it is enough that the store then
+//! guarantees more.
 
 use alloc::string::ToString;
 use alloc::vec::Vec;
 
 use kvs_core::server::Message;
-use kvs_core::zoo::{Architecture, Kind, OptionValue, catalog};
+use kvs_core::zoo::{Architecture, Guarantee, Kind, OptionSpec, catalog};
 
-use super::experiments::{Lab, SEEDS, is_built_in, with_option};
+use super::experiments::{Lab, SEEDS, Suspect, alternatives, is_built_in, with_option};
 use super::rerun::{Rerun, Step};
 use super::{Ending, Evidence, Experiment, Fact, Statement, claim};
 use crate::check::AnomalyKind;
@@ -18,39 +19,48 @@ use crate::{Input, Pattern, Recording, Sim};
 /// Returns the first change that prevents the anomaly. `needed` is a run with only the faults that it needs.
 pub(super) fn find(lab: &mut Lab<'_>, causes: &[Fact], needed: &Rerun) -> Option<Fact> {
     let (store, guarantee) = (lab.store(), lab.anomaly.guarantee);
-    let guarantees =
-        |changed: &Architecture| claim(&needed.run(), changed, guarantee).is_some_and(|ended_by| ended_by.is_empty());
+    let keeps = |it: &Architecture, what: Guarantee| claim(&needed.run(), it, what).is_some_and(|ends| ends.is_empty());
+    let gains =
+        |it: &Architecture| it.claims().iter().any(|new| keeps(it, new.guarantee) && !keeps(store, new.guarantee));
     let remedy = |statement, experiment| Fact { statement, evidence: Evidence::default(), experiment };
     is_built_in(store).then_some(())?;
-    // A store keeps its claims if a safety rule is off.
-    let is_claimed = guarantees(store);
-    let mut changes = Vec::new();
-    // If two options are at fault, each has its replay, and neither alone restores the guarantee.
-    let faulty = causes.iter().filter(|fact| fact.is_needed_option()).count();
-    (faulty < 2).then_some(())?;
-    for fact in causes.iter().filter(|fact| fact.is_needed_option()) {
-        if let (Statement::Option { option, .. }, Some(reset)) = (&fact.statement, &fact.experiment) {
-            changes.extend(reset.recording.architecture.option(option.name).map(|default| (*option, default)));
-        }
-    }
-    // Beside an option that is at fault, other advice would point away from it.
-    let needs_more = !is_claimed && faulty == 0;
-    for (option, present) in store.options().filter(|_| needs_more) {
-        match (option.kind, present) {
-            (_, OptionValue::Switch(is_on)) => changes.push((option, OptionValue::Switch(!is_on))),
-            (Kind::Choice(names), _) => changes.extend(names.iter().map(|it| (option, OptionValue::Choice(it.0)))),
-            _ => {}
-        }
-    }
+    let faulty = causes.iter().filter(|fact| fact.is_needed_option()).filter_map(|fact| match fact.statement {
+        Statement::Option { option, .. } => Some(option),
+        _ => None,
+    });
+    let faulty = Vec::from_iter(faulty);
+    let is_faulty = |option: &OptionSpec| faulty.iter().any(|it| it.name == option.name);
     // Less loss makes an anomaly rarer, and prevents none.
-    for (option, value) in changes.into_iter().filter(|(option, _)| option.kind != Kind::Percent) {
-        let Some(changed) = with_option(store, option, value).filter(guarantees) else { continue };
-        let found = attempt(lab, &changed, &[])?;
-        if found.is_some() {
-            return Some(remedy(Statement::BetterOption(option, value), found));
+    let rules = faulty.iter().filter(|option| option.kind != Kind::Percent).count();
+    // Beside an option that is at fault, other advice would point away from it.
+    let needs_more = !keeps(store, guarantee) && faulty.is_empty();
+    let is_count = |option: &OptionSpec| matches!(option.kind, Kind::Count { .. });
+    let mut changes = Vec::new();
+    for suspect in &lab.suspects {
+        let Suspect::Option(option, default) = *suspect else { continue };
+        // Numbers act together, as quorums do. The default of one may not be enough, and another can make up for it.
+        let larger = alternatives(option).into_iter().skip_while(|it| Some(*it) != store.option(option.name));
+        if is_count(option) && (needs_more || faulty.iter().any(|it| is_count(it))) {
+            changes.extend(larger.chain([default]).map(|value| (option, value, true)));
+        } else if is_faulty(option) && option.kind != Kind::Percent {
+            changes.push((option, default, true));
         }
     }
-    let other = counterpart(store).filter(|other| needs_more && guarantees(other))?;
+    changes.sort_by_key(|(option, ..)| !is_faulty(option));
+    for (option, _) in store.options().filter(|(option, _)| needs_more && !is_count(option)) {
+        changes.extend(alternatives(option).into_iter().map(|value| (option, value, false)));
+    }
+    for (option, value, is_correction) in changes {
+        let Some(changed) = with_option(store, option, value).filter(|it| it != store) else { continue };
+        // A store keeps its claims if safety rules are off. If two are at fault, neither alone restores them.
+        let is_guaranteed = keeps(&changed, guarantee) && rules < 2;
+        if (is_guaranteed || is_correction && gains(&changed))
+            && let Some(found) = attempt(lab, &changed, &[])?.filter(|it| is_guaranteed || !it.is_broken)
+        {
+            return Some(remedy(Statement::BetterOption(option, value), Some(found)));
+        }
+    }
+    let other = counterpart(store).filter(|other| needs_more && keeps(other, guarantee))?;
     let sim = Sim::new(&other, 0, &mut ());
     let skipped: Vec<usize> = (0..lab.steps.len()).filter(|it| !is_portable(&lab.steps[*it], &sim)).collect();
     let is_essential = |step: &Step| step.input.makes_requests() || causes.iter().any(|fact| fact.blames(&step.input));

@@ -44,7 +44,8 @@ impl Lab<'_> {
     fn role_of_option(&self, option: &OptionSpec, default: OptionValue, story: &Story) -> Role {
         let store = self.store();
         let is_told = story.events.iter().any(|told| told.event.option() == Some(option.name));
-        let is_about_safety = option.group == "Safety" || option.kind == Kind::Percent;
+        // A number is a suspect only if it bears on a guarantee.
+        let is_about_safety = option.group == "Safety" || !matches!(option.kind, Kind::Switch | Kind::Choice(_));
         let gains = |safe: Architecture| !store.changes_of_claims(&safe).is_empty();
         // If the store breaks its own claim, its only changed option is at fault.
         let is_due = claim(&self.record.run.run(), store, self.anomaly.guarantee).is_some_and(|it| it.is_empty());

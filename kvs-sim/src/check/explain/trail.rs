@@ -92,8 +92,8 @@ pub(super) struct Passage {
     /// The wall clock of the receiver when it handled the message, and its only mark.
     pub(super) clock: Time,
     pub(super) note: Option<Mark>,
-    /// The receiver's last write to its disk, before and after it handled the message.
-    pub(super) disk: [WriteNumber; 2],
+    /// Whether the receiver wrote to its disk when it handled the message.
+    pub(super) has_written: bool,
     /// Whether the receiver had then served a later request of the followed write's client.
     pub(super) is_overtaken: bool,
 }
@@ -287,7 +287,7 @@ impl<'a> Trail<'a> {
         {
             let passage = &mut self.passages[index];
             (passage.clock, passage.note) = (world.now().shifted(world.clock_offset_us(to)), note);
-            passage.disk = [self.logs[to.index()].written, plain.disk(to).last_write()];
+            passage.has_written = self.logs[to.index()].written < plain.disk(to).last_write();
             passage.is_overtaken = world.node(to).as_server().is_some_and(|it| it.last_served(client) > sequence);
         }
         for node in core::mem::take(&mut self.acted) {
@@ -430,9 +430,11 @@ impl Observer<Node> for Trail<'_> {
         match self.passages.binary_search_by_key(&transit.id, |passage| passage.transit.id) {
             Ok(index) => self.passages[index].end = end,
             Err(index) if let Some(content) = self.content(message).filter(|_| self.store.is_server(transit.to)) => {
-                let (clock, note, disk, is_overtaken) = Default::default();
-                self.passages
-                    .insert(index, Passage { transit, kind, content, sent, end, clock, note, disk, is_overtaken });
+                let (clock, note, has_written, is_overtaken) = Default::default();
+                self.passages.insert(
+                    index,
+                    Passage { transit, kind, content, sent, end, clock, note, has_written, is_overtaken },
+                );
             }
             Err(_) => {}
         }

@@ -127,9 +127,6 @@ impl<'a> Teller<'a> {
             && self.trail.conflicts.is_empty()
         {
             self.retry(older, after.at);
-            if self.store.smr().is_some() {
-                self.delays(older, after.at);
-            }
         }
         // If another server applied the same two writes in the opposite order, either server can be the wrong one.
         let is_first_time = self.trail.changes(node, before.at).iter().all(|it| it.state.writes != *by);
@@ -242,17 +239,12 @@ impl<'a> Teller<'a> {
         {
             self.part(node, *write, &parting, false);
         }
-        let has_gap = self.store.followers().is_some();
-        if has_gap {
-            self.renumbering(message.0, at, false);
-            self.backlog(passage, at);
-        }
         let is_overtaken = passage.is_overtaken && self.store.is_ordered();
         self.add(
             at,
             node,
             self.write,
-            EventKind::Unapplied { message, kept, has_gap, is_overtaken, note },
+            EventKind::Unapplied { message, kept, is_overtaken, note },
             vec![passage.transit.id],
         );
         true

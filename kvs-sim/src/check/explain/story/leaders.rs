@@ -72,10 +72,10 @@ impl<'a> Teller<'a> {
         for (actor, at) in [(node, until), (confirmer, confirmed)] {
             let has_missed = |(leader, election): &(NodeId, &Change)| {
                 let since = self.trail.changes(actor, at).iter().skip(self.trail.changes(actor, election.at).len() - 1);
-                // A slow server can win an old election after a newer one.
-                election.state.term > self.trail.state(actor, at).term
+                // A slow server can win an old election after a newer one. Without terms, both are None.
+                election.state.term >= self.trail.state(actor, at).term
                     && *leader != actor
-                    && since.map(|it| &it.state).all(|it| it.leads)
+                    && since.map(|it| &it.state).all(|it| it.leads || it.is_down)
                     && (self.trail.state(actor, at).waits_in.is_none() || *leader == confirmer)
             };
             chosen.extend(self.elected(actor, at).into_iter().find(has_missed).map(|it| (it, Some(actor))));

@@ -22,7 +22,7 @@ use kvs_core::zoo::{Architecture, Guarantee, OptionValue, StorageOptions};
 
 use self::teller::Teller;
 use self::transactions::of_transactions;
-use super::contradiction::{knew, write_of, writers};
+use super::contradiction::{is_refused, knew, write_of, writers};
 use super::record::Record;
 use super::trail::Trail;
 use super::{Contradiction, Event, EventKind, Evidence, Fact, KnownBy, Miss, Possession, Statement};
@@ -193,6 +193,11 @@ fn tell(record: &Record, anomaly: &Anomaly, contradiction: &Contradiction) -> Op
         return teller.stored([write, kept], true);
     }
     let (answer, _) = record.seen.answer(operations[read].id, Some(key))?;
+    // The read is not stale if it shows the effect of a refused request.
+    let state = store.is_server(answer.server).then(|| teller.trail.state(answer.server, answer.at))?;
+    if let Some(refused) = state.writes.iter().copied().find(|it| is_refused(&operations[*it])) {
+        return teller.stored([refused; 2], false);
+    }
     teller.missed(read, answer.server, answer.at)?;
     Some(teller.finish())
 }

@@ -9,7 +9,6 @@ use super::teller::Teller;
 use crate::check::explain::EventKind;
 use crate::check::explain::event::CATCH_UP;
 use crate::check::explain::record::Outage;
-use crate::check::explain::trail::{Content, Passage};
 use crate::world::Moment;
 
 impl Teller<'_> {
@@ -27,36 +26,6 @@ impl Teller<'_> {
         let wiped = self.last_wipe(node, |since| (confirmed..=until).contains(&since));
         for (at, kind) in missed.into_iter().chain(wiped.filter(|_| !is_volatile(self.store))) {
             self.add(at, node, self.write, kind, Vec::new());
-        }
-    }
-
-    /// Tells the outages of the servers that had received a write before it was executed again.
-    pub(super) fn delays(&mut self, write: usize, until: Moment) {
-        for (arrived, request) in self.arrivals(Content::Request(self.operations[write].id)) {
-            let mut later =
-                self.record.seen.outages.iter().filter(|it| it.node == request.transit.to && it.since > arrived);
-            if let Some(outage) = later.find(|it| it.until.is_some_and(|end| end < until)) {
-                self.add_outage(self.record.down(*outage, false), outage.node, true);
-            }
-        }
-    }
-
-    /// Tells that the leader of followers had lost its disk before a moment.
-    pub(super) fn renumbering(&mut self, leader: NodeId, until: Moment, is_optional: bool) {
-        if let Some(wipe) = self.last_wipe(leader, |since| since < until) {
-            self.add_outage(wipe, leader, is_optional);
-        }
-    }
-
-    /// Tells the last outage of a follower that has stored nothing between its restart and the arrival of a message.
-    pub(super) fn backlog(&mut self, message: &Passage, at: Moment) {
-        let node = message.transit.to;
-        let is_behind = |outage: &Outage| {
-            let restart = outage.until.and_then(|restart| self.trail.changes(node, restart).last());
-            restart.is_some_and(|it| it.disk == message.disk[0])
-        };
-        if let Some(outage) = self.last_outage(node, at).filter(is_behind) {
-            self.add_outage(self.record.down(outage, false), node, false);
         }
     }
 

@@ -269,7 +269,6 @@ impl<'a> Teller<'a> {
 
     /// Tells why a server answered a read without the write.
     pub(super) fn missed(&mut self, read: usize, node: NodeId, at: Moment) -> Option<()> {
-        self.store.is_server(node).then_some(())?;
         self.stale = self.trail.found(read)?;
         self.find_confirmation(at);
         let (changes, called) = (self.trail.changes(node, at), self.operations[read].called);
@@ -426,9 +425,6 @@ impl<'a> Teller<'a> {
         }
         if !has_rival && !is_away && !is_replaced && state.waits_in.is_none() {
             self.outages(node, until);
-        }
-        if let Some((_, leader, at)) = self.confirmed.filter(|it| self.store.followers().is_some() && it.1 != node) {
-            self.renumbering(leader, at, true);
         }
         // After a restart, a replica executes its log again.
         if let Some(outage) = self.last_outage(node, until).filter(|_| is_replaced) {

@@ -29,8 +29,7 @@ impl<'a> Teller<'a> {
             // A server ignores a copy of a request that it is still working on.
             let (mut requests, mut servers) = (Vec::from_iter(requests), SortedSet::new());
             requests.sort_by_key(|(at, _)| *at);
-            let requests =
-                requests.into_iter().filter(|(_, it)| servers.insert(it.transit.to) || it.disk[0] < it.disk[1]);
+            let requests = requests.into_iter().filter(|(_, it)| servers.insert(it.transit.to) || it.has_written);
             let stamp = |it: &Passage| Stamp::Time(HybridTimestamp { time: it.clock, count: 0 });
             stamps.extend(requests.map(|(at, it)| (stamp(it), it.transit.to, at)));
         }

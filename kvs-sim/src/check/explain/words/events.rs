@@ -4,10 +4,9 @@ use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
 use kvs_core::process::{Mark, NodeId};
-use kvs_core::time::Time;
 
 use super::{list, time, values};
-use crate::check::explain::contradiction::found;
+use crate::check::explain::contradiction::{found, is_refused};
 use crate::check::explain::story::is_volatile;
 use crate::check::explain::{Contradiction, Event, EventKind, Explanation, Fact, Possession, Remnant, Stamp};
 use crate::world::Loss;
@@ -18,16 +17,15 @@ impl Explanation {
         let (at, name, write) = (time(event.at), self.name(event.node), self.write(event.write));
         let what = match &event.kind {
             EventKind::Stored => {
-                let verb = if self.operations[event.write].op().puts().is_empty() { "executed" } else { "stored" };
-                format!("{name} {verb} {} for {}.", self.written(event.write), self.client(event.write))
+                let verb = if self.puts(event.write).is_empty() { "executed" } else { "stored" };
+                let refusal =
+                    if is_refused(&self.operations[event.write]) { ", whose request was refused" } else { "" };
+                format!("{name} {verb} {} for {}{refusal}.", self.written(event.write), self.client(event.write))
             }
             EventKind::Stamped { stamp, is_again, unaware } => {
                 let again = if *is_again { "executed the same request again, and " } else { "" };
                 let stamp = match stamp {
                     Stamp::Tag(tag) => format!("the tag @{tag}"),
-                    Stamp::Time(stamp) if stamp.time == Time::ZERO => {
-                        "the timestamp 0, because its clock was that far behind".into()
-                    }
                     Stamp::Time(stamp) => format!("the timestamp {}", time(stamp.time)),
                     Stamp::Version(version) => format!("the version {}", version.lamport),
                 };
@@ -55,11 +53,7 @@ impl Explanation {
                 format!("{name} read {key} at {server}, as of the timestamp {timestamp}.{but}{holders}")
             }
             EventKind::Retried { to, lost } => {
-                let copies = if to.len() > 1 && self.architecture.smr().is_some() {
-                    format!(" {} each got a copy.", self.names(to))
-                } else {
-                    String::new()
-                };
+                let copies = if to.len() > 1 { format!(" {} each got a copy.", self.names(to)) } else { String::new() };
                 let why = lost
                     .map(|(from, loss)| format!(" A reply from {} had been {}.", self.name(from), fate(loss, name)));
                 format!(
@@ -252,9 +246,8 @@ impl Explanation {
                     let nodes: Vec<NodeId> = nodes.map(|(node, _)| *node).collect();
                     (!nodes.is_empty()).then(|| format!(" {} {verb}.", self.names(&nodes)))
                 });
-                let leaderless = leaderless_since
-                    .filter(|_| self.architecture.followers().is_none())
-                    .map(|since| format!(" There had been no leader since {}.", time(since)));
+                let leaderless =
+                    leaderless_since.map(|since| format!(" There had been no leader since {}.", time(since)));
                 let rest: String = holders.into_iter().flatten().chain(leaderless).collect();
                 let key = self.contradiction.key().or(self.operations[*read].op().key());
                 let which = match key.and_then(|key| Some(values(key, found(&self.operations[*read], key)?))) {

@@ -9,11 +9,11 @@ use kvs_core::op::{KVSOperation, Outcome};
 use kvs_core::process::NodeId;
 use kvs_core::server::Message;
 use kvs_core::time::Span;
-use kvs_core::zoo::{Kind, OptionSpec, OptionValue, Role};
+use kvs_core::zoo::{Kind, OptionSpec, OptionValue};
 
 use super::{list, span, term, time, values};
 use crate::check::explain::contradiction::write_of;
-use crate::check::explain::{Contradiction, Ending, Explanation, Fact, Statement};
+use crate::check::explain::{Contradiction, Ending, Experiment, Explanation, Fact, Statement};
 use crate::{Fate, Input, Links, Pattern};
 
 impl Explanation {
@@ -28,31 +28,26 @@ impl Explanation {
             matches!(fact.statement, Statement::Fault { is_crash_enough: true, down_since: None, .. });
         let crash = is_crash_enough.then(|| "A crash that spares the disk causes the anomaly, too.".into());
         let effect = self.effect(fact).filter(is_first).map(String::from);
-        let rest = [effect, self.result(fact), crash];
+        let guarantee = self.anomaly.guarantee;
+        let is_unclaimed =
+            |it: &&Experiment| it.recording.architecture.claims().iter().all(|it| it.guarantee != guarantee);
+        let limit = fact.experiment.as_ref().filter(|_| fact.is_remedy()).filter(is_unclaimed);
+        let limit = limit.map(|_| format!("Even then, the store doesn't guarantee {}.", term(guarantee)));
+        let rest = [effect, self.result(fact), crash, limit];
         rest.into_iter().flatten().fold(self.state(fact), |text, next| format!("{text} {next}"))
     }
 
     /// Says the rule of the store behind an event, or what a fault of this kind can do to it in any run.
     fn effect(&self, fact: &Fact) -> Option<&'static str> {
-        let (input, store) = match &fact.statement {
-            Statement::Event(event) | Statement::Fault { loss: Some(event), .. } => return self.rule(event),
-            Statement::Fault { input, .. } => (input, &self.architecture),
-            _ => return None,
-        };
-        Some(match *input {
-            Input::ClockSpeed { percent: ..=99, .. } if store.followers().is_some() => {
-                "With a slow clock, a follower's heartbeats come late, and only they make the leader resend writes."
-            }
-            Input::ClockSpeed { percent: ..=99, .. } => "With a slow clock, a server's timers fire late.",
-            Input::ClockSpeed { percent: 101.., .. } if store.raft().is_some() || store.vr().is_some() => {
-                "With a fast clock, a server gives up on its leader early, and starts elections."
-            }
-            Input::ClockSpeed { percent: 101.., node } if store.role(node) == Role::ViewService => {
-                "With a fast clock, the view service drops servers from the view that are still up."
-            }
-            Input::ClockSpeed { percent: 101.., .. } => "With a fast clock, a server's timers fire early.",
-            _ => return None,
-        })
+        match &fact.statement {
+            Statement::Event(event) | Statement::Fault { loss: Some(event), .. } => self.rule(event),
+            Statement::Fault { input: Input::ClockSpeed { percent, .. }, .. } => match percent {
+                ..100 => Some("With a slow clock, a server's timers fire late."),
+                100 => None,
+                _ => Some("With a fast clock, a server's timers fire early."),
+            },
+            _ => None,
+        }
     }
 
     /// Says how the experiment of a fact ends.

@@ -93,11 +93,27 @@ impl Explanation {
         self.name(self.operations[index].client())
     }
 
+    /// Returns the key that the anomaly is about, if an operation writes it.
+    fn key_in(&self, index: usize) -> Option<&Key> {
+        let key = self.contradiction.key().or(self.operations[self.anomaly.subject].op().key());
+        key.filter(|key| self.operations[index].op().writes(key))
+    }
+
+    /// Returns the values that an operation stores. If it writes the anomaly's key, only that key was followed.
+    fn puts(&self, index: usize) -> Vec<(&Key, &Value)> {
+        let puts = self.operations[index].op().puts();
+        match self.key_in(index) {
+            Some(key) => Vec::from_iter(puts.into_iter().rfind(|(written, _)| *written == key)),
+            None => puts,
+        }
+    }
+
     /// Returns what an operation wrote: `x=1`, or `the deletion of x`.
     fn written(&self, index: usize) -> String {
         let op = self.operations[index].op();
-        match (&*op.puts(), op) {
+        match (&*self.puts(index), op) {
             ([], KVSOperation::Delete(key)) => format!("the deletion of {key}"),
+            ([], KVSOperation::Batch(_)) if let Some(key) = self.key_in(index) => format!("the deletion of {key}"),
             ([], KVSOperation::Clear) => "the deletion of all keys".into(),
             ([], _) => format!("“{op}”"),
             (puts, _) => list(puts.iter().map(|(key, value)| format!("{key}={value}")).collect()),

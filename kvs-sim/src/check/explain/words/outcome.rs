@@ -144,7 +144,7 @@ impl Explanation {
 
     /// Says when the client of a write got the acknowledgment: `C1 was told x=1 was saved 60 ms earlier`.
     fn acknowledgment(&self, write: usize) -> String {
-        let verb = if self.operations[write].op().puts().len() > 1 { "were" } else { "was" };
+        let verb = if self.puts(write).len() > 1 { "were" } else { "was" };
         let told = format!("{} was told {} {verb} saved", self.client(write), self.written(write));
         // The acknowledgment of a lost write can arrive after its loss.
         let is_last = answered(&self.operations[write]).is_some_and(|(at, _)| at == self.anomaly.at);

@@ -48,10 +48,6 @@ impl Explanation {
                 "A write that has taken effect has changed the version, so a copy of it meets a version conflict."
             }
             EventKind::Unapplied { is_overtaken: true, .. } => "So it mistook this one for an old retry.",
-            EventKind::Unapplied { has_gap: true, .. } => {
-                "A follower applies the writes of all keys in the order of their numbers. It drops one that is not \
-                 the next, for example because an earlier one was lost, or is still on its way."
-            }
             EventKind::Answered { had: Possession::Nothing, copies, .. }
                 if store.gossip().is_some()
                     && !copies.is_empty()
@@ -108,10 +104,8 @@ impl Explanation {
         };
         if !self.events().any(|it| it.at < conflict.at && forgets(it)) {
             "The slot was decided twice."
-        } else if self.architecture.vr().is_some() {
-            "A primary that has forgotten its log fills the same slots again."
         } else {
-            "If servers forget their votes, a majority can decide a slot a second time."
+            "Servers that have forgotten a slot can fill it a second time."
         }
     }
 
@@ -123,8 +117,6 @@ impl Explanation {
             "Without its disk, the view service no longer knows which servers have the newest data."
         } else if store.transactions().is_some() && store.groups().all(|group| group.len() == 1) {
             "It is the only server of its shard, so it forgot the shard's values and locks, and which keys had moved."
-        } else if store.followers().is_some() && self.reader().is_some_and(|(reader, _)| reader != node) {
-            "A leader that has lost its log numbers its writes from the start again."
         } else {
             return None;
         })
@@ -153,7 +145,6 @@ impl Explanation {
         let had_it = |it: &Event| match it.kind {
             EventKind::Stamped { .. } | EventKind::Acquired => true,
             EventKind::Crashed { is_newer, .. } if !is_newer && it.write != confirmation.write => false,
-            EventKind::Unapplied { has_gap: true, .. } => false,
             EventKind::Crashed { .. } | EventKind::Unapplied { .. } | EventKind::Replaced { .. } => {
                 reader.is_some_and(|(node, _)| node == it.node)
             }
