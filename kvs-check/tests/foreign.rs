@@ -5,6 +5,7 @@ use kvs_check::{Budget, Verdict};
 use proptest::prelude::*;
 
 use crate::histories::HISTORIES;
+use crate::random::fixed_cases;
 
 fn read(text: &[u8]) -> Result<ForeignHistory, Error> {
     let mut reader = Reader::default();
@@ -44,7 +45,7 @@ fn registers_can_have_an_initial_value() {
     assert_eq!(verdict(text, &from("0")), Ok("linearizable"), "a read of nil then counts as unknown");
     assert_eq!(verdict(text, &from("1")), Ok("not linearizable"));
     let log = "INFO jepsen.util - 0 :invoke :read nil\nINFO jepsen.util - 0 :ok :read nil\n";
-    assert_eq!(verdict(log, &from("0")), Ok("not linearizable"), "in a log, nil means that there was no value");
+    assert_eq!(verdict(log, &from("0")), Ok("linearizable"), "in a log, too");
 }
 
 #[test]
@@ -168,13 +169,14 @@ fn proof_is_minimal_and_names_its_lines() {
     assert_eq!(told, ["397-398 write 198", "399-400 write 199", "401-402 read → 198"]);
 }
 
-/// Until a `cas` returns, it may have written the value that a read returned.
+/// Until a versioned put returns, it may have written the value that a read returned.
 #[test]
 fn proof_includes_an_operation_that_failed_later() {
-    let lines =
-        ["0 :invoke :write 3", "1 :invoke :cas [3 1]", "2 :invoke :read nil", "2 :ok :read 1", "1 :fail :cas [3 1]"];
-    let history = read_all(&lines.map(|line| format!("INFO jepsen.util - {line}\n")).concat());
-    let Ok((_, Verdict::Broken(proof))) = history.judge(&CheckOptions::default(), Budget::PATIENT) else {
+    let history = read_all(
+        "0 :invoke :put [3 0]\n1 :invoke :put [1 1]\n2 :invoke :get nil\n2 :ok :get [1 2]\n1 :fail :put [1 1] :no-key",
+    );
+    let options = CheckOptions { model: Some(ModelName::Versioned), ..CheckOptions::default() };
+    let Ok((_, Verdict::Broken(proof))) = history.judge(&options, Budget::PATIENT) else {
         panic!("no operation wrote 1");
     };
     assert_eq!((proof.operations, proof.cannot_be_placed), (vec![1, 2], 1));
@@ -294,7 +296,7 @@ fn errors_name_the_line_and_the_cause() {
     };
     assert!(error.cause.contains("longer than"), "{error}");
     let wrong = CheckOptions { model: Some(ModelName::Kv), ..from("3") };
-    assert!(verdict(open, &wrong).expect_err("texts begin empty").cause.contains("needs the model register"));
+    assert!(verdict(open, &wrong).expect_err("texts begin empty").cause.contains("remove the option `initial`"));
     // Deep nesting is refused without a stack overflow.
     for (open, close) in [("[", "]"), ("{1 ", "}"), ("#{", "}")] {
         for depth in [9, 10_000_usize] {
@@ -366,7 +368,7 @@ fn chunk_size_does_not_matter() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(2_000))]
+    #![proptest_config(fixed_cases(2_000))]
 
     /// A damaged history gets a verdict or an error, never a panic.
     #[test]

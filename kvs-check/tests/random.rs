@@ -1,5 +1,7 @@
 //! Random numbers for the comparisons with brute force, which need more cases than a property test can shrink.
 
+use proptest::test_runner::{Config, RngSeed};
+
 /// SplitMix64 (Steele, Lea and Flood, 2014).
 pub(crate) struct Random(u64);
 
@@ -28,4 +30,10 @@ impl Random {
 /// Returns the seeds of a comparison.
 pub(crate) fn seeds() -> std::ops::Range<u64> {
     0..crate::effort::effort(20_000, 100_000, 2_000_000)
+}
+
+/// Returns the settings of a property test that tries the same cases in each run, and more with more effort.
+pub(crate) fn fixed_cases(quick: u32) -> Config {
+    let cases = crate::effort::effort(quick, 2 * quick, 50 * quick);
+    Config { cases, rng_seed: RngSeed::Fixed(0), failure_persistence: None, ..Config::default() }
 }

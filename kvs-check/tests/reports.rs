@@ -36,11 +36,15 @@ fn a_report_names_each_anomaly_and_what_the_level_says_about_it() {
     let expected = "\
 strong snapshot isolation is broken
   stale read, which strong snapshot isolation forbids
-    process 3 (line 7) read z before process 2 (line 5) changed it.
+    process 3 (line 7) read key z before process 2 (line 5) changed it.
     process 2 (line 5) had ended when process 3 (line 7) began.
+    lines 5 to 6, process 2: txn [append z 1]
+    lines 7 to 8, process 3: txn [r z nil]
   write skew (G2), which strong snapshot isolation allows
-    process 0 (line 1) read x before process 1 (line 2) changed it.
-    process 1 (line 2) read y before process 0 (line 1) changed it.
+    process 0 (line 1) read key x before process 1 (line 2) changed it.
+    process 1 (line 2) read key y before process 0 (line 1) changed it.
+    lines 1 to 3, process 0: txn [r x nil] [append y 1]
+    lines 2 to 4, process 1: txn [r y nil] [append x 1]
   levels
     read-uncommitted: holds
     read-committed: holds
@@ -64,9 +68,12 @@ fn registers_get_the_weakest_level_and_a_proof() {
     let expected = "\
 strict serializability is broken
   write skew (G2), which serializability forbids
-    process 1 (line 3) read x before process 2 (line 4) changed it.
-    process 2 (line 4) read y before process 1 (line 3) changed it.
+    process 1 (line 3) read key x before process 2 (line 4) changed it.
+    process 2 (line 4) read key y before process 1 (line 3) changed it.
     Every other order of the writes contradicts process 0 (line 1).
+    lines 1 to 2, process 0: txn [w x 1] [w y 1]
+    lines 3 to 5, process 1: txn [r x 1] [w y 2]
+    lines 4 to 6, process 2: txn [r y 1] [w x 2]
   levels";
     assert_eq!(&report(text, None)[..expected.len()], expected);
 }
@@ -114,7 +121,7 @@ fn what_cannot_be_judged_is_refused() {
         let report = report(&text, None);
         assert!(report.contains(error), "{text}\n{report}");
     }
-    assert!(report(&pair("write", "1", "1"), Some("serializable")).contains("`level` needs the model list-append"));
+    assert!(report(&pair("write", "1", "1"), Some("serializable")).contains("remove the option `level`"));
 }
 
 #[test]
@@ -149,4 +156,76 @@ fn a_garbled_list_is_no_intermediate_read() {
         ["garbled list", "G1b"].map(|kind| report.contains(kind))
     };
     assert_eq!(["[2 1]", "[1]", "[1 2]"].map(kinds), [[true, false], [false, true], [false, false]]);
+}
+
+#[test]
+fn a_proof_tells_keys_from_values() {
+    let text = "\
+{:process 0, :type :invoke, :f :txn, :value [[:r 5 nil] [:w 5 5]]}
+{:process 1, :type :invoke, :f :txn, :value [[:r 5 nil] [:w 5 6]]}
+{:process 0, :type :ok, :f :txn, :value [[:r 5 70] [:w 5 5]]}
+{:process 1, :type :ok, :f :txn, :value [[:r 5 70] [:w 5 6]]}";
+    let invented = "
+  invented value, which read uncommitted forbids
+    process 0 (line 1) read the value 70 from key 5, but no transaction wrote it there.
+    lines 1 to 3, process 0: txn [r 5 70] [w 5 5]";
+    let lost = "
+  lost update, which snapshot isolation forbids
+    process 0 (line 1) read key 5 before process 1 (line 2) changed it.
+    process 1 (line 2) read key 5 before process 0 (line 1) changed it.
+    lines 1 to 3, process 0: txn [r 5 70] [w 5 5]
+    lines 2 to 4, process 1: txn [r 5 70] [w 5 6]
+  levels";
+    let report = report(text, None);
+    assert!(report.starts_with(&format!("strict serializability is broken{invented}{lost}")), "{report}");
+    for initial in ["70", "{5 70, 6 1}"] {
+        let options = CheckOptions { initial: CheckOptions::parse_initial(initial).ok(), ..CheckOptions::default() };
+        let report = report_with(text, &options);
+        assert!(report.starts_with(&format!("strict serializability is broken{lost}")), "{report}");
+    }
+    let list = "{:type :ok :value [[:append 5 2]]} {:type :ok :value [[:r 5 [1 2 5]]]}";
+    let options = CheckOptions { initial: CheckOptions::parse_initial("[1]").ok(), ..CheckOptions::default() };
+    assert!(report_with(list, &options).contains("read the value 5 from key 5, but"));
+}
+
+/// Returns operations of one process, such as `read nil → 1`. Without an arrow, one returns its argument.
+fn in_sequence(operations: &[&str]) -> String {
+    let lines = |operation: &&str| {
+        let (f, values) = operation.split_once(' ').expect("a value");
+        let (argument, answer) = values.split_once(" → ").unwrap_or((values, values));
+        format!("0 :invoke :{f} {argument}\n0 :ok :{f} {answer}\n")
+    };
+    operations.iter().map(lines).collect()
+}
+
+#[test]
+fn errors_advise_only_what_helps() {
+    let cases: &[(&[&str], &str)] = &[
+        (
+            &["write [:door :shut]", "cas [:door :shut :open]", "read [:door nil] → [:door :open]"],
+            "line 3: the value of `cas` must be [key [from to]], not [door shut open]",
+        ),
+        (&["cas [1 2 3]"], "must be [key [from to]], not [1 2 3]"),
+        (&["read [1 nil]", "cas 3"], "must be [key [from to]], not 3"),
+        (&["read [1 nil]", "cas [1 2]"], "give it a key, or set the option `keys` to apart"),
+        (&["add [1 2]", "read [1 nil] → [1 2]", "add 3"], "the value of `add` must be [key value], not 3"),
+        (&["add [1 2]", "read [1 2]"], "set the option `keys` to in-values"),
+        (&["write [1 2]", "read [1 2]"], "set the option `keys` to in-values or apart"),
+        (&["add 1", "read nil → #{1}"], "set the option `model` to set"),
+        (&["add [1 2]", "read [1 nil] → [1 #{2}]"], "counters and transactions"),
+        (&["read nil → {0 10}"], "counters and transactions"),
+    ];
+    for (operations, end) in cases {
+        let text = in_sequence(operations);
+        let error = report(&text, None);
+        assert!(error.ends_with(end), "{error}");
+        let Some((_, advice)) = error.split_once("set the option ") else { continue };
+        for value in advice.split_once(" to ").expect("a value").1.split(" or ") {
+            let options =
+                CheckOptions { keys: value.parse().ok(), model: value.parse().ok(), ..CheckOptions::default() };
+            assert!(!report_with(&text, &options).starts_with("line "), "{error}");
+        }
+    }
+    let options = CheckOptions { initial: CheckOptions::parse_initial("0").ok(), ..CheckOptions::default() };
+    assert!(report_with(&in_sequence(&["txn [[:append 1 1]]"]), &options).contains("to a list such as [1 2]"));
 }

@@ -36,8 +36,12 @@ pub(super) fn judge<M: Model>(
                 calls.push(event.operation);
                 search.call(*parts.entry(call.key).or_insert(next), op)
             }));
-        } else if let Some(number) = numbers[event.operation as usize].filter(|_| operation.end == End::Done) {
-            search.returned_as_called(number);
+        } else if let Some(number) = numbers[event.operation as usize] {
+            match operation.end {
+                End::Done => search.returned_as_called(number),
+                End::Open if history.is_closed(operation) => search.returned_unknown(number),
+                End::Open | End::Failed => {}
+            }
         }
     }
     Ok(search.judge_watched(budget, watch).map(|found| found.renumbered(|number| calls[number as usize])))

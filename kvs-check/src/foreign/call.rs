@@ -1,11 +1,13 @@
 //! The calls that are passed to a model, each with its key. The key can come from a field or from the value.
 
 use alloc::string::String;
+use alloc::vec::Vec;
 use core::str::FromStr;
 
 use super::error::{Error, short};
 use super::event::{Datum, Function, shown};
 use super::history::{DatumId, End, ForeignHistory, ForeignOperation};
+use super::model::ModelName;
 
 /// Where a history contains its keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,49 +51,64 @@ enum Hint {
     },
 }
 
-fn hint(function: Function, argument: &Datum) -> Option<Hint> {
-    if !function.has_key() {
+fn hint(model: ModelName, function: Function, argument: &Datum) -> Option<Hint> {
+    if !function.has_key() || (model, function) == (ModelName::Set, Function::Add) {
         return None;
+    }
+    let has_two_arguments = function == Function::Cas || (model, function) == (ModelName::Versioned, Function::Put);
+    // Three parts are a mistake, but one of them must be a key.
+    if has_two_arguments && matches!(argument, Datum::List(parts) if parts.len() == 3) {
+        return Some(Hint::InValues);
     }
     let pair = argument.pair().filter(|[key, _]| matches!(key, Datum::Int(_) | Datum::Text(_) | Datum::Other(_)));
     let Some([_, value]) = pair else { return Some(Hint::Apart) };
-    let is_key_and_more = match function {
-        Function::Cas => value.pair().is_some(),
-        _ => function.asks() && *value == Datum::Nil,
-    };
-    Some(match function {
-        _ if is_key_and_more => Hint::InValues,
-        Function::Cas => Hint::Apart,
+    Some(match value {
+        _ if has_two_arguments && value.pair().is_some() => Hint::InValues,
+        _ if has_two_arguments => Hint::Apart,
+        Datum::Nil if function.asks() => Hint::InValues,
         _ => Hint::Either { asks: function.asks() },
     })
 }
 
 impl KeySource {
     /// Detects from the calls where the keys are. The docs of [`foreign`](super) describe the rule.
-    pub(super) fn of(history: &ForeignHistory) -> Result<Self, Error> {
+    pub(super) fn of(history: &ForeignHistory, model: ModelName) -> Result<Self, Error> {
         if history.operations().iter().any(|operation| operation.key.is_some()) {
             return Ok(Self::Apart);
         }
         let (mut in_values, mut apart, mut either) = (None, None, None);
         for operation in history.operations() {
-            match hint(operation.function, history.datum(operation.argument)) {
+            match hint(model, operation.function, history.datum(operation.argument)) {
                 Some(Hint::InValues) => in_values = in_values.or(Some(operation.called)),
                 Some(Hint::Apart) => apart = apart.or(Some(operation.called)),
                 Some(Hint::Either { asks: true }) => either = either.or(Some(operation.called)),
                 Some(Hint::Either { asks: false }) | None => {}
             }
         }
-        let choose = "set the option `keys` to in-values or apart";
         match (in_values, apart, either) {
             (Some(one), Some(other), _) => {
-                Err(Error::new(other, format!("line {one} has a [key value], but this one does not; {choose}")))
+                Err(Error::new(other, format!("line {one} has a [key value], but this one does not: give it a key")))
             }
-            (Some(_), None, _) => Ok(Self::InValues),
             (None, None, Some(line)) => {
-                Err(Error::new(line, format!("this value can be a pair or [key value]; {choose}")))
+                Err(Error::new(line, "this value can be a pair or [key value]: call reads with nil or [key nil]"))
             }
-            (None, ..) => Ok(Self::Apart),
+            (None, Some(_), _) => Ok(Self::Apart),
+            (None, None, None) if model == ModelName::Set => Ok(Self::Apart),
+            (_, None, _) => Ok(Self::InValues),
         }
+    }
+
+    /// Completes the error of [`of`](Self::of) with the settings under which `read` accepts the history. If it accepts
+    /// none, returns the mistake that `read` finds in a history with keys.
+    pub(super) fn advise(mut error: Error, read: impl Fn(Self) -> Result<(), Error>) -> Error {
+        let results = Self::ALL.map(read);
+        let helps = Self::ALL.into_iter().zip(&results).filter(|(_, result)| result.is_ok());
+        let names: Vec<&str> = helps.map(|(keys, _)| keys.name()).collect();
+        if let [Err(mistake), Err(_)] = results {
+            return mistake;
+        }
+        error.cause += &format!(", or set the option `keys` to {}", names.join(" or "));
+        error
     }
 }
 
@@ -131,9 +148,17 @@ impl<'a> ModelCall<'a> {
             return Ok(call);
         }
         let part = |datum: &Datum| history.find(datum).unwrap_or(history.data());
-        let Some([key, value]) = call.argument().pair() else {
-            return Err(call.argument_error(format!("expected [key value], not {}", shown(call.argument()))));
+        let shape = match operation.function {
+            Function::Cas => "[key [from to]]",
+            function if function.asks() => "[key nil]",
+            _ => "[key value]",
         };
+        let Some([key, value]) = call.argument().pair() else {
+            return Err(call.argument_error(call.expected(shape, call.argument())));
+        };
+        if operation.function == Function::Cas && value.pair().is_none() {
+            return Err(call.argument_error(call.expected(shape, call.argument())));
+        }
         let answered = match call.answer() {
             None => None,
             Some((id, answer)) => match answer.pair() {

@@ -29,8 +29,6 @@ pub(super) enum EventType {
     Ok,
     /// The operation did not happen.
     Fail,
-    /// The operation was executed but changed nothing.
-    InVain,
     Info,
 }
 
@@ -97,7 +95,7 @@ functions! {
     Size "size"
     List "list" ["keys"]
     Clear "clear"
-    Add "add"
+    Add "add" ["broadcast"]
     PutFor "put-for"
     GetMany "mget"
     GetAll "getall"

@@ -27,7 +27,6 @@ pub struct ForeignHistory {
     data: Vec<Datum>,
     /// The IDs of these values, by the hash of the value.
     known: HashTable<DatumId>,
-    knows_nil: bool,
     /// The model that the history names.
     pub(super) model: Option<ModelName>,
     pub(super) transactions: Transactions,
@@ -72,8 +71,6 @@ pub enum End {
     Done,
     /// It did not happen.
     Failed,
-    /// It was executed but changed nothing: a `cas` that found another value.
-    InVain,
 }
 
 /// A call or a return.
@@ -132,7 +129,6 @@ impl ForeignHistory {
         match (operation.end, operation.answered) {
             (End::Open, _) => text += " → ?",
             (End::Failed, _) => text += " → failed",
-            (End::InVain, _) => text += " → found another value",
             (End::Done, Some(answered)) if answered != operation.argument || *argument == Datum::Nil => {
                 text += &format!(" → {}", self.datum(answered));
             }
@@ -174,16 +170,6 @@ impl ForeignHistory {
     /// Returns the number of different values.
     pub(super) fn data(&self) -> u32 {
         u32::try_from(self.data.len()).unwrap_or(u32::MAX)
-    }
-
-    /// Declares that a read of `nil` always means that there was no value.
-    pub(super) fn knows_nil(&mut self) {
-        self.knows_nil = true;
-    }
-
-    /// Whether a read of `nil` means that there was no value, even if the register had an initial value.
-    pub(super) fn is_nil_known(&self) -> bool {
-        self.knows_nil
     }
 
     /// Adds a call or a return.
@@ -253,7 +239,6 @@ impl ForeignHistory {
         operation.end = match record.kind {
             EventType::Ok => End::Done,
             EventType::Fail => End::Failed,
-            EventType::InVain => End::InVain,
             EventType::Info | EventType::Invoke => End::Open,
         };
         operation.key = operation.key.or(key);

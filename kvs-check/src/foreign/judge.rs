@@ -19,7 +19,7 @@ use crate::{Budget, Progress, Verdict};
 pub struct CheckOptions {
     /// The model. Default: the one that the history names, or else the first that has all its operations.
     pub model: Option<ModelName>,
-    /// The initial value of a register. Default: none.
+    /// The initial value of each register or list. For transactions, a map gives each key its own. Default: none.
     pub initial: Option<Datum>,
     /// Where the keys are written. Default: detected from the operations.
     pub keys: Option<KeySource>,
@@ -28,14 +28,10 @@ pub struct CheckOptions {
 }
 
 impl CheckOptions {
-    /// Parses the initial value of a register, written in EDN.
+    /// Parses an initial value, written in EDN.
     pub fn parse_initial(text: &str) -> Result<Datum, String> {
-        let mut scanner = Scanner::new(Syntax::Edn, text, true);
-        let datum = scanner.datum();
-        match datum {
-            Ok(datum) if scanner.rest().trim().is_empty() => Ok(datum),
-            _ => Err(format!("`{}` is not a value such as nil, true, 3, \"text\" or [1 2]", short(text))),
-        }
+        let wrong = || format!("`{}` is not a value such as nil, true, 3, \"text\" or [1 2]", short(text));
+        Scanner::only_datum(Syntax::Edn, text).ok_or_else(wrong)
     }
 }
 
@@ -67,7 +63,21 @@ impl ForeignHistory {
     ) -> Result<Verdict<NotLinearizable>, Error> {
         check_keys(self)?;
         self.check_functions(model)?;
-        let keys = options.keys.map_or_else(|| KeySource::of(self), Ok)?;
+        let keys = options.keys.map_or_else(|| KeySource::of(self, model), Ok).map_err(|error| {
+            let no_search = Budget { steps: 0, ..budget };
+            KeySource::advise(error, |keys| self.search_with(model, options, keys, no_search, &mut |_| {}).map(drop))
+        })?;
+        self.search_with(model, options, keys, budget, watch)
+    }
+
+    fn search_with(
+        &self,
+        model: ModelName,
+        options: &CheckOptions,
+        keys: KeySource,
+        budget: Budget,
+        watch: &mut dyn FnMut(Progress),
+    ) -> Result<Verdict<NotLinearizable>, Error> {
         match model {
             ModelName::Kv => {
                 let mut texts = Texts::new(self.has(Function::Append));
@@ -82,10 +92,11 @@ impl ForeignHistory {
     pub(super) fn checked_model(&self, options: &CheckOptions) -> Result<ModelName, Error> {
         let model = self.model(options);
         if options.initial.is_some() && !model.has_initial() {
-            return Err(Error::new(1, format!("`initial` needs the model register or cas-register, not {model}")));
+            let fix = "remove the option `initial`, and begin the history with writes";
+            return Err(Error::new(1, format!("the model {model} has no initial value: {fix}")));
         }
         if options.level.is_some() && !model.has_transactions() {
-            return Err(Error::new(1, format!("`level` needs the model list-append or rw-register, not {model}")));
+            return Err(Error::new(1, format!("the model {model} has no isolation levels: remove the option `level`")));
         }
         if options.model.or(self.model).is_none() && options.initial.is_none() {
             self.check_workload()?;
@@ -111,7 +122,12 @@ impl ForeignHistory {
             if has_map_or_set(value) || (has_adds && matches!(value, Datum::List(_))) {
                 let workload = if matches!(value, Datum::Map(_)) { "bank" } else { "set" };
                 let cause = format!("this read returns a collection, as in Jepsen's workload `{workload}`");
-                return Err(Error::new(read.returned.unwrap_or(read.called), unknown_workload(&cause)));
+                let mut cause = unknown_workload(&cause);
+                let no_search = Budget { steps: 0, ..Budget::LIVE };
+                if self.search(ModelName::Set, &CheckOptions::default(), no_search, &mut |_| {}).is_ok() {
+                    cause += ". To check whether a set is linearizable, set the option `model` to set";
+                }
+                return Err(Error::new(read.returned.unwrap_or(read.called), cause));
             }
         }
         Ok(())
@@ -133,7 +149,7 @@ impl ForeignHistory {
         Err(Error::new(*called, cause))
     }
 
-    fn has(&self, function: Function) -> bool {
+    pub(super) fn has(&self, function: Function) -> bool {
         self.operations().iter().any(|operation| operation.function == function)
     }
 

@@ -4,6 +4,7 @@
 //! INFO  jepsen.util - 0    :invoke  :write  7
 //! INFO [2021-02-08 11:17:57,842] jepsen worker 0 - jepsen.util 0    :invoke  :write  7
 //! 2025-03-02 11:20:02,100{GMT}    INFO    [jepsen worker 0] jepsen.util: 0    :invoke  :write  7
+//! 2026-05-04 09:00:01,000{GMT}    INFO    [jepsen worker 0] jepsen.print: 0    :invoke  :write  7
 //! 0    :invoke  :write  7
 //! ```
 //!
@@ -12,13 +13,14 @@
 use alloc::borrow::Cow;
 use alloc::string::String;
 
-use super::error::{Error, short};
-use super::event::{Datum, EventType, Function, RawEvent, client};
+use super::error::Error;
+use super::event::{EventType, RawEvent};
 use super::history::ForeignHistory;
-use super::syntax::{ReadStop, Scanner, Syntax};
+use super::operation_map::{OperationFields, event};
+use super::syntax::{Scanner, Syntax};
 
-/// The logger that writes operations.
-pub(super) const LOGGER: &str = "jepsen.util";
+/// The loggers that write operations: before Jepsen 0.3.12, and since.
+pub(super) const LOGGERS: [&str; 2] = ["jepsen.util", "jepsen.print"];
 
 /// The kind of lines in a text.
 #[derive(Clone, Copy)]
@@ -40,9 +42,7 @@ impl LogFormat {
             && let Some(message) = logged(&line)
         {
             *self = Self::Log;
-            // In a log, a read of `nil` always means that there was no value.
-            history.knows_nil();
-            return match operation(message, true, history).map_err(wrong)?.flatten() {
+            return match operation(message, history).map_err(wrong)?.flatten() {
                 Some(record) => history.add(record, number),
                 None => Ok(()),
             };
@@ -51,7 +51,7 @@ impl LogFormat {
             return Ok(());
         }
         let expected = "expected an operation such as `0 :invoke :write 3`";
-        match (operation(&line, false, history).map_err(wrong)?, &mut *self) {
+        match (operation(&line, history).map_err(wrong)?, &mut *self) {
             (Some(_), Self::Unknown(Some(before))) => return Err(Error::new(*before, expected)),
             (Some(record), _) => {
                 let has_remark = record.as_ref().is_none_or(|record| record.error.is_some());
@@ -70,57 +70,41 @@ impl LogFormat {
 
 /// Returns the message of a log line that the operation logger wrote.
 fn logged(line: &str) -> Option<&str> {
-    let (_, after) = line.split_once(LOGGER)?;
+    let splits = LOGGERS.iter().filter_map(|logger| line.split_once(logger));
+    let (_, after) = splits.min_by_key(|(before, _)| before.len())?;
     let message = after.strip_prefix(':').unwrap_or(after);
     let message = message.starts_with(char::is_whitespace).then(|| message.trim_start())?;
     Some(message.strip_prefix("- ").unwrap_or(message))
 }
 
 /// Reads `0 :invoke :write 3`. Returns None if the text is no operation, and Some(None) if its process is the nemesis.
-pub(super) fn operation(
-    text: &str,
-    is_log: bool,
-    history: &mut ForeignHistory,
-) -> Result<Option<Option<RawEvent>>, String> {
+pub(super) fn operation(text: &str, history: &mut ForeignHistory) -> Result<Option<Option<RawEvent>>, String> {
     let (process, rest) = word(text.trim_start());
     let (kind, rest) = word(rest);
     let (function, rest) = word(rest);
-    let is_process = process.parse::<i64>().is_ok();
-    let Some(kind) = kind.strip_prefix(':').filter(|kind| is_process || EventType::parse(kind).is_ok()) else {
+    let Some(parsed) = kind.strip_prefix(':').map(EventType::parse) else { return Ok(None) };
+    if parsed.is_err() && process.parse::<i64>().is_err() {
         return Ok(None);
-    };
-    let process = Scanner::new(Syntax::Edn, process, true).datum().map_err(ReadStop::message)?;
-    let Some(process) = client(process)? else { return Ok(Some(None)) };
-    let mut kind = EventType::parse(kind)?;
-    let Some(function) = function.strip_prefix(':') else {
-        return Err(format!("expected an operation such as :read, not `{}`", short(function)));
-    };
-    let function = Function::parse(function)?;
-    if rest.is_empty() {
-        return Err("the line ends before the value".into());
     }
     let mut scanner = Scanner::new(Syntax::Edn, rest, true);
-    let read = match function {
-        Function::Txn => history.requests(&mut scanner).map(|requests| (Datum::Nil, Some(requests))),
-        _ => scanner.datum().map(|value| (value, None)),
+    let requests = history.requests_if_next(&mut scanner);
+    // If no value can be found, all the rest stands for it, and `event` says whether that is an error.
+    let is_value = requests.is_some() || scanner.skip().is_ok();
+    let (value, remark) = rest.split_at(if is_value { scanner.at() } else { rest.len() });
+    let fields = OperationFields {
+        process: Some(process),
+        kind: Some(kind),
+        function: Some(function),
+        value: Some(value),
+        requests,
+        error: Some(if is_value { remark.trim() } else { rest }).filter(|remark| !remark.is_empty()),
+        ..OperationFields::default()
     };
-    let ((value, requests), remark) = match read {
-        Ok(read) => (read, scanner.rest().trim()),
-        // A failed operation may have a reason, in any words, in place of the value.
-        Err(_) if matches!(kind, EventType::Fail | EventType::Info) => ((Datum::Nil, None), rest),
-        Err(stop) => return Err(stop.message()),
-    };
-    // A failed `cas` without a reason means that the store answered: it had another value.
-    if is_log
-        && kind == EventType::Fail
-        && function == Function::Cas
-        && remark.is_empty()
-        && matches!(value, Datum::List(_))
-    {
-        kind = EventType::InVain;
+    let event = event(Syntax::Edn, fields, history);
+    if rest.is_empty() && !matches!(event, Ok(None)) {
+        return Err("the line ends before the value".into());
     }
-    let error = (!remark.is_empty()).then(|| Datum::Other(remark.into()));
-    Ok(Some(Some(RawEvent { process, kind, function, key: None, value, requests, error })))
+    event.map(Some)
 }
 
 fn word(text: &str) -> (&str, &str) {

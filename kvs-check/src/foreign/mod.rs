@@ -22,19 +22,21 @@
 //! - The **nemesis**, which injects faults: every operation whose process is called `nemesis`, in any spelling.
 //! - Fields of a map other than `process`, `type`, `f`, `key`, `value` and `error` (`time`, `index`, …). The order of
 //!   lines is the order in time. Tags such as `#jepsen.history.Op` are skipped.
-//! - In a log, colors, all lines that are not operations of `jepsen.util`, and a remark after a value.
+//! - In a log, colors, all lines that are not operations of `jepsen.util` or `jepsen.print`. A remark after a
+//!   value is the `error`.
 //! - The return value of a write, if it is nothing, `true`, `ok` or the argument of the call. Any other value is an
 //!   error.
 //!
 //! # Semantics
 //!
+//! - The form of a file never changes a verdict.
 //! - A **process** is a number or a name, and runs one operation at a time.
 //! - `type` is `invoke`, then `ok`, `fail` or `info`. An operation with an `info` or without a return is open: it may
 //!   take effect at any later time, or never.
-//! - A **`fail`** means that the operation did not happen. One exception, only in logs: a `cas` that failed without a
-//!   remark ran and found another value.
+//! - A **`fail`** means that the operation did not happen. An `info` with the `error` `maybe-closed` took effect
+//!   before its return or never, unless it is a transaction.
 //! - **Values** are equal if they are written alike: the number 1 differs from the text `"1"`. Keywords and symbols are
-//!   words. Numbers may have any length.
+//!   words. Numbers may have any length, and 1.0 is 1.
 //!
 //! # Models
 //!
@@ -45,6 +47,7 @@
 //! | `kv` | `get`, `put`, `append`, `delete` under a `key`; a missing key reads as the empty text; `append` needs texts |
 //! | `map` | `get`, `put`, `delete` of values under a `key`; a missing key reads as `nil`; `mget`, `getall` |
 //! | `counter` | `add` of a whole number; `read` returns the sum |
+//! | `set` | `add` (or `broadcast`) of an element; `read` returns all elements |
 //! | `versioned` | `get` returns `[value version]`; `put` is called with `[value version]`, the version that it replaces |
 //! | `store` | `get`, `put` (or `set`), `delete`, `exists` under a `key`; `put-for`, `mget`, `getall`, `size`, `list`, `clear`, `batch` |
 //! | `cache` | the same as `store`, but the store may evict values to make room |
@@ -52,12 +55,12 @@
 //! | `rw-register` | `txn`: transactions such as `[[:r 3 1] [:w 3 4]]` |
 //!
 //! - If one operation has a `key`, all operations on a single key need one.
-//! - `mget` returns `{key value}`. A key that it omits has no value.
+//! - `mget` returns `{key value}`. A key that it omits has no value. JSON can't write the key 1 in a map, so in a
+//!   history with `mget` or `getall`, it is the same key as `"1"`.
 //! - `map`: `mget` reads each key at an instant of its own. `getall` is not judged: it returns the data of one server,
 //!   which may be stale.
 //! - `versioned`: a `put` may return the version that it made. A `fail` with the `error` `version`, or `[version 3]`,
-//!   found another version; one with `no-key` found no key. An `info` with `maybe-closed` took effect before its return
-//!   or never.
+//!   found another version; one with `no-key` found no key.
 //! - `store`: every operation is atomic. A `put-for` writes a value that may expire. A `batch` is a list
 //!   such as `[[:put "a" 1] [:get "b" nil]]`. Writing `nil` deletes the key.
 //! - `list-append` and `rw-register`: as for Elle, an operation is a transaction if its value is one, whatever its `f`.
@@ -69,8 +72,8 @@
 //! that has all operations of the history. If none has them, or if reads return sets or maps that were never written,
 //! the error says that the workload is not supported.
 //!
-//! A read of `nil` found no value. One exception: if the register has an initial value ([`CheckOptions::initial`]) and
-//! the history isn't a log, the result of such a read is unknown.
+//! A read of `nil` found no value. One exception: if the register has an initial value ([`CheckOptions::initial`]),
+//! the result of such a read is unknown, as for Knossos. That doesn't apply to transactions.
 //!
 //! # Independent keys
 //!
@@ -79,8 +82,7 @@
 //!
 //! - A `read` of `[3 nil]` and a `cas` of `[3 [1 2]]` name a key. A `read` of `nil`, a `write` of `5` and a `cas` of
 //!   `[1 2]` do not. A history that mixes both forms is an error.
-//! - A `write` of `[3 5]` can be either, and follows the other operations. In a history of writes only, it makes no
-//!   difference.
+//! - A `write` of `[3 5]` can be either, and follows the other operations. If none of them tells, it names a key.
 //! - If all reads are called with `[3 5]`, as in histories in which a tool has filled in the answers, the form can't be
 //!   detected. That is an error, and [`CheckOptions::keys`] must be set.
 

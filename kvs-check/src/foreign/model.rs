@@ -24,6 +24,8 @@ pub enum ModelName {
     Map,
     /// A counter.
     Counter,
+    /// A set that only grows.
+    Set,
     /// A store of versioned values.
     Versioned,
     /// A store whose keys can be counted and listed, with atomic batches.
@@ -45,6 +47,11 @@ impl ModelName {
         self.into()
     }
 
+    /// Whether the model has the operation with this name.
+    pub fn has(self, operation: &str) -> bool {
+        Function::parse(operation).is_ok_and(|function| self.functions().contains(&function))
+    }
+
     pub(super) fn functions(self) -> &'static [Function] {
         use Function::{
             Add, Append, Batch, Cas, Clear, Delete, Exists, Get, GetAll, GetMany, List, Put, PutFor, Read, Set, Size,
@@ -55,7 +62,7 @@ impl ModelName {
             Self::CasRegister => &[Read, Write, Cas],
             Self::Kv => &[Get, Put, Append, Delete],
             Self::Map => &[Get, Put, Delete, GetMany, GetAll],
-            Self::Counter => &[Read, Add],
+            Self::Counter | Self::Set => &[Read, Add],
             Self::Versioned => &[Get, Put],
             Self::ListAppend | Self::RwRegister => &[Txn],
             Self::Store | Self::Cache => {
@@ -66,7 +73,7 @@ impl ModelName {
 
     /// Whether operations on several keys are atomic.
     pub(super) fn is_atomic(self) -> bool {
-        matches!(self, Self::Store | Self::Cache)
+        matches!(self, Self::Set | Self::Store | Self::Cache)
     }
 
     /// Whether its histories have an isolation level, in place of being linearizable or not.
@@ -76,7 +83,7 @@ impl ModelName {
 
     /// Whether the model can have an initial value.
     pub(super) fn has_initial(self) -> bool {
-        matches!(self, Self::Register | Self::CasRegister)
+        matches!(self, Self::Register | Self::CasRegister) || self.has_transactions()
     }
 }
 

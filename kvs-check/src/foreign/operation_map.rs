@@ -1,4 +1,6 @@
 //! Reads one operation as a map: `{:process 0, :type :invoke, :f :write, :value 3}` in EDN, or the same in JSON.
+//!
+//! Lines of text have the same fields. Only [`event`] gives fields a meaning, so the form can't change a verdict.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -6,26 +8,26 @@ use alloc::vec::Vec;
 use super::error::short;
 use super::event::{Datum, EventType, Function, RawEvent, client};
 use super::history::ForeignHistory;
+use super::log;
 use super::syntax::{DataToken, Nest, ReadStop, Scanner, Syntax};
-use super::{log, transactions};
 use crate::transactions::MicroOp;
 
 /// The fields that matter, as they are written.
 #[derive(Default)]
-struct OperationFields<'a> {
-    process: Option<&'a str>,
-    kind: Option<&'a str>,
-    function: Option<&'a str>,
-    key: Option<&'a str>,
-    value: Option<&'a str>,
+pub(super) struct OperationFields<'a> {
+    pub(super) process: Option<&'a str>,
+    pub(super) kind: Option<&'a str>,
+    pub(super) function: Option<&'a str>,
+    pub(super) key: Option<&'a str>,
+    pub(super) value: Option<&'a str>,
     /// The value, if it is the requests of a transaction.
-    requests: Option<Vec<MicroOp>>,
-    error: Option<&'a str>,
+    pub(super) requests: Option<Vec<MicroOp>>,
+    pub(super) error: Option<&'a str>,
     /// For a log line that is written as JSON: the logger and the message.
-    logger: Option<&'a str>,
-    message: Option<&'a str>,
+    pub(super) logger: Option<&'a str>,
+    pub(super) message: Option<&'a str>,
     /// The first of these fields that appears twice.
-    twice: Option<&'a str>,
+    pub(super) twice: Option<&'a str>,
 }
 
 /// Reads the next map. Returns None if it isn't an operation of a client.
@@ -34,7 +36,8 @@ pub(super) fn read(scanner: &mut Scanner<'_>, history: &mut ForeignHistory) -> R
     event(scanner.syntax, fields, history).map_err(ReadStop::Wrong)
 }
 
-fn event(
+/// Interprets the fields of a map or a line. Returns None if they aren't an operation of a client.
+pub(super) fn event(
     syntax: Syntax,
     fields: OperationFields<'_>,
     history: &mut ForeignHistory,
@@ -42,8 +45,9 @@ fn event(
     let datum = |text: &str| Scanner::new(syntax, text, true).datum().map_err(ReadStop::message);
     if let (Some(logger), Some(message), None) = (fields.logger, fields.message, fields.process) {
         let message = datum(message)?;
-        return match message.word().filter(|_| word(syntax, logger) == Some(log::LOGGER)) {
-            Some(message) => Ok(log::operation(message, true, history)?.flatten()),
+        let has_operations = word(syntax, logger).is_some_and(|logger| log::LOGGERS.contains(&logger));
+        return match message.word().filter(|_| has_operations) {
+            Some(message) => Ok(log::operation(message, history)?.flatten()),
             None => Ok(None),
         };
     }
@@ -74,6 +78,8 @@ fn event(
             (Datum::Nil, Some(history.requests(&mut scanner).map_err(ReadStop::message)?))
         }
         (Function::Txn, requests) => (Datum::Nil, requests),
+        // An operation that didn't succeed may have a reason, in any words, in place of the value.
+        _ if is_over => (fields.value.and_then(|value| datum(value).ok()).unwrap_or(Datum::Nil), None),
         _ => (fields.value.map(datum).transpose()?.unwrap_or(Datum::Nil), None),
     };
     Ok(Some(RawEvent {
@@ -86,7 +92,7 @@ fn event(
         // An error can be anything. Only a few words matter, so one that can't be parsed is kept as text.
         error: fields
             .error
-            .map(|error| datum(error).unwrap_or_else(|_| Datum::Other(error.into())))
+            .map(|error| Scanner::only_datum(syntax, error).unwrap_or_else(|| Datum::Other(error.into())))
             .filter(|error| *error != Datum::Nil),
     }))
 }
@@ -118,9 +124,8 @@ impl<'a> OperationFields<'a> {
         let mut fields = Self::default();
         while let Some(name) = field(scanner)? {
             let before = scanner.clone();
-            if name == "value" && transactions::is_next(before.clone()) {
-                // If this fails, the other fields tell whether that is an error.
-                fields.requests = history.requests(scanner).inspect_err(|_| *scanner = before.clone()).ok();
+            if name == "value" {
+                fields.requests = history.requests_if_next(scanner);
             }
             if scanner.at() == before.at() {
                 scanner.skip().map_err(|stop| match before.clone().begin(Some(Nest::Map)) {

@@ -110,8 +110,8 @@ fn detect(text: &str, is_last: bool) -> Option<Format> {
             Some('"') => maps(Syntax::Json),
             _ => maps(Syntax::Edn),
         },
-        // A log line that begins with the time.
-        Some(first) if is_list && first.is_ascii_digit() => Some(Format::Lines(LogFormat::Unknown(None))),
+        // A log line that begins with the time, the level or the thread in brackets.
+        Some(first) if is_list && first.is_ascii_alphanumeric() => Some(Format::Lines(LogFormat::Unknown(None))),
         Some('(' | ';' | '#' | ',') => maps(Syntax::Edn),
         _ if is_list => maps(Syntax::Edn),
         _ => Some(Format::Lines(LogFormat::Unknown(None))),

@@ -11,7 +11,7 @@ use super::history::{End, ForeignHistory, ForeignOperation};
 use super::judge::CheckOptions;
 use super::model::ModelName;
 use crate::linearizable::NotLinearizable;
-use crate::transactions::{Findings, IsolationAnomaly, IsolationLevel, analyze};
+use crate::transactions::{CycleStep, Dependency, Findings, IsolationAnomaly, IsolationLevel, Phenomenon, analyze};
 use crate::{Budget, Progress, Undecided, Verdict};
 
 /// The verdict on a history, with its reasons. It is displayed as the headline, followed by indented paragraphs.
@@ -69,18 +69,20 @@ impl ForeignHistory {
         let model = self.checked_model(options)?;
         let mut report = if model.has_transactions() {
             let level = options.level.unwrap_or_default();
-            self.isolation_report(model, level, &analyze(self.transactions_of(model)?, level, budget, watch))
+            let initial = options.initial.as_ref();
+            let findings = analyze(&self.transactions_of(model, initial)?, level, budget, watch);
+            self.isolation_report(model, level, initial, &findings)
         } else {
             self.linearizability_report(model, options, budget, watch)?
         };
         if report.verdict == Verdict::Holds {
-            report.paragraphs.extend(self.caveat(options).map(Paragraph::from));
+            report.paragraphs.extend(self.caveat(model, options).map(Paragraph::from));
         }
         Ok(report)
     }
 
     /// Says why "holds" means less than it seems to, if it does.
-    fn caveat(&self, options: &CheckOptions) -> Option<String> {
+    fn caveat(&self, model: ModelName, options: &CheckOptions) -> Option<String> {
         let all = self.operations();
         if all.is_empty() {
             return Some("The history has no operations, so nothing was tested.".into());
@@ -92,8 +94,8 @@ impl ForeignHistory {
             let lines = changed.lines();
             return Some(format!("The call and the return in {lines} have different writes. Only returns count."));
         }
-        options.initial.as_ref().filter(|initial| **initial != Datum::Nil && !self.is_nil_known())?;
-        let has_keys = options.keys.or_else(|| KeySource::of(self).ok()) == Some(KeySource::InValues);
+        options.initial.as_ref().filter(|initial| **initial != Datum::Nil)?;
+        let has_keys = options.keys.or_else(|| KeySource::of(self, model).ok()) == Some(KeySource::InValues);
         let is_read_of_nil = |operation: &&ForeignOperation| {
             let answer = operation.answered.map(|answer| self.datum(answer));
             let value = answer.map(|answer| answer.pair().filter(|_| has_keys).map_or(answer, |[_, value]| value));
@@ -125,14 +127,16 @@ impl ForeignHistory {
         Ok(Report { model, verdict: verdict.map(|proof| proof.operations), headline, paragraphs })
     }
 
+    /// Describes an operation of a proof, with its place in the text.
+    fn proof_line(&self, number: u32) -> String {
+        let operation = &self.operations()[number as usize];
+        format!("{}, process {}: {}", operation.lines(), self.process(operation), self.describe(operation))
+    }
+
     fn proof_paragraphs(&self, model: ModelName, proof: &NotLinearizable) -> Vec<Paragraph> {
-        let line = |number: &u32| {
-            let operation = &self.operations()[*number as usize];
-            format!("{}, process {}: {}", operation.lines(), self.process(operation), self.describe(operation))
-        };
         let mut paragraphs = vec![Paragraph {
             title: format!("These operations contradict each other: no order of them fits the model {model}."),
-            lines: proof.operations.iter().map(line).collect(),
+            lines: proof.operations.iter().map(|number| self.proof_line(*number)).collect(),
         }];
         if !proof.is_minimal {
             paragraphs.push(String::from("The check stopped early, so some of them may be irrelevant.").into());
@@ -145,16 +149,42 @@ impl ForeignHistory {
         paragraphs
     }
 
-    fn isolation_report(&self, model: ModelName, level: IsolationLevel, findings: &Findings) -> Report {
+    /// Tells an anomaly in sentences, and then lists its transactions with their keys and values.
+    fn anomaly_lines(&self, anomaly: &IsolationAnomaly, initial: Option<&Datum>) -> Vec<String> {
+        let name = |number: u32| {
+            let operation = &self.operations()[number as usize];
+            format!("process {} (line {})", self.process(operation), operation.called)
+        };
+        let key_name = |key: u32| format!("key {}", self.datum(key));
+        let mut lines = anomaly.sentences(name, key_name);
+        if let (Phenomenon::Invented, &[CycleStep { to, why: Dependency::Read(key), .. }]) =
+            (anomaly.kind, &anomaly.steps[..])
+            && let Some(value) = self.unwritten(to, key, initial)
+        {
+            lines = vec![format!(
+                "{} read the value {value} from {}, but no transaction wrote it there.",
+                name(to),
+                key_name(key)
+            )];
+        }
+        let mut named = anomaly.clone();
+        named.witnesses.truncate(IsolationAnomaly::NAMED_MAX);
+        lines.extend(named.transactions().into_iter().map(|number| self.proof_line(number)));
+        lines
+    }
+
+    fn isolation_report(
+        &self,
+        model: ModelName,
+        level: IsolationLevel,
+        initial: Option<&Datum>,
+        findings: &Findings,
+    ) -> Report {
         let verdict = findings.verdict().map(IsolationAnomaly::transactions);
         let headline = match verdict {
             Verdict::Holds => format!("{} holds", level.title()),
             Verdict::Broken(_) => format!("{} is broken", level.title()),
             Verdict::Undecided(why) => undecided(why),
-        };
-        let name = |number: u32| {
-            let operation = &self.operations()[number as usize];
-            format!("process {} (line {})", self.process(operation), operation.called)
         };
         let mut paragraphs = Vec::new();
         for is_forbidden in [true, false] {
@@ -165,7 +195,7 @@ impl ForeignHistory {
                 } else {
                     format!("{kind}, which {} allows", level.title())
                 };
-                paragraphs.push(Paragraph { title, lines: anomaly.sentences(name, |key| self.key_name(key)) });
+                paragraphs.push(Paragraph { title, lines: self.anomaly_lines(anomaly, initial) });
             }
         }
         if verdict != Verdict::Holds {

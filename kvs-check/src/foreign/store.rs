@@ -1,6 +1,6 @@
 //! Translates calls to operations on the [model of a store](crate::model::StoreModel).
 
-use alloc::string::String;
+use alloc::string::{String, ToString};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -36,10 +36,10 @@ pub(super) fn judge(
             // Only in a versioned store, the error of a failed operation depends on the data.
             End::Failed if model != ModelName::Versioned && event.is_call => search.call(StoreOp::nothing()),
             // Until its return, it may have had an effect.
-            End::Failed | End::InVain if event.is_call => {
+            End::Failed if event.is_call => {
                 search.call(translate(&ForeignOperation { end: End::Open, ..*operation })?);
             }
-            End::Failed | End::InVain => search.returned(call, translate(operation)?),
+            End::Failed => search.returned(call, translate(operation)?),
             End::Done | End::Open if event.is_call => search.call(translate(operation)?),
             End::Done => search.returned_as_called(call),
             End::Open if history.is_closed(operation) => search.returned_unknown(call),
@@ -60,13 +60,16 @@ struct Translator<'a> {
     absent: &'a Datum,
     /// Whether the history has only versions of the first generation. Then each key is created with version 1.
     is_one_generation: bool,
+    /// Whether answers have maps from keys to values.
+    has_maps: bool,
 }
 
 impl<'a> Translator<'a> {
     fn new(history: &'a ForeignHistory, model: ModelName, initial: Option<&'a Datum>) -> Self {
         let is_later = |version: Version| version.generation != 0;
         let has_later = (0..history.data()).any(|id| version_of(history.datum(id)).is_some_and(is_later));
-        Self { history, model, absent: initial.unwrap_or(&Datum::Nil), is_one_generation: !has_later }
+        let has_maps = history.has(Function::GetMany) || history.has(Function::GetAll);
+        Self { history, model, absent: initial.unwrap_or(&Datum::Nil), is_one_generation: !has_later, has_maps }
     }
 
     fn said<'b>(&self, datum: &'b Datum) -> NumberedDatum<'b> {
@@ -75,6 +78,15 @@ impl<'a> Translator<'a> {
 
     fn id(&self, datum: &Datum) -> Id {
         self.said(datum).0.into()
+    }
+
+    /// Returns the ID of a key. JSON writes the key 1 of a map as `"1"`, so with maps, both are the same key.
+    fn key(&self, datum: &Datum) -> Id {
+        let number = datum.word().filter(|_| self.has_maps).and_then(|word| {
+            let number = word.parse::<i64>().ok().filter(|number| number.to_string() == word)?;
+            self.history.find(&Datum::Int(number))
+        });
+        number.map_or_else(|| self.id(datum), Id::from)
     }
 
     /// Returns the value that a datum stands for, or None for no value.
@@ -87,18 +99,35 @@ impl<'a> Translator<'a> {
     fn found(&self, answer: Option<NumberedDatum<'_>>) -> Observed {
         match answer {
             None => Observed::Anything,
-            Some((_, Datum::Nil)) if *self.absent != Datum::Nil && !self.history.is_nil_known() => Observed::Anything,
+            Some((_, Datum::Nil)) if *self.absent != Datum::Nil => Observed::Anything,
             Some(answer) => self.value(answer).map_or(Observed::Nothing, Observed::Value),
         }
     }
 
     /// Translates a call, with its answer if it has one.
     fn translate(&self, call: &ModelCall<'_>) -> Result<StoreOp, Error> {
-        let key = call.key.map_or(Id::MAX, Id::from);
+        let key = match call.key {
+            Some(key) if self.has_maps => self.key(self.history.datum(key)),
+            key => key.map_or(Id::MAX, Id::from),
+        };
         let access = |found, change| StoreOp::One(Access { key, found, change });
         let (argument, answer) = (call.argument(), call.answer());
         let wrong = |shape: &str, found: &Datum| call.answer_error(call.expected(shape, found));
         Ok(match call.operation.function {
+            _ if self.model == ModelName::Set && call.key.is_some() => {
+                return Err(call.argument_error("the model set has no keys: check each key's operations apart".into()));
+            }
+            // A set is a store whose keys are its elements.
+            Function::Add => {
+                call.expect_acknowledgment()?;
+                StoreOp::write(self.key(argument), Some(0))
+            }
+            Function::Read if self.model == ModelName::Set => match answer {
+                None => StoreOp::List(None),
+                Some((_, Datum::List(elements) | Datum::Set(elements))) => self.list(elements.iter()),
+                Some((_, Datum::Nil)) => self.list([].iter()),
+                Some((_, other)) => return Err(wrong("a list or a set", other)),
+            },
             Function::Get if self.model == ModelName::Versioned => match answer {
                 Some((_, seen)) if *seen != Datum::Nil => {
                     let (value, version) = self.versioned(seen).ok_or_else(|| wrong("[value version]", seen))?;
@@ -111,14 +140,10 @@ impl<'a> Translator<'a> {
                 let pair = argument.pair().map(|pair| pair.map(|datum| self.value(self.said(datum))));
                 let [from, to] = pair.ok_or_else(|| call.argument_error(call.expected("[from to]", argument)))?;
                 call.expect_acknowledgment()?;
-                if call.operation.end == End::InVain {
-                    access(from.map_or(Observed::Something, Observed::NotValue), Modification::None)
-                } else {
-                    access(
-                        from.map_or(Observed::Nothing, Observed::Value),
-                        to.map_or(Modification::Delete, Modification::Put),
-                    )
-                }
+                access(
+                    from.map_or(Observed::Nothing, Observed::Value),
+                    to.map_or(Modification::Delete, Modification::Put),
+                )
             }
             Function::GetMany => {
                 if let Some((_, other)) = answer.filter(|(_, answer)| !matches!(answer, Datum::Map(_))) {
@@ -130,11 +155,13 @@ impl<'a> Translator<'a> {
                     _ => &[],
                 };
                 let asked = requested_keys(argument);
-                let others = entries.iter().map(|(key, _)| key).filter(|key| !asked.contains(key));
+                let is_same = |one: &Datum, other: &Datum| self.key(one) == self.key(other);
+                let others = entries.iter().map(|(key, _)| key).filter(|key| !asked.iter().any(|it| is_same(it, key)));
                 let read = |key: &Datum| {
-                    let value = entries.iter().find(|(other, _)| other == key).map_or(&Datum::Nil, |(_, value)| value);
+                    let value =
+                        entries.iter().find(|(other, _)| is_same(other, key)).map_or(&Datum::Nil, |(_, value)| value);
                     let found = self.found(answer.map(|_| self.said(value)));
-                    StoreOp::One(Access { key: self.id(key), found, change: Modification::None })
+                    StoreOp::One(Access { key: self.key(key), found, change: Modification::None })
                 };
                 StoreOp::Batch(asked.iter().copied().chain(others).map(read).collect())
             }
@@ -145,7 +172,7 @@ impl<'a> Translator<'a> {
                 Some((_, Datum::Map(entries))) => {
                     let list = self.list(entries.iter().map(|(key, _)| key));
                     let reads = entries.iter();
-                    let reads = reads.map(|(key, value)| StoreOp::read(self.id(key), self.value(self.said(value))));
+                    let reads = reads.map(|(key, value)| StoreOp::read(self.key(key), self.value(self.said(value))));
                     StoreOp::Batch([list].into_iter().chain(reads).collect())
                 }
                 Some((_, other)) => return Err(wrong("{key value, …}", other)),
@@ -224,11 +251,11 @@ impl<'a> Translator<'a> {
             return Err(unknown());
         }
         let answer = result.map(|result| self.said(item(result, 2)));
-        self.simple(function, self.id(key), self.said(item(command, 2)), answer)
+        self.simple(function, self.key(key), self.said(item(command, 2)), answer)
     }
 
     fn list<'b>(&self, keys: impl Iterator<Item = &'b Datum>) -> StoreOp {
-        let mut keys: Vec<Id> = keys.map(|key| self.id(key)).collect();
+        let mut keys: Vec<Id> = keys.map(|key| self.key(key)).collect();
         keys.sort_unstable();
         StoreOp::List(Some(keys.into()))
     }

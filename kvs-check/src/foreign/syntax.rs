@@ -142,6 +142,12 @@ impl<'a> Scanner<'a> {
         self.datum_within(None, DEPTH_MAX)?.ok_or(ReadStop::End)
     }
 
+    /// Returns the value that a text consists of. None if the text is invalid, or has more than that.
+    pub(super) fn only_datum(syntax: Syntax, text: &'a str) -> Option<Datum> {
+        let mut scanner = Self::new(syntax, text, true);
+        scanner.datum().ok().filter(|_| scanner.rest().trim().is_empty())
+    }
+
     fn datum_within(&mut self, within: Option<Nest>, depth: u32) -> Result<Option<Datum>, ReadStop> {
         self.begin(within)?.map(|token| self.datum_at(token, depth)).transpose()
     }
@@ -359,13 +365,11 @@ fn atom(syntax: Syntax, word: &str) -> Result<Datum, ReadStop> {
 /// Parses a whole number, so that equal numbers become equal data however they are written. Keeps numbers of any
 /// length.
 fn whole_number(syntax: Syntax, word: &str) -> Option<Datum> {
-    let word = match syntax {
-        Syntax::Edn => word.strip_suffix('N').unwrap_or(word),
-        // JSON has only one type of number: 1.0 equals 1.
-        Syntax::Json => match word.split_once('.') {
-            Some((whole, decimals)) if !decimals.is_empty() && decimals.bytes().all(|digit| digit == b'0') => whole,
-            _ => word,
-        },
+    let word = word.strip_suffix('N').filter(|_| syntax == Syntax::Edn).unwrap_or(word);
+    // JSON has only one type of number, so 1.0 equals 1 in every form.
+    let word = match word.split_once('.') {
+        Some((whole, decimals)) if !decimals.is_empty() && decimals.bytes().all(|digit| digit == b'0') => whole,
+        _ => word,
     };
     let digits = word.strip_prefix(['+', '-']).unwrap_or(word);
     if digits.is_empty() || !digits.bytes().all(|digit| digit.is_ascii_digit()) {

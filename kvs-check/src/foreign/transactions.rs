@@ -2,11 +2,13 @@
 //!
 //! These histories are long, so their requests are parsed straight into numbers, and never become a [`Datum`].
 
-use alloc::string::{String, ToString};
+use alloc::borrow::Cow;
+use alloc::collections::BTreeSet;
+use alloc::string::String;
 use alloc::vec::Vec;
 
 use super::error::{Error, short};
-use super::event::{Datum, EventType};
+use super::event::{Datum, EventType, shown};
 use super::history::{End, ForeignHistory};
 use super::model::ModelName;
 use super::syntax::{DataToken, Nest, ReadStop, Scanner};
@@ -15,6 +17,9 @@ use crate::transactions::{CommitStatus, MicroOp, Transaction, count};
 /// A whole number below this one stands for itself. Any other value is this number plus its index in the history's
 /// table of values.
 const IN_TABLE: u32 = 1 << 31;
+
+/// A value that no history contains.
+const UNWRITTEN: u32 = u32::MAX;
 
 /// The transactions of a history.
 #[derive(Default)]
@@ -31,8 +36,17 @@ fn is_write(request: &MicroOp) -> bool {
     matches!(request, MicroOp::Write { .. } | MicroOp::Append { .. })
 }
 
+/// Returns the values that a request has written or read.
+fn values(request: &MicroOp) -> &[u32] {
+    match request {
+        MicroOp::Write { value, .. } | MicroOp::Read { value, .. } => value.as_slice(),
+        MicroOp::Append { value, .. } => core::slice::from_ref(value),
+        MicroOp::ReadList { values, .. } => values,
+    }
+}
+
 /// Whether the next value begins like `[[:r`, `[[:w` or `[[:append`.
-pub(super) fn is_next(mut scanner: Scanner<'_>) -> bool {
+fn is_next(mut scanner: Scanner<'_>) -> bool {
     let mut opens = || matches!(scanner.begin(None), Ok(Some(DataToken::Open(Nest::Vector | Nest::List))));
     opens() && opens() && matches!(name(&mut scanner), Ok("r" | "w" | "append"))
 }
@@ -49,6 +63,13 @@ fn malformed() -> ReadStop {
 }
 
 impl ForeignHistory {
+    /// Reads the next value if it is the requests of a transaction. If they have a mistake, the other fields of the
+    /// operation tell whether that is an error.
+    pub(super) fn requests_if_next(&mut self, scanner: &mut Scanner<'_>) -> Option<Vec<MicroOp>> {
+        let before = scanner.clone();
+        is_next(before.clone()).then(|| self.requests(scanner).inspect_err(|_| *scanner = before).ok())?
+    }
+
     /// Parses the requests of a transaction, such as `[[:append 3 1] [:r 3 nil]]`.
     pub(super) fn requests(&mut self, scanner: &mut Scanner<'_>) -> Result<Vec<MicroOp>, ReadStop> {
         let Some(DataToken::Open(outer @ (Nest::Vector | Nest::List))) = scanner.begin(None)? else {
@@ -125,13 +146,17 @@ impl ForeignHistory {
                     self.transactions.first_changed.get_or_insert(number);
                 }
             }
-            (EventType::Fail | EventType::InVain, _) => transaction.outcome = CommitStatus::Aborted,
+            (EventType::Fail, _) => transaction.outcome = CommitStatus::Aborted,
             (EventType::Info | EventType::Invoke, _) => {}
         }
     }
 
-    /// Returns the transactions. Fails if one has a request that the model lacks.
-    pub(super) fn transactions_of(&self, model: ModelName) -> Result<&[Transaction], Error> {
+    /// Returns the transactions, as if all keys began empty. Fails if one has a request that the model lacks.
+    pub(super) fn transactions_of(
+        &self,
+        model: ModelName,
+        initial: Option<&Datum>,
+    ) -> Result<Cow<'_, [Transaction]>, Error> {
         self.check_functions(model)?;
         let has_lists = model == ModelName::ListAppend;
         for (operation, transaction) in self.operations().iter().zip(&self.transactions.all) {
@@ -146,25 +171,76 @@ impl ForeignHistory {
                 return Err(Error::new(line, format!("the model {model} has no request such as {request}")));
             }
         }
-        Ok(&self.transactions.all)
+        let mut all = Cow::Borrowed(&self.transactions.all[..]);
+        if let Some(initial) = initial {
+            for request in all.to_mut().iter_mut().flat_map(|transaction| &mut transaction.requests) {
+                match (self.initial_of(request.key(), initial), has_lists) {
+                    (Datum::Nil, _) => {}
+                    (Datum::List(first), true) => self.remove_beginning(request, first),
+                    (other, true) => {
+                        let fix = "set the option `initial` to a list such as [1 2], or to a map from keys to lists";
+                        return Err(Error::new(1, format!("a list can't begin as {}: {fix}", shown(other))));
+                    }
+                    (first, false) => self.swap_with_nil(request, first),
+                }
+            }
+        }
+        Ok(all)
+    }
+
+    fn initial_of<'a>(&self, key: u32, initial: &'a Datum) -> &'a Datum {
+        let Datum::Map(entries) = initial else { return initial };
+        entries.iter().find(|(other, _)| other == self.datum(key)).map_or(&Datum::Nil, |(_, value)| value)
+    }
+
+    /// Gives a register's initial value the name `nil`, and `nil` a new one. No verdict depends on the names of values.
+    fn swap_with_nil(&self, request: &mut MicroOp, initial: &Datum) {
+        if let MicroOp::Read { value, .. } | MicroOp::Write { value, .. } = request {
+            *value = value.map_or(Some(UNWRITTEN), |value| (*self.value(value) != *initial).then_some(value));
+        }
+    }
+
+    /// Removes the initial values from a list that was read. No appends explain a list that lacks them.
+    fn remove_beginning(&self, request: &mut MicroOp, initial: &[Datum]) {
+        let (key, values) = match request {
+            MicroOp::ReadList { key, values } => (*key, &values[..]),
+            MicroOp::Read { key, .. } => (*key, &[][..]),
+            MicroOp::Write { .. } | MicroOp::Append { .. } => return,
+        };
+        let is_initial = |first: &[u32]| first.iter().zip(initial).all(|(value, it)| *self.value(*value) == *it);
+        let rest = values.split_at_checked(initial.len()).filter(|(first, _)| is_initial(first));
+        *request = MicroOp::ReadList { key, values: rest.map_or(vec![UNWRITTEN], |(_, rest)| rest.to_vec()) };
+    }
+
+    /// Returns a value that a transaction read from a key, and that is neither initial nor written anywhere.
+    pub(super) fn unwritten(&self, reader: u32, key: u32, initial: Option<&Datum>) -> Option<Datum> {
+        let requests = self.transactions.all.iter().flat_map(|transaction| &transaction.requests);
+        let written: BTreeSet<u32> =
+            requests.filter(|it| it.key() == key && is_write(it)).flat_map(values).copied().collect();
+        let initial = initial.map_or(&Datum::Nil, |initial| self.initial_of(key, initial));
+        let is_initial = |value: &Datum| value == initial || matches!(initial, Datum::List(all) if all.contains(value));
+        let own = self.transactions.all.get(reader as usize)?.requests.iter().filter(|it| it.key() == key);
+        let unwritten = own.flat_map(values).filter(|value| !written.contains(value));
+        unwritten.map(|value| self.value(*value).into_owned()).find(|value| !is_initial(value))
+    }
+
+    /// Returns the value that a number in a request stands for.
+    fn value(&self, number: u32) -> Cow<'_, Datum> {
+        match number.checked_sub(IN_TABLE) {
+            Some(id) => Cow::Borrowed(self.datum(id)),
+            None => Cow::Owned(Datum::Int(number.into())),
+        }
     }
 
     /// Describes a request as it is written: `[append 3 1]`.
     pub(super) fn describe_request(&self, request: &MicroOp) -> String {
-        let datum = |number: u32| match number.checked_sub(IN_TABLE) {
-            Some(id) => self.datum(id).clone(),
-            None => Datum::Int(number.into()),
-        };
+        let datum = |number: u32| self.value(number).into_owned();
         let (name, value) = match request {
             MicroOp::Write { value, .. } => ("w", value.map_or(Datum::Nil, datum)),
             MicroOp::Read { value, .. } => ("r", value.map_or(Datum::Nil, datum)),
             MicroOp::Append { value, .. } => ("append", datum(*value)),
             MicroOp::ReadList { values, .. } => ("r", Datum::List(values.iter().copied().map(datum).collect())),
         };
-        format!("[{name} {} {value}]", self.key_name(request.key()))
-    }
-
-    pub(super) fn key_name(&self, key: u32) -> String {
-        self.datum(key).to_string()
+        format!("[{name} {} {value}]", self.datum(request.key()))
     }
 }

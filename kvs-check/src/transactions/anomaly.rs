@@ -134,6 +134,9 @@ pub(super) fn report_cycle(anomalies: &mut Vec<IsolationAnomaly>, kind: Phenomen
 }
 
 impl IsolationAnomaly {
+    /// The number of witnesses that a proof names.
+    pub(crate) const NAMED_MAX: usize = 12;
+
     /// Names the anomaly that a cycle shows.
     pub(super) fn of_cycle(steps: Vec<CycleStep>, level: IsolationLevel) -> Self {
         let mut steps = without_repetitions(steps);
@@ -200,10 +203,10 @@ impl IsolationAnomaly {
         };
         let mut sentences: Vec<String> = self.steps.iter().map(sentence).collect();
         if !self.witnesses.is_empty() {
-            const NAMED_MAX: usize = 12;
-            let mut names: Vec<String> = self.witnesses.iter().take(NAMED_MAX).map(|one| transaction(*one)).collect();
-            if self.witnesses.len() > NAMED_MAX {
-                names.push(format!("and {} more", self.witnesses.len() - NAMED_MAX));
+            let mut names: Vec<String> =
+                self.witnesses.iter().take(Self::NAMED_MAX).map(|one| transaction(*one)).collect();
+            if self.witnesses.len() > Self::NAMED_MAX {
+                names.push(format!("and {} more", self.witnesses.len() - Self::NAMED_MAX));
             }
             let other = if self.steps.is_empty() { "" } else { " other" };
             sentences.push(format!("Every{other} order of the writes contradicts {}.", names.join(", ")));

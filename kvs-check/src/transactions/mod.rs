@@ -242,6 +242,9 @@ impl<'a> Checker<'a> {
         let reads_uncommitted = level == IsolationLevel::ReadUncommitted;
         let versions = Versions::new(transactions, reads_uncommitted, &mut anomalies);
         let dependencies = Dependencies::new(&versions, &mut anomalies);
+        if anomalies.iter().any(|anomaly| anomaly.kind == Phenomenon::Invented) {
+            versions.report_lost_update_of_unwritten(&mut anomalies);
+        }
         if !reads_uncommitted {
             anomalies.iter_mut().filter(|anomaly| anomaly.kind.breaks_every_level()).for_each(|anomaly| {
                 anomaly.level = IsolationLevel::ReadCommitted;

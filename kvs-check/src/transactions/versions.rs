@@ -1,9 +1,10 @@
 //! Matches each read with the writes that it may have seen.
 
+use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::ops::Range;
 
-use super::anomaly::{IsolationAnomaly, Phenomenon, report};
+use super::anomaly::{CycleStep, Dependency, IsolationAnomaly, Phenomenon, report, report_cycle};
 use super::groups::Groups;
 use super::lists::ListOrder;
 use super::{CommitStatus, MicroOp, NONE, Transaction, count};
@@ -213,6 +214,31 @@ impl<'a> Versions<'a> {
             }
         }
         Some(Read { key, sources, may_be_initial, misses_own_write })
+    }
+
+    /// Reports two transactions that both replaced a value that no transaction wrote. It has no version, so the
+    /// dependencies don't show this lost update.
+    pub(super) fn report_lost_update_of_unwritten(&self, anomalies: &mut Vec<IsolationAnomaly>) {
+        let mut replacers = BTreeMap::new();
+        for (reader, transaction) in (0..).zip(self.transactions).filter(|(_, one)| one.ended().is_some()) {
+            for (index, request) in transaction.requests.iter().enumerate() {
+                let MicroOp::Read { key, value: value @ Some(_), .. } = *request else { continue };
+                let writes = |other: &MicroOp| matches!(other, MicroOp::Write { .. }) && other.key() == key;
+                let (before, after) = transaction.requests.split_at(index);
+                if !self.find(key, value).is_empty() || before.iter().any(writes) || !after.iter().any(writes) {
+                    continue;
+                }
+                let first = *replacers.entry((key, value)).or_insert(reader);
+                if first != reader {
+                    let missed = |(from, to)| CycleStep { from, to, why: Dependency::Missed(key) };
+                    return report_cycle(
+                        anomalies,
+                        Phenomenon::LostUpdate,
+                        &[(first, reader), (reader, first)].map(missed),
+                    );
+                }
+            }
+        }
     }
 
     /// Returns the writes of a key.

@@ -39,8 +39,8 @@ pub(crate) const HISTORIES: &[(&str, &str, &str)] = &[
          {:process 0 :type :invoke :f :cas :value [1 2]}{:process 0 :type :fail :f :cas :value [1 2]}",
     ),
     (
-        "in a log, a failed cas means that the value differed",
-        "not linearizable",
+        "in a log, too",
+        "linearizable",
         "INFO  jepsen.util - 0\t:invoke\t:write\t1\nINFO  jepsen.util - 0\t:ok\t:write\t1\r
          INFO  jepsen.util - 0\t:invoke\t:cas\t[1 2]\nINFO  jepsen.util - 0\t:fail\t:cas\t[1 2]\n",
     ),
@@ -213,6 +213,22 @@ pub(crate) const HISTORIES: &[(&str, &str, &str)] = &[
         "linearizable",
         "[2021-02-08 11:17:57] INFO jepsen.util: 0 :invoke :write 4\n[2021-02-08 11:17:58] INFO jepsen.util: 0 :ok \
          :write 4",
+    ),
+    (
+        "the log of Jepsen 0.3.12 and later",
+        "not linearizable",
+        "2026-05-04 09:00:00,000{GMT}\tINFO\t[main] jepsen.core: Running test
+         2026-05-04 09:00:01,000{GMT}\tINFO\t[jepsen worker 0] jepsen.print: 0\t:invoke\t:write\t4
+         2026-05-04 09:00:02,000{GMT}\tINFO\t[jepsen worker 0] jepsen.print: 0\t:ok\t:write\t4
+         2026-05-04 09:00:03,000{GMT}\tINFO\t[jepsen worker 0] jepsen.print: 0\t:invoke\t:write\t5
+         2026-05-04 09:00:04,000{GMT}\tINFO\t[jepsen worker 0] jepsen.print: 0\t:ok\t:write\t5
+         2026-05-04 09:00:05,000{GMT}\tINFO\t[jepsen worker 1] jepsen.print: 1\t:invoke\t:read\tnil
+         2026-05-04 09:00:06,000{GMT}\tINFO\t[jepsen worker 1] jepsen.print: 1\t:ok\t:read\t4",
+    ),
+    (
+        "1.0 is 1, as in JSON",
+        "linearizable",
+        "0 :invoke :write 1\n0 :ok :write 1\n0 :invoke :read nil\n0 :ok :read 1.0",
     ),
     (
         "a log as JSON",

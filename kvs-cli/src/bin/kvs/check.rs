@@ -27,7 +27,7 @@ pub(crate) struct Arguments {
     /// A history, or - for standard input
     #[arg(required = true, value_name = "FILE", value_hint = clap::ValueHint::FilePath)]
     files: Vec<String>,
-    /// The model of the data: register, cas-register, kv, map, counter, versioned, store, cache, list-append or
+    /// The model of the data: register, cas-register, kv, map, counter, set, versioned, store, cache, list-append or
     /// rw-register [default: the one that the history names, or the first that has all its operations]
     #[arg(long, value_name = "NAME")]
     model: Option<ModelName>,
@@ -39,7 +39,8 @@ pub(crate) struct Arguments {
     /// [default: detected from the operations]
     #[arg(long, value_name = "WHERE")]
     keys: Option<KeySource>,
-    /// The initial value of a register. A read of nil then counts as unknown
+    /// The initial value of each register or list; for transactions also one for each key, as in '{1 70, 2 30}'.
+    /// Outside of transactions, a read of nil then counts as unknown
     #[arg(long, value_name = "VALUE", value_parser = CheckOptions::parse_initial)]
     initial: Option<Datum>,
     /// The number of search steps after which the result is "undecided"

@@ -212,7 +212,10 @@ impl Explanation {
                     format!("{} (begun at {})", self.client(index), time(self.operations[index].called))
                 };
                 let sentences = anomaly.sentences(transaction, |key| format!("key {}", keys[key as usize]));
-                format!("{}: {}", sentences.join(" ").trim_end_matches('.'), anomaly.kind.title())
+                let story = format!("{}: {}", sentences.join(" ").trim_end_matches('.'), anomaly.kind.title());
+                // The requests and replies show the values. A search can name hundreds of transactions.
+                let exchanges = anomaly.transactions().into_iter().take(6).map(|one| self.exchange(one as usize));
+                exchanges.fold(story, |story, exchange| format!("{story}. {exchange}"))
             }
             Mistake::WrongSum { read, between, .. } => {
                 format!(
