@@ -3,7 +3,7 @@ use alloc::vec::Vec;
 use core::fmt;
 
 use kvs_check::Datum;
-use kvs_check::foreign::MODEL_COMMENT;
+use kvs_check::foreign::{MODEL_COMMENT, ModelName};
 use kvs_check::transactions::CommitStatus;
 use kvs_core::command::{BatchData, BatchResult, KVStoreError};
 use kvs_core::op::{BatchOperation, KVSOperation, KVSResponse, Key, Keyless, OperationOf, Outcome, Value};
@@ -26,7 +26,10 @@ use crate::{Ended, History, HistoryEvent, Operation};
 /// {:process 0, :type :ok, :f :put, :key "k", :value "v", :time 21000000, :index 1}
 /// ```
 ///
-/// - The first line is a comment. It names the model with which `kvs_check::foreign` checks the history.
+/// - The first line is a comment. It names the model with which `kvs_check::foreign` checks the history. The
+///   workloads `echo`, `unique-ids` and `kafka` have none.
+/// - Operations that the model lacks are left out if they change no value: moves, and what the store can only refuse.
+/// - For a counter or a set, `:f` is `:add` or `:read`, which returns a number or a vector.
 /// - `:f` is `:put`, `:get` or `:delete`. The `:value` of a completed get is `nil`, a string, or a vector of concurrent
 ///   values. `:mget` and `:getall` have maps from keys to such values.
 /// - If values have versions, a put is invoked with `["v" 2]`, where 2 is the version to replace. Its return has the
@@ -42,14 +45,27 @@ use crate::{Ended, History, HistoryEvent, Operation};
 /// - A process is one session of a client. After an `:info`, the client continues as a new process.
 /// - `:time` is in nanoseconds.
 pub fn jepsen(out: &mut impl fmt::Write, architecture: &Architecture, history: &History) -> fmt::Result {
-    writeln!(out, "{MODEL_COMMENT}{}", model(architecture))?;
+    let model = model(architecture);
+    match model {
+        Some(model) => writeln!(out, "{MODEL_COMMENT}{model}")?,
+        None => writeln!(out, "; kvs-zoo has no model of this workload")?,
+    }
     if architecture.transactions().is_some() {
         return write_transactions(out, history);
     }
-    let (mut processes, mut number) = (SortedMap::new(), 0);
-    for (index, event) in history.events().iter().enumerate() {
+    let (mut processes, mut number, mut index) = (SortedMap::new(), 0, 0);
+    for event in history.events() {
         let (HistoryEvent::Called(operation) | HistoryEvent::Returned(operation)) = *event;
         let operation = &history.operations()[operation];
+        let function = match operation.op() {
+            KVSOperation::Get(_) if has_registers(architecture) => "read",
+            KVSOperation::Put(..) if has_registers(architecture) => "write",
+            KVSOperation::Batch(_) if architecture.workload().has_transactions() => "txn",
+            op => name(op),
+        };
+        if model.is_some_and(|model| !is_of(model, function, operation.op())) && !has_used_values(operation) {
+            continue;
+        }
         let client = operation.id.client;
         let process = *processes.entry(client).or_insert_with(|| {
             number += 1;
@@ -59,15 +75,30 @@ pub fn jepsen(out: &mut impl fmt::Write, architecture: &Architecture, history: &
         if ended.is_some_and(|ended| ended.outcome == Outcome::MaybeClosed) {
             processes.remove(&client);
         }
-        let function = match operation.op() {
-            KVSOperation::Get(_) if has_registers(architecture) => "read",
-            KVSOperation::Put(..) if has_registers(architecture) => "write",
-            KVSOperation::Batch(_) if architecture.workload().has_transactions() => "txn",
-            op => name(op),
-        };
         write_event(out, architecture.workload(), process, function, operation, ended, index)?;
+        index += 1;
     }
     Ok(())
+}
+
+/// Whether a model has an operation, with such arguments.
+fn is_of(model: ModelName, function: &str, op: &KVSOperation) -> bool {
+    match op {
+        KVSOperation::Put(..) if model == ModelName::Versioned => false,
+        KVSOperation::Keyless(Keyless::Add(amount)) if model == ModelName::Counter => whole(amount).is_some(),
+        _ => model.has(function),
+    }
+}
+
+/// Whether an operation is known to have read or written values.
+fn has_used_values(operation: &Operation) -> bool {
+    let outcome = operation.ended.as_ref().map(|ended| &ended.outcome);
+    matches!(outcome, Some(Outcome::Ok(response)) if response.refusal().is_none())
+        && !matches!(operation.op(), KVSOperation::Move(_))
+}
+
+fn whole(value: &Value) -> Option<Datum> {
+    value.as_str().parse().ok().map(Datum::Int)
 }
 
 /// Writes the transactions of a store whose clients send `begin`, requests and `commit` one by one.
@@ -145,16 +176,22 @@ fn has_registers(architecture: &Architecture) -> bool {
 }
 
 /// Returns the model with which a history of this store is checked.
-fn model(architecture: &Architecture) -> &'static str {
-    match architecture.storage {
-        _ if has_registers(architecture) => "cas-register",
-        _ if architecture.workload() == Workload::TxnListAppend => "list-append",
-        _ if architecture.workload().has_transactions() || architecture.transactions().is_some() => "rw-register",
-        StorageOptions::Versioned(_) => "versioned",
-        StorageOptions::Smr(config) if config.eviction == Eviction::None => "store",
-        StorageOptions::Smr(_) => "cache",
-        _ => "map",
-    }
+fn model(architecture: &Architecture) -> Option<ModelName> {
+    Some(match architecture.workload() {
+        Workload::Echo | Workload::UniqueIds | Workload::Kafka => return None,
+        Workload::LinKv => ModelName::CasRegister,
+        Workload::Broadcast | Workload::GSet => ModelName::Set,
+        Workload::GCounter | Workload::PnCounter => ModelName::Counter,
+        Workload::TxnListAppend => ModelName::ListAppend,
+        Workload::TxnRwRegister => ModelName::RwRegister,
+        Workload::ReadWrite => match architecture.storage {
+            _ if architecture.transactions().is_some() => ModelName::RwRegister,
+            StorageOptions::Versioned(_) => ModelName::Versioned,
+            StorageOptions::Smr(config) if config.eviction == Eviction::None => ModelName::Store,
+            StorageOptions::Smr(_) => ModelName::Cache,
+            _ => ModelName::Map,
+        },
+    })
 }
 
 /// Writes a call, or a return if `ended` is given.
@@ -184,6 +221,16 @@ fn write_event(
         KVSOperation::Batch(commands) if workload.has_transactions() => {
             requests(commands, response, workload == Workload::TxnListAppend)
         }
+        KVSOperation::Keyless(Keyless::Add(amount)) if workload.counts() => whole(amount).unwrap_or(Datum::Nil),
+        KVSOperation::Keyless(Keyless::Read) => match response {
+            Some(KVSResponse::GetResult { values, .. }) if workload.counts() => {
+                values.first().and_then(whole).unwrap_or_else(|| found(values))
+            }
+            Some(KVSResponse::GetResult { values, .. }) => {
+                Datum::List(values.iter().map(|value| text(value.as_str())).collect())
+            }
+            _ => Datum::Nil,
+        },
         _ => value(op, response),
     };
     let key = of_key(op.key());

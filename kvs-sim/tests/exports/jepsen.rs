@@ -13,6 +13,7 @@ use kvs_core::time::Time;
 use kvs_core::version::{Generation, Version};
 use kvs_core::zoo::{Architecture, Guarantee, catalog};
 use kvs_sim::explore::{Hunt, RandomRun};
+use kvs_sim::schedule::Schedule;
 use kvs_sim::world::{Moment, Observer, World, WorldEvent};
 use kvs_sim::{History, Input, Operation, Replay, check, export};
 
@@ -417,6 +418,100 @@ fn exported_random_runs_get_the_same_verdict() {
         }
     }
     assert!(broken.len() >= 3, "{broken:?}");
+}
+
+/// Returns the report on the export of a run.
+fn read_back(architecture: &Architecture, history: &History) -> foreign::Report {
+    let text = written(|out| export::jepsen(out, architecture, history));
+    let mut reader = foreign::Reader::default();
+    let read = reader.read(text.as_bytes()).and_then(|()| reader.finish());
+    let report = read.and_then(|read| read.report(&foreign::CheckOptions::default(), Budget::LIVE, &mut |_| {}));
+    report.unwrap_or_else(|error| panic!("{error}\n{text}"))
+}
+
+/// Each store gets all kinds of requests, also those that it refuses, and then the same without an answer.
+#[test]
+fn the_export_of_every_store_is_read_back() {
+    const REQUESTS: [&str; 14] = [
+        "put k=1",
+        "put k=2 @1",
+        "put j=3 ttl=1s",
+        "get k",
+        "exists k",
+        "mget k j",
+        "getall",
+        "size",
+        "delete k",
+        "cas k=1 to 2",
+        "add 2",
+        "add pear",
+        "read",
+        "echo hello",
+    ];
+    let kinds = ["mv-register", "lww", "lww-wrapper", "dom-pair", "causal", "joined-clock", "set", "counter"];
+    let kinds = kinds.map(|kind| format!("values={kind}"));
+    let mut seen = BTreeSet::new();
+    for store in catalog::built_in() {
+        for values in kinds.iter().map(String::as_str).chain(["", "eviction=lru max-entries=1"]) {
+            let zoo = format!("zoo {} {values}\nrun 1s\n", store.name);
+            if Schedule::parse(&zoo).is_err() {
+                continue;
+            }
+            let parses = |line: &String| Schedule::parse(&format!("{zoo}{line}")).is_ok();
+            let lines: Vec<String> = REQUESTS.iter().map(|it| format!("C1: {it}\n")).filter(parses).collect();
+            let expected = match (store.name, values) {
+                (_, "values=set") => "set",
+                (_, "values=counter") => "counter",
+                ("transactions", _) => "rw-register",
+                ("versioned", _) => "versioned",
+                ("smr", "") => "store",
+                ("smr", _) => "cache",
+                _ => "map",
+            };
+            let answered = lines.join("run 500ms\n") + "run 1s\n";
+            let unanswered = lines.iter().map(|line| format!("{line}step 1\n"));
+            for requests in unanswered.chain([answered]) {
+                let schedule = Schedule::parse(&format!("{zoo}{requests}")).expect("each line is right");
+                let report = read_back(&schedule.architecture, &schedule.run(&mut ()).history);
+                assert_eq!(report.model.name(), expected, "{zoo}");
+            }
+            seen.insert(expected);
+        }
+    }
+    assert_eq!(seen.len(), 7, "{seen:?}");
+}
+
+#[test]
+fn the_export_of_a_workload_names_its_model() {
+    for (workload, request, model) in [
+        ("read-write", "put k=1", "map"),
+        ("lin-kv", "cas 1=1 to 2", "cas-register"),
+        ("broadcast", "broadcast 3", "set"),
+        ("g-set", "add 3", "set"),
+        ("g-counter", "add 3", "counter"),
+        ("pn-counter", "add -3", "counter"),
+        ("txn-rw-register", "batch { get 1, put 1=2 }", "rw-register"),
+        ("txn-list-append", "batch { get 1, append 1=2 }", "list-append"),
+    ] {
+        let schedule = Schedule::parse(&format!("zoo own workload={workload}\nC1: {request}\nrun 1s")).expect(request);
+        let history = schedule.run(&mut ()).history;
+        assert_eq!(read_back(&schedule.architecture, &history).model.name(), model);
+        assert!(written(|out| export::jepsen(out, &schedule.architecture, &history)).contains(":invoke"), "{workload}");
+    }
+}
+
+#[test]
+fn exported_counters_and_sets_are_judged() {
+    for values in ["counter", "set"] {
+        for (server, expected) in [("R1", "linearizable"), ("R2", "not linearizable")] {
+            let text = format!(
+                "zoo replicated values={values}\ncut R1 | R2 R3\nC1: add 1 -> R1 expect ok\nC1: read -> {server}\nrun 1s"
+            );
+            let schedule = Schedule::parse(&text).expect("a schedule");
+            let report = read_back(&schedule.architecture, &schedule.run(&mut ()).history);
+            assert_eq!((report.model.name(), report.headline.as_str()), (values, expected));
+        }
+    }
 }
 
 #[test]
