@@ -6,11 +6,12 @@ use kvs_check::{Budget, Verdict};
 use proptest::collection::vec;
 use proptest::prelude::*;
 
-use crate::random::{Random, seeds};
+use crate::random::{Random, fixed_cases, seeds};
 
 const X: u32 = 0;
 const Y: u32 = 1;
 const Z: u32 = 2;
+const KEYS: usize = 6;
 
 fn w(key: u32, value: u32) -> (u32, Did) {
     (key, Did::Wrote(Some(value)))
@@ -212,7 +213,7 @@ fn proof_contains_the_causal_chain() {
 
 // ---- brute-force definitions
 
-/// A history of at most 8 operations without deletes: the operations with their sessions, and the causal past of each.
+/// A short history without deletes: the operations with their sessions, and the causal past of each.
 struct Small {
     operations: Vec<(usize, u32, Did)>,
     past: Vec<Vec<usize>>,
@@ -251,7 +252,7 @@ impl Small {
 
     /// Checks whether these operations have an order, compatible with causality, in which each read in `must` returns
     /// the last write.
-    fn has_valid_order(&self, left: &[usize], kept: &[u32; 3], must: &[usize]) -> bool {
+    fn has_valid_order(&self, left: &[usize], kept: &[u32; KEYS], must: &[usize]) -> bool {
         left.is_empty()
             || left.iter().any(|&at| {
                 if left.iter().any(|other| self.past[at].contains(other)) {
@@ -278,7 +279,7 @@ impl Small {
     }
 
     fn is_consistent(&self) -> bool {
-        (0..self.operations.len()).all(|at| self.has_valid_order(&self.causal_past(at), &[0; 3], &[at]))
+        (0..self.operations.len()).all(|at| self.has_valid_order(&self.causal_past(at), &[0; KEYS], &[at]))
     }
 
     fn is_memory(&self) -> bool {
@@ -286,7 +287,7 @@ impl Small {
             let session = self.operations[at].0;
             let past = self.causal_past(at);
             let must: Vec<usize> = past.iter().copied().filter(|other| self.operations[*other].0 == session).collect();
-            self.has_valid_order(&past, &[0; 3], &must)
+            self.has_valid_order(&past, &[0; KEYS], &must)
         })
     }
 
@@ -310,7 +311,7 @@ impl Small {
                 SessionGuarantee::WritesFollowReads => seen.flat_map(earlier).filter_map(source).collect(),
             };
             all.extend(source(read).into_iter().chain([read]));
-            self.has_valid_order(&all, &[0; 3], &[read])
+            self.has_valid_order(&all, &[0; KEYS], &[read])
         })
     }
 
@@ -447,7 +448,8 @@ fn session_guarantees_agree_with_brute_force() {
         assert!(is_right, "seed {seed}, {guarantee:?}, {verdict:?}: {operations:?}");
         counts[guarantee as usize][usize::from(!holds)] += 1;
     }
-    assert!(counts.as_flattened().iter().all(|count| *count > 10), "{counts:?}");
+    // About one history in 10,000 breaks the last guarantee.
+    assert!(counts.as_flattened().iter().all(|count| *count > crate::effort::effort(0, 10, 10)), "{counts:?}");
 }
 
 #[test]
@@ -475,8 +477,51 @@ fn histories_with_deletes_and_repeated_values_agree_with_brute_force() {
     assert!(counts.iter().all(|count| *count > 10), "{counts:?}");
 }
 
+/// Returns two sessions that break causal memory by a chain of orders. The last read orders the writes of the last key.
+/// That tells an earlier read of another write, so it orders the writes of the key before, and so on. A checker that goes
+/// through the reads in their order needs one round for each key.
+fn chain(keys: u32) -> [Vec<(u32, Did)>; 2] {
+    let (mut writer, mut reader) = (vec![w(0, 2), w(0, 1)], Vec::new());
+    for key in 1..keys {
+        writer.push(w(key, 1));
+        reader.extend([w(key, 2), r(key - 1, 2)]);
+    }
+    writer.push(w(keys, 1));
+    reader.extend([r(keys, 1), r(keys - 1, 2)]);
+    [writer, reader]
+}
+
+#[test]
+fn chains_of_orders_agree_with_brute_force() {
+    for keys in 2..=5 {
+        assert_eq!(pattern(&chain(keys), Notion::Consistency), None);
+        assert_eq!(pattern(&chain(keys), Notion::Memory), Some(PatternKind::CyclicHb), "{keys} keys");
+    }
+    // How often a variant was broken, and how often it held.
+    let mut counts = [0; 2];
+    for seed in 0..seeds().end / 100 {
+        let random = &mut Random::new(seed);
+        let mut sessions = chain(2 + random.below(3));
+        if random.one_in(2) {
+            // The chain ends in a read that finds nothing.
+            sessions[0].remove(0);
+            sessions[1][1] = r(0, 0);
+        }
+        for _ in 0..random.below(4) {
+            let session = &mut sessions[random.index(2)];
+            let place = random.index(session.len() - 1);
+            session.swap(place, place + 1);
+        }
+        let Some(small) = Small::new(&sessions) else { continue };
+        let holds = small.is_memory();
+        assert_eq!(pattern(&sessions, Notion::Memory).is_none(), holds, "seed {seed}: {sessions:?}");
+        counts[usize::from(holds)] += 1;
+    }
+    assert!(counts.iter().all(|count| *count > 20), "{counts:?}");
+}
+
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(20_000) })]
+    #![proptest_config(fixed_cases(20_000))]
 
     #[test]
     fn bad_patterns_match_the_definitions(sessions in sessions()) {

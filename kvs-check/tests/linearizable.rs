@@ -1,5 +1,7 @@
 //! Tests the linearizability checker against a brute-force search over all orders. Checks each proof for correctness
-//! and minimality.
+//! and minimality. The brute force has models of its own.
+
+use std::collections::BTreeMap;
 
 use kvs_check::linearizable::Linearizability;
 use kvs_check::model::{
@@ -9,6 +11,8 @@ use kvs_check::model::{
 use kvs_check::{Budget, Verdict};
 use proptest::collection::vec;
 use proptest::prelude::*;
+
+use crate::random::fixed_cases;
 
 /// The end of an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,15 +31,100 @@ struct Interval<Op> {
     how: End,
 }
 
+/// An operation that the brute force can execute.
+trait Executable: Clone + std::fmt::Debug {
+    type Data: Clone + Default;
+
+    /// Changes the data. Returns whether the operation can have had its outcome.
+    fn execute(&self, data: &mut Self::Data) -> bool;
+}
+
+impl Executable for CounterOp {
+    type Data = i64;
+
+    fn execute(&self, sum: &mut i64) -> bool {
+        match *self {
+            Self::Add(amount, told) => {
+                *sum += amount;
+                told.unwrap_or(*sum) == *sum
+            }
+            Self::Read(told) => told == *sum,
+        }
+    }
+}
+
+const TEXTS: [&str; 5] = ["", "a", "b", "ab", "ba"];
+
+impl Executable for TextOp {
+    type Data = String;
+
+    fn execute(&self, text: &mut String) -> bool {
+        let plain = |state: &TextState| TEXTS.into_iter().find(|it| TextState::new(it) == *state).unwrap();
+        match self {
+            Self::Get(seen) => return TextSeen::new(text) == *seen,
+            Self::Put(new) => *text = plain(new).into(),
+            Self::Append(more) => *text += plain(more),
+        }
+        true
+    }
+}
+
+impl Executable for StoreOp {
+    /// The last change of each key that has a value.
+    type Data = BTreeMap<u64, Modification>;
+
+    fn execute(&self, data: &mut Self::Data) -> bool {
+        let Access { key, found, change } = match self {
+            Self::One(access) => *access,
+            Self::Batch(all) => return all.iter().all(|op| op.execute(data)),
+            Self::Size(size) => return data.len() as u64 == *size,
+            Self::List(keys) => return keys.as_ref().is_none_or(|keys| data.keys().eq(keys.iter())),
+            Self::Clear => {
+                data.clear();
+                return true;
+            }
+        };
+        let last = data.get(&key).copied();
+        let (value, version) = match last {
+            Some(Modification::Put(value) | Modification::PutFor(value)) => (Some(value), Some(Version::ABSENT)),
+            Some(Modification::PutAt(value, version)) => (Some(value), Some(version)),
+            _ => (None, None),
+        };
+        // A value without a version may be the first of any generation.
+        let is_at = |it: Version| version == Some(it) || (version == Some(Version::ABSENT) && it.number == 1);
+        match change {
+            Modification::None => None,
+            Modification::Delete => data.remove(&key),
+            put => data.insert(key, put),
+        };
+        match found {
+            Observed::Anything => true,
+            Observed::Nothing => value.is_none(),
+            Observed::Something => value.is_some(),
+            Observed::Value(it) => value == Some(it),
+            Observed::NotValue(it) => value != Some(it),
+            Observed::ValueAt(it, at) => value == Some(it) && is_at(at),
+            Observed::Version(at) => is_at(at),
+            Observed::NotVersion(at) => version.is_some_and(|version| version != at),
+            Observed::Expiring(it) => last == Some(Modification::PutFor(it)),
+            Observed::Impossible => false,
+        }
+    }
+}
+
 /// Checks whether a valid order exists, by trying all. Completed operations must be in it; the others are optional.
-fn has_order<M: Model>(model: &M, state: &M::State, left: &[Interval<M::Op>]) -> bool {
+fn has_order<Op: Executable>(history: &[Interval<Op>]) -> bool {
+    has_order_from(&Op::Data::default(), history)
+}
+
+fn has_order_from<Op: Executable>(data: &Op::Data, left: &[Interval<Op>]) -> bool {
     if left.iter().all(|interval| interval.how != End::Done) {
         return true;
     }
     (0..left.len()).any(|at| {
         let interval = &left[at];
         // An operation that ended before this call must come first.
-        let is_late = |other: &Interval<M::Op>| other.how == End::Done && other.end < interval.call;
+        let is_late = |other: &Interval<Op>| other.how == End::Done && other.end < interval.call;
         if left.iter().any(is_late) {
             return false;
         }
@@ -47,7 +136,8 @@ fn has_order<M: Model>(model: &M, state: &M::State, left: &[Interval<M::Op>]) ->
             })
             .map(|(_, interval)| interval.clone())
             .collect();
-        model.step(state, &interval.op).is_some_and(|state| has_order(model, &state, &rest))
+        let mut data = data.clone();
+        interval.op.execute(&mut data) && has_order_from(&data, &rest)
     })
 }
 
@@ -98,9 +188,9 @@ fn named(verdict: Verdict<kvs_check::linearizable::NotLinearizable>, by_number: 
 
 fn compare<M: Model>(model: &M, history: &[Interval<M::Op>])
 where
-    M::Op: std::fmt::Debug,
+    M::Op: Executable,
 {
-    let expected = has_order(model, &model.initial(), history);
+    let expected = has_order(history);
     let (at_once, _) = judge(model, history, false, Budget::PATIENT);
     let (growing, fed) = judge(model, history, true, Budget::PATIENT);
     assert_eq!(at_once.is_broken(), !expected, "{history:#?}");
@@ -119,8 +209,8 @@ where
         begun.map(|(_, at, _)| (*at, as_known(*at))).collect()
     };
     let prefix = |length| known(length).into_iter().map(|(_, interval)| interval).collect::<Vec<_>>();
-    assert!(!has_order(model, &model.initial(), &prefix(fed)), "{history:#?}");
-    assert!(has_order(model, &model.initial(), &prefix(fed - 1)), "{history:#?}");
+    assert!(!has_order(&prefix(fed)), "{history:#?}");
+    assert!(has_order(&prefix(fed - 1)), "{history:#?}");
 
     // The proof must hold no matter what the other operations did, and it must need each of its own operations.
     let relaxed = |proof: &[usize]| -> Vec<Interval<M::Op>> {
@@ -130,10 +220,10 @@ where
         };
         known(fed).into_iter().map(relax).collect()
     };
-    assert!(!has_order(model, &model.initial(), &relaxed(proof)), "{proof:?} of {history:#?}");
+    assert!(!has_order(&relaxed(proof)), "{proof:?} of {history:#?}");
     for spared in proof {
         let rest: Vec<usize> = proof.iter().copied().filter(|at| at != spared).collect();
-        assert!(has_order(model, &model.initial(), &relaxed(&rest)), "{spared} of {proof:?} of {history:#?}");
+        assert!(has_order(&relaxed(&rest)), "{spared} of {proof:?} of {history:#?}");
     }
 }
 
@@ -186,7 +276,7 @@ fn access(keys: u64) -> impl Strategy<Value = StoreOp> {
 }
 
 fn text_op() -> impl Strategy<Value = TextOp> {
-    let read = prop_oneof![Just(""), Just("a"), Just("b"), Just("ab"), Just("ba")];
+    let read = proptest::sample::select(&TEXTS[..]);
     let text = read.clone().prop_map(TextState::new);
     let read = read.prop_map(TextSeen::new);
     prop_oneof![
@@ -219,7 +309,7 @@ fn single_store_op() -> impl Strategy<Value = StoreOp> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(3_000))]
+    #![proptest_config(fixed_cases(3_000))]
 
     #[test]
     fn single_keys(history in history(access(1))) {
@@ -262,7 +352,7 @@ proptest! {
             prop_assert!(rounds < 10_000);
             verdict = check.judge(Budget { steps: 2, ..Budget::LIVE });
         }
-        prop_assert_eq!(verdict.is_broken(), !has_order(&StoreModel::default(), &StoreModel::default().initial(), &history));
+        prop_assert_eq!(verdict.is_broken(), !has_order(&history));
     }
 }
 

@@ -8,6 +8,7 @@ mod effort;
 mod foreign;
 mod histories;
 mod linearizable;
+mod models;
 mod random;
 mod reports;
 mod stores;

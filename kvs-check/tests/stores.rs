@@ -1,9 +1,6 @@
-//! Compares the checks of linearizability and sequential consistency with brute force. The brute force has a store of
-//! its own, so this also tests the models, the split by keys, and for linearizability the reader.
+//! Compares the check of sequential consistency with brute force. The brute force has a store of its own, so this also
+//! tests the model, and the split by keys.
 
-use std::fmt::Write as _;
-
-use kvs_check::foreign::{CheckOptions, ModelName, Reader};
 use kvs_check::model::{StoreModel, StoreOp};
 use kvs_check::sequential::SequentialConsistency;
 use kvs_check::{Budget, Verdict};
@@ -15,7 +12,6 @@ use crate::random::{Random, seeds};
 enum Request {
     Read(u32),
     Write(u32),
-    Cas(u32, u32),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,7 +28,6 @@ struct Operation {
     key: u32,
     request: Request,
     called: u32,
-    returned: u32,
     end: End,
 }
 
@@ -48,7 +43,6 @@ fn has_order(all: &[Operation], left: u32, store: [u32; 2], precedes: fn(&Operat
                 *value = new;
                 true
             }
-            Request::Cas(old, new) => std::mem::replace(value, new) == old,
         };
         fits && next.end != End::Fail
             && !needed().any(|other| precedes(&all[other], next))
@@ -59,46 +53,19 @@ fn has_order(all: &[Operation], left: u32, store: [u32; 2], precedes: fn(&Operat
 
 /// Draws operations in the order of their calls, with few values, so that these repeat. Most reads are right.
 fn history(random: &mut Random) -> Vec<Operation> {
-    let (keys, spread, mut store) = (1 + random.below(2), 1 + random.below(5), [0; 2]);
+    let (keys, mut store) = (1 + random.below(2), [0; 2]);
     let length = 2 + random.below(7);
     let operation = |number: u32| {
         let (key, new) = (random.below(keys), random.below(4));
         let old = if random.one_in(3) { random.below(4) } else { store[key as usize] };
-        let request =
-            [Request::Read(old), Request::Read(old), Request::Write(new), Request::Write(new), Request::Cas(old, new)];
-        let request = request[random.index(request.len())];
+        let request = if random.one_in(2) { Request::Read(old) } else { Request::Write(new) };
         if !matches!(request, Request::Read(_)) && !random.one_in(4) {
             store[key as usize] = new;
         }
         let end = [End::Fail, End::Info, End::Never].get(random.index(12)).copied().unwrap_or(End::Ok);
-        let returned = 10 * (number + random.below(spread)) + 1 + number;
-        Operation { process: random.below(3), key, request, called: 10 * number, returned, end }
+        Operation { process: random.below(3), key, request, called: number, end }
     };
     (0..length).map(operation).collect()
-}
-
-/// Writes a history as Jepsen does. Each operation has a process of its own.
-fn edn(all: &[Operation]) -> String {
-    let mut events: Vec<(u32, usize, &str)> = Vec::new();
-    for (index, operation) in all.iter().enumerate() {
-        let end =
-            [(End::Ok, "ok"), (End::Fail, "fail"), (End::Info, "info")].into_iter().find(|it| it.0 == operation.end);
-        events.push((operation.called, index, "invoke"));
-        events.extend(end.map(|(_, kind)| (operation.returned, index, kind)));
-    }
-    events.sort_unstable();
-    let show = |value: u32| if value == 0 { "nil".into() } else { value.to_string() };
-    let mut text = String::new();
-    for (_, process, kind) in events {
-        let (f, value) = match all[process].request {
-            Request::Read(found) => ("read", show(if kind == "ok" { found } else { 0 })),
-            Request::Write(new) => ("write", show(new)),
-            Request::Cas(old, new) => ("cas", format!("[{} {}]", show(old), show(new))),
-        };
-        let key = all[process].key;
-        writeln!(text, "{{:process {process} :type :{kind} :f :{f} :key {key} :value {value}}}").expect("it fits");
-    }
-    text
 }
 
 /// Compares the verdicts on all histories. Both verdicts must be frequent.
@@ -114,21 +81,10 @@ fn compare(verdicts: impl Fn(Vec<Operation>) -> (Verdict<()>, bool)) {
 }
 
 #[test]
-fn linearizability_agrees_with_brute_force() {
-    let options = CheckOptions { model: Some(ModelName::CasRegister), ..CheckOptions::default() };
-    compare(|all| {
-        let mut reader = Reader::default();
-        let history = reader.read(edn(&all).as_bytes()).and_then(|()| reader.finish()).expect("a history");
-        let (_, verdict) = history.judge(&options, Budget::LIVE).expect("it has registers");
-        (verdict.map(drop), has_order(&all, u32::MAX, [0; 2], |one, other| one.returned < other.called))
-    });
-}
-
-#[test]
 fn sequential_consistency_agrees_with_brute_force() {
     compare(|mut all| {
         let mut check = SequentialConsistency::new(StoreModel { has_one_key: true });
-        all.retain(|operation| operation.end != End::Fail && !matches!(operation.request, Request::Cas(..)));
+        all.retain(|operation| operation.end != End::Fail);
         // After an operation without a reply, a client continues as a new process.
         let mut sessions = [0, 1, 2];
         for operation in &mut all {
@@ -137,7 +93,7 @@ fn sequential_consistency_agrees_with_brute_force() {
             let (key, value) = (operation.key.into(), |value: u32| (value > 0).then_some(u64::from(value)));
             let op = match operation.request {
                 Request::Read(found) => StoreOp::read(key, value(found)),
-                Request::Write(new) | Request::Cas(_, new) => StoreOp::write(key, value(new)),
+                Request::Write(new) => StoreOp::write(key, value(new)),
             };
             let number = check.call(*session, operation.key, op.clone());
             if operation.end == End::Ok { check.returned(number, op) } else { *session += 3 }
