@@ -1,6 +1,7 @@
 //! Applies schedule statements to a run at its present. Captions and page scripts use this.
 
 use kvs_core::process::NodeId;
+use kvs_core::server::Client;
 use kvs_core::time::Time;
 use kvs_sim::check::play_within;
 use kvs_sim::schedule::{Line, RunLimits, Schedule, Statement};
@@ -49,12 +50,16 @@ fn continued(player: &Player, text: &str) -> Result<(Recording, Time), String> {
 fn parsed(player: &Player, text: &str) -> Result<(u32, Vec<Line>), String> {
     let recording = player.recording();
     let head = Schedule::from_recording(&Recording::new(recording.architecture.clone(), recording.seed));
-    let head = head.to_string() + PRESENT;
+    // The parser refuses `txn` inside a transaction, so it has to know those that are open.
+    let has_begun = |client: &NodeId| player.world().node(*client).as_client().is_some_and(Client::has_begun);
+    let open = recording.architecture.client_ids().filter(has_begun);
+    let begins: Vec<String> = open.map(|client| format!("{}: begin\n", player.names().name(client))).collect();
+    let head = head.to_string() + PRESENT + &begins.concat();
     let first = u32::try_from(head.lines().count()).unwrap_or(u32::MAX).saturating_add(1);
     let schedule = Schedule::parse(&(head + text)).map_err(|error| {
         format!("line {}, column {}: {}", error.line.saturating_sub(first) + 1, error.column, error.problem)
     })?;
-    Ok((first, schedule.lines.into_iter().skip(1).collect()))
+    Ok((first, schedule.lines.into_iter().skip(1 + begins.len()).collect()))
 }
 
 /// Replaces each `;` outside quotes by a line break.

@@ -56,6 +56,10 @@ impl Client {
         let KVSOperation::Transaction(TransactionOp::Transfer { amount, accounts }) = &next.op else {
             return Some(next);
         };
+        // Only the refusal is left of such a transfer. Its commit would end the transaction that is open.
+        if self.coordinator.as_ref().is_some_and(|coordinator| coordinator.refuses_begin()) {
+            return Some(call(KVSOperation::Transaction(TransactionOp::Begin)));
+        }
         for account in accounts.iter().rev() {
             self.waiting.push_front(call(KVSOperation::Get(account.clone())));
         }

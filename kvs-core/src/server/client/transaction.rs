@@ -67,6 +67,13 @@ struct OpenTransaction {
     locked: usize,
 }
 
+impl OpenTransaction {
+    /// Whether it has a snapshot or a write.
+    fn is_in_use(&self) -> bool {
+        self.start.is_some() || !self.writes.is_empty()
+    }
+}
+
 /// A lock that the client has met.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 struct Met {
@@ -112,6 +119,11 @@ impl Coordinator {
         self.open.as_ref().is_some_and(|open| !open.is_single)
     }
 
+    /// Whether a begin would be refused, because it would drop the transaction that is open.
+    pub(super) fn refuses_begin(&self) -> bool {
+        self.open.as_ref().is_some_and(OpenTransaction::is_in_use)
+    }
+
     /// Whether the client waits for another transaction to end.
     pub(super) fn is_waiting(&self) -> bool {
         self.met.as_ref().is_some_and(|met| met.fate == LockOwner::Running)
@@ -121,7 +133,7 @@ impl Coordinator {
     pub(super) fn begin(&mut self, id: RequestId, op: KVSOperation) {
         match &op {
             KVSOperation::Transaction(TransactionOp::Begin) => match &mut self.open {
-                Some(open) if open.start.is_some() || !open.writes.is_empty() => open.is_begun_again = true,
+                Some(open) if open.is_in_use() => open.is_begun_again = true,
                 // After a begin that got no timestamp, nothing is lost by beginning again.
                 _ => self.open = Some(OpenTransaction::default()),
             },

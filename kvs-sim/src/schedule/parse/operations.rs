@@ -100,6 +100,10 @@ impl Cursor<'_> {
             return Ok([self.statement()?].into());
         }
         let client = if verb > self.index { self.client_prefix()? } else { NodeId(self.schedule.architecture.servers) };
+        // Its begin would be refused, and its commit would end the transaction that is open.
+        if self.has_begun(client) {
+            return self.expected("`commit` or `abort` first, because this client has a transaction open");
+        }
         self.index += 1;
         let mut all = vec![self.call(client, "begin")?];
         loop {
@@ -121,6 +125,19 @@ impl Cursor<'_> {
         }
         all.push(commit);
         Ok(all)
+    }
+
+    /// Whether the lines so far leave a transaction of this client open.
+    fn has_begun(&self, client: NodeId) -> bool {
+        let last = self.schedule.lines.iter().rev().find_map(|line| match &line.statement {
+            Statement::Call { client: caller, call, .. } if *caller == client => match call.op {
+                KVSOperation::Transaction(TransactionOp::Begin) => Some(true),
+                KVSOperation::Transaction(TransactionOp::Commit | TransactionOp::Abort) => Some(false),
+                _ => None,
+            },
+            _ => None,
+        });
+        last == Some(true)
     }
 
     /// Parses `k=x` or `k=x ttl=2s`.
