@@ -32,7 +32,7 @@ const RUNS: [(&str, u64, u64); 17] = [
     ("versioned loss=5% duplication=5%", 21, 0x705d_70d5_4b2d_3f2c),
     ("transactions loss=5% duplication=5%", 22, 0x4952_1b84_6862_a391),
     ("followers loss=5% duplication=5%", 23, 0x96f4_def3_860c_63b4),
-    ("dynamo loss=5% duplication=5%", 24, 0x554f_666c_524c_48bb),
+    ("dynamo loss=5% duplication=5%", 24, 0x0576_f729_f62c_bfd0),
 ];
 
 /// A run, and the hash of its trace.

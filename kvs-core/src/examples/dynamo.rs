@@ -30,6 +30,8 @@ pub struct Dynamo {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Stamped {
     time: Duration,
+    /// Decides between equal times: a later request of a client has a greater ID.
+    id: RequestId,
     value: String,
 }
 
@@ -107,7 +109,7 @@ impl Process for Dynamo {
     fn on_request(&mut self, id: RequestId, op: KVSOperation, cx: &mut Context<'_, Self>) {
         let time = cx.wall_clock();
         let (key, write) = match op {
-            KVSOperation::Put(key, value) => (key, Some(Stamped { time, value })),
+            KVSOperation::Put(key, value) => (key, Some(Stamped { time, id, value })),
             KVSOperation::Get(key) => (key, None),
         };
         let round = Round { id, key, write, replies: Vec::new() };

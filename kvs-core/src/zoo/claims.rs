@@ -223,6 +223,8 @@ pub enum Fault {
     Wipe,
     /// The wall clock of a server is wrong.
     Skew,
+    /// A write followed another one of its key so fast that the clocks may not have advanced.
+    Tie,
     /// Two clocks run at speeds that differ by more than a tenth. Leases depend on clock speeds, not on the wall-clock
     /// time.
     Drift,
@@ -242,6 +244,7 @@ impl fmt::Display for Fault {
             Self::Crash => "a crash",
             Self::Wipe => "a lost disk",
             Self::Skew => "clock skew",
+            Self::Tie => "writes that can have the same timestamp",
             Self::Drift => "clocks that run at different speeds",
             Self::Roaming => "a client that switches servers",
             Self::Resharding => "keys that move to other servers",
@@ -258,6 +261,7 @@ impl Fault {
             Self::Crash => "no server crashes",
             Self::Wipe => "no disk is lost",
             Self::Skew => "all clocks agree",
+            Self::Tie => "no two writes get the same timestamp",
             Self::Drift => "all clocks run at the same speed",
             Self::Roaming => "each client keeps to one server",
             Self::Resharding => "no keys move to other servers",

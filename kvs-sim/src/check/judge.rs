@@ -215,6 +215,9 @@ impl Judge {
     fn excused_until(&self, run: &Run<'_>) -> Time {
         let durability = self.claims.iter().find(|claim| claim.guarantee == Guarantee::Durability);
         let Some(Claim { ended_by, .. }) = durability else { return Time::ZERO };
+        if ended_by.contains(&Fault::Tie) && run.may_have_tie() {
+            return Time::MAX;
+        }
         let is_lost = ended_by.contains(&Fault::LostMemory) && run.faults(&self.first).contains(&Fault::LostMemory);
         let excuses = run.inputs.iter().filter_map(|(at, input)| match input {
             Input::Crash(_) if ended_by.contains(&Fault::Crash) => Some(at.time),

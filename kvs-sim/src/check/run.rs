@@ -7,12 +7,12 @@ use kvs_core::process::NodeId;
 use kvs_core::routing::map::ShardMap;
 use kvs_core::server::Node;
 use kvs_core::sorted::{SortedMap, SortedSet};
-use kvs_core::time::{Time, go_alike};
+use kvs_core::time::{Span, Time, go_alike};
 use kvs_core::zoo::{Architecture, Fault, Role};
 
 use super::invariants::is_stuck;
 use crate::world::{Moment, World};
-use crate::{Ended, History, HistoryEvent, Input, Operation, Runner};
+use crate::{Ended, Fate, History, HistoryEvent, Input, Operation, Runner};
 
 /// A run up to its present.
 #[derive(Clone, Copy)]
@@ -64,6 +64,37 @@ impl<'a> Run<'a> {
         &events[..self.events.min(events.len())]
     }
 
+    /// Whether wall clocks may have given two writes of a key the same timestamp, although one followed the other. For
+    /// that, the reply to the first and the request of the second must both take no time.
+    pub(super) fn may_have_tie(&self) -> bool {
+        if !self.architecture.trusts_clocks() && self.architecture.dynamo().is_none() {
+            return false;
+        }
+        let mut has_instant_links = self.architecture.links.latency_min == Span::ZERO;
+        let mut delivered_by_hand = SortedSet::new();
+        for (at, input) in self.inputs {
+            match input {
+                Input::LinksEverywhere(links) | Input::LinksBetween(_, links) => {
+                    has_instant_links |= links.latency_min == Span::ZERO;
+                }
+                Input::Message { fate: Fate::Deliver, .. } => _ = delivered_by_hand.insert(at.time),
+                _ => {}
+            }
+        }
+        let mut ends = SortedSet::new();
+        for write in self.operations().iter().filter(|operation| operation.op().is_write()) {
+            let is_instant = |time| has_instant_links || delivered_by_hand.contains(&time);
+            let key = write.op().key();
+            if ends.contains(&(write.called, key)) {
+                return true;
+            }
+            if let Some(ended) = write.ended.as_ref().filter(|ended| is_instant(ended.at)) {
+                ends.insert((ended.at, key));
+            }
+        }
+        false
+    }
+
     /// Returns the operations that have begun.
     pub fn operations(&self) -> &'a [Operation] {
         if self.events >= self.history.events().len() {
@@ -104,6 +135,9 @@ impl<'a> Run<'a> {
                 None => NodeId(index % self.architecture.servers.max(1)),
             }
         };
+        if self.may_have_tie() {
+            faults.insert(Fault::Tie);
+        }
         let mut speeds: SortedMap<NodeId, u32> = self.architecture.server_ids().map(|server| (server, 100)).collect();
         for (_, input) in self.inputs {
             match input {

@@ -19,8 +19,9 @@ pub(super) const INFO: StoreInfo = StoreInfo {
     name: "dynamo",
     title: "Dynamo quorums",
     summary: "A write waits for W of a key's N replicas, and a read for R. The last write wins: as in Cassandra.",
-    promise: "Durable, and clients read their own writes, as long as all clocks agree and no disk is lost or damaged. \
-              Not linearizable, although R + W > N: a read can return an older value than the one before it.",
+    promise: "Durable, and clients read their own writes, as long as all clocks agree, no two writes get the same \
+              timestamp, and no disk is lost or damaged. Not linearizable, although R + W > N: a read can return an \
+              older value than the one before it.",
     try_this: "Cut S3 off and put a value at S1. Heal the links and read at S3: the read finds the value, and repairs \
                S3. Then set R to 1 and do it again.",
     picture: "put x=1 expect ok\ntraffic every 300ms\nrun 420ms",
@@ -55,9 +56,10 @@ options! {
 fn claims(store: &Architecture) -> Vec<Claim> {
     // A late copy of a retried write would get a new timestamp, and replace later writes.
     let Some(options) = store.dynamo().filter(|_| store.client.retries == 0) else { return Vec::new() };
-    let mut claims = vec![Claim::new(Guarantee::Durability, &[Fault::Wipe, Fault::Skew, Fault::DamagedDisk])];
+    let mut claims =
+        vec![Claim::new(Guarantee::Durability, &[Fault::Wipe, Fault::Skew, Fault::Tie, Fault::DamagedDisk])];
     if options.r + options.w > options.n && !options.sloppy {
-        claims.push(Claim::new(Guarantee::ReadYourWrites, &[Fault::Wipe, Fault::Skew]));
+        claims.push(Claim::new(Guarantee::ReadYourWrites, &[Fault::Wipe, Fault::Skew, Fault::Tie]));
     }
     claims
 }

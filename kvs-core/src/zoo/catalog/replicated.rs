@@ -43,8 +43,8 @@ fn architecture() -> Architecture {
 pub(super) fn claims(store: &Architecture) -> Vec<Claim> {
     // Without a journal, a crash loses the writes that only the crashed replica had.
     let crashes: &[Fault] = if store.server.journal { &[Fault::Wipe] } else { &[Fault::Crash, Fault::Wipe] };
-    // A write with the timestamp of a slow clock loses to older writes.
-    let clocks: &[Fault] = if store.trusts_clocks() { &[Fault::Skew] } else { &[] };
+    // A write with the timestamp of a slow clock loses to older writes, and one with an equal timestamp can.
+    let clocks: &[Fault] = if store.trusts_clocks() { &[Fault::Skew, Fault::Tie] } else { &[] };
     // A replica with a damaged disk stays down, with the writes that only it has.
     let lost_by = [crashes, clocks, &[Fault::DamagedDisk]].concat();
     let mut claims = vec![Claim::new(Guarantee::Convergence, &[]), Claim::new(Guarantee::Durability, &lost_by)];
