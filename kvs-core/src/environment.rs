@@ -32,7 +32,7 @@ options! {
         #[option(LINKS.named("duplication", "Duplication"))]
         pub duplication: Probability = Probability::NEVER,
         /// On: each link delivers messages in the order in which they were sent.
-        // If not, a fast message can overtake a slow one.
+        // If not, a fast message can overtake a slow one. A message that waits for the disk is sent when it leaves.
         #[option(LINKS.named("fifo", "Keep message order"))]
         pub fifo: bool = false,
     }

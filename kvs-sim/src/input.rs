@@ -268,6 +268,9 @@ pub enum Refusal {
     /// The message is not in flight, or not held.
     #[error("that message isn't in flight")]
     NoSuchMessage,
+    /// The link keeps the order of messages, and this one is not the next.
+    #[error("with fifo=on, that message can't overtake an earlier one on its link: deliver or drop that one first")]
+    Overtakes,
     /// The latencies contradict each other, or a number is out of range.
     #[error("a number is out of range, or the minimum exceeds the maximum")]
     Contradiction,

@@ -50,3 +50,20 @@ fn violations_fail_a_schedule_unless_it_expects_them() {
     fails_with(kept, "if this is intended");
     assert_eq!(fault(&format!("{kept}expect read-your-writes broken")), None);
 }
+
+#[test]
+fn txn_inside_a_transaction_is_refused() {
+    let open = "zoo transactions\nC1: begin\nC1: put x=1\n";
+    let refusal = fault(&format!("{open}C1: txn put y=2")).unwrap_or_default();
+    assert!(refusal.contains("this client has a transaction open"), "{refusal}");
+    assert_eq!(fault(&format!("{open}C2: txn put y=2 expect ok\nC1: abort\nC1: txn put y=3 expect ok")), None);
+}
+
+#[test]
+fn message_on_a_fifo_link_waits_behind_a_held_one() {
+    let held = "zoo local fifo=on\nC1: put x=1\nduplicate Request C1->S1\nhold Request C1->S1 #1\nrun 100ms\n\
+                C2: get x expect none\n";
+    assert_eq!(fault(&format!("{held}release Request C1->S1\nrun 1s\nC2: get x expect 1")), None);
+    let refusal = fault(&format!("{held}deliver Request C1->S1 #2")).unwrap_or_default();
+    assert!(refusal.contains("can't overtake"), "{refusal}");
+}

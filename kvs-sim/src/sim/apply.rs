@@ -365,6 +365,7 @@ fn act(world: &mut World<Node>, input: &Input, observer: &mut dyn Observer<Node>
                 Fate::Duplicate => world.duplicate_message(*id, observer),
                 Fate::Hold => world.hold_message(*id),
                 Fate::Release => world.release_message(*id, observer),
+                Fate::Deliver if world.would_overtake(*id) => return Err(Refusal::Overtakes),
                 Fate::Deliver => world.deliver_message(*id, observer),
             };
             return or(is_there, Refusal::NoSuchMessage);

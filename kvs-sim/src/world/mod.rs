@@ -26,6 +26,7 @@ use kvs_core::custom::{Guard, Part};
 use kvs_core::disk::{Disk, WriteNumber};
 use kvs_core::environment::{DiskOptions, LinkOptions, LoadOptions};
 use kvs_core::process::{EffectOf, Event, NodeId, Process, SourceLine};
+use kvs_core::sorted::SortedSet;
 use kvs_core::time::{Instant, Span, Time};
 use network::Network;
 pub use observer::{Loss, Observer, WorldEvent};
@@ -159,6 +160,8 @@ pub struct World<P: Process> {
     disk_random: Stream,
     load: LoadOptions,
     held: Vec<(Sequence, Envelope<P::Message>)>,
+    /// Those of them that only wait for an earlier message on their FIFO link.
+    blocked: SortedSet<Sequence>,
     effects: Vec<EffectOf<P>>,
     guard: Option<Part<dyn Guard>>,
     first_panic: Option<(NodeId, String)>,
@@ -217,6 +220,7 @@ impl<P: Process> World<P> {
             disk_random: Stream::new(seed, Purpose::Disk),
             load: LoadOptions::default(),
             held: Vec::new(),
+            blocked: SortedSet::new(),
             effects: Vec::new(),
             guard,
             first_panic: None,
@@ -353,6 +357,13 @@ impl<P: Process> World<P> {
             Due::Timer { .. } | Due::Synced { .. } | Due::Worked { .. } => None,
         });
         self.in_flight().into_iter().map(|(_, _, envelope)| envelope).chain(waiting)
+    }
+
+    /// Returns how many messages on a FIFO link must take effect before this one. 0 on other links.
+    pub fn messages_before(&self, id: Sequence, from: NodeId, to: NodeId) -> usize {
+        let Some(on_link) = self.network.place((from, to), id) else { return 0 };
+        let is_of_link = |due: &Due<P>| matches!(due, Due::Arrival(envelope) if envelope.from == from);
+        on_link + self.nodes[to.index()].queue.iter().filter(|(_, due)| is_of_link(due)).count()
     }
 
     /// Returns all messages that were sent and have not arrived, oldest first.

@@ -1,10 +1,14 @@
 //! The links between nodes: latency, loss, duplication and partitions.
 
+use alloc::collections::VecDeque;
+
 use kvs_core::choice::{Choose, Stream};
 use kvs_core::environment::LinkOptions;
 use kvs_core::process::NodeId;
 use kvs_core::sorted::{SortedMap, SortedSet};
 use kvs_core::time::{Span, Time};
+
+use super::Sequence;
 
 /// A link from one node to another, in this direction only.
 type Link = (NodeId, NodeId);
@@ -17,12 +21,15 @@ pub(super) struct Network {
     cut: SortedSet<Link>,
     /// When the last message on each FIFO link arrives.
     last_due: SortedMap<Link, Time>,
+    /// The messages on each FIFO link, in the order in which they must arrive.
+    lines: SortedMap<Link, VecDeque<Sequence>>,
     pub(super) random: Stream,
 }
 
 impl Network {
     pub(super) fn new(everywhere: LinkOptions, random: Stream) -> Self {
-        Self { everywhere, special: SortedMap::new(), cut: SortedSet::new(), last_due: SortedMap::new(), random }
+        let (last_due, lines) = (SortedMap::new(), SortedMap::new());
+        Self { everywhere, special: SortedMap::new(), cut: SortedSet::new(), last_due, lines, random }
     }
 
     pub(super) fn options(&self, link: Link) -> &LinkOptions {
@@ -67,6 +74,38 @@ impl Network {
     pub(super) fn is_duplicated(&mut self, link: Link) -> bool {
         let duplication = self.options(link).duplication;
         self.random.chance(duplication)
+    }
+
+    /// Puts a new message at the end of the line, if the link keeps the order.
+    pub(super) fn line_up(&mut self, link: Link, id: Sequence) {
+        if self.options(link).fifo {
+            self.lines.entry(link).or_default().push_back(id);
+        }
+    }
+
+    /// Puts a copy right behind its original, if that is in a line.
+    pub(super) fn line_up_behind(&mut self, link: Link, original: Sequence, copy: Sequence) {
+        if let Some(place) = self.place(link, original) {
+            self.lines.entry(link).or_default().insert(place + 1, copy);
+        }
+    }
+
+    /// Returns how many messages must arrive before this one. None if it is in no line.
+    pub(super) fn place(&self, link: Link, id: Sequence) -> Option<usize> {
+        self.lines.get(&link)?.iter().position(|other| *other == id)
+    }
+
+    /// Returns the link in whose line a message is.
+    pub(super) fn link_of(&self, id: Sequence) -> Option<Link> {
+        self.lines.iter().find(|(_, line)| line.contains(&id)).map(|(link, _)| *link)
+    }
+
+    /// Takes a message out of its line. Returns the one that is first then.
+    pub(super) fn leave_line(&mut self, link: Link, id: Sequence) -> Option<Sequence> {
+        let place = self.place(link, id)?;
+        let line = self.lines.get_mut(&link)?;
+        line.remove(place);
+        line.front().copied()
     }
 
     /// Returns when a message sent now arrives.

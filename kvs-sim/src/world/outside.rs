@@ -66,6 +66,7 @@ impl<P: Process> World<P> {
         observer.saw(self.now.time, WorldEvent::Crashed { node });
         for (id, due) in queue.into_iter().chain(backlog) {
             if let Due::Arrival(Envelope { from, to, message, .. }) = due {
+                self.leave_link(id, from, to);
                 observer.saw(self.now.time, WorldEvent::Lost { id, from, to, message: &message, why: Loss::Down });
             }
         }
@@ -185,13 +186,17 @@ impl<P: Process> World<P> {
         };
         let Some(envelope) = envelope else { return false };
         let twin = self.queue.next_sequence();
+        self.network.line_up_behind((envelope.from, envelope.to), id, twin);
         self.put_on_link(twin, Envelope { sent: self.now.time, ..envelope }, observer);
         true
     }
 
-    /// Holds a message on its link until it is released, delivered or dropped by hand. Returns false if it is not in
-    /// flight.
+    /// Holds a message on its link until it is released, delivered or dropped by hand. On a FIFO link, later messages
+    /// wait behind it. Returns false if it is not in flight.
     pub fn hold_message(&mut self, id: Sequence) -> bool {
+        if self.blocked.remove(&id) {
+            return true;
+        }
         let Some(ticket) = self.queue.ticket(id) else {
             return false;
         };
@@ -206,17 +211,19 @@ impl<P: Process> World<P> {
 
     /// Releases a held message: sends it over its link again, with a new latency. Returns false if it is not held.
     pub fn release_message(&mut self, id: Sequence, observer: &mut dyn Observer<P>) -> bool {
-        let Some(index) = self.held.iter().position(|(held, _)| *held == id) else {
+        let Some(envelope) = self.take_held(id) else {
             return false;
         };
-        let (_, envelope) = self.held.remove(index);
         self.put_on_link(id, Envelope { sent: self.now.time, ..envelope }, observer);
         true
     }
 
     /// Delivers a message now, even if it is held or its link is cut. If the receiver is down, the message is lost.
-    /// Returns false if there is no such message.
+    /// Returns false if there is no such message, or if it [would overtake](Self::would_overtake) another one.
     pub fn deliver_message(&mut self, id: Sequence, observer: &mut dyn Observer<P>) -> bool {
+        if self.would_overtake(id) {
+            return false;
+        }
         let Some(envelope) = self.take(id) else {
             return false;
         };
@@ -229,11 +236,19 @@ impl<P: Process> World<P> {
         true
     }
 
-    /// Removes a message that is in flight or held.
+    /// Whether an earlier message on the FIFO link of this one has not taken effect.
+    pub fn would_overtake(&self, id: Sequence) -> bool {
+        self.network.link_of(id).is_some_and(|(from, to)| self.messages_before(id, from, to) > 0)
+    }
+
+    /// Removes a message that is in flight or held from its link.
     fn take(&mut self, id: Sequence) -> Option<Envelope<P::Message>> {
-        if let Some(index) = self.held.iter().position(|(held, _)| *held == id) {
-            return Some(self.held.remove(index).1);
-        }
+        let envelope = self.take_held(id).or_else(|| self.take_travelling(id))?;
+        self.leave_link(id, envelope.from, envelope.to);
+        Some(envelope)
+    }
+
+    fn take_travelling(&mut self, id: Sequence) -> Option<Envelope<P::Message>> {
         let ticket = self.queue.ticket(id)?;
         if !matches!(self.queue.get_mut(ticket), Some(Due::Arrival(_))) {
             return None;

@@ -75,6 +75,12 @@ impl<P: Process> World<P> {
 
     fn arrive(&mut self, id: Sequence, envelope: Envelope<P::Message>, observer: &mut dyn Observer<P>) {
         let Envelope { from, to, ref message, .. } = envelope;
+        if self.network.place((from, to), id).is_some_and(|place| place > 0) {
+            self.blocked.insert(id);
+            self.held.push((id, envelope));
+            return;
+        }
+        self.leave_link(id, from, to);
         let why = if self.network.is_cut((from, to)) {
             Loss::Cut
         } else if !self.nodes[to.index()].is_up {
@@ -83,6 +89,23 @@ impl<P: Process> World<P> {
             return self.accept(id, envelope, observer);
         };
         observer.saw(self.now.time, WorldEvent::Lost { id, from, to, message, why });
+    }
+
+    /// Notes that a message is no longer on its link. The next one arrives now if it has only waited for this one.
+    pub(super) fn leave_link(&mut self, id: Sequence, from: NodeId, to: NodeId) {
+        if let Some(next) = self.network.leave_line((from, to), id)
+            && self.blocked.contains(&next)
+            && let Some(envelope) = self.take_held(next)
+        {
+            self.queue.push_as(next, self.now.time, Due::Arrival(envelope));
+        }
+    }
+
+    /// Removes a message from those that are held.
+    pub(super) fn take_held(&mut self, id: Sequence) -> Option<Envelope<P::Message>> {
+        let index = self.held.iter().position(|(held, _)| *held == id)?;
+        self.blocked.remove(&id);
+        Some(self.held.remove(index).1)
     }
 
     /// Lets a message take effect at a running node.
@@ -243,8 +266,10 @@ impl<P: Process> World<P> {
         }
         if self.network.is_duplicated(link) {
             let twin = self.queue.next_sequence();
+            self.network.line_up(link, twin);
             self.put_on_link(twin, envelope.clone(), observer);
         }
+        self.network.line_up(link, id);
         self.put_on_link(id, envelope, observer);
     }
 

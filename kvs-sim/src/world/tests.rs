@@ -107,3 +107,66 @@ fn timers_depend_on_clock_speed_and_not_on_the_wall_clock() {
     world.advance_to(Time::from_us(70_001), &mut ());
     assert_eq!(world.node(NodeId(2)).fired, 1);
 }
+
+/// Node 0 sends each number that it is given to node 1, which notes them.
+#[derive(Clone, Default)]
+struct Relay(Vec<u32>);
+
+impl Protocol for Relay {
+    type Message = u32;
+    type Timer = ();
+}
+
+impl Process for Relay {
+    fn step(&mut self, event: EventOf<Self>, cx: &mut Context<'_, Self>) {
+        match event {
+            Event::Receive { message, .. } if cx.me() == NodeId(0) => cx.send(NodeId(1), message),
+            Event::Receive { message, .. } => self.0.push(message),
+            Event::Boot | Event::Timer(()) => {}
+        }
+    }
+}
+
+#[test]
+fn fifo_link_keeps_the_order_whatever_is_done_to_it() {
+    use kvs_core::choice::Choose;
+
+    let (sender, receiver) = (NodeId(0), NodeId(1));
+    let links = LinkOptions { fifo: true, ..LinkOptions::default() };
+    for seed in 0..300 {
+        let mut world = World::new(vec![Relay::default(); 2], seed, links, DiskOptions::default(), &mut ());
+        let mut random = Stream::new(seed, Purpose::Workload);
+        let is_sorted = |world: &World<Relay>| world.node(receiver).0.is_sorted();
+        for number in 0..100 {
+            world.ask(sender, number, &mut ());
+            let ids: Vec<_> = world.in_flight().iter().map(|(id, ..)| *id).collect();
+            let id = ids.get(random.choose(8) as usize).copied().unwrap_or(Sequence(0));
+            let span = Span::from_ms(random.choose(80).into());
+            match random.choose(14) {
+                0 => _ = world.hold_message(id),
+                1 | 2 => _ = world.release_message(id, &mut ()),
+                3 => _ = world.deliver_message(id, &mut ()),
+                4 => _ = world.duplicate_message(id, &mut ()),
+                5 => _ = world.drop_message(id, &mut ()),
+                6 => _ = world.pause(receiver),
+                7 => _ = world.resume(receiver),
+                8 => world.set_links(LinkOptions { latency_min: span, latency_max: span, ..links }),
+                9 => world.set_delay(receiver, span),
+                10 => {
+                    let node = NodeId(random.choose(2));
+                    assert!(world.crash(node, &mut ()) && world.restart(node, &mut ()));
+                }
+                _ => world.advance_to(world.now() + span, &mut ()),
+            }
+            assert!(is_sorted(&world), "seed {seed}: {:?}", world.node(receiver).0);
+        }
+        // Nothing stays stuck.
+        world.resume(receiver);
+        world.ask(sender, 100, &mut ());
+        for id in world.in_flight().iter().map(|(id, ..)| *id).collect::<Vec<_>>() {
+            world.release_message(id, &mut ());
+        }
+        world.advance_to(world.now() + Span::from_secs(60), &mut ());
+        assert!(is_sorted(&world) && world.node(receiver).0.last() == Some(&100), "seed {seed}");
+    }
+}
