@@ -211,7 +211,7 @@ impl<V, S: Shardable<V>> Backend<V> for Sharded<S> {
             _ => (StoreKind::ShardedRaft, None),
         };
         // First, because the other options belong to the protocol.
-        shard.options.splice(..0, ordering.map(|protocol| ("ordering".into(), protocol.into())));
+        shard.presets.splice(..0, ordering.map(|protocol| ("ordering".into(), protocol.into())));
         Blueprint { kind, ..shard }.with("shards", self.shards)
     }
 }

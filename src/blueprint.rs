@@ -9,7 +9,9 @@ use kvs_core::routing::RoutingOptions;
 use kvs_core::server::CustomServer;
 use kvs_core::time::Span;
 use kvs_core::typed::Setting;
-use kvs_core::zoo::{Architecture, CustomParts, Guarantee, StorageOptions, StoreKind, catalog, options};
+use kvs_core::zoo::{
+    Architecture, CustomParts, DistinctOptions, Guarantee, StorageOptions, StoreKind, catalog, options,
+};
 use kvs_sim::explore::CustomCheck;
 
 use crate::guard::CatchUnwind;
@@ -27,6 +29,9 @@ pub struct Blueprint {
     pub(crate) name: String,
     /// The store of the catalog that this one is a variant of.
     pub(crate) kind: StoreKind,
+    /// The options that follow from the types of the parts.
+    pub(crate) presets: Vec<(String, String)>,
+    /// The options that the user has set.
     pub(crate) options: Vec<(String, String)>,
     pub(crate) routing: RoutingOptions,
     pub(crate) custom: CustomParts,
@@ -46,6 +51,7 @@ impl Blueprint {
         Self {
             name: String::new(),
             kind,
+            presets: Vec::new(),
             options: Vec::new(),
             routing: RoutingOptions::Sticky,
             custom: CustomParts::default(),
@@ -58,7 +64,7 @@ impl Blueprint {
     }
 
     pub(crate) fn with(mut self, option: &str, value: impl fmt::Display) -> Self {
-        self.options.push((option.into(), value.to_string()));
+        self.presets.push((option.into(), value.to_string()));
         self
     }
 
@@ -82,17 +88,29 @@ impl Blueprint {
         if self.server.is_some() {
             (store.servers, store.client.retries, store.client.retry_after) = (3, 0, Span::from_secs(1));
         }
+        self.presets.iter().try_for_each(|(name, value)| store.set(name, value)).map_err(Error::invalid)?;
         let mut settings = self.settings.to_vec();
+        let (mut given, mut built_in) = (DistinctOptions::default(), DistinctOptions::default());
         for (name, value) in &self.options {
-            match self.server {
-                _ if let Some((_, own)) = settings.iter_mut().find(|(own, _)| own == name) => set(own, name, value)?,
-                _ if name != "replicas" && options().all(|option| option.name != name) => {
-                    return Err(self.unknown_option(name, &store));
+            given.take(name, value).map_err(Error::invalid)?;
+            if let Some((_, own)) = settings.iter_mut().find(|(own, _)| own == name) {
+                set(own, name, value)?;
+            } else if options().all(|option| option.name != name) {
+                return Err(self.unknown_option(name, &store));
+            } else if self.server.is_some() && name == "replicas" {
+                store.servers = servers_of_process(value)?;
+            } else {
+                let before = store.server.clone();
+                built_in.take(name, value).and_then(|()| store.set(name, value)).map_err(Error::invalid)?;
+                // Only clients, links and disks have options if a user has written the servers.
+                if self.server.is_some() && store.server != before {
+                    return Err(Error::Invalid(format!(
+                        "the option `{name}` is for built-in servers: a `Process` does that itself"
+                    )));
                 }
-                Some(_) => set_for_process(&mut store, name, value)?,
-                None => store.set(name, value).map_err(Error::invalid)?,
             }
         }
+        built_in.check_effects(&store).map_err(Error::invalid)?;
         // The options of disks have an effect on a user's server, as on a built-in one with a journal.
         let mut checked = store.clone();
         checked.server.journal |= self.server.is_some();
@@ -117,21 +135,9 @@ fn set(setting: &mut Setting, name: &str, value: &str) -> Result<(), Error> {
     Ok(())
 }
 
-/// Sets an option of a store whose servers a user has written. Only clients, links and disks have options there.
-fn set_for_process(store: &mut Architecture, name: &str, value: &str) -> Result<(), Error> {
+/// Parses the number of servers that run a user's process.
+fn servers_of_process(value: &str) -> Result<u32, Error> {
     const SERVERS_MAX: u32 = 25;
-    if name == "replicas" {
-        let servers = value.parse().ok().filter(|servers| (1..=SERVERS_MAX).contains(servers));
-        let wrong = || Error::Invalid(format!("`replicas` must be a number from 1 to {SERVERS_MAX}, not `{value}`"));
-        store.servers = servers.ok_or_else(wrong)?;
-        return Ok(());
-    }
-    let before = store.server.clone();
-    store.set(name, value).map_err(Error::invalid)?;
-    if store.server != before {
-        return Err(Error::Invalid(format!(
-            "the option `{name}` is for built-in servers: a `Process` does that itself"
-        )));
-    }
-    Ok(())
+    let servers = value.parse().ok().filter(|servers| (1..=SERVERS_MAX).contains(servers));
+    servers.ok_or_else(|| Error::Invalid(format!("`replicas` must be a number from 1 to {SERVERS_MAX}, not `{value}`")))
 }

@@ -77,9 +77,12 @@ impl<V, S, R> KVSServer<V, S, R> {
     /// [options of its own](crate::Process::OPTIONS).
     ///
     /// The error for an unknown name lists those of this store. The [command](crate#further) `kvs stores raft` also
-    /// explains them.
+    /// explains them. It is also an error to give an option two values, or to set one that undoes an earlier one.
     pub fn option(mut self, name: &str, value: impl fmt::Display) -> Self {
-        self.blueprint.options.push((name.into(), value.to_string()));
+        let option = (name.into(), value.to_string());
+        if !self.blueprint.options.contains(&option) {
+            self.blueprint.options.push(option);
+        }
         self
     }
 }
@@ -101,7 +104,8 @@ impl<V, S, R> Clone for KVSServer<V, S, R> {
 
 impl<V, S, R> fmt::Debug for KVSServer<V, S, R> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple("KVSServer").field(&self.blueprint.name).field(&self.blueprint.options).finish()
+        let Blueprint { name, presets, options, .. } = &self.blueprint;
+        f.debug_tuple("KVSServer").field(name).field(&[&presets[..], options].concat()).finish()
     }
 }
 

@@ -42,6 +42,16 @@ pub enum OptionError {
         /// The second value.
         second: String,
     },
+    /// An option that was set later has changed this one.
+    #[error("a later option changes `{name}` from {given} to {now}: set `{name}` last, or leave it out")]
+    Replaced {
+        /// The option.
+        name: &'static str,
+        /// The value that it was given.
+        given: String,
+        /// The value that it has now.
+        now: String,
+    },
     /// Two options contradict each other.
     #[error("{0}")]
     Contradiction(String),

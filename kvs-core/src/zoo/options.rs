@@ -136,6 +136,7 @@ impl Architecture {
         // Setting an engine again would reset its options.
         if value != before {
             let others = self.servers_without_copies();
+            let shown: Vec<_> = self.settings().map(|(component, option, _)| (component, option)).collect();
             let defaults = self.defaults();
             let effective: Vec<_> =
                 self.conditional_changes(&defaults).filter(|change| self.unmet(change.option).is_none()).collect();
@@ -150,25 +151,23 @@ impl Architecture {
                 (None, Some(config)) => config.nodes(),
                 (None, None) => (self.servers + self.servers_without_copies()).saturating_sub(others),
             };
-            self.reset_hidden_options();
+            self.reset_hidden_options(&shown);
             self.reset_without_effect(&effective);
         }
         Ok(())
     }
 
-    /// Resets the options that no longer apply, because the page would not show their values and no link would keep
-    /// them.
-    fn reset_hidden_options(&mut self) {
+    /// Resets those of the options shown before that no longer apply, because the page would not show their values and
+    /// no link would keep them.
+    fn reset_hidden_options(&mut self, shown: &[(&Component, &OptionSpec)]) {
         let defaults = catalog::info(self.kind).architecture();
-        for component in COMPONENTS.into_iter().flatten() {
-            for option in component.options {
-                if self.has(option.needs) {
-                    continue;
-                }
-                let default = (component.get)(&defaults).and_then(|options| options.get(option.name));
-                if let (Some(options), Some(default)) = ((component.get_mut)(self), default) {
-                    options.set(option.name, default);
-                }
+        for (component, option) in shown {
+            if self.has(option.needs) {
+                continue;
+            }
+            let default = (component.get)(&defaults).and_then(|options| options.get(option.name));
+            if let (Some(options), Some(default)) = ((component.get_mut)(self), default) {
+                options.set(option.name, default);
             }
         }
     }
@@ -344,12 +343,16 @@ impl DistinctOptions {
         }
     }
 
-    /// Checks a store in which all these options were set: none may have lost its effect by a later one.
+    /// Checks a store in which all these options were set: a later one may not have removed or changed an earlier one.
+    /// So the order of the options can decide whether they are refused, but never which store they give.
     pub fn check_effects(&self, store: &Architecture) -> Result<(), OptionError> {
         let mut options = self.0.iter().filter(|(name, _)| *name != super::GivenNames::OPTION);
         options.try_for_each(|(name, text)| match store.options().find(|(option, _)| option.name == *name) {
             None => Err(store.missing_option(name)),
-            Some((option, value)) if option.kind.parse(text) != Some(value) => store.check_effect(option),
+            Some((option, value)) if option.kind.parse(text) != Some(value) => {
+                store.check_effect(option)?;
+                Err(OptionError::Replaced { name: option.name, given: text.clone(), now: value.to_string() })
+            }
             Some(_) => Ok(()),
         })
     }
@@ -418,6 +421,34 @@ mod tests {
                             "{}: {}={value}, {}={other_value}",
                             store.name, option.name, other.name
                         );
+                    }
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn order_of_settings_never_changes_the_store() {
+        let settings = |store: &Architecture| -> Vec<(&OptionSpec, String)> {
+            let of = |option| some_values(option).into_iter().map(move |value| (option, value));
+            store.options().flat_map(|(option, _)| of(option)).collect()
+        };
+        for info in catalog::built_in().chain([&catalog::OWN]) {
+            let build = |settings: [(&str, &str); 2]| {
+                let (mut store, mut given) = (info.architecture(), DistinctOptions::default());
+                for (name, value) in settings {
+                    given.take(name, value).and_then(|()| store.set(name, value)).ok()?;
+                }
+                given.check_effects(&store).ok().map(|()| store)
+            };
+            let all = settings(&info.architecture());
+            // These are the options that can add, remove or replace parts.
+            let shapes = |option: &OptionSpec| option.group == "Cluster" || matches!(option.kind, Kind::Choice(_));
+            for (first, value) in all.iter().filter(|(option, _)| shapes(option)) {
+                for (second, other) in &all {
+                    let (a, b) = ((first.name, value.as_str()), (second.name, other.as_str()));
+                    if let (Some(one), Some(reversed)) = (build([a, b]), build([b, a])) {
+                        assert_eq!(one, reversed, "{}: {a:?}, {b:?}", info.name);
                     }
                 }
             }

@@ -212,7 +212,7 @@ pub fn decode_in(fragment: &str, guide: Option<Architecture>) -> Result<(Recordi
     let unknown = || ShareError::UnknownStore(name.chars().take(30).collect());
     let mut recording = Recording::new(architecture.ok_or_else(unknown)?, 1);
     let (mut at, mut run, mut is_checked) = (Time::ZERO, None, false);
-    let mut given = DistinctOptions::default();
+    let (mut given, mut options) = (DistinctOptions::default(), DistinctOptions::default());
     for part in rest.split('&').filter(|part| !part.is_empty()) {
         let (name, value) = part.split_once('=').ok_or(ShareError::Damaged)?;
         let value = value.replace("%25", "%");
@@ -234,9 +234,10 @@ pub fn decode_in(fragment: &str, guide: Option<Architecture>) -> Result<(Recordi
                 }
                 is_checked = true;
             }
-            option => recording.architecture.set(option, &value)?,
+            option => options.take(option, &value).and_then(|()| recording.architecture.set(option, &value))?,
         }
     }
+    options.check_effects(&recording.architecture)?;
     // A link written by hand needs no checksum. But with packed inputs, a missing checksum means that the link was cut
     // off.
     if run.is_some() && !is_checked {

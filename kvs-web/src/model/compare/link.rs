@@ -124,16 +124,17 @@ impl ComparisonLink {
         let short = |text: &str| text.chars().take(30).collect::<String>();
         let mut link = Self { stores: Vec::new(), ..Self::default() };
         // Each store has options of its own.
-        let (mut of_link, mut of_store) = (DistinctOptions::default(), DistinctOptions::default());
+        let (mut of_link, mut of_stores) = (DistinctOptions::default(), Vec::new());
         let rest = fragment.split_once('?').map_or("", |(_, rest)| rest);
         for part in rest.split('&').filter(|part| !part.is_empty()) {
             let bad = || ComparisonError::BadPart(short(part));
             let (name, value) = part.split_once('=').ok_or_else(bad)?;
             let value = value.replace("%25", "%");
             match name {
-                "store" => of_store = DistinctOptions::default(),
+                "store" => of_stores.push(DistinctOptions::default()),
                 "scenario" | "seed" | "at" => of_link.take(name, &value)?,
-                option => of_store.take(option, &value)?,
+                "code" => of_link.take(&format!("code of store {}", of_stores.len()), &value)?,
+                option => of_stores.last_mut().ok_or_else(bad)?.take(option, &value)?,
             }
             match name {
                 "scenario" => {
@@ -153,6 +154,7 @@ impl ComparisonLink {
                 option => link.stores.last_mut().ok_or_else(bad)?.set(option, &value)?,
             }
         }
+        of_stores.iter().zip(&link.stores).try_for_each(|(given, store)| given.check_effects(store))?;
         if link.stores.is_empty() {
             link.stores = Self::default().stores;
         }
