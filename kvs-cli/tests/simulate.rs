@@ -286,6 +286,47 @@ fn check_reports_verdicts_and_proofs() {
 }
 
 #[test]
+fn search_says_what_it_has_tested_and_fails_if_that_is_nothing() {
+    let file = std::env::temp_dir().join(format!("kvs-{}-vacuous.kvs", std::process::id()));
+    let check = |command: &str, text: &str, words: &str, code: i32, expected: &str| {
+        std::fs::write(&file, text).expect("it is written");
+        let path = file.to_str().expect("a path");
+        let arguments: Vec<&str> = words.split(' ').map(|word| if word == "FILE" { path } else { word }).collect();
+        let output = kvs(command, &arguments);
+        let said = out(&output) + &String::from_utf8_lossy(&output.stderr);
+        assert!(output.status.code() == Some(code) && said.contains(expected), "{text} {words}: {said}");
+    };
+    for (words, code, expected) in [
+        ("followers failover=on", 2, "no guarantee to test; choose one of linearizable"),
+        ("dynamo retries=2", 2, "no guarantee to test"),
+        ("local --guarantee convergent", 2, "choose one of linearizable"),
+        ("local loss=100% --safety-only --runs 3", 2, "nothing was tested"),
+        ("transactions loss=100% --safety-only --faults none --runs 3", 2, "nothing was tested"),
+        ("local --reads 100% --safety-only --runs 3", 2, "no write was answered"),
+        ("local --faults views", 2, "no server of this store can join"),
+        ("sharded-raft reads=local ordering=multi-paxos", 2, "a later option changes `reads`"),
+        ("abd replicas=5 --faults crashes,cuts --runs 3", 0, "5 servers; faults: crashes, cuts"),
+    ] {
+        check("hunt", "", words, code, expected);
+    }
+    check("hunt", "zoo raft\nput x=1", "FILE --exhaustive", 2, "allow more --timers");
+    check("hunt", "zoo followers failover=on\nput x=1", "FILE --exhaustive", 2, "no guarantee to test");
+    check(
+        "hunt",
+        "zoo local fifo=on\nput x=1\nget x",
+        "FILE --exhaustive --drops 1",
+        0,
+        "1 server; faults: drops up to 1",
+    );
+    let silent = r#"{"test_duration_seconds": 1, "server_packet_loss_rate": 100, "max_retries_server_packet_loss": 1,
+        "clients": [{"name": "a", "keys": ["x"], "client_packet_loss_rate": 0, "success_sleep_ms": 1,
+        "error_sleep_ms": 1}]}"#;
+    check("stress", silent, "FILE", 2, "nothing was tested");
+    check("stress", "", "--seed 1", 0, "1 server; faults: lost requests, lost replies");
+    std::fs::remove_file(file).expect("it is removed");
+}
+
+#[test]
 fn hunt_is_deterministic_and_its_findings_replay() {
     let hunted = |arguments: &[&str]| {
         let output = kvs("hunt", arguments);
@@ -325,8 +366,9 @@ fn hunt_is_deterministic_and_its_findings_replay() {
     std::fs::remove_file(path).expect("it is removed");
 
     assert_eq!(hunted(&["--runs", "20", "replicated"]).0, Some(0));
-    // Clients that don't wait for their replies are not the store's fault.
-    assert_eq!(hunted(&["--runs", "20", "smr", "retries=0", "latency-max=300ms"]).0, Some(0));
+    // Clients that don't wait for their replies are not the store's fault. But they test nothing.
+    let (code, _, said) = hunted(&["--runs", "20", "smr", "retries=0", "latency-max=300ms"]);
+    assert!(code == Some(2) && said.contains("nothing was tested"), "{said}");
     for wrong in [
         &["zab"][..],
         &["--drops", "1", "local"],

@@ -34,6 +34,11 @@ pub struct Ended {
 }
 
 impl Operation {
+    /// Whether it got a reply that is no refusal.
+    pub fn is_answered(&self) -> bool {
+        self.ended.as_ref().is_some_and(|ended| ended.outcome.is_success())
+    }
+
     /// Returns the client's node ID.
     pub fn client(&self) -> NodeId {
         self.id.client.node

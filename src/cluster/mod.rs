@@ -152,7 +152,8 @@ impl<V> Cluster<V> {
     }
 
     /// Checks a guarantee on all that has happened so far. Fails with [`Error::Failed`] if it is broken, and with
-    /// [`Error::Invalid`] if that can't be decided. [`Hunt::check`](crate::Hunt::check) lists the guarantees.
+    /// [`Error::Invalid`] if that can't be decided, or if no request was answered.
+    /// [`Hunt::check`](crate::Hunt::check) lists the guarantees.
     pub fn check(&self, guarantee: Guarantee) -> Result<(), Error> {
         let store = self.runner.architecture();
         let search: Arc<dyn CustomSearch> = Arc::new(Search::new(&self.blueprint, store, Some(guarantee), false)?);
@@ -161,6 +162,9 @@ impl<V> Cluster<V> {
             Some(mut finding) => {
                 finding.recording.truncate(finding.at.into());
                 Err(Failure::happened(&finding, &self.blueprint))
+            }
+            None if !self.runner.history().operations().iter().any(kvs_sim::Operation::is_answered) => {
+                Err(Error::invalid("no request was answered, so there is nothing to check: send some first"))
             }
             None if checks.is_undecided() => Err(Error::Invalid(format!(
                 "{guarantee:?} can't be decided: settle the cluster first, and write each value only once"

@@ -13,7 +13,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use kvs_core::zoo::Architecture;
-use kvs_sim::explore::{self, CustomSearch, Faults, Finding, RandomRun, RequestMix};
+use kvs_sim::explore::{self, CustomSearch, Faults, Finding, RandomRun, RequestMix, Tally, setting};
 
 pub(crate) use self::search::Search;
 use self::shrink::shrink;
@@ -142,25 +142,42 @@ impl Hunt {
     ///
     /// - [`Error::Failed`] has a run that fails, shrunk as far as the search can by leaving out requests and faults. A
     ///   panic in your code is such a failure.
-    /// - [`Error::Invalid`] says that the store or the guarantee makes no sense. It also says if no write or no read
-    ///   was ever answered, because a silent store breaks no guarantee.
+    /// - [`Error::Invalid`] says that the store or the guarantee makes no sense. It also says if nothing was tested:
+    ///   if there was no run, if no run could be decided, or if no write or no read was ever answered.
     pub fn check(&self, guarantee: Guarantee) -> Result<Summary, Error> {
         if self.needs_duplicates && self.faults.contains(&Fault::Duplicate) && !self.faults.contains(&Fault::Loss) {
             return Err(Error::invalid("`Fault::Duplicate` has no effect without `Fault::Loss`: add that, too"));
+        }
+        if self.moves == 0 {
+            return Err(Error::invalid("`requests(0)` tests nothing: ask for 1 or more"));
         }
         let store = self.store.architecture(3)?;
         let search: Arc<dyn CustomSearch> =
             Arc::new(Search::new(&self.store, &store, Some(guarantee), self.expects_progress)?);
         let hunts = Mix::ALL.map(|mix| self.of_simulator(mix, store.clone(), &search));
-        let mut summary = Summary::default();
+        let mut tally = Tally::default();
         let mut seeds = (0..self.runs).map(|run| self.seed.0.wrapping_add(run.into()));
         while let Some(seed) = seeds.next() {
-            if let Some(finding) = run(&hunts, seed, &mut summary)? {
+            if let Some(finding) = run(&hunts, seed, &mut tally)? {
                 let (seed, smallest) = smallest((seed, finding), seeds, &hunts, &search)?;
                 return Err(Failure::found(&smallest, Seed(seed), &self.store));
             }
         }
-        summary.unless_silent()
+        tally.check().map_err(Error::Invalid)?;
+        let Tally { runs, undecided, requests, answered, .. } = tally;
+        let faults = self.possible_faults(&store);
+        Ok(Summary { guarantee, servers: store.servers, faults, runs, undecided, requests, answered })
+    }
+
+    /// Returns the chosen faults that can happen in a store.
+    fn possible_faults(&self, store: &Architecture) -> Vec<Fault> {
+        let is_possible = |fault: &Fault| match fault {
+            Fault::Duplicate => self.faults.contains(&Fault::Loss),
+            Fault::Reshard => store.has_views(),
+            _ => true,
+        };
+        let all = Fault::BY_DEFAULT.into_iter().chain([Fault::LostDisk, Fault::Roaming]);
+        all.filter(|fault| self.faults.contains(fault)).filter(is_possible).collect()
     }
 
     fn of_simulator(&self, mix: Mix, store: Architecture, search: &Arc<dyn CustomSearch>) -> explore::Hunt {
@@ -233,7 +250,7 @@ impl Mix {
 type Hunts = [explore::Hunt; Mix::ALL.len()];
 
 /// Simulates the run of a seed. Returns its failure, if it has one.
-fn run(hunts: &Hunts, seed: u64, summary: &mut Summary) -> Result<Option<Finding>, Error> {
+fn run(hunts: &Hunts, seed: u64, tally: &mut Tally) -> Result<Option<Finding>, Error> {
     let mix = usize::from(seed.to_le_bytes()[0]) % hunts.len();
     let hunt = &hunts[mix];
     let has_opening = Mix::ALL[mix].has_opening && hunt.faults.crashes && hunt.architecture.custom.server.is_some();
@@ -242,7 +259,7 @@ fn run(hunts: &Hunts, seed: u64, summary: &mut Summary) -> Result<Option<Finding
         let mut run = RandomRun::new(hunt, seed, &mut observer);
         let opened = if has_opening { opening::open(&mut run, hunt.faults, seed) } else { Ok(()) };
         let breach = opened.and_then(|()| run.faults()).and_then(|()| run.peace()).err();
-        summary.add(&run);
+        tally.add(&run);
         breach.map(|breach| Finding::new(breach, run.runner()))
     };
     // The world catches the panics of steps. Those that arrive here belong to no run, such as one in `random_command`.
@@ -267,7 +284,7 @@ fn smallest(
         if length(&best) <= SHORT || failures == MORE_FAILURES {
             break;
         }
-        if let Some(other) = run(hunts, seed, &mut Summary::default())?.filter(|other| other.breach.name() == kind) {
+        if let Some(other) = run(hunts, seed, &mut Tally::default())?.filter(|other| other.breach.name() == kind) {
             failures += 1;
             best = std::cmp::min_by_key(best, (seed, shrink(other, search)), length);
         }
@@ -276,9 +293,15 @@ fn smallest(
 }
 
 /// What a [`hunt`] has tried without finding a failure.
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Summary {
+    /// The guarantee that was checked.
+    pub guarantee: Guarantee,
+    /// The number of servers, whatever their role.
+    pub servers: u32,
+    /// The kinds of fault that could happen.
+    pub faults: Vec<Fault>,
     /// The number of runs.
     pub runs: u32,
     /// The number of runs in which the check could not decide, mostly because too many outcomes were unknown.
@@ -288,29 +311,6 @@ pub struct Summary {
     pub requests: u64,
     /// The number of those that got a reply that was no refusal.
     pub answered: u64,
-    /// For reads and for writes: whether there was one, and then whether one was answered.
-    has_answer: [Option<bool>; 2],
-}
-
-impl Summary {
-    fn add(&mut self, run: &RandomRun<'_>) {
-        self.runs += 1;
-        self.undecided += u32::from(run.watch().is_undecided());
-        for operation in run.runner().history().operations() {
-            let is_answered = operation.ended.as_ref().is_some_and(|ended| ended.outcome.is_success());
-            self.requests += 1;
-            self.answered += u64::from(is_answered);
-            *self.has_answer[usize::from(operation.op().is_write())].get_or_insert(false) |= is_answered;
-        }
-    }
-
-    fn unless_silent(self) -> Result<Self, Error> {
-        let silent = ["read", "write"].into_iter().zip(self.has_answer).find(|(_, answer)| *answer == Some(false));
-        match silent {
-            Some((kind, _)) => Err(Error::Invalid(format!("no {kind} was answered in any run, so nothing was tested"))),
-            None => Ok(self),
-        }
-    }
 }
 
 /// Prints the same text as `Display`.
@@ -322,8 +322,10 @@ impl fmt::Debug for Summary {
 
 impl fmt::Display for Summary {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { runs, undecided, requests, answered, .. } = self;
+        let Self { guarantee, servers, faults, runs, undecided, requests, answered } = self;
+        let faults: Vec<String> = faults.iter().map(|fault| format!("{fault:?}")).collect();
         write!(f, "no failure in {runs} runs, in which {answered} of {requests} requests were answered")?;
+        write!(f, " ({guarantee:?}; {})", setting(*servers, &faults))?;
         if *undecided > 0 { write!(f, "; {undecided} runs could not be decided") } else { Ok(()) }
     }
 }

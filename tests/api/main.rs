@@ -10,6 +10,7 @@ mod modules;
 mod paxos;
 mod protocols;
 mod reports;
+mod settings;
 mod values;
 
 use kvs_zoo::prelude::*;

@@ -14,7 +14,7 @@ use alloc::collections::VecDeque;
 use alloc::rc::Rc;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
-use core::cell::RefCell;
+use core::cell::{Cell, RefCell};
 use core::iter;
 
 use kvs_check::Budget;
@@ -30,7 +30,7 @@ use super::{Breach, Finding};
 use crate::check::invariants::Invariants;
 use crate::check::{Judge, Run};
 use crate::world::{MessageStatus, Moment, Sequence, World};
-use crate::{Fate, History, Input, Recording, Sim};
+use crate::{Fate, History, Input, Operation, Recording, Sim};
 
 /// A state space: states and the choices that lead from one to the next.
 pub trait Space: Clone {
@@ -72,6 +72,8 @@ pub struct Searched<Found> {
     /// Whether the match is one of the nearest to the first state. False if more states had to wait than
     /// [`SearchLimits::breadth`].
     pub is_nearest: bool,
+    /// Whether no state had anything to judge: in [`explore`], no request was answered.
+    pub is_vacuous: bool,
 }
 
 /// How far a search goes.
@@ -111,7 +113,15 @@ pub fn search<S: Space, B>(
 ) -> Searched<(S, B)> {
     let mut seen = Memo::default();
     seen.insert(first.fingerprint());
-    let mut searched = Searched { states: 1, steps: 0, deepest: 0, is_complete: false, found: None, is_nearest: true };
+    let mut searched = Searched {
+        states: 1,
+        steps: 0,
+        deepest: 0,
+        is_complete: false,
+        found: None,
+        is_nearest: true,
+        is_vacuous: false,
+    };
     let mut waiting = VecDeque::from([Unexplored { state: first, depth: 0, before: None }]);
     // These lists are reused, because this loop runs a million times a second.
     let (mut possible, mut tried) = (Vec::new(), Vec::new());
@@ -297,7 +307,9 @@ impl Space for State {
                 continue;
             }
             seen.push(*fingerprint);
-            add(envelope.to, false, Input::Message { id, fate: Fate::Deliver });
+            if !world.would_overtake(id) {
+                add(envelope.to, false, Input::Message { id, fate: Fate::Deliver });
+            }
             for (fate, left) in [(Fate::Drop, self.left.drops), (Fate::Duplicate, self.left.duplicates)] {
                 if left > 0 {
                     add(envelope.to, true, Input::Message { id, fate });
@@ -346,8 +358,13 @@ impl Space for State {
 /// Returns the fingerprint of each message on its way. The known ones are sorted by the messages' numbers.
 fn fingerprints_of_envelopes(world: &World<Node>, known: &[(Sequence, u128)]) -> Vec<(Sequence, u128)> {
     let envelopes = world.in_flight().into_iter().map(|(id, _, envelope)| {
+        let (from, to) = (envelope.from, envelope.to);
+        // On such a link, the order of the messages is a part of the state.
+        if world.link_options(from, to).fifo {
+            return (id, fingerprint_of(&(from, to, &envelope.message, world.messages_before(id, from, to) as u64)));
+        }
         let index = known.binary_search_by_key(&id, |(id, _)| *id);
-        let new = |_| fingerprint_of(&(envelope.from, envelope.to, &envelope.message));
+        let new = |_| fingerprint_of(&(from, to, &envelope.message));
         (id, index.map_or_else(new, |index| known[index].1))
     });
     envelopes.collect()
@@ -410,13 +427,18 @@ pub fn explore(
     let first = State::new(architecture, calls, bounds);
     let limits = SearchLimits { states: bounds.states, breadth: BREADTH };
     let judged = RefCell::default();
-    let searched = search(first, limits, |state| state.breach(architecture, bounds, &judged), may_go_on);
-    let Searched { states, steps, deepest, is_complete, found, is_nearest } = searched;
+    let has_answer = Cell::new(false);
+    let breach = |state: &State| {
+        has_answer.set(has_answer.get() || state.history.operations().iter().any(Operation::is_answered));
+        state.breach(architecture, bounds, &judged)
+    };
+    let searched = search(first, limits, breach, may_go_on);
+    let Searched { states, steps, deepest, is_complete, found, is_nearest, .. } = searched;
     let found = found.map(|(state, breach)| {
         let at = state.sim.world().now();
         let mut recording = Recording::new(architecture.clone(), 0);
         recording.swap_tail(0, state.inputs());
         Finding { breach, recording, at }
     });
-    Searched { states, steps, deepest, is_complete, found, is_nearest }
+    Searched { states, steps, deepest, is_complete, found, is_nearest, is_vacuous: !has_answer.get() }
 }

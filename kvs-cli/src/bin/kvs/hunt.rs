@@ -15,7 +15,7 @@ use kvs_core::process::NodeId;
 use kvs_core::server::{Call, Traffic};
 use kvs_core::zoo::{Architecture, Guarantee};
 use kvs_sim::explore::exhaustive::{Bounds, explore};
-use kvs_sim::explore::{Faults, Finding, Hunt, RequestMix, shrink};
+use kvs_sim::explore::{Faults, Finding, Hunt, RequestMix, Tally, setting, shrink};
 use kvs_sim::schedule::{Line, Schedule, Statement};
 use serde_json::{Value, json};
 
@@ -32,27 +32,6 @@ Examples:
   kvs hunt found.kvs --exhaustive --duplicates 1      try every order of the messages
 
 Exits with 1 if it finds a violation.";
-
-/// The switch of a kind of fault.
-type FaultSwitch = fn(&mut Faults) -> &mut bool;
-
-const FAULTS: [(&str, FaultSwitch); 15] = [
-    ("crashes", |faults| &mut faults.crashes),
-    ("wipes", |faults| &mut faults.wipes),
-    ("flips", |faults| &mut faults.flips),
-    ("files", |faults| &mut faults.files),
-    ("cuts", |faults| &mut faults.cuts),
-    ("pauses", |faults| &mut faults.pauses),
-    ("clocks", |faults| &mut faults.clocks),
-    ("fates", |faults| &mut faults.fates),
-    ("links", |faults| &mut faults.links),
-    ("views", |faults| &mut faults.views),
-    ("partial-views", |faults| &mut faults.partial_views),
-    ("delays", |faults| &mut faults.delays),
-    ("partitions", |faults| &mut faults.partitions),
-    ("timeouts", |faults| &mut faults.timeouts),
-    ("overload", |faults| &mut faults.overload),
-];
 
 /// Search random runs for one that breaks a guarantee, and shrink it
 #[derive(clap::Args)]
@@ -181,18 +160,20 @@ impl RandomRuns {
     /// Returns the violation with the lowest seed, and a summary for `--json`.
     fn search(&self, architecture: Architecture) -> Result<(Option<Finding>, Value)> {
         let hunt = self.hunt(architecture)?;
+        hunt.check_target().map_err(|why| error(format!("{why} (--guarantee NAME)")))?;
         let too_high = || error(format!("--seed plus --runs must be at most {}: choose a lower seed", u64::MAX));
         let lowest_seed = AtomicU64::new(self.seed.checked_add(self.runs).ok_or_else(too_high)?);
         let bar = progress(self.runs, "{wide_bar} {human_pos} of {human_len} runs, {eta} left");
         let (next, lowest) = (AtomicU64::new(0), Mutex::new(None::<(u64, Finding)>));
         let work = || {
+            let mut tally = Tally::default();
             loop {
                 let seed = self.seed.saturating_add(next.fetch_add(1, Ordering::Relaxed));
                 // Later seeds no longer matter after a finding, but all earlier ones must finish.
                 if seed >= lowest_seed.load(Ordering::Relaxed) {
-                    return;
+                    return tally;
                 }
-                let Some(finding) = hunt.world(seed) else {
+                let Some(finding) = hunt.world_counted(seed, &mut tally) else {
                     bar.inc(1);
                     continue;
                 };
@@ -204,31 +185,45 @@ impl RandomRuns {
             }
         };
         let threads = self.threads.unwrap_or_else(|| thread::available_parallelism().map_or(1, NonZeroUsize::get));
-        thread::scope(|scope| (0..threads).for_each(|_| drop(scope.spawn(work))));
+        let all = Mutex::new(Tally::default());
+        let count = || {
+            let tally = work();
+            all.lock().unwrap_or_else(PoisonError::into_inner).merge(&tally);
+        };
+        thread::scope(|scope| (0..threads).for_each(|_| drop(scope.spawn(count))));
+        let tally = all.into_inner().unwrap_or_else(PoisonError::into_inner);
         let took = bar.elapsed();
         drop(bar);
         let (seed, found) = lowest.into_inner().unwrap_or_else(PoisonError::into_inner).unzip();
         let (done, verdict) = match seed {
             Some(seed) => (seed - self.seed + 1, format!("violation found with seed {seed}")),
-            None => (self.runs, format!("none broke {}", hunt.target())),
+            None => {
+                let hint = "look at --reads, --safety-only and the options of the store";
+                tally.check().map_err(|why| error(format!("{why}: {hint}")))?;
+                let Tally { answered, requests, undecided, .. } = tally;
+                let undecided = if undecided > 0 { format!("; {undecided} runs undecided") } else { String::new() };
+                let tested = format!("{}; {answered} of {requests} requests answered{undecided}", hunt.setting());
+                (self.runs, format!("none broke {}\n{tested}", hunt.target()))
+            }
         };
         let per_second = done as f64 / took.as_secs_f64().max(1e-3);
         let s = if done == 1 { "" } else { "s" };
         log(format_args!("{done} run{s} in {took:.1?}, {per_second:.0} a second: {verdict}"));
-        Ok((found, json!({ "runs": done, "seed": seed })))
+        Ok((found, json!({ "runs": done, "seed": seed, "setting": hunt.setting(), "target": hunt.target() })))
     }
 
     fn hunt(&self, architecture: Architecture) -> Result<Hunt> {
         let mut hunt = Hunt::new(architecture);
-        if let Some(goal) = self.guarantee.filter(|goal| !Hunt::goals(&hunt.architecture).any(|known| known == *goal)) {
-            let known: Vec<String> = Hunt::goals(&hunt.architecture).map(Guarantee::name).collect();
-            let (goal, known) = (goal.name(), known.join(", "));
-            return Err(error(format!("--guarantee {goal}: no run of this store can break it; choose {known}")));
-        }
         if let Some(names) = &self.faults {
             hunt.faults = Faults::NONE;
-            for (name, switch) in FAULTS {
+            for (name, switch) in Faults::NAMED {
                 *switch(&mut hunt.faults) = names.iter().any(|given| given == name);
+            }
+            if hunt.faults.views && !hunt.architecture.has_views() {
+                return Err(error("--faults views: no server of this store can join or leave; leave it out"));
+            }
+            if hunt.faults.partial_views && !hunt.faults.views {
+                return Err(error("--faults partial-views has no effect without views: add that, too"));
             }
         }
         let Self { moves, keys, reads: reads_percent, deletes: deletes_percent, .. } = *self;
@@ -248,6 +243,8 @@ impl EveryOrder {
         if calls.is_empty() {
             return Err(error("--exhaustive needs a schedule FILE.kvs with at least one request, such as `put x=1`"));
         }
+        let hunt = Hunt::new(architecture.clone());
+        hunt.check_target().map_err(|why| error(format!("{why} (--guarantee NAME, without --exhaustive)")))?;
         let Self { drops, duplicates, crashes, timers, states, .. } = *self;
         let bounds = Bounds { drops, duplicates, crashes, timers, states };
         let bar = progress(states, "{spinner} {human_pos} states");
@@ -256,6 +253,15 @@ impl EveryOrder {
             true
         });
         drop(bar);
+        if explored.found.is_none() && explored.is_vacuous {
+            let hint =
+                if explored.is_complete { "allow more --timers, as for an election" } else { "allow more --states" };
+            return Err(error(format!("no request was answered in any state, so nothing was tested: {hint}")));
+        }
+        let faults = [("drops", drops), ("duplicates", duplicates), ("crashes", crashes), ("timers", timers)];
+        let faults =
+            faults.into_iter().filter(|(_, most)| *most > 0).map(|(name, most)| format!("{name} up to {most}"));
+        let (setting, target) = (setting(architecture.servers, &faults.collect::<Vec<_>>()), hunt.target());
         let result = match (&explored.found, explored.is_complete) {
             (Some(_), _) if explored.is_nearest => "found a violation on one of the shortest paths",
             (Some(_), _) => "found a violation",
@@ -264,12 +270,19 @@ impl EveryOrder {
         };
         let (states, steps, deepest) = (explored.states, explored.steps, explored.deepest);
         log(format_args!("{states} distinct states, {steps} transitions, at most {deepest} steps deep: {result}"));
-        Ok((explored.found, json!({ "states": states, "transitions": steps, "is_complete": explored.is_complete })))
+        if explored.found.is_none() {
+            log(format_args!("{setting}; none of the states broke {target}"));
+        }
+        let summary = json!({
+            "states": states, "transitions": steps, "is_complete": explored.is_complete, "setting": setting,
+            "target": target,
+        });
+        Ok((explored.found, summary))
     }
 }
 
 fn fault_names() -> PossibleValuesParser {
-    PossibleValuesParser::new(FAULTS.map(|(name, _)| name).into_iter().chain(["none"]))
+    PossibleValuesParser::new(Faults::NAMED.map(|(name, _)| name).into_iter().chain(["none"]))
 }
 
 fn parse_guarantee(name: &str) -> std::result::Result<Guarantee, String> {

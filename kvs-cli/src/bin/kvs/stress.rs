@@ -6,10 +6,11 @@ use std::time::Duration;
 use clap::builder::PossibleValuesParser;
 use kvs_check::Verdict;
 use kvs_cli::{Result, error, print};
+use kvs_core::choice::Probability;
 use kvs_core::time::Span;
 use kvs_core::zoo::{Kind, options};
-use kvs_sim::explore::shrink;
 use kvs_sim::explore::stress::{ClientReport, ServerRunner, StressConfig, StressReport};
+use kvs_sim::explore::{setting, shrink};
 use serde_json::json;
 
 use crate::output::{self, BAD, BOLD, DIM, Format, GOOD, Status, UNSURE, paint, progress, report, say};
@@ -64,10 +65,14 @@ impl Arguments {
         let mut worst = Status::Success;
         for engine in engines().filter(|engine| self.engine == "all" || self.engine == *engine) {
             let report = self.simulate(&config, engine)?;
+            if report.linearizable == Verdict::Holds && report.clients.iter().all(|client| client.puts == 0) {
+                return Err(error("no put was confirmed, so nothing was tested: lower the loss, or run for longer"));
+            }
+            let setting = describe(&config, &report);
             let smallest = report.finding().map(|found| shrink(&found, &mut |_| true).schedule().to_string());
             match format {
-                Format::Text => print_text(engine, &report, smallest.as_deref())?,
-                Format::Json => print_json(engine, &report, smallest.as_deref())?,
+                Format::Text => print_text(engine, &setting, &report, smallest.as_deref())?,
+                Format::Json => print_json(engine, &setting, &report, smallest.as_deref())?,
             }
             worst = worst.max(match report.linearizable {
                 Verdict::Holds => Status::Success,
@@ -90,13 +95,21 @@ impl Arguments {
     }
 }
 
+/// Says which servers and faults a run had.
+fn describe(config: &StressConfig, report: &StressReport) -> String {
+    let requests = config.clients.iter().any(|client| client.packet_loss != Probability::NEVER);
+    let faults = [("lost requests", requests), ("lost replies", config.server_packet_loss != Probability::NEVER)];
+    let faults: Vec<_> = faults.into_iter().filter(|(_, is_on)| *is_on).map(|(name, _)| name).collect();
+    setting(report.recording.architecture.servers, &faults)
+}
+
 fn mean_latency(client: &ClientReport) -> Span {
     Span::from_us(client.waited.as_us().checked_div(client.operations()).unwrap_or(0))
 }
 
-fn print_text(engine: &str, report: &StressReport, smallest: Option<&str>) -> Result<()> {
+fn print_text(engine: &str, setting: &str, report: &StressReport, smallest: Option<&str>) -> Result<()> {
     let heading = "client             reads    puts  refused  unknown unknown, final  unanswered  mean latency";
-    say!("{}\n{}", paint(BOLD, format_args!("engine {engine}")), paint(DIM, heading))?;
+    say!("{}\n{}", paint(BOLD, format_args!("engine {engine}: one run with {setting}")), paint(DIM, heading))?;
     for client in &report.clients {
         let ClientReport { name, reads, puts, refused, unknown, unknown_closed: closed, unanswered, .. } = client;
         let latency = mean_latency(client).to_string();
@@ -114,7 +127,7 @@ fn print_text(engine: &str, report: &StressReport, smallest: Option<&str>) -> Re
     smallest.map_or(Ok(()), |schedule| say!("{hint}\n{schedule}"))
 }
 
-fn print_json(engine: &str, report: &StressReport, smallest: Option<&str>) -> Result<()> {
+fn print_json(engine: &str, setting: &str, report: &StressReport, smallest: Option<&str>) -> Result<()> {
     let clients = report.clients.iter().map(|client| {
         json!({
             "name": client.name, "reads": client.reads, "puts": client.puts, "refused": client.refused,
@@ -128,5 +141,8 @@ fn print_json(engine: &str, report: &StressReport, smallest: Option<&str>) -> Re
         Verdict::Undecided(_) => "undecided",
     };
     let clients: Vec<_> = clients.collect();
-    say!("{}", json!({ "engine": engine, "clients": clients, "verdict": verdict, "schedule": smallest }))
+    say!(
+        "{}",
+        json!({ "engine": engine, "setting": setting, "clients": clients, "verdict": verdict, "schedule": smallest })
+    )
 }

@@ -2,11 +2,11 @@
 //! store must recover.
 
 mod draw;
+mod pass;
 mod peace;
 mod programs;
 mod sequences;
 
-use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -15,9 +15,10 @@ use kvs_core::process::NodeId;
 use kvs_core::server::program::Trouble;
 use kvs_core::server::{Node, Traffic};
 use kvs_core::time::{Span, Time};
-use kvs_core::zoo::{Architecture, Claim, Guarantee};
+use kvs_core::zoo::{Architecture, Guarantee};
 
 use self::draw::Random;
+pub use self::pass::{Tally, setting};
 use super::{Breach, CustomSearch, Finding, NO_REPLY, RunCheck};
 use crate::world::Observer;
 use crate::{Fate, Input, Links, Pattern, Recording, Runner};
@@ -191,19 +192,6 @@ impl Hunt {
         Guarantee::ALL.into_iter().filter(move |guarantee| guarantee.applies_to(store) && can_be_found(*guarantee))
     }
 
-    /// Says what the search tries to break.
-    pub fn target(&self) -> String {
-        if let Some(goal) = self.goal {
-            return format!("this guarantee: {}", goal.title());
-        }
-        if self.architecture.program.is_some() {
-            return "the rules of the workload".into();
-        }
-        let claims: Vec<String> = self.architecture.own_claims().iter().map(Claim::title).collect();
-        let invariants = if self.watches_inside { " or an internal invariant" } else { "" };
-        format!("a guarantee that this store gives ({}){invariants}", claims.join(", "))
-    }
-
     /// Simulates the random run of this seed and returns its violation, if any.
     pub fn world(&self, seed: u64) -> Option<Finding> {
         self.world_seen_by(seed, &mut ())
@@ -211,8 +199,18 @@ impl Hunt {
 
     /// Like [`Self::world`], with an observer of the run.
     pub fn world_seen_by(&self, seed: u64, observer: &mut dyn Observer<Node>) -> Option<Finding> {
+        self.simulate(seed, observer, &mut Tally::default())
+    }
+
+    /// Like [`Self::world`], and adds the run to a tally.
+    pub fn world_counted(&self, seed: u64, tally: &mut Tally) -> Option<Finding> {
+        self.simulate(seed, &mut (), tally)
+    }
+
+    fn simulate(&self, seed: u64, observer: &mut dyn Observer<Node>, tally: &mut Tally) -> Option<Finding> {
         let mut run = RandomRun::new(self, seed, observer);
         let result = run.faults().and_then(|()| run.peace());
+        tally.add(&run);
         let finding = Finding::new(result.err()?, &run.runner);
         if finding.breach.name() == NO_REPLY {
             return Some(self.single_request(seed, &finding).unwrap_or(finding));

@@ -4,7 +4,7 @@ use kvs_core::time::{Span, Time};
 use kvs_core::zoo::{Architecture, Guarantee};
 use kvs_sim::Recording;
 use kvs_sim::check::{Anomaly, AnomalyKind};
-use kvs_sim::explore::{Breach, Finding, Hunt, NO_REPLY, Shrink};
+use kvs_sim::explore::{Breach, Finding, Hunt, NO_REPLY, Shrink, Tally};
 use serde::{Deserialize, Serialize};
 
 use super::Report;
@@ -35,7 +35,12 @@ impl Search {
 
     /// Says what a search without a result has looked for.
     pub fn without_result(&self, architecture: &Architecture, worlds: u32) -> String {
-        format!("{worlds} runs with random faults. None broke {}.", self.hunt(architecture.clone()).target())
+        let hunt = self.hunt(architecture.clone());
+        let (setting, target) = (hunt.setting(), hunt.target());
+        if architecture.program.is_some() {
+            return format!("✓ Passed: all replies were right in {worlds} runs ({setting}).");
+        }
+        format!("{worlds} random runs ({setting}). None broke {target}.")
     }
 }
 
@@ -90,15 +95,19 @@ pub fn search(order: &Search, report: &mut impl FnMut(Report)) {
     };
     let Recording { architecture, .. } = recording;
     let hunt = order.hunt(architecture);
+    if let Err(why) = hunt.check_target() {
+        return report(Report::Refused(why));
+    }
+    let mut tally = Tally::default();
     for tried in 0..order.worlds {
         let seed = u64::from(order.seed) + u64::from(tried);
-        if let Some(finding) = hunt.world(seed) {
+        if let Some(finding) = hunt.world_counted(seed, &mut tally) {
             let found = smallest(finding, tried + 1, report);
             return report(Report::Found(found));
         }
         report(Report::Searching(tried + 1));
     }
-    report(Report::Nothing(order.worlds));
+    report(tally.check().map_or_else(Report::Refused, |()| Report::Nothing(order.worlds)));
 }
 
 fn smallest(finding: Finding, worlds: u32, report: &mut impl FnMut(Report)) -> FoundRun {

@@ -101,7 +101,7 @@ pub fn SearchPanel(props: &SearchProps) -> Html {
                     }
                     stage.set(match report {
                         Report::Found(found) => SearchStage::Found(found),
-                        Report::Nothing(worlds) => SearchStage::Nothing(without_result(&order, &searched, worlds)),
+                        Report::Nothing(worlds) => SearchStage::Nothing(order.without_result(&searched, worlds)),
                         Report::Refused(why) => SearchStage::Failed(why),
                         running => SearchStage::Running(running),
                     });
@@ -186,14 +186,6 @@ pub fn SearchPanel(props: &SearchProps) -> Html {
             } }
         </div>
     }
-}
-
-/// Says what a search without a result has looked for.
-fn without_result(order: &Search, architecture: &Architecture, worlds: u32) -> String {
-    if architecture.program.is_some() {
-        return format!("✓ Passed: all replies were right in {worlds} runs.");
-    }
-    order.without_result(architecture, worlds)
 }
 
 /// Returns the guarantee to break, with the list to choose it from. None stands for any guarantee that the store gives.

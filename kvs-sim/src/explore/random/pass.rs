@@ -1,0 +1,143 @@
+//! What it means that a search has found nothing. A search that has tested nothing must not pass.
+
+use alloc::string::String;
+use alloc::vec::Vec;
+
+use kvs_core::zoo::{Architecture, Claim, Guarantee};
+
+use super::{Faults, Hunt, RandomRun};
+
+/// The switch of a kind of fault.
+type Switch = fn(&mut Faults) -> &mut bool;
+
+impl Faults {
+    /// The kinds of fault by name, each with its switch.
+    pub const NAMED: [(&str, Switch); 15] = [
+        ("crashes", |faults| &mut faults.crashes),
+        ("wipes", |faults| &mut faults.wipes),
+        ("flips", |faults| &mut faults.flips),
+        ("files", |faults| &mut faults.files),
+        ("cuts", |faults| &mut faults.cuts),
+        ("pauses", |faults| &mut faults.pauses),
+        ("clocks", |faults| &mut faults.clocks),
+        ("fates", |faults| &mut faults.fates),
+        ("links", |faults| &mut faults.links),
+        ("views", |faults| &mut faults.views),
+        ("partial-views", |faults| &mut faults.partial_views),
+        ("delays", |faults| &mut faults.delays),
+        ("partitions", |faults| &mut faults.partitions),
+        ("timeouts", |faults| &mut faults.timeouts),
+        ("overload", |faults| &mut faults.overload),
+    ];
+
+    /// Returns the names of the kinds that are on.
+    fn names(mut self) -> Vec<&'static str> {
+        self.partial_views &= self.views;
+        Self::NAMED.into_iter().filter(|(_, switch)| *switch(&mut self)).map(|(name, _)| name).collect()
+    }
+}
+
+/// Says which servers and faults a search had, as in `3 servers; faults: crashes, cuts`.
+pub fn setting(servers: u32, faults: &[impl AsRef<str>]) -> String {
+    let faults: Vec<&str> = faults.iter().map(AsRef::as_ref).collect();
+    let faults = if faults.is_empty() { "none".into() } else { faults.join(", ") };
+    format!("{servers} server{}; faults: {faults}", if servers == 1 { "" } else { "s" })
+}
+
+impl Hunt {
+    /// Says what the search tries to break.
+    pub fn target(&self) -> String {
+        if let Some(goal) = self.goal {
+            return format!("this guarantee: {}", goal.title());
+        }
+        if self.architecture.program.is_some() {
+            return "the rules of the workload".into();
+        }
+        let claims: Vec<String> = self.architecture.own_claims().iter().map(Claim::title).collect();
+        let invariants = if self.watches_inside { " or an internal invariant" } else { "" };
+        format!("a guarantee that this store gives ({}){invariants}", claims.join(", "))
+    }
+
+    /// Says which servers and faults the search has.
+    pub fn setting(&self) -> String {
+        setting(self.architecture.servers, &self.faults.names())
+    }
+
+    /// Checks that there is a guarantee to break. The error names those that can be asked for.
+    pub fn check_target(&self) -> Result<(), String> {
+        let store = &self.architecture;
+        let why = match self.goal {
+            Some(goal) if !Self::goals(store).any(|known| known == goal) => {
+                format!("no run of this store can break the guarantee {}", goal.name())
+            }
+            None if store.claims().is_empty() => "with these options, the store gives no guarantee to test".into(),
+            _ => return Ok(()),
+        };
+        let known: Vec<String> = Self::goals(store).map(Guarantee::name).collect();
+        Err(format!("{why}; choose one of {}", known.join(", ")))
+    }
+}
+
+/// What the runs of a search have tested.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Tally {
+    /// The number of runs.
+    pub runs: u32,
+    /// The number of runs in which the check could not decide.
+    pub undecided: u32,
+    /// The number of requests in all runs.
+    pub requests: u64,
+    /// The number of those that got a reply that was no refusal.
+    pub answered: u64,
+    /// For reads and for writes: whether the search needs one, and then whether one was answered.
+    has_answer: [Option<bool>; 2],
+}
+
+impl Tally {
+    /// Counts a run that has ended.
+    pub fn add(&mut self, run: &RandomRun<'_>) {
+        self.runs = self.runs.saturating_add(1);
+        self.undecided = self.undecided.saturating_add(run.watch.is_undecided().into());
+        if has_reads_and_writes(&run.hunt.architecture) {
+            self.has_answer = self.has_answer.map(|known| known.or(Some(false)));
+        }
+        // Inside a transaction, a client confirms puts by itself.
+        let has_messages = run.runner.world().delivered() > 0;
+        for operation in run.runner.history().operations() {
+            let is_answered = has_messages && operation.is_answered();
+            self.requests += 1;
+            self.answered += u64::from(is_answered);
+            *self.has_answer[usize::from(operation.op().is_write())].get_or_insert(false) |= is_answered;
+        }
+    }
+
+    /// Adds the runs of another tally.
+    pub fn merge(&mut self, other: &Self) {
+        self.runs = self.runs.saturating_add(other.runs);
+        self.undecided = self.undecided.saturating_add(other.undecided);
+        self.requests += other.requests;
+        self.answered += other.answered;
+        self.has_answer = [0, 1].map(|kind| self.has_answer[kind].max(other.has_answer[kind]));
+    }
+
+    /// Checks that the runs could have broken a guarantee. A silent store breaks none.
+    pub fn check(&self) -> Result<(), String> {
+        let why = match self.has_answer {
+            _ if self.runs == 0 => return Err("there was no run, so nothing was tested: ask for 1 or more".into()),
+            [Some(false), _] => "no read was answered in any run",
+            [_, Some(false)] => "no write was answered in any run",
+            _ if self.answered == 0 => "no request was answered in any run",
+            _ if self.undecided == self.runs => "the guarantee could not be decided in any run",
+            _ => return Ok(()),
+        };
+        Err(format!("{why}, so nothing was tested"))
+    }
+}
+
+/// Whether a store has requests of both kinds. A user's types and tasks need not.
+fn has_reads_and_writes(store: &Architecture) -> bool {
+    store.program.is_none()
+        && store.custom.values.is_none()
+        && store.custom.machine.is_none()
+        && store.custom.server.is_none()
+}
