@@ -24,9 +24,10 @@ function programOf(name, beginning = solved[name]) {
 for (const { name, options, start = usual } of challenges) {
   test(`${name}: the first program fails`, (context) => context.diagnostic(`run ${failure(start, options).seed}`));
   test(`${name}: a solution passes`, () => assertPasses(...programOf(name)));
-  for (const [what, [beginning, why]] of Object.entries(wrong[name])) {
+  for (const [what, [beginning, why, others]] of Object.entries(wrong[name])) {
     test(`${name}: a program fails if it ${what}`, (context) => {
-      const found = failure(...programOf(name, beginning));
+      const [program, own] = programOf(name, beginning);
+      const found = failure(program, others ?? own);
       context.diagnostic(`run ${found.seed}`);
       assert.match(found.why, why);
     });

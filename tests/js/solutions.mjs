@@ -247,6 +247,10 @@ const on = {
       .replace("let offset = 0;", "$& require('assert')(key === String(+key));")
       .replace("msgs[key] = [];", "$& require('assert')(from === 0 || await get(key + ' ' + (from - 1)));"),
   ],
+  "polls that return one message at a time": [
+    "kafka",
+    solutions.kafka.replace("(msg = await get(key", "!msgs[key].length && $&"),
+  ],
   "all values every 5 seconds": ["broadcast", gossip],
   "programs that keep a msg_id in 16 bits": [
     "lossy",

@@ -3,7 +3,7 @@
 use alloc::vec::Vec;
 
 use kvs_core::op::{KVSOperation, KVSResponse, Kept, Key, Keyless, Value};
-use kvs_core::time::Time;
+use kvs_core::time::{Span, Time};
 
 use super::mistake::{Mistake, SPREADING, answered};
 use crate::Operation;
@@ -102,7 +102,8 @@ pub(super) fn mistake(operations: &[Operation], index: usize) -> Option<Mistake>
     late
 }
 
-/// Checks a saved offset: a client must have saved it. Programs may return 0 if there is none.
+/// Checks a saved offset: a client must have saved it, and no greater one since, long ago. Programs may return 0 if
+/// there is none.
 fn wrong_commit(operations: &[Operation], index: usize, log: &Key) -> Option<Mistake> {
     let (at, response) = answered(&operations[index])?;
     let found = response.values()?.first();
@@ -111,18 +112,19 @@ fn wrong_commit(operations: &[Operation], index: usize, log: &Key) -> Option<Mis
         KVSOperation::Keyless(Keyless::Commit(other, offset)) if other == log => Some((write, *offset)),
         _ => None,
     });
-    if found.is_some_and(|found| saved.clone().any(|(_, offset)| format!("{offset}") == found.as_str())) {
-        return None;
+    let number = offset(response);
+    let sources: Vec<usize> = saved.clone().filter(|(_, each)| Some(*each) == number).map(|(write, _)| write).collect();
+    if let Some(value) = found.filter(|_| sources.is_empty() && number != Some(0)) {
+        return Some(Mistake::Invented { read: index, value: value.clone() });
     }
-    let is_none = found.is_none_or(|found| found.as_str() == "0");
-    if is_none {
-        let is_old = |write: usize| {
-            answered(&operations[write]).is_some_and(|(at, _)| at + SPREADING <= operations[index].called)
-        };
-        let (write, offset) = saved.find(|(write, offset)| *offset > 0 && is_old(*write))?;
-        return Some(Mistake::Late { read: index, write, value: Value::new(&format!("{offset}")).ok()? });
-    }
-    Some(Mistake::Invented { read: index, value: found?.clone() })
+    let is_confirmed = |write: usize, pause: Span, before: usize| {
+        answered(&operations[write]).is_some_and(|(at, _)| at + pause <= operations[before].called)
+    };
+    let (write, newer) = saved.find(|(write, each)| {
+        let replaces = sources.iter().all(|source| is_confirmed(*source, Span::ZERO, *write));
+        *each > number.unwrap_or(0) && replaces && is_confirmed(*write, SPREADING, index)
+    })?;
+    Some(Mistake::Late { read: index, write, value: Value::new(&format!("{newer}")).ok()? })
 }
 
 #[cfg(test)]
@@ -133,7 +135,6 @@ mod tests {
     use kvs_core::op::{ClientId, Outcome, RequestId};
     use kvs_core::process::NodeId;
     use kvs_core::request::{Request, Seen as SessionState};
-    use kvs_core::time::Span;
 
     use super::*;
     use crate::Ended;
@@ -213,6 +214,14 @@ mod tests {
         assert_eq!(after(&["0"], Span::ZERO), "");
         assert_eq!(after(&[], Span::from_secs(20)), "a read lacks 3, which was confirmed long before");
         assert_eq!(after(&["4"], Span::ZERO), "a read returned 4, which no client had sent");
+        let newer = (Keyless::Commit(log(), 5), KVSResponse::PutOk);
+        let stale = [commit.clone(), newer.clone(), listed(&["3"])];
+        assert_eq!(judged(&stale, Span::ZERO), "");
+        assert_eq!(judged(&stale, Span::from_secs(20)), "a read lacks 5, which was confirmed long before");
+        for kept in ["3", "5"] {
+            let back = [newer.clone(), commit.clone(), listed(&[kept])];
+            assert_eq!(judged(&back, Span::from_secs(20)), "", "a program may keep the last or the greatest");
+        }
         let back_to_zero = (Keyless::Commit(log(), 0), KVSResponse::PutOk);
         assert_eq!(judged(&[commit, back_to_zero, listed(&["0"])], Span::from_secs(20)), "");
     }

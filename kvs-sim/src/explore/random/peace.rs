@@ -17,11 +17,11 @@ use crate::explore::{Breach, NO_REPLY};
 use crate::{Fate, Input, Operation};
 
 /// Why a client should get a reply, in the phase without faults.
-const NO_FAULT: &str = "although no fault prevents it";
+pub(super) const NO_FAULT: &str = "although no fault prevents it";
 
 /// Whether clients wait long enough for a reply to arrive. If they don't, an unanswered request is not the store's
 /// fault.
-fn has_long_timeouts(architecture: &Architecture) -> bool {
+pub(super) fn has_long_timeouts(architecture: &Architecture) -> bool {
     /// The messages before an agreement: a redirect, then some to elect a leader.
     const ELECTION: u64 = 8;
     /// The messages of an agreement.
@@ -104,7 +104,7 @@ impl RandomRun<'_> {
             }
         }
         if self.hunt.architecture.program.is_some() {
-            self.read_program()?;
+            self.end_program()?;
         } else {
             self.catch_up()?;
             if self.hunt.architecture.workload().spreads() {

@@ -3,12 +3,12 @@
 use alloc::vec::Vec;
 
 use kvs_core::environment::LinkOptions;
-use kvs_core::op::{KVSOperation, Outcome};
+use kvs_core::op::Outcome;
 use kvs_core::process::NodeId;
 use kvs_core::server::program::Workload;
 use kvs_core::time::Span;
 
-use super::{REPLY_TIME, RandomRun};
+use super::RandomRun;
 use crate::Input;
 use crate::check::invariants::Violation;
 use crate::explore::Breach;
@@ -25,7 +25,7 @@ impl<'a> RandomRun<'a> {
         let may_cut = self.hunt.faults.partitions && servers > 1;
         let has_majorities = workload.has_keys() && may_cut && servers > 2;
         // Each with its share of the runs, in percent.
-        let aims: [(bool, u32, Aim<'a>); 11] = [
+        let aims: [(bool, u32, Aim<'a>); 12] = [
             (true, 10, Self::ask_at_once),
             (workload == Workload::UniqueIds, 20, Self::ask_often),
             (may_cut && self.hunt.architecture.task.is_always_available(), 20, Self::ask_alone),
@@ -37,6 +37,7 @@ impl<'a> RandomRun<'a> {
             (has_majorities, 15, Self::interrupt_a_write),
             (has_majorities, 5, Self::split_an_election),
             (has_majorities, 25, Self::change_leaders),
+            (workload.spreads() || workload == Workload::TxnListAppend, 3, Self::ask_often),
         ];
         let mut drawn = self.random.below(100);
         for (_, share, aim) in aims.into_iter().filter(|(fits, ..)| *fits) {
@@ -60,9 +61,16 @@ impl<'a> RandomRun<'a> {
         self.set_links(usual)
     }
 
-    /// Sends so many requests that random IDs from a small range collide.
+    /// Sends so many requests that random IDs from a small range collide, and a program that keeps only some values
+    /// loses one.
     fn ask_often(&mut self) -> Result<(), Breach> {
-        for _ in 0..250 {
+        let requests = match self.workload() {
+            Workload::UniqueIds => 250,
+            // A simple program asks a service for each message of a log, and must still answer in time.
+            Workload::Kafka | Workload::TxnListAppend => 30,
+            _ => 120,
+        };
+        for _ in 0..requests {
             let (write, server) = (self.write(1), self.any_server());
             self.send(write, server)?;
         }
@@ -104,7 +112,7 @@ impl<'a> RandomRun<'a> {
     /// of Maelstrom's guide has an election timeout of 2 to 4 s.
     fn await_first_write(&mut self) -> Result<(), Breach> {
         let server = self.any_server();
-        self.insist(Self::write, server).map(|_| ())
+        self.insist(|run| run.write(1), server).map(|_| ())
     }
 
     /// A `cas` that expects the value of its key must succeed. Linearizability alone allows a store to refuse them all.
@@ -112,8 +120,9 @@ impl<'a> RandomRun<'a> {
         // Not the first key: a write that has timed out can change that at any time.
         const KEY: u32 = 2;
         self.await_first_write()?;
+        let server = self.any_server();
         for _ in 0..3 {
-            let (write, server) = (self.write(KEY), self.any_server());
+            let write = self.write(KEY);
             if !self.ask(write, server)? {
                 return Ok(());
             }
@@ -138,7 +147,7 @@ impl<'a> RandomRun<'a> {
         let alone = self.any_server();
         let server = self.random.pick(&self.servers_but(&[alone]), alone);
         self.cut_off(&[alone])?;
-        if !(self.insist(Self::write, server)? && self.insist(Self::read, server)?) {
+        if !(self.insist(|run| run.write(1), server)? && self.insist(|run| run.read(1), server)?) {
             return self.fail_last_request("although only one server is cut off. The others must answer without it");
         }
         self.act(Input::HealAll)
@@ -154,7 +163,7 @@ impl<'a> RandomRun<'a> {
         let (knowing, others) = servers.split_at(servers.len() / 2 + 1);
         let ([rest @ .., forgetful], [reader, ..]) = (knowing, others) else { return Ok(()) };
         self.cut_off(others)?;
-        self.insist(Self::write, first)?;
+        self.insist(|run| run.write(1), first)?;
         self.act(Input::Crash(*forgetful))?;
         self.act(Input::Restart(*forgetful))?;
         self.cut_off(rest)?;
@@ -181,24 +190,5 @@ impl<'a> RandomRun<'a> {
             self.ask(read, reader)?;
         }
         self.act(Input::HealAll)
-    }
-
-    /// Sends requests for the first key until one succeeds, for as long as several elections may take. Returns whether
-    /// one has.
-    fn insist(&mut self, request: fn(&mut Self, u32) -> Option<KVSOperation>, server: NodeId) -> Result<bool, Breach> {
-        let until = self.now() + REPLY_TIME.saturating_mul(2);
-        while self.now() < until {
-            let op = request(self, 1);
-            if self.ask(op, server)? {
-                return Ok(true);
-            }
-            self.wait(Span::from_secs(1))?;
-        }
-        Ok(false)
-    }
-
-    /// `why` says why the last request should have succeeded.
-    fn fail_last_request(&self, why: &str) -> Result<(), Breach> {
-        self.runner.history().operations().last().map_or(Ok(()), |last| Err(self.no_reply(last, why)))
     }
 }

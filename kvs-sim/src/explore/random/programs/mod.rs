@@ -1,11 +1,12 @@
 //! The runs that test users' programs. Most begin with an [aim](aims) at a usual mistake. Random requests and faults
-//! follow, and at the end clients read at every server.
+//! follow, and in the [ending] every server must answer.
 //!
 //! Each request is an input of its own, so that the smallest run lists exactly those that matter. Each wait has a limit
 //! in simulated time, so that a run ends whatever the program does.
 
 mod aims;
 mod elections;
+mod ending;
 
 use alloc::vec::Vec;
 
@@ -13,11 +14,10 @@ use kvs_core::op::{KVSOperation, Key, Keyless};
 use kvs_core::process::NodeId;
 use kvs_core::server::program::{ProgramServer, Workload};
 use kvs_core::server::{Call, Client, Node};
-use kvs_core::sorted::SortedSet;
 use kvs_core::time::Span;
 
 use super::RandomRun;
-use crate::check::{SPREADING, answered};
+use crate::check::answered;
 use crate::explore::Breach;
 use crate::world::Observer;
 use crate::{Input, Links, Operation};
@@ -56,40 +56,6 @@ impl RandomRun<'_> {
             self.wait(pause)?;
         }
         Ok(())
-    }
-
-    /// Reads at each server, after all faults have ended.
-    pub(super) fn read_program(&mut self) -> Result<(), Breach> {
-        let workload = self.workload();
-        if workload.has_transactions() {
-            // Writes that no fault disturbs must reach all servers, and the second ones must replace the first.
-            for _ in 0..2 {
-                let (write, server) = (self.request(false), self.any_server());
-                self.ask(write, server)?;
-                self.wait(SPREADING)?;
-                let read = self.request(true);
-                self.ask_all(read)?;
-            }
-            return Ok(());
-        }
-        if workload.spreads() {
-            self.wait(SPREADING)?;
-        }
-        let operations = self.runner.history().operations();
-        let reads: Vec<KVSOperation> = if workload.has_keys() {
-            let keys: SortedSet<&Key> = operations.iter().filter_map(|each| each.op().written()).collect();
-            keys.into_iter().cloned().map(KVSOperation::Get).collect()
-        } else if workload == Workload::Kafka {
-            let logs = operations.iter().filter_map(|each| match each.op() {
-                KVSOperation::Keyless(Keyless::Send(log, _)) => Some(log),
-                _ => None,
-            });
-            let reads = |log: &Key| [Keyless::Poll(log.clone(), 0), Keyless::Committed(log.clone())];
-            logs.collect::<SortedSet<_>>().into_iter().flat_map(reads).map(KVSOperation::Keyless).collect()
-        } else {
-            workload.spreads().then_some(KVSOperation::Keyless(Keyless::Read)).into_iter().collect()
-        };
-        reads.into_iter().try_for_each(|read| self.ask_all(Some(read)))
     }
 
     // ---- requests
@@ -150,7 +116,7 @@ impl RandomRun<'_> {
     /// Lets the next idle client send a request. Returns that client.
     fn send(&mut self, op: Option<KVSOperation>, server: NodeId) -> Result<Option<NodeId>, Breach> {
         let idle = |run: &Self| run.clients.iter().copied().find(|client| run.is_idle(*client));
-        self.wait_until(REPLY_TIME, |run| idle(run).is_some())?;
+        self.wait_until(self.reply_time(), |run| idle(run).is_some())?;
         let Some(client) = idle(self) else { return Ok(None) };
         self.call(client, op, server).map(|()| Some(client))
     }
@@ -158,14 +124,32 @@ impl RandomRun<'_> {
     /// Sends a request, and waits until the client has a reply or gives up. Returns whether it has succeeded.
     fn ask(&mut self, op: Option<KVSOperation>, server: NodeId) -> Result<bool, Breach> {
         let Some(client) = self.send(op, server)? else { return Ok(false) };
-        self.wait_until(REPLY_TIME, |run| run.is_idle(client))?;
+        self.wait_until(self.reply_time(), |run| run.is_idle(client))?;
         Ok(self.runner.history().last_of(client).and_then(answered).is_some())
     }
 
-    /// Asks one server after the other.
-    fn ask_all(&mut self, op: Option<KVSOperation>) -> Result<(), Breach> {
-        let servers = self.servers.clone();
-        servers.into_iter().try_for_each(move |server| self.ask(op.clone(), server).map(|_| ()))
+    /// Sends requests until one succeeds, for as long as several elections may take. Returns whether one has.
+    fn insist(&mut self, request: impl Fn(&mut Self) -> Option<KVSOperation>, server: NodeId) -> Result<bool, Breach> {
+        let until = self.now() + REPLY_TIME.saturating_mul(2);
+        while self.now() < until {
+            let op = request(self);
+            if self.ask(op, server)? {
+                return Ok(true);
+            }
+            self.wait(Span::from_secs(1))?;
+        }
+        Ok(false)
+    }
+
+    /// `why` says why the last request should have succeeded.
+    fn fail_last_request(&self, why: &str) -> Result<(), Breach> {
+        self.runner.history().operations().last().map_or(Ok(()), |last| Err(self.no_reply(last, why)))
+    }
+
+    /// Returns a time within which a client gets a reply or gives up.
+    fn reply_time(&self) -> Span {
+        let client = &self.hunt.architecture.client;
+        REPLY_TIME.max(client.retry_after.saturating_mul(u64::from(client.retries) + 2))
     }
 
     fn is_idle(&self, client: NodeId) -> bool {

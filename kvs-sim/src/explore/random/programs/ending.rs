@@ -1,0 +1,144 @@
+//! The end of a run, after all faults: every server must answer each kind of request, and return all that was written.
+//!
+//! The rules for replies don't demand this. A program that refuses a request, or returns only the beginning of a log,
+//! breaks none of them.
+
+use alloc::vec::Vec;
+
+use kvs_core::op::{BatchOperation, KVSOperation, Key, Keyless};
+use kvs_core::process::NodeId;
+use kvs_core::server::program::Workload;
+use kvs_core::sorted::SortedSet;
+use kvs_core::zoo::Names;
+
+use super::RandomRun;
+use crate::check::{SPREADING, answered};
+use crate::explore::Breach;
+use crate::explore::random::peace::{NO_FAULT, has_long_timeouts};
+
+impl RandomRun<'_> {
+    /// Writes at one server, and reads at all. Other runs choose other servers and other writes.
+    pub(in crate::explore::random) fn end_program(&mut self) -> Result<(), Breach> {
+        let workload = self.workload();
+        if workload.has_transactions() {
+            return self.end_transactions();
+        }
+        let key = 1 + self.random.below(self.hunt.workload.keys.max(1));
+        let (write, server) = (self.write(key), self.any_server());
+        self.demand(|_| write.clone(), server)?;
+        if workload.spreads() {
+            self.wait(SPREADING)?;
+        }
+        let operations = self.runner.history().operations();
+        let written = operations.iter().filter_map(|each| match each.op() {
+            KVSOperation::Keyless(Keyless::Send(log, _)) => Some(log),
+            op => op.written(),
+        });
+        let keys: Vec<Key> = written.collect::<SortedSet<_>>().into_iter().cloned().collect();
+        match workload {
+            Workload::Kafka => self.end_logs(&keys),
+            _ if workload.has_keys() => {
+                keys.into_iter().try_for_each(|key| self.demand_of_all(&KVSOperation::Get(key)))
+            }
+            _ if workload.spreads() => self.demand_of_all(&KVSOperation::Keyless(Keyless::Read)),
+            _ => Ok(()),
+        }
+    }
+
+    /// Writes that no fault disturbs must reach all servers, and the second ones must replace the first.
+    fn end_transactions(&mut self) -> Result<(), Breach> {
+        for _ in 0..2 {
+            let server = self.any_server();
+            self.demand(|run| run.hard_transaction(false), server)?;
+            self.wait(SPREADING)?;
+            for server in self.servers.clone() {
+                self.demand(|run| run.hard_transaction(true), server)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns a transaction of the kind that is hardest to isolate, so that a program can't pass by aborting these. It
+    /// reads two keys, or else it writes two keys, one of them twice, and reads.
+    fn hard_transaction(&mut self, only_reads: bool) -> Option<KVSOperation> {
+        loop {
+            let op = self.request(only_reads)?;
+            let KVSOperation::Batch(commands) = &op else { return None };
+            let (mut read, mut written) = (Vec::new(), Vec::new());
+            for command in commands.iter() {
+                match command {
+                    BatchOperation::Get(key) => read.push(key),
+                    BatchOperation::Put(key, _) | BatchOperation::Keyless(Keyless::Append(key, _)) => written.push(key),
+                    _ => {}
+                }
+            }
+            let differ = |keys: &[&Key]| keys.iter().any(|key| *key != keys[0]);
+            let is_hard = if only_reads { differ(&read) } else { differ(&written) && written.len() > 2 };
+            if is_hard && !read.is_empty() {
+                return Some(op);
+            }
+        }
+    }
+
+    /// Consumers read each log to its end at every server. Then one commits twice, and all servers must know the second
+    /// offset.
+    fn end_logs(&mut self, logs: &[Key]) -> Result<(), Breach> {
+        for log in logs {
+            let mut offsets = Vec::new();
+            for server in self.servers.clone() {
+                offsets = self.consume(log, server)?;
+            }
+            let server = self.any_server();
+            for offset in &offsets[offsets.len().saturating_sub(2)..] {
+                self.demand(|_| Some(KVSOperation::Keyless(Keyless::Commit(log.clone(), *offset))), server)?;
+            }
+        }
+        self.wait(SPREADING)?;
+        logs.iter().try_for_each(|log| self.demand_of_all(&KVSOperation::Keyless(Keyless::Committed(log.clone()))))
+    }
+
+    /// Polls a log until a poll returns nothing, and then once from its last message on. Returns the offsets of all
+    /// messages.
+    fn consume(&mut self, log: &Key, server: NodeId) -> Result<Vec<u64>, Breach> {
+        let mut offsets: Vec<u64> = Vec::new();
+        // A poll that doesn't get further breaks a rule, so this ends unless the search ignores the rules.
+        for _ in 0..self.runner.history().operations().len() {
+            let polled = self.poll(log, offsets.last().map_or(0, |last| last.saturating_add(1)), server)?;
+            if polled.is_empty() {
+                break;
+            }
+            offsets.extend(polled);
+        }
+        if let Some(last) = offsets.last() {
+            self.poll(log, *last, server)?;
+        }
+        Ok(offsets)
+    }
+
+    /// Returns the offsets of the messages that a poll returns.
+    fn poll(&mut self, log: &Key, from: u64, server: NodeId) -> Result<Vec<u64>, Breach> {
+        self.demand(|_| Some(KVSOperation::Keyless(Keyless::Poll(log.clone(), from))), server)?;
+        let reply = self.runner.history().operations().last().and_then(answered);
+        let messages = reply.map_or(&[][..], |(_, response)| response.items());
+        Ok(messages.iter().filter_map(|message| message.key.as_str().parse().ok()).collect())
+    }
+
+    fn demand_of_all(&mut self, op: &KVSOperation) -> Result<(), Breach> {
+        self.servers.clone().into_iter().try_for_each(|server| self.demand(|_| Some(op.clone()), server))
+    }
+
+    /// Fails unless one of these requests succeeds at this server.
+    fn demand(&mut self, request: impl Fn(&mut Self) -> Option<KVSOperation>, server: NodeId) -> Result<(), Breach> {
+        if self.insist(request, server)? || self.hunt.goal.is_some() {
+            return Ok(());
+        }
+        let architecture = &self.hunt.architecture;
+        let names = Names::new(architecture);
+        let advice = if has_long_timeouts(architecture) {
+            "Each server must answer each kind of request"
+        } else {
+            "If messages take too long for the time that clients wait, raise the option `retry-after`"
+        };
+        self.fail_last_request(&format!("{NO_FAULT}. The client has asked {}. {advice}", names.name(server)))
+    }
+}
