@@ -116,6 +116,35 @@ async fn axe_finds_nothing_serious_in_what_opens_and_in_the_dark() {
 }
 
 #[tokio::test]
+async fn buttons_and_links_can_be_read_under_the_pointer() {
+    // There is only one pointer, so a class takes the place of `:hover`. Both have the same weight in a selector.
+    let hover = "const change = (rule) => {
+                     if (rule.selectorText) rule.selectorText = rule.selectorText.replaceAll(':hover', '.hovered');
+                     [...rule.cssRules ?? []].forEach(change);
+                 };
+                 [...document.styleSheets].forEach(change);
+                 document.querySelectorAll('a, button').forEach(({ classList }) => classList.add('hovered'));";
+    let runs = [("lesson/stale_read/99", ".button.primary"), ("level/twice_told", ".button.quiet")];
+    for is_dark in [false, true] {
+        browse(WIDE, move |page| {
+            Box::pin(async move {
+                if is_dark {
+                    page.in_the_dark().await;
+                }
+                for (fragment, there) in PAGES.into_iter().chain(runs) {
+                    page.go(&format!("{}?{fragment}#{fragment}", site())).await;
+                    page.until("the page is there", &format!("return document.querySelector('{there}') !== null"))
+                        .await;
+                    page.script(hover).await;
+                    assert_clean(&page, &format!("#{fragment}")).await;
+                }
+            })
+        })
+        .await;
+    }
+}
+
+#[tokio::test]
 async fn key_events_are_announced_and_the_whole_log_is_printed() {
     read(WIDE, "replicated?seed=1", |page| {
         Box::pin(async move {
