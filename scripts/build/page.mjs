@@ -1,7 +1,7 @@
 // Builds the page and its book. Trunk calls this after it has written index.html, and serves the result.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { appendFileSync, readFileSync, readdirSync } from "node:fs";
+import { appendFileSync, copyFileSync, readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { collect, serviceWorker, withChecksum } from "./files.mjs";
@@ -16,6 +16,8 @@ const index = readFileSync(join(dist, "index.html"), "utf8");
 
 try {
   await Promise.all([buildPage(), buildBook()]);
+  // Some hosts look for this page at the top, and others in the nearest folder.
+  for (const folder of ["", "book"]) copyFileSync(join(root, "kvs-web/embed/404.html"), join(dist, folder, "404.html"));
   if (isRelease) await run(process.execPath, join(dist, "add-stills.mjs"), join(dist, "book"));
 } catch (error) {
   const isMissing = error.code === "ENOENT" && error.syscall.startsWith("spawn");

@@ -79,6 +79,14 @@ async fn each_link_leads_to_a_heading_or_to_a_run() {
     .await;
 }
 
+/// A server sends it for addresses at any depth, where no relative address works.
+#[test]
+fn the_page_for_missing_files_needs_no_other_file() {
+    for page in [html("404.html"), html("../404.html")] {
+        assert!(page.contains("<style>") && !page.contains("stylesheet") && !page.contains(" src="), "{page}");
+    }
+}
+
 #[test]
 fn each_lesson_is_in_a_chapter() {
     let text: String = chapters().iter().map(|chapter| html(chapter)).collect();
