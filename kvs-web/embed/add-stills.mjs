@@ -7,13 +7,16 @@ import { dirname, join, posix } from "node:path";
 
 /** The size that pictures are drawn for, in pixels. A figure with many rows is higher. */
 const [WIDTH, HEIGHT] = [720, 280];
-const ELEMENT = /(<kvs-zoo\b(?:"[^"]*"|[^">])*>)(.*?<\/kvs-zoo>)/gs;
-const ENTITIES = { quot: '"', lt: "<", gt: ">", amp: "&", "#39": "'" };
+/** An element, or else a part of a page in which a tag is only text. */
+const ELEMENT =
+  /(<kvs-zoo(?=[\s>])(?:"[^"]*"|'[^']*'|[^"'>])*>)(.*?<\/kvs-zoo>)|<!--.*?-->|<(script|textarea)\b.*?<\/\3>/gis;
+const ATTRIBUTE = /\s([^\s"'=>]+)(?:\s*=\s*(?:"([^"]*)"|'([^']*)'|([^\s>]+)))?/g;
+const ENTITIES = { quot: '"', apos: "'", lt: "<", gt: ">", amp: "&" };
 
 const [folder] = process.argv.slice(2);
 if (!folder || !existsSync(folder)) fail("usage: node add-stills.mjs FOLDER, where FOLDER has the built book");
 
-const program = await loadProgram();
+const { program, engine } = await loadProgram();
 /** The picture for each start of a run. Pages such as mdBook's print.html repeat the elements of others. */
 const pictures = new Map();
 mkdirSync(join(folder, "stills"), { recursive: true });
@@ -21,9 +24,9 @@ for (const page of readdirSync(folder, { recursive: true }).filter((name) => nam
   const html = readFileSync(join(folder, page), "utf8");
   const withStills = html.replace(ELEMENT, (element, tag, rest) => {
     try {
-      return /<(img|picture|svg)\b/.test(rest) ? element : tag + image(page, attributesOf(tag)) + rest;
+      return !tag || /<(img|picture|svg)\b/i.test(rest) ? element : tag + image(page, attributesOf(tag)) + rest;
     } catch (error) {
-      fail(`${page}: ${tag}: ${error.message}`);
+      fail(`${page}: ${tag.slice(0, 200)}: ${error.message}`);
     }
   });
   if (withStills !== html) writeFileSync(join(folder, page), withStills);
@@ -34,39 +37,73 @@ function fail(message) {
   process.exit(1);
 }
 
+/** Loads the playground, and the engine for users' programs. */
 async function loadProgram() {
-  const here = new URL(".", import.meta.url);
-  const read = (pattern) =>
-    readFileSync(
-      new URL(
-        readdirSync(here).find((name) => pattern.test(name)),
-        here,
-      ),
-    );
+  // The folder may have the files of earlier releases, too.
+  const [release] = /playground-[0-9a-f]+/.exec(readFileSync(new URL("playground.js", import.meta.url)));
+  const read = (ending) => readFileSync(new URL(release + ending, import.meta.url));
   // As a `data:` URL it is a module, whatever the folder around the file says.
-  const module = await import(`data:text/javascript;base64,${read(/^playground-[0-9a-f]+\.js$/).toString("base64")}`);
-  await module.default({ module_or_path: read(/^playground-[0-9a-f]+_bg\.wasm$/) });
-  module.provideTexts(String(read(/_texts\.txt$/)));
-  return module;
+  const load = (ending) => import(`data:text/javascript;base64,${read(ending).toString("base64")}`);
+  const [program, engine] = await Promise.all([load(".js"), load("_engine.js")]);
+  await program.default({ module_or_path: read("_bg.wasm") });
+  program.provideTexts(String(read("_texts.txt")));
+  const started = await engine.startEngine(true, await WebAssembly.compile(read("_engine.wasm")));
+  program.setEngine({
+    step: (...step) => started.step(...step),
+    recall(text, ...past) {
+      if (engine.isFile(text) && !engine.isHere(text))
+        throw new Error("The link doesn't contain its program: put a picture of your own between the tags.");
+      started.recall(text, ...past);
+    },
+  });
+  return { program, engine };
 }
 
+/** Reads attributes as a browser does: the first one of a name counts. */
 function attributesOf(tag) {
-  const decode = (text) => text.replace(/&(quot|lt|gt|amp|#39);/g, (_, name) => ENTITIES[name]);
-  const pairs = [...tag.matchAll(/\s([\w-]+)(?:="([^"]*)")?/g)];
-  return Object.fromEntries(pairs.map(([, name, value = ""]) => [name, decode(value)]));
+  const character = (entity, name, hex, decimal) => {
+    if (!name) return String.fromCodePoint(hex ? parseInt(hex, 16) : +decimal);
+    if (Object.hasOwn(ENTITIES, name)) return ENTITIES[name];
+    throw new Error(`Write the character itself in place of ${entity}.`);
+  };
+  const decode = (text) => text.replace(/&(?:([a-z]+)|#x([\da-f]+)|#(\d+));/gi, character);
+  const attributes = {};
+  for (const [, written, ...values] of tag.matchAll(ATTRIBUTE)) {
+    const [name, value] = [written.toLowerCase(), values.join("")];
+    attributes[name] ??= isOfRun(name) ? decode(value) : value;
+  }
+  return attributes;
 }
 
-/** Returns the tag of an element's picture. Users' programs get none, because they need an engine. */
-function image(page, { src, ...attributes }) {
-  if ("editor" in attributes || attributes.store === "own" || /\.([cm]?js|wasm)$/.test(src)) return "";
-  const start = Object.fromEntries(Object.entries(attributes).filter(([name]) => program.attributes().includes(name)));
-  if (src)
-    start.schedule = readFileSync(
-      [join(folder, src), join(folder, dirname(page), src)].find(existsSync) ?? src,
-      "utf8",
-    );
+/** Whether an attribute of an element describes its run. Only scripts can give the text of a program. */
+function isOfRun(name) {
+  return name === "src" || (name !== "program" && program.attributes().includes(name));
+}
+
+/** Returns what `Run` takes, for the run that kvs-zoo.js starts with these attributes. */
+function startOf(page, attributes) {
+  const { src, ...start } = Object.fromEntries(Object.entries(attributes).filter(([name]) => isOfRun(name)));
+  // A link replaces the store, and all files.
+  if ("run" in start) return start;
+  if (src !== undefined) {
+    const other = ["lesson", "schedule"].find((name) => name in start);
+    if (other) throw new Error(`Use either \`src\` or \`${other}\`, not both.`);
+    const path = decodeURIComponent(src.replace(/[?#].*/, ""));
+    const file = [join(folder, path), join(folder, dirname(page), path)].find(existsSync);
+    if (!file) throw new Error(`There is no file ${path}, neither in ${folder} nor in the folder of the page.`);
+    const bytes = readFileSync(file);
+    if (path.endsWith(".wasm")) start.program = engine.fromModule(new Uint8Array(bytes));
+    else start[/\.[cm]?js$/.test(path) ? "program" : "schedule"] = String(bytes);
+  }
+  if ((attributes.editor ?? "false") !== "false") start.store ??= "own";
   // The end of a lesson tells its story, but would give away the answers of one that the reader plays.
   if (attributes.controls === "slider") start.half ??= "1";
+  return start;
+}
+
+/** Returns the tag of an element's picture. */
+function image(page, attributes) {
+  const start = startOf(page, attributes);
   const key = JSON.stringify(start);
   if (!pictures.has(key)) pictures.set(key, draw(start));
   const { file, height, label } = pictures.get(key);

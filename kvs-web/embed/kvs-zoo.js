@@ -220,11 +220,14 @@ export class KvsZoo extends HTMLElement {
 
   /** Shows a still picture of the store, unless the author has put one between the tags. */
   async #drawStill() {
-    if (!this.shadowRoot || this.querySelector("img, picture, svg")) return;
+    if (!this.shadowRoot) return;
+    const reserveEditor = (isNeeded) => this.#still.parentElement?.classList.toggle("has-editor", isNeeded);
+    const attributes = this.#attributes();
+    reserveEditor("editor" in attributes || isProgram(attributes.src) || storeOf(attributes) === "own");
+    if (this.querySelector("img, picture, svg")) return;
     const pictures = stills();
     const store = await this.#store().catch(() => undefined);
-    // Reserves the height of the editor.
-    this.#still.parentElement?.classList.toggle("has-editor", store === "own");
+    reserveEditor(store === "own");
     await this.#styled;
     const byWidth = (await pictures)[store] ?? {};
     const difference = (width) => Math.abs(width - this.clientWidth);
@@ -364,7 +367,7 @@ function reflect(element, name, value) {
 const storeOf = ({ store, program, run, schedule }) =>
   store ??
   (program === undefined ? undefined : "own") ??
-  run?.match(/^(?:[^#]*#)?([\w-]+)/)?.[1] ??
+  run?.match(/^(?:.*#)?\s*([\w-]+)/s)?.[1] ??
   schedule?.match(/^\s*zoo\s+([\w-]+)/m)?.[1] ??
   "replicated";
 

@@ -12,13 +12,14 @@ use std::error::Error;
 use std::process::ExitCode;
 
 use kvs_core::time::Time;
-use kvs_core::zoo::parse_span;
+use kvs_core::zoo::{Architecture, parse_span};
+use kvs_draw::command::Command;
 use kvs_draw::figure::{Figure, View, to_svg};
 use kvs_draw::picture::to_styled_svg_string;
 use kvs_draw::player::Player;
 use kvs_sim::check::play;
 use kvs_sim::schedule::{Front, Schedule};
-use kvs_web::model::share;
+use kvs_web::model::embed::Start;
 
 const USAGE: &str = "usage: still FILE.kvs|LINK [figure=NAME] [at=1.5s] [half=2] [width=780] [height=300]";
 
@@ -35,24 +36,36 @@ fn still(arguments: &[String]) -> Result<String, Box<dyn Error>> {
             _ => return Err(USAGE.into()),
         }
     }
-    let ((recording, end), front) = if run.ends_with(".kvs") {
+    let (recording, end, steps_back, front) = if run.ends_with(".kvs") {
         let schedule = Schedule::parse(&std::fs::read_to_string(run)?)?;
+        refuse_program(&schedule.architecture)?;
         let outcome = play(schedule.halves().nth(half - 1).ok_or("the schedule has no such half")?, &mut ());
         if let Some(failure) = outcome.failure {
             return Err(failure.to_string().into());
         }
-        ((outcome.recording, outcome.end), schedule.front)
+        (outcome.recording, outcome.end, 0, schedule.front)
     } else {
-        (share::decode(run)?, Front::default())
+        let start = Start::parse([("run", run.as_str())])?;
+        refuse_program(&start.recording.architecture)?;
+        (start.recording, start.at, start.steps_back, Front::default())
     };
     let mut player = Player::at(recording, at.unwrap_or(end));
     player.finish_seek();
+    if at.is_none() {
+        let _changes = player.apply(Command::StepsBack(steps_back))?;
+        player.finish_seek();
+    }
     let figure = match figure {
         Some("network") => return Ok(to_styled_svg_string(&player, width.into(), height.into())),
         Some(name) => Figure::named(name).ok_or_else(|| format!("there is no figure `{name}`"))?,
         None => front.figure.unwrap_or_else(|| Figure::of(player.architecture())),
     };
     Ok(to_svg(figure, &player, &View { hidden: &front.hidden, ..View::new(width.into(), height.into()) }))
+}
+
+fn refuse_program(store: &Architecture) -> Result<(), &'static str> {
+    const WHY: &str = "the servers of this run execute a program, which this command can't: use add-stills.mjs";
+    if store.program.is_some() { Err(WHY) } else { Ok(()) }
 }
 
 fn main() -> ExitCode {

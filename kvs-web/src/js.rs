@@ -14,7 +14,7 @@ use kvs_draw::command::{Command, Speed};
 use kvs_draw::figure::{View, to_svg};
 use kvs_draw::picture::to_styled_svg_string;
 use kvs_draw::player::{Changes, Player, script};
-use kvs_web::model::embed::{ATTRIBUTES, Start};
+use kvs_web::model::embed::{ATTRIBUTES, Start, check_engine};
 use kvs_web::model::experiment::with_options;
 use kvs_web::model::guide::{Guide, GuidedPlayer};
 use kvs_web::model::{sentence, share, texts};
@@ -279,9 +279,9 @@ impl Run {
     }
 
     fn begin(&self, start: Start) -> Result<(), JsError> {
-        let Start { recording, at, steps_back, lesson, speed, autoplay, figure, hidden, shows_code, .. } = start;
+        let Start { recording, at, steps_back, lesson, level, speed, autoplay, figure, hidden, shows_code, .. } = start;
         self.inner.store.borrow().guided_mut(|run| {
-            (run.guide, run.figure, run.hidden) = (Guide::in_chapter(lesson), figure, hidden);
+            (run.guide, run.figure, run.hidden) = (Guide::in_chapter(lesson, level), figure, hidden);
             run.shows_code = shows_code;
         });
         self.apply(Command::Load(Box::new(recording), at))?;
@@ -359,7 +359,8 @@ fn parse(start: Option<&Object>) -> Result<Start, JsError> {
         }
     }
     let pairs = pairs.iter().map(|(name, value)| (name.as_str(), value.as_str()));
-    Start::parse(pairs).map_err(|error| wrong(&error.to_string()))
+    let start = Start::parse(pairs).and_then(|start| check_engine(&start.recording.architecture).map(|()| start));
+    start.map_err(|error| wrong(&error.to_string()))
 }
 
 /// The attributes that a `<kvs-zoo>` element accepts.

@@ -1,6 +1,8 @@
 //! The state of a challenge: whether the user has broken the guarantee, with how many faults, and which missing rule
 //! was guessed.
 
+use std::rc::Rc;
+
 use kvs_check::Budget;
 use kvs_core::time::Time;
 use kvs_core::zoo::Architecture;
@@ -8,20 +10,63 @@ use kvs_sim::check::{Attempt, Judge, Standing};
 use kvs_sim::schedule::{ChallengeSpec, Schedule};
 use kvs_sim::{FaultKind, Recording};
 
-use crate::model::lessons::LessonText;
 use crate::model::progress::LevelMark;
+use crate::model::share;
 use crate::model::work::Verdicts;
 use crate::model::work::check::AT_ONCE_MAX;
 use kvs_draw::player::Player;
 
-/// A challenge and the user's progress in it.
-pub struct Challenge {
-    /// The file that defines it.
-    pub text: &'static LessonText,
+/// What a challenge asks of the user.
+#[derive(Clone, Debug, PartialEq)]
+pub struct ChallengeTask {
+    /// The name of its file, if it comes with the playground.
+    pub file: Option<&'static str>,
+    /// Its title.
+    pub title: String,
+    /// What it is about, in a sentence.
+    pub about: String,
     /// The goal: the guarantee to break, the fewest faults known to break it, and the rules to choose from.
     pub level: ChallengeSpec,
+    text: Rc<str>,
     broken: Architecture,
     seed: u64,
+}
+
+impl ChallengeTask {
+    /// Takes the task from a schedule and its text. Returns None if the schedule has no `level`.
+    pub fn new(schedule: &Schedule, text: &str, file: Option<&'static str>) -> Option<Self> {
+        let Schedule { front, architecture, seed, .. } = schedule;
+        Some(Self {
+            level: front.level.clone()?,
+            file,
+            title: front.title.clone().unwrap_or_else(|| "Challenge".into()),
+            about: front.about.clone().unwrap_or_default(),
+            text: text.into(),
+            broken: architecture.clone(),
+            seed: *seed,
+        })
+    }
+
+    /// The run that the user starts with: the store without the rule, and no inputs.
+    pub fn beginning(&self) -> Recording {
+        Recording::new(self.broken.clone(), self.seed)
+    }
+
+    /// The store without the rule.
+    pub fn store(&self) -> &Architecture {
+        &self.broken
+    }
+
+    /// The address of the challenge. That of an author's own contains its schedule.
+    pub fn address(&self) -> String {
+        self.file.map_or_else(|| share::encode_schedule(&self.text), |file| format!("level/{file}"))
+    }
+}
+
+/// A challenge and the user's progress in it.
+pub struct Challenge {
+    /// What it asks of the user.
+    pub task: ChallengeTask,
     whole: Architecture,
     judge: Judge,
     /// Whether `judge` is for the store with the rule on.
@@ -71,26 +116,17 @@ pub enum Scene {
 }
 
 impl Challenge {
-    /// Starts a challenge. Returns None if the file doesn't define one.
-    pub fn new(text: &'static LessonText) -> Option<Self> {
-        let Schedule { front, architecture, seed, .. } = Schedule::parse(text.text).ok()?;
-        let level = front.level?;
-        let whole = level.with_rule(&architecture);
-        let judge = Judge::new(&architecture);
+    /// Starts a challenge.
+    pub fn new(task: ChallengeTask) -> Self {
+        let (whole, judge) = (task.level.with_rule(&task.broken), Judge::new(&task.broken));
         let attempt = Attempt { faults: Vec::new(), standing: Standing::Kept };
-        let (judges_whole, won, guesses) = (false, None, Vec::new());
-        Some(Self { text, level, broken: architecture, seed, whole, judge, judges_whole, attempt, won, guesses })
-    }
-
-    /// The run that the user starts with: the store without the rule, and no inputs.
-    pub fn beginning(&self) -> Recording {
-        Recording::new(self.broken.clone(), self.seed)
+        Self { task, whole, judge, judges_whole: false, attempt, won: None, guesses: Vec::new() }
     }
 
     /// Which store the player runs.
     pub fn scene(&self, player: &Player) -> Scene {
         match player.architecture() {
-            played if *played == self.broken => Scene::Broken,
+            played if *played == self.task.broken => Scene::Broken,
             played if *played == self.whole => Scene::Whole,
             _ => Scene::Elsewhere,
         }
@@ -112,7 +148,7 @@ impl Challenge {
             self.judges_whole = scene == Scene::Whole;
             self.judge = Judge::new(player.architecture());
         }
-        self.attempt = Attempt::new(&self.level, &mut self.judge, &run, Budget::GLANCE);
+        self.attempt = Attempt::new(&self.task.level, &mut self.judge, &run, Budget::GLANCE);
         let mut recording = player.recording().clone();
         recording.swap_tail(player.inputs_done(), Vec::new());
         scene == Scene::Broken && self.record_win(&recording, player.now())
@@ -122,7 +158,7 @@ impl Challenge {
     /// if the run has just broken the guarantee.
     pub fn apply_judgement(&mut self, player: &Player, judgement: &Verdicts) -> bool {
         let scene = self.scene(player);
-        let standing = judgement.checked.of(self.level.goal).filter(|_| judgement.is_about(player));
+        let standing = judgement.checked.of(self.task.level.goal).filter(|_| judgement.is_about(player));
         let (Some(standing), Scene::Broken | Scene::Whole) = (standing, scene) else { return false };
         let recording = judgement.recording();
         self.attempt = Attempt {
@@ -169,7 +205,7 @@ impl Challenge {
 
     /// Guesses the missing rule, by its index.
     pub fn guess(&mut self, index: usize) {
-        if index < self.level.rules.len() && !self.is_named() && !self.guesses.contains(&index) {
+        if index < self.task.level.rules.len() && !self.is_named() && !self.guesses.contains(&index) {
             self.guesses.push(index);
         }
     }
@@ -181,7 +217,7 @@ impl Challenge {
 
     /// Whether the missing rule has been guessed.
     pub fn is_named(&self) -> bool {
-        self.guesses.iter().any(|guess| self.level.rules[*guess].is_right)
+        self.guesses.iter().any(|guess| self.task.level.rules[*guess].is_right)
     }
 
     /// The result that is saved; None until the guarantee is broken.
@@ -196,13 +232,14 @@ mod tests {
     use kvs_core::zoo::StoreKind;
 
     use super::*;
-    use crate::model::lessons::{level, levels};
+    use crate::model::embed::Start;
+    use crate::model::lessons::levels;
     use kvs_draw::command::Command;
     use kvs_draw::player::script;
 
     fn start(name: &str) -> (Challenge, Player) {
-        let challenge = Challenge::new(level(name).expect("a level")).expect("a level");
-        let player = Player::new(challenge.beginning());
+        let challenge = Challenge::new(Start::level(name).and_then(|start| start.level).expect("a level"));
+        let player = Player::new(challenge.task.beginning());
         (challenge, player)
     }
 
@@ -223,7 +260,7 @@ mod tests {
         assert!(!challenge.judge_present(&player), "it is won once");
         assert_eq!(challenge.won().expect("won").faults, [FaultKind::Crash]);
         let position_of = |is_right: bool| {
-            challenge.level.rules.iter().position(|rule| rule.is_right == is_right).expect("both kinds")
+            challenge.task.level.rules.iter().position(|rule| rule.is_right == is_right).expect("both kinds")
         };
         let (right, wrong) = (position_of(true), position_of(false));
         challenge.guess(wrong);
@@ -258,8 +295,7 @@ mod tests {
     #[test]
     fn every_challenge_starts_with_its_guarantee_intact() {
         for text in levels() {
-            let mut challenge = Challenge::new(text).expect("a level");
-            let player = Player::new(challenge.beginning());
+            let (mut challenge, player) = start(text.file);
             assert!(!challenge.judge_present(&player) && challenge.scene(&player) == Scene::Broken, "{}", text.file);
         }
     }

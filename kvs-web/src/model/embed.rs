@@ -1,14 +1,15 @@
 //! Parses the attributes of a `<kvs-zoo>` element and the options of a script into the [`Start`] of a run.
 
 use kvs_core::server::Program;
+use kvs_core::server::program::has_engine;
 use kvs_core::time::Time;
 use kvs_core::zoo::{Architecture, DistinctOptions, OptionError, catalog, parse_span};
 use kvs_sim::Recording;
 use kvs_sim::check::play_within;
 use kvs_sim::schedule::{Failure, Front, ParseError, Schedule};
 
-use crate::model::challenge::Challenge;
-use crate::model::lessons::{LessonText, lesson};
+use crate::model::challenge::ChallengeTask;
+use crate::model::lessons::lesson;
 use crate::model::open_lesson::{Lesson, limits};
 use crate::model::share::ShareError;
 use crate::model::{lessons, share, texts};
@@ -36,7 +37,7 @@ pub struct Start {
     /// The lesson whose text is shown beside the run.
     pub lesson: Option<Lesson>,
     /// The challenge that this run begins.
-    pub level: Option<&'static LessonText>,
+    pub level: Option<ChallengeTask>,
     /// The playback speed.
     pub speed: Speed,
     /// Whether the run plays without a click.
@@ -71,6 +72,11 @@ pub enum EmbedError {
     /// The lessons have not been fetched.
     #[error("the lessons are not loaded yet: first call `await fetchLessons()`")]
     NoLessons,
+    /// The run has a program, and the engine for programs is not loaded.
+    #[error(
+        "this run has a program, which needs an engine: first call `await loadEditor()`, or `setEngine` in Node.js"
+    )]
+    NoEngine,
     /// Two attributes exclude each other.
     #[error("use either `{0}` or `{1}`, not both")]
     Both(&'static str, &'static str),
@@ -219,8 +225,12 @@ impl Start {
     /// Starts a challenge without inputs. Returns None if there is no such challenge.
     pub fn level(name: &str) -> Option<Self> {
         let level = lessons::level(name)?;
-        let recording = Challenge::new(level)?.beginning();
-        Some(Self { level: Some(level), ..Self::new(recording, Time::ZERO, None) })
+        ChallengeTask::new(&Schedule::parse(level.text).ok()?, level.text, Some(level.file)).map(Self::challenge)
+    }
+
+    fn challenge(task: ChallengeTask) -> Self {
+        let recording = task.beginning();
+        Self { level: Some(task), ..Self::new(recording, Time::ZERO, None) }
     }
 
     /// Continues a lesson or challenge as the end of its address says: at a stop, or with the user's own run in it.
@@ -298,7 +308,7 @@ impl Start {
     }
 
     /// Runs a schedule. A schedule with text begins at its first text, one without is shown at its end. So is the
-    /// part that `half` chooses.
+    /// part that `half` chooses. An author's challenge begins without its statements, which are the solution.
     fn played(text: &str, written: &AttributeValues<'_>, file: Option<&'static str>) -> Result<Self, EmbedError> {
         let architecture = Schedule::parse(&head(text))?.architecture;
         let own = catalog::info(architecture.kind).name;
@@ -318,10 +328,15 @@ impl Start {
             (Some("2"), Some(fixed)) => fixed,
             (Some(other), _) => return Err(EmbedError::Value("half", "1, or 2 after a `fix`", short(other))),
         };
+        check_engine(&played.architecture)?;
         let outcome = play_within(limits(file), played, &mut ());
         let failed = |failure: &Failure| EmbedError::Failed(failure.to_string());
         if let Some(failure) = &outcome.failure {
             return Err(failed(failure));
+        }
+        // Our own challenges are named as lessons to show their solutions.
+        if let Some(task) = ChallengeTask::new(&schedule, text, None).filter(|_| file.is_none() && half.is_none()) {
+            return Ok(Self::challenge(task));
         }
         let Front { figure, hidden, .. } = schedule.front.clone();
         let lesson = if half.is_some() { Ok(None) } else { Lesson::new(&schedule, &outcome, file) };
@@ -333,6 +348,11 @@ impl Start {
             }
         })
     }
+}
+
+/// Returns an error if the store has a program that nothing can execute. Its run would look as if no server answered.
+pub fn check_engine(store: &Architecture) -> Result<(), EmbedError> {
+    if store.program.is_some() && !has_engine() { Err(EmbedError::NoEngine) } else { Ok(()) }
 }
 
 /// The lines of a schedule up to the one that names the store. Empty if none does.

@@ -9,12 +9,11 @@ use kvs_core::zoo::StoreKind;
 use kvs_sim::check::Anomaly;
 
 use super::anomaly::Explained;
-use super::challenge::{Challenge, ChallengeStep};
+use super::challenge::{Challenge, ChallengeStep, ChallengeTask};
 use super::compare::{AlternateFate, ChangedMessage, WhatIf};
 use super::dare::{Dare, Move};
 use super::embed::Start;
 use super::experiment::{Action, Experiment, with_options};
-use super::lessons::LessonText;
 use super::open_lesson::{Lesson, LessonStep};
 use super::share;
 use super::work::{Report, Verdicts};
@@ -39,13 +38,13 @@ pub enum Guide {
 
 impl Guide {
     /// Returns the guide for an embedded run. Its lesson has no links to other lessons, and its progress isn't saved.
-    pub fn in_chapter(lesson: Option<Lesson>) -> Self {
-        lesson.map_or(Self::None, |lesson| Self::Lesson(Box::new(lesson.without_file())))
+    pub fn in_chapter(lesson: Option<Lesson>, level: Option<ChallengeTask>) -> Self {
+        Self::new(lesson.map(Lesson::without_file), level)
     }
 
     /// Returns the guide for a lesson or challenge that an address names.
-    pub fn new(lesson: Option<Lesson>, level: Option<&'static LessonText>) -> Self {
-        match (lesson, level.and_then(Challenge::new)) {
+    pub fn new(lesson: Option<Lesson>, level: Option<ChallengeTask>) -> Self {
+        match (lesson, level.map(Challenge::new)) {
             (Some(lesson), _) => Self::Lesson(Box::new(lesson)),
             (None, Some(challenge)) => Self::Level(Box::new(challenge)),
             (None, None) => Self::None,
@@ -92,7 +91,7 @@ impl Guide {
         match self {
             Self::None | Self::Dare(_) => None,
             Self::Lesson(lesson) => Some(lesson.recording().architecture.kind),
-            Self::Level(challenge) => challenge.text.store,
+            Self::Level(challenge) => Some(challenge.task.store().kind),
         }
     }
 
@@ -100,7 +99,7 @@ impl Guide {
     pub fn title(&self) -> Option<String> {
         match self {
             Self::Lesson(lesson) => lesson.title.clone(),
-            Self::Level(challenge) => Some(challenge.text.title.clone()),
+            Self::Level(challenge) => Some(challenge.task.title.clone()),
             Self::None | Self::Dare(_) => None,
         }
     }
@@ -114,8 +113,8 @@ impl Guide {
                 Some(format!("{}/{own}", lesson.address()?))
             }
             Self::Level(challenge) => {
-                let level = format!("level/{}", challenge.text.file);
-                let own = || share::link_in_guide(&challenge.beginning().architecture, run);
+                let level = challenge.task.address();
+                let own = || share::link_in_guide(challenge.task.store(), run);
                 Some(if run.recording().inputs().is_empty() { level } else { format!("{level}/{}", own()) })
             }
             Self::None | Self::Dare(_) => None,
@@ -482,7 +481,7 @@ impl GuidedPlayer {
                 challenge.guess(rule);
                 None
             }
-            ChallengeStep::Again => Some((challenge.beginning(), Time::ZERO)),
+            ChallengeStep::Again => Some((challenge.task.beginning(), Time::ZERO)),
             ChallengeStep::Whole => challenge.with_rule(),
             ChallengeStep::Broken => challenge.won().map(|won| (won.recording.clone(), won.at)),
         };

@@ -6,7 +6,7 @@
 //! | `lessons`, `levels` | the lists of lessons and challenges |
 //! | `lesson/stale_read`, `lesson/stale_read/3` | a lesson, at its first or another stop |
 //! | `level/twice_told` | a challenge |
-//! | `schedule/…` | a lesson that doesn't come with the playground, as encoded by [`share::encode_schedule`] |
+//! | `schedule/…` | a lesson or challenge that doesn't come with the playground, as encoded by [`share::encode_schedule`] |
 //! | `lesson/stale_read/3/run?seed=2&…`, `level/twice_told/run?…` | the user's own run in a lesson or challenge |
 //! | `answers/2-1/lesson/stale_read/9` | the same with the answers that the user has chosen |
 //! | `compare`, `compare?store=raft&…` | several stores side by side, as encoded by [`ComparisonLink`] |
@@ -182,11 +182,11 @@ mod tests {
         let question = run("search/raft?reads=local");
         assert_eq!((question.searches, question.recording), (true, run("raft?reads=local").recording));
         let start = run("level/twice-told");
-        assert_eq!(start.level.map(|level| level.file), Some("twice_told"));
+        assert_eq!(start.level.and_then(|level| level.file), Some("twice_told"));
         assert!(start.recording.inputs().is_empty() && start.lesson.is_none());
         let begun = run("level/twice-told");
         let attempt = run("level/twice_told/local?dedupe=off&seed=2&at=1s");
-        assert_eq!((attempt.level, attempt.recording.seed, attempt.at), (begun.level, 2, Time::from_us(1_000_000)));
+        assert_eq!((&attempt.level, attempt.recording.seed, attempt.at), (&begun.level, 2, Time::from_us(1_000_000)));
         // A link from the page names no option, which would tell the answer.
         let player = Player::new(attempt.recording.clone());
         let link = format!("level/twice_told/{}", share::link_in_guide(&begun.recording.architecture, &player));
@@ -206,7 +206,7 @@ mod tests {
     #[test]
     fn a_student_hands_in_answers_and_an_own_run() {
         let open = |start: &Start| {
-            let mut guide = Guide::new(start.lesson.clone(), start.level);
+            let mut guide = Guide::new(start.lesson.clone(), start.level.clone());
             guide.restore_answers(&start.answers);
             GuidedPlayer::new(Player::new(start.recording.clone()), guide)
         };
@@ -240,6 +240,28 @@ mod tests {
         assert_eq!((lesson.title.as_deref(), lesson.text.as_deref()), (Some("Mine"), Some(text)));
         let error = Route::parse(&share::encode_schedule("zoo elephant")).expect_err("there is no such store");
         assert!(error.to_string().contains("elephant"), "{error}");
+    }
+
+    #[test]
+    fn an_author_s_challenge_begins_with_its_task_and_not_with_its_solution() {
+        let task = "title \"Homework\"\nzoo abd ask-majority=off\nlevel linearizable par 1 missing ask-majority=on\n\
+                    right \"Wait for a majority\": \"Yes.\"\nwrong \"Retry\": \"No.\"\n";
+        let solution = "cut R1 | R2 R3\nC1: put x=1 -> R1 expect ok\nC2: get x -> R2 expect none";
+        for text in [format!("{task}{solution}"), format!("{task}say \"Cut R1 off.\"\n{solution}")] {
+            let link = share::encode_schedule(&text);
+            for start in [run(&link), Start::parse([("schedule", text.as_str())]).expect("it is valid")] {
+                assert!(start.recording.inputs().is_empty() && start.lesson.is_none());
+                let mut student = GuidedPlayer::new(Player::new(start.recording), Guide::new(None, start.level));
+                assert_eq!((student.guide.title().as_deref(), student.address()), (Some("Homework"), link.clone()));
+                let moves = kvs_draw::player::script::command(&student.player, solution).expect("statements");
+                let _changes = student.apply(moves).expect("they are done");
+                assert!(student.guide.challenge().is_some_and(|challenge| challenge.won().is_some()));
+                let handed_in = run(&student.address());
+                assert!(handed_in.level.is_some() && handed_in.recording == *student.player.recording());
+            }
+            let shown = Start::parse([("schedule", text.as_str()), ("half", "1")]).expect("it is valid");
+            assert!(shown.level.is_none() && !shown.recording.inputs().is_empty(), "the author asks for the solution");
+        }
     }
 
     #[test]

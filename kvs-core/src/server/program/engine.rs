@@ -37,6 +37,11 @@ pub fn set_engine(engine: Executor) {
     let _is_first = ENGINE.set(Box::new(engine));
 }
 
+/// Whether [`set_engine`] was called. Without an engine, each program stops at once.
+pub fn has_engine() -> bool {
+    ENGINE.get().is_some()
+}
+
 /// The input of a program in one step.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProgramInput {

@@ -14,7 +14,7 @@ use alloc::string::String;
 use alloc::sync::Arc;
 use core::fmt;
 
-pub use engine::{Executor, PastInputs, ProgramInput, ProgramStep, set_engine};
+pub use engine::{Executor, PastInputs, ProgramInput, ProgramStep, has_engine, set_engine};
 use lines::Printed;
 pub use lines::ProgramCluster;
 use serde::{Deserialize, Serialize, Serializer};

@@ -64,7 +64,7 @@ impl Arrival {
         let load = Command::Load(Box::new(self.recording()), *at);
         let commands = [load, Command::StepsBack(*steps_back), Command::SetSpeed(*speed)];
         let play = autoplay.then_some(Command::Play);
-        run.guide = Guide::new(lesson.clone(), *level);
+        run.guide = Guide::new(lesson.clone(), level.clone());
         run.figure = None;
         run.guide.restore_answers(answers);
         run.arrive(commands.into_iter().chain(play))

@@ -20,11 +20,11 @@ pub struct ChallengeBannerProps {
 }
 
 /// Shows the challenge that the user plays: the guarantee to break, the faults used so far, and the result. Saves the
-/// best result.
+/// best result in our own challenges. Those of authors have no solution to show, and no links to other pages.
 #[component]
 pub fn ChallengeBanner(props: &ChallengeBannerProps) -> Html {
     let section = use_node_ref();
-    let result = props.store.guided(|run| run.guide.challenge().and_then(|each| Some((each.text.file, each.mark()?))));
+    let result = props.store.guided(|run| run.guide.challenge().and_then(|each| Some((each.task.file?, each.mark()?))));
     {
         let section = section.clone();
         use_effect_with(result, move |result| {
@@ -41,9 +41,9 @@ pub fn ChallengeBanner(props: &ChallengeBannerProps) -> Html {
 }
 
 fn banner(challenge: &Challenge, player: &Player, on_step: &Callback<ChallengeStep>, section: NodeRef) -> Html {
-    let level = &challenge.level;
+    let level = &challenge.task.level;
     let step = |step: ChallengeStep| on_step.reform(move |_: MouseEvent| step);
-    let file = challenge.text.file;
+    let file = challenge.task.file;
     let body = match (challenge.scene(player), challenge.won()) {
         (Scene::Elsewhere, _) => html! { <>
             <p>{ "You changed an option. The challenge waits here." }</p>
@@ -59,7 +59,11 @@ fn banner(challenge: &Challenge, player: &Player, on_step: &Callback<ChallengeSt
                 if !challenge.attempt().faults.is_empty() {
                     <button onclick={step(ChallengeStep::Again)}>{ "Start again" }</button>
                 }
-                <a class="button quiet" data-testid="one-way" href={format!("#lesson/{file}")}>{ "Show a solution" }</a>
+                if let Some(file) = file {
+                    <a class="button quiet" data-testid="one-way" href={format!("#lesson/{file}")}>
+                        { "Show a solution" }
+                    </a>
+                }
             </div>
         </> },
     };
@@ -67,11 +71,11 @@ fn banner(challenge: &Challenge, player: &Player, on_step: &Callback<ChallengeSt
     html! {
         <section ref={section} class="panel level" aria-labelledby="level-title" data-testid="level">
             <header>
-                <h2 id="level-title">{ &challenge.text.title }</h2>
-                <a class="quiet" href="#levels">{ "All challenges" }</a>
+                <h2 id="level-title">{ &challenge.task.title }</h2>
+                if file.is_some() { <a class="quiet" href="#levels">{ "All challenges" }</a> }
                 <button class="quiet" onclick={step(ChallengeStep::Leave)}>{ "Close the challenge" }</button>
             </header>
-            <p>{ &challenge.text.about }</p>
+            <p>{ &challenge.task.about }</p>
             <p class="goal">
                 <b>{ "Break this guarantee: " }</b><b class="promised">{ level.goal.title() }</b>
                 { ". " }{ level.goal.meaning() }
@@ -115,7 +119,7 @@ fn standing(standing: &Standing) -> Html {
 /// Shows with how many faults the guarantee was broken, and asks which rule is missing.
 fn won_it(challenge: &Challenge, won: &Won, on_step: &Callback<ChallengeStep>) -> Html {
     let step = |step: ChallengeStep| on_step.reform(move |_: MouseEvent| step);
-    let par = challenge.level.par as usize;
+    let par = challenge.task.level.par as usize;
     let verdict = match won.faults.len() {
         faults if faults < par => format!("Broken with {}. That is fewer than in our solution.", counted(faults)),
         faults if faults == par => format!("Broken with {}, the fewest known.", counted(faults)),
@@ -128,9 +132,9 @@ fn won_it(challenge: &Challenge, won: &Won, on_step: &Callback<ChallengeStep>) -
         </p>
         <p><b>{ "Which rule is missing?" }</b></p>
         <div class="verbs answers">
-            { for (0..challenge.level.rules.len()).map(|rule| guess(challenge, rule, on_step)) }
+            { for (0..challenge.task.level.rules.len()).map(|rule| guess(challenge, rule, on_step)) }
         </div>
-        if let Some(rule) = challenge.guesses().last().and_then(|guess| challenge.level.rules.get(*guess)) {
+        if let Some(rule) = challenge.guesses().last().and_then(|guess| challenge.task.level.rules.get(*guess)) {
             <p class={if rule.is_right { "fine" } else { "hint" }} role="status" data-testid="why">
                 <b>{ if rule.is_right { "Right. " } else { "Not this one. " } }</b>{ with_terms(&rule.why) }
             </p>
@@ -150,7 +154,7 @@ fn won_it(challenge: &Challenge, won: &Won, on_step: &Callback<ChallengeStep>) -
 
 fn guess(challenge: &Challenge, rule: usize, on_step: &Callback<ChallengeStep>) -> Html {
     let is_tried = challenge.guesses().contains(&rule);
-    let QuizAnswer { text, is_right, .. } = &challenge.level.rules[rule];
+    let QuizAnswer { text, is_right, .. } = &challenge.task.level.rules[rule];
     let (class, sign) = match (is_tried, is_right) {
         (true, true) => ("yes", "✓ "),
         (true, false) => ("no", "✕ "),
@@ -168,7 +172,7 @@ fn guess(challenge: &Challenge, rule: usize, on_step: &Callback<ChallengeStep>) 
 /// Shows the result of the same run in the store that has the rule.
 fn whole(challenge: &Challenge, on_step: &Callback<ChallengeStep>) -> Html {
     let step = |step: ChallengeStep| on_step.reform(move |_: MouseEvent| step);
-    let rule = challenge.level.rules.iter().find(|rule| rule.is_right).map_or("", |rule| &rule.text);
+    let rule = challenge.task.level.rules.iter().find(|rule| rule.is_right).map_or("", |rule| &rule.text);
     let words = match &challenge.attempt().standing {
         Standing::Kept => "the guarantee holds.".into(),
         Standing::Over(_) => "the guarantee no longer applies.".into(),
@@ -183,11 +187,11 @@ fn whole(challenge: &Challenge, on_step: &Callback<ChallengeStep>) -> Html {
         </p>
         <p>{ "Replay it with the time bar, or go on: can you still break it?" }</p>
         <div class="verbs">
-            if let Some(next) = lessons::after_level(challenge.text.file) {
+            if let Some(next) = challenge.task.file.and_then(lessons::after_level) {
                 <a class="button primary" href={format!("#level/{}", next.file)}>{ "Next: " }{ &next.title }</a>
             }
             <button onclick={step(ChallengeStep::Broken)}>{ "Back to the broken run" }</button>
-            <a class="button" href="#levels">{ "All challenges" }</a>
+            if challenge.task.file.is_some() { <a class="button" href="#levels">{ "All challenges" }</a> }
         </div>
     </> }
 }

@@ -10,6 +10,7 @@ use super::value_of;
 use super::with_texts::WithTexts;
 use crate::model::lessons::{FIRST, LessonText, lesson, tracks};
 use crate::model::open_lesson::Lesson;
+use crate::model::share::encode_schedule;
 use crate::ui::program;
 use crate::ui::saved::use_draft;
 use kvs_draw::command::Command;
@@ -155,6 +156,16 @@ async fn run(
         return (false, refused.to_string());
     }
     let (end, failure) = (outcome.end, outcome.failure.clone());
+    if failure.is_none() && schedule.front.level.is_some() && schedule.architecture.program.is_none() {
+        let is_open =
+            web_sys::window().is_some_and(|window| window.location().set_hash(&encode_schedule(text)).is_ok());
+        if is_open {
+            return (
+                true,
+                "The solution works. The page now shows the challenge, and its address is a link to it.".into(),
+            );
+        }
+    }
     let lesson = match failure {
         None => Lesson::new(&schedule, &outcome, None),
         Some(failure) => Err(failure),
