@@ -22,7 +22,8 @@ const workspace = crates("--workspace");
 
 test("the tests of one package need no other features than those of the workspace", () => {
   const { packages } = JSON.parse(cargo("metadata --no-deps --format-version 1"));
-  for (const { name } of packages) assertIncluded(`--package ${name}`, workspace);
+  // The first page waits for `kvs-excerpts`, which therefore has a small `syn` of its own. It uses none of our crates.
+  for (const { name } of packages) if (name !== "kvs-excerpts") assertIncluded(`--package ${name}`, workspace);
 });
 
 test("the command kvs needs no other features than the tests", () => {
