@@ -444,7 +444,7 @@ async fn an_author_s_challenge_shows_its_task_and_can_be_won() {
     browse(WIDE, |page| {
         Box::pin(async move {
             chapter(&page).await;
-            let solution = "cut R1 | R2 R3; C1: put x=1 -> R1 expect ok; C2: get x -> R2 expect none";
+            let solution = "cut R1 | R2 R3\nC1: put x=1 -> R1 expect ok\nC2: get x -> R2 expect none";
             let schedule = format!(
                 "zoo abd ask-majority=off\nlevel linearizable par 1 missing ask-majority=on\n\
                  right \"Wait for a majority\": \"Yes.\"\nwrong \"Retry\": \"No.\"\n{solution}"
@@ -453,7 +453,7 @@ async fn an_author_s_challenge_shows_its_task_and_can_be_won() {
             look(&page, "first", &change).await;
             until(&page, "first", "the task is shown", "find('[data-testid=level]') !== null").await;
             assert_eq!(look(&page, "first", "run.history()").await, json!([]));
-            look(&page, "first", &format!("run.input('{solution}')")).await;
+            look(&page, "first", &format!("run.input({})", json!(solution))).await;
             until(&page, "first", "it is won", "find('[data-testid=won]') !== null").await;
         })
     })
