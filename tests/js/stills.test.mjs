@@ -18,7 +18,8 @@ after(() => rmSync(book, { recursive: true }));
 const PROGRAM = `require("readline").createInterface({ input: process.stdin }).on("line", (line) => {
   const { src, dest, body } = JSON.parse(line);
   const value = body.type === "read" ? { value: "mine" } : {};
-  console.log(JSON.stringify({ src: dest, dest: src, body: { type: body.type + "_ok", ...value, in_reply_to: body.msg_id } }));
+  const reply = { type: body.type + "_ok", ...value, in_reply_to: body.msg_id };
+  console.log(JSON.stringify({ src: dest, dest: src, body: reply }));
 });`;
 const SCHEDULE = "zoo own\nput x=1 -> N0 expect ok";
 writeFileSync(join(book, "mine.js"), PROGRAM);

@@ -6,7 +6,7 @@
 //! | `lessons`, `levels` | the lists of lessons and challenges |
 //! | `lesson/stale_read`, `lesson/stale_read/3` | a lesson, at its first or another stop |
 //! | `level/twice_told` | a challenge |
-//! | `schedule/…` | a lesson or challenge that doesn't come with the playground, as encoded by [`share::encode_schedule`] |
+//! | `schedule/…` | an author's own lesson or challenge, as encoded by [`share::encode_schedule`] |
 //! | `lesson/stale_read/3/run?seed=2&…`, `level/twice_told/run?…` | the user's own run in a lesson or challenge |
 //! | `answers/2-1/lesson/stale_read/9` | the same with the answers that the user has chosen |
 //! | `compare`, `compare?store=raft&…` | several stores side by side, as encoded by [`ComparisonLink`] |
