@@ -248,3 +248,17 @@ fn a_rule_leaves_its_mark_only_if_it_is_off() {
         assert!((0..300).any(has_mark), "{store}");
     }
 }
+
+/// The judge of users' programs makes the links to services faster. That changes the timing, but is no fault.
+#[test]
+fn links_that_are_only_faster_are_not_blamed() {
+    let blames_links = |latency: &str| {
+        let start = "zoo replicated direct-mail=on latency-min=20ms latency-max=20ms";
+        let requests = "C1: put x=1 -> R1 expect ok\nC2: get x -> R2";
+        let explanation = explain(&first_anomaly(&format!("{start}\n{latency}\n{requests}")));
+        let is_about_links = |it: &Statement| matches!(it, Statement::Fault { input: Input::LinksBetween(..), .. });
+        explanation.facts.iter().any(|fact| is_about_links(&fact.statement))
+    };
+    assert!(blames_links("links R1 | R2 R3 latency-min=5s latency-max=5s"));
+    assert!(!blames_links("links C1 C2 | R1 R2 latency-min=1ms latency-max=1ms"));
+}

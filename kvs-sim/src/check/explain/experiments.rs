@@ -6,6 +6,7 @@ use alloc::vec::Vec;
 
 use kvs_check::transactions::Phenomenon;
 use kvs_check::{Budget, Verdict};
+use kvs_core::environment::LinkOptions;
 use kvs_core::op::{KVSResponse, Outcome};
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::{
@@ -99,6 +100,8 @@ impl<'a> Lab<'a> {
         }
         let is_fault = |input: &Input| match input {
             Input::LinksEverywhere(new) => *new != store.links,
+            // The judge of users' programs makes the links to services faster.
+            Input::LinksBetween(_, new) => is_worse(new, &store.links),
             input => input.fault().is_some() || matches!(input, Input::View { .. }),
         };
         let faults = (0..steps.len()).filter(|index| is_fault(&steps[*index].input)).map(Suspect::Step);
@@ -442,4 +445,13 @@ fn changed_options(store: &Architecture, guarantee: Guarantee) -> Vec<Suspect> {
         }
     }
     suspects
+}
+
+/// Whether links are slower or less reliable than the usual ones, in any respect.
+fn is_worse(links: &LinkOptions, usual: &LinkOptions) -> bool {
+    links.latency_min > usual.latency_min
+        || links.latency_max > usual.latency_max
+        || links.loss > usual.loss
+        || links.duplication > usual.duplication
+        || (usual.fifo && !links.fifo)
 }
