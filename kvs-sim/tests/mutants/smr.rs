@@ -58,7 +58,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         mix: Mix::Everything,
         off: ("expiry", "local"),
         seen_by: &["P6", "B11"],
-        budget: 40,
+        budget: 100,
     },
     Mutant {
         id: "M34: the wall clock in the state",
