@@ -188,6 +188,26 @@ fn a_proof_tells_keys_from_values() {
     assert!(report_with(list, &options).contains("read the value 5 from key 5, but"));
 }
 
+#[test]
+fn a_proof_names_the_initial_value_that_a_read_lacks() {
+    for (initial, write, read, named) in [("[1 2]", ":append", "[3]", "[1 2]"), ("{7 70}", ":w", "nil", "70")] {
+        let text = format!("{{:type :ok :value [[{write} 7 3]]}} {{:type :ok :value [[:r 7 {read}]]}}");
+        let options = CheckOptions { initial: CheckOptions::parse_initial(initial).ok(), ..CheckOptions::default() };
+        let report = report_with(&text, &options);
+        assert!(report.contains(&format!("read key 7 as if it had not begun with {named}.")), "{report}");
+    }
+}
+
+#[test]
+fn a_list_without_an_order_misses_no_value_that_it_contains() {
+    for last in ["[3 2]", "[3 9 2]", "[3 2 2]"] {
+        let requests = ["[:append 1 2]", "[:append 1 3]", "[:r 1 [2 3]]", &format!("[:r 1 {last}]")];
+        let text = requests.map(|request| format!("0 :invoke :txn [{request}]\n0 :ok :txn [{request}]\n")).concat();
+        let report = report(&text, None);
+        assert!(report.contains("read-uncommitted: broken") && !report.contains("changed it"), "{report}");
+    }
+}
+
 /// Returns operations of one process, such as `read nil → 1`. Without an arrow, one returns its argument.
 fn in_sequence(operations: &[&str]) -> String {
     let lines = |operation: &&str| {

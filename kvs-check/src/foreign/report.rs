@@ -159,13 +159,14 @@ impl ForeignHistory {
         let mut lines = anomaly.sentences(name, key_name);
         if let (Phenomenon::Invented, &[CycleStep { to, why: Dependency::Read(key), .. }]) =
             (anomaly.kind, &anomaly.steps[..])
-            && let Some(value) = self.unwritten(to, key, initial)
         {
-            lines = vec![format!(
-                "{} read the value {value} from {}, but no transaction wrote it there.",
-                name(to),
-                key_name(key)
-            )];
+            let (reader, read) = (name(to), key_name(key));
+            if let Some(value) = self.unwritten(to, key, initial) {
+                lines =
+                    vec![format!("{reader} read the value {value} from {read}, but no transaction wrote it there.")];
+            } else if let Some(first) = self.missed_initial(to, key, initial) {
+                lines = vec![format!("{reader} read {read} as if it had not begun with {first}.")];
+            }
         }
         let mut named = anomaly.clone();
         named.witnesses.truncate(IsolationAnomaly::NAMED_MAX);

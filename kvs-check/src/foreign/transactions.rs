@@ -224,6 +224,21 @@ impl ForeignHistory {
         unwritten.map(|value| self.value(*value).into_owned()).find(|value| !is_initial(value))
     }
 
+    /// Returns the initial value of a key if a transaction read `nil` there, or a list with another beginning.
+    pub(super) fn missed_initial<'a>(&self, reader: u32, key: u32, initial: Option<&'a Datum>) -> Option<&'a Datum> {
+        let initial = self.initial_of(key, initial?);
+        let misses = |request: &MicroOp| match (request, initial) {
+            (_, Datum::Nil) => false,
+            (MicroOp::Read { value, .. }, _) => value.is_none(),
+            (MicroOp::ReadList { values, .. }, Datum::List(first)) => {
+                !values.iter().take(first.len()).map(|value| self.value(*value).into_owned()).eq(first.iter().cloned())
+            }
+            _ => false,
+        };
+        let requests = &self.transactions.all.get(reader as usize)?.requests;
+        requests.iter().any(|request| request.key() == key && misses(request)).then_some(initial)
+    }
+
     /// Returns the value that a number in a request stands for.
     fn value(&self, number: u32) -> Cow<'_, Datum> {
         match number.checked_sub(IN_TABLE) {

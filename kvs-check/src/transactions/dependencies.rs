@@ -39,8 +39,8 @@ impl Dependencies {
         for (key, list) in (0..).zip(&versions.lists) {
             match list {
                 Some(ListOrder::Known { writes, .. }) => builder.order_list(key, writes),
-                Some(ListOrder::Contradictory) | None => builder.order_register(key),
-                Some(ListOrder::Ambiguous) => {}
+                Some(ListOrder::Contradictory | ListOrder::Ambiguous) => {}
+                None => builder.order_register(key),
             }
         }
         let all = versions.writes.len() + versions.lists.len();

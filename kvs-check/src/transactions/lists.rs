@@ -167,7 +167,9 @@ impl Versions<'_> {
         if write.writer != reader && write.visibility != Visibility::Final && !values.iter().any(is_last_of_writer) {
             report(anomalies, write.visibility.phenomenon(), write.writer, reader, key);
         }
-        let is_valid = write.writer != reader && write.visibility == Visibility::Final;
+        // If the values have no order, the last one doesn't tell which others the reader has seen.
+        let has_order = !matches!(self.lists[key as usize], Some(ListOrder::Contradictory));
+        let is_valid = has_order && write.writer != reader && write.visibility == Visibility::Final;
         is_valid.then(|| Read { key, sources: index..index + 1, may_be_initial: false, misses_own_write })
     }
 }
