@@ -159,6 +159,18 @@ fn logs_do_not_count_copies_of_an_entry_that_is_in_a_snapshot() {
 }
 
 #[test]
+fn logs_set_a_request_apart_from_the_count_of_another_entry() {
+    let options = "replicas=5 pre-vote=off election-timeout=60s heartbeat=30s retry-after=60s";
+    let split = "fire Election S1\nrun 1s\ncut S1 S2 | S3 S4 S5\nC1: put x=1 -> S1\nrun 1s\nfire Election S3\nrun 1s";
+    let drawing = roomy(Figure::Logs, &run(&format!("zoo raft {options}\n{split}")));
+    let said = column(&drawing, "2");
+    assert!(said.ends_with(&["3 of 5: committed", "other entry:", "C1: x=1", "waits…"]), "{said:?}");
+    let drawing = roomy(Figure::Logs, &played(&lesson("raft_figure_8")));
+    let said = column(&drawing, "2");
+    assert!(said.ends_with(&["5 of 5: committed", "deleted:", "Alice: x=1", "ok ✓"]), "{said:?}");
+}
+
+#[test]
 fn logs_tell_two_equal_writes_apart() {
     let drawing = roomy(Figure::Logs, &run("zoo raft\nrun 2s\nC1: put x=1 expect ok\nC2: put x=1 expect ok\nrun 1s"));
     assert!(column(&drawing, "2").contains(&"C1: x=1") && column(&drawing, "3").contains(&"C2: x=1"));

@@ -208,12 +208,13 @@ fn footing(run: Run<'_>, canvas: &mut Canvas, all: &[Row<'_>], index: u64, x: f6
     };
     let entries = || all.iter().filter_map(|row| row.entry(index));
     let committed = entries().find(|entry| entry.state >= EntryState::Chosen);
+    let counted = committed.or(entries().next());
     if all.iter().any(|row| row.is_compacted(index)) {
         // A snapshot doesn't say which entry it had here, so the copies can't be counted.
         if committed.is_some() {
             write(canvas, "good", "committed");
         }
-    } else if let Some(entry) = committed.or(entries().next()) {
+    } else if let Some(entry) = counted {
         let has = |row: &Row<'_>| row.entry(index).is_some_and(|own| own.is_copy_of(entry));
         let members = all.iter().filter(|row| row.counts()).count();
         let copies = all.iter().filter(|row| row.counts() && has(row)).count();
@@ -242,13 +243,18 @@ fn footing(run: Run<'_>, canvas: &mut Canvas, all: &[Row<'_>], index: u64, x: f6
         }
     }
     let mut told = Vec::new();
-    for entry in entries().chain(all.iter().filter_map(|row| row.replaced(index))) {
+    for entry in counted.into_iter().chain(entries()).chain(all.iter().filter_map(|row| row.replaced(index))) {
         let mut recent = run.player.history().latest(run.world.now()).take(RECENT / 10);
         let Some(operation) = recent.find(|operation| operation.op().is_write() && entry.has(operation.id)) else {
             continue;
         };
         if !told.contains(&operation.id) {
             told.push(operation.id);
+            // The count above is not about this request.
+            if counted.is_some_and(|counted| !counted.has(operation.id)) {
+                let is_kept = entries().any(|other| other.has(operation.id));
+                write(canvas, "muted aside", if is_kept { "other entry:" } else { "deleted:" });
+            }
             let (tone, outcome) = outcome_words(operation, run.outcome(operation));
             let request = operation.op().to_string();
             write(canvas, "", &format!("{}: {}", run.name(operation.client()), request.trim_start_matches("put ")));
