@@ -303,12 +303,18 @@ fn search_says_what_it_has_tested_and_fails_if_that_is_nothing() {
         ("local loss=100% --safety-only --runs 3", 2, "nothing was tested"),
         ("transactions loss=100% --safety-only --faults none --runs 3", 2, "nothing was tested"),
         ("local --reads 100% --safety-only --runs 3", 2, "no write was answered"),
+        ("local loss=100% --faults none --runs 3", 2, "nothing was tested"),
+        ("local --faults flips --runs 20", 2, "no run had a flipped bit"),
+        ("gossip --faults crashes,files --runs 5", 2, "no run had a damaged file"),
+        ("local journal=on --faults flips --runs 40", 0, "faults: flips"),
         ("local --faults views", 2, "no server of this store can join"),
         ("sharded-raft reads=local ordering=multi-paxos", 2, "a later option changes `reads`"),
         ("abd replicas=5 --faults crashes,cuts --runs 3", 0, "5 servers; faults: crashes, cuts"),
     ] {
         check("hunt", "", words, code, expected);
     }
+    check("hunt", "zoo local\nget x", "FILE --exhaustive", 2, "at least one write");
+    check("hunt", "zoo local\nput x=1", "FILE --exhaustive", 0, "has no read");
     check("hunt", "zoo raft\nput x=1", "FILE --exhaustive", 2, "allow more --timers");
     check("hunt", "zoo followers failover=on\nput x=1", "FILE --exhaustive", 2, "no guarantee to test");
     check(

@@ -200,6 +200,9 @@ impl RandomRuns {
             None => {
                 let hint = "look at --reads, --safety-only and the options of the store";
                 tally.check().map_err(|why| error(format!("{why}: {hint}")))?;
+                if self.faults.is_some() {
+                    tally.check_faults(hunt.faults).map_err(|why| error(format!("--faults: {why}")))?;
+                }
                 let Tally { answered, requests, undecided, .. } = tally;
                 let undecided = if undecided > 0 { format!("; {undecided} runs undecided") } else { String::new() };
                 let tested = format!("{}; {answered} of {requests} requests answered{undecided}", hunt.setting());
@@ -240,8 +243,9 @@ impl RandomRuns {
 impl EveryOrder {
     /// Returns the first violation, and a summary for `--json`.
     fn search(&self, architecture: &Architecture, calls: &[(NodeId, Call)]) -> Result<(Option<Finding>, Value)> {
-        if calls.is_empty() {
-            return Err(error("--exhaustive needs a schedule FILE.kvs with at least one request, such as `put x=1`"));
+        let writes = calls.iter().filter(|(_, call)| call.op.is_write()).count();
+        if writes == 0 {
+            return Err(error("--exhaustive needs a schedule FILE.kvs with at least one write, such as `put x=1`"));
         }
         let hunt = Hunt::new(architecture.clone());
         hunt.check_target().map_err(|why| error(format!("{why} (--guarantee NAME, without --exhaustive)")))?;
@@ -272,6 +276,9 @@ impl EveryOrder {
         log(format_args!("{states} distinct states, {steps} transitions, at most {deepest} steps deep: {result}"));
         if explored.found.is_none() {
             log(format_args!("{setting}; none of the states broke {target}"));
+            if writes == calls.len() {
+                log("The schedule has no read, so no wrong read could be found: add one, such as `get x`.");
+            }
         }
         let summary = json!({
             "states": states, "transitions": steps, "is_complete": explored.is_complete, "setting": setting,

@@ -250,6 +250,8 @@ pub struct RandomRun<'a> {
     delayed: Vec<Pattern>,
     /// Whether a view was announced to some servers only.
     is_partly_announced: bool,
+    /// When the links stopped losing the messages that the store's own options make them lose.
+    lossless_since: Option<Time>,
 }
 
 impl<'a> RandomRun<'a> {
@@ -303,6 +305,7 @@ impl<'a> RandomRun<'a> {
             damaged,
             delayed,
             is_partly_announced,
+            lossless_since: None,
         }
     }
 

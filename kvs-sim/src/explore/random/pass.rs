@@ -3,9 +3,11 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
+use kvs_core::sorted::SortedSet;
 use kvs_core::zoo::{Architecture, Claim, Guarantee};
 
 use super::{Faults, Hunt, RandomRun};
+use crate::FaultKind;
 
 /// The switch of a kind of fault.
 type Switch = fn(&mut Faults) -> &mut bool;
@@ -79,7 +81,7 @@ impl Hunt {
 }
 
 /// What the runs of a search have tested.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Tally {
     /// The number of runs.
     pub runs: u32,
@@ -91,6 +93,8 @@ pub struct Tally {
     pub answered: u64,
     /// For reads and for writes: whether the search needs one, and then whether one was answered.
     has_answer: [Option<bool>; 2],
+    /// The kinds of fault that have occurred.
+    faults: SortedSet<FaultKind>,
 }
 
 impl Tally {
@@ -107,8 +111,11 @@ impl Tally {
             let is_answered = has_messages && operation.is_answered();
             self.requests += 1;
             self.answered += u64::from(is_answered);
-            *self.has_answer[usize::from(operation.op().is_write())].get_or_insert(false) |= is_answered;
+            // An answer on better links than the store's own says nothing about that store.
+            let is_late = operation.ended.as_ref().zip(run.lossless_since).is_some_and(|(end, since)| end.at > since);
+            *self.has_answer[usize::from(operation.op().is_write())].get_or_insert(false) |= is_answered && !is_late;
         }
+        self.faults.extend(run.runner.inputs().iter().filter_map(|(_, input)| input.fault()));
     }
 
     /// Adds the runs of another tally.
@@ -118,6 +125,22 @@ impl Tally {
         self.requests += other.requests;
         self.answered += other.answered;
         self.has_answer = [0, 1].map(|kind| self.has_answer[kind].max(other.has_answer[kind]));
+        self.faults.extend(other.faults.iter().copied());
+    }
+
+    /// Checks that the runs had the faults that a user has asked for by name. Some can't hit every store.
+    pub fn check_faults(&self, faults: Faults) -> Result<(), String> {
+        let needed = [
+            (faults.flips, FaultKind::FlippedBit, "writes to its disk"),
+            (faults.files, FaultKind::DamagedFile, "writes to its disk"),
+            (faults.timeouts, FaultKind::Timer, "has timers"),
+        ];
+        match needed.into_iter().find(|(is_on, kind, _)| *is_on && !self.faults.contains(kind)) {
+            Some((_, kind, need)) => {
+                Err(format!("no run had {kind}, so that was not tested: it needs a store that {need}, and enough runs"))
+            }
+            None => Ok(()),
+        }
     }
 
     /// Checks that the runs could have broken a guarantee. A silent store breaks none.

@@ -73,6 +73,7 @@ impl RandomRun<'_> {
         let links =
             LinkOptions { loss: Probability::NEVER, duplication: Probability::NEVER, ..self.hunt.architecture.links };
         self.set_links(links)?;
+        self.lossless_since = (self.hunt.architecture.links.loss != links.loss).then(|| self.now());
         if let Some(usual) = self.hunt.architecture.packet_loss().filter(|_| self.has.links) {
             self.act(Input::PacketLoss(usual))?;
         }
