@@ -478,8 +478,8 @@ fn histories_with_deletes_and_repeated_values_agree_with_brute_force() {
 }
 
 /// Returns two sessions that break causal memory by a chain of orders. The last read orders the writes of the last key.
-/// That tells an earlier read of another write, so it orders the writes of the key before, and so on. A checker that goes
-/// through the reads in their order needs one round for each key.
+/// That tells an earlier read of another write, so it orders the writes of the key before, and so on. A checker that
+/// goes through the reads in their order needs one round for each key.
 fn chain(keys: u32) -> [Vec<(u32, Did)>; 2] {
     let (mut writer, mut reader) = (vec![w(0, 2), w(0, 1)], Vec::new());
     for key in 1..keys {

@@ -30,7 +30,8 @@ fn kvs(words: &str, input: &[u8]) -> (Option<i32>, String) {
 #[test]
 fn every_text_is_read_in_every_form() {
     let schedule = "# Grüße\nzoo local\nput k=\"é🦀\" expect ok\nget k expect \"é🦀\"\n";
-    let history = "{:process 0 :type :invoke :f :write :value \"é🦀\"}\n{:process 0 :type :ok :f :write :value \"é🦀\"}\n\
+    let history = "{:process 0 :type :invoke :f :write :value \"é🦀\"}\n\
+                   {:process 0 :type :ok :f :write :value \"é🦀\"}\n\
                    {:process 1 :type :invoke :f :read :value nil}\n{:process 1 :type :ok :f :read :value nil}\n";
     let log = "0\t:invoke\t:write\t1\n0\t:ok\t:write\t1\n1\t:invoke\t:read\tnil\n1\t:ok\t:read\t1\n";
     let mut config: serde_json::Value = serde_json::from_str(include_str!("../stress.json")).expect("it is JSON");

@@ -1,4 +1,4 @@
-//! What figures, explanations and the search know about a server, whatever its protocol.
+//! The status of a server: all that figures, explanations and the search know about it, whatever its protocol.
 
 use alloc::string::String;
 use alloc::vec::Vec;

@@ -505,7 +505,8 @@ fn exported_counters_and_sets_are_judged() {
     for values in ["counter", "set"] {
         for (server, expected) in [("R1", "linearizable"), ("R2", "not linearizable")] {
             let text = format!(
-                "zoo replicated values={values}\ncut R1 | R2 R3\nC1: add 1 -> R1 expect ok\nC1: read -> {server}\nrun 1s"
+                "zoo replicated values={values}\ncut R1 | R2 R3\nC1: add 1 -> R1 expect ok\n\
+                 C1: read -> {server}\nrun 1s"
             );
             let schedule = Schedule::parse(&text).expect("a schedule");
             let report = read_back(&schedule.architecture, &schedule.run(&mut ()).history);

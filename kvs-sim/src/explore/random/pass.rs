@@ -1,4 +1,4 @@
-//! What it means that a search has found nothing. A search that has tested nothing must not pass.
+//! Describes a search that has found nothing. A search that has tested nothing must not pass.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -80,7 +80,7 @@ impl Hunt {
     }
 }
 
-/// What the runs of a search have tested.
+/// The counts that show what the runs of a search have tested.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Tally {
     /// The number of runs.
