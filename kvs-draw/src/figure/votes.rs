@@ -114,8 +114,8 @@ fn omits_a_vote(rounds: &[Round], first_slot: u64, acceptor: NodeId, message: &M
 }
 
 /// Returns how many voters must agree in a round.
-fn quorum(run: Run<'_>, round: &Round, voters: usize) -> usize {
-    let Some(options) = run.store.abd() else { return voters / 2 + 1 };
+fn quorum(run: Run<'_>, round: &Round, majority: usize) -> usize {
+    let Some(options) = run.store.abd() else { return majority };
     let (read, write) = options.quorums(run.store.servers);
     (if round.value.is_empty() { read } else { write }) as usize
 }
@@ -185,8 +185,9 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
     rounds.retain(|round| group.contains(&round.leader.0));
     let votes = |node: &NodeId| run.store.abd().is_some() || run.store.role(*node) == Role::Acceptor;
     let voters: Vec<NodeId> = group.map(NodeId).filter(votes).collect();
+    let majority = voters.len() / 2 + 1;
     // A no-op that was chosen tells nothing.
-    let is_chosen = |round: &Round| 2 * voters.iter().filter(|voter| round.has_yes(**voter)).count() > voters.len();
+    let is_chosen = |round: &Round| voters.iter().filter(|voter| round.has_yes(**voter)).count() >= majority;
     rounds.retain(|round| round.value != "no-op" || !is_chosen(round));
     rounds.drain(..rounds.len().saturating_sub(most));
     let width = ((canvas.width - left - MARGIN) / rounds.len().max(1) as f64).min(150.0);
@@ -254,10 +255,10 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
 
         let yes = voters.iter().filter(|voter| round.has_yes(**voter)).count();
         let no = voters.iter().filter(|voter| matches!(round.vote(**voter), Some(Vote::No(_)))).count();
-        let needed = quorum(run, round, voters.len());
-        let name = if needed == voters.len() / 2 + 1 { "majority" } else { "quorum" };
+        let needed = quorum(run, round, majority);
+        let name = if needed == majority { "majority" } else { "quorum" };
         let (look, result) = match round.id {
-            _ if 2 * no > voters.len() => ("strong muted", "rejected".into()),
+            _ if no >= majority => ("strong muted", "rejected".into()),
             _ if yes < needed => ("muted", format!("no {name}")),
             RoundId::Prepare(ballot) if has_led(run, round.leader, ballot) => ("", format!("{leader} leads")),
             RoundId::Prepare(_) => ("", name.into()),
