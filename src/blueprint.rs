@@ -1,4 +1,4 @@
-//! What the parts of a store add up to, and how that becomes a store of the simulator.
+//! Collects the parts and options of a user's store, and turns them into a store of the simulator.
 
 use std::fmt;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! What the checks of a run say when they fail.
+//! Writes the messages of failed checks.
 
 use std::collections::BTreeSet;
 

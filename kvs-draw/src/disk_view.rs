@@ -1,4 +1,4 @@
-//! What the pictures say about a node's disk.
+//! Describes a node's disk for the pictures.
 
 use kvs_core::disk::Disk;
 

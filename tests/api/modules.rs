@@ -47,7 +47,7 @@ fn cycles_are_found_through_imports_paths_macros_and_reexports() {
     assert_eq!(krate.cycles(), ["x: a -> b", "x: b -> c", "x: c -> d", "x: d -> a"]);
 }
 
-/// What the modules of a crate define and name.
+/// The modules of a crate, with their imports and the paths that they use.
 #[derive(Default)]
 struct Crate {
     /// The folder of the crate's first file.

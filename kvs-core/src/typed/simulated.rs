@@ -35,7 +35,7 @@ struct Server<P: Process<M>, M: StateMachine> {
     prints_timers: bool,
 }
 
-/// What a server needs to know of its store.
+/// The settings of a store that its servers depend on.
 pub(crate) struct Setup<'a> {
     pub(crate) servers: u32,
     pub(crate) settings: &'a [(&'static str, Setting)],

@@ -16,14 +16,14 @@ use crate::model::work::Verdicts;
 use crate::model::work::check::AT_ONCE_MAX;
 use kvs_draw::player::Player;
 
-/// What a challenge asks of the user.
+/// The task of a challenge.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ChallengeTask {
     /// The name of its file, if it comes with the playground.
     pub file: Option<&'static str>,
     /// Its title.
     pub title: String,
-    /// What it is about, in a sentence.
+    /// Its subject, in a sentence.
     pub about: String,
     /// The goal: the guarantee to break, the fewest faults known to break it, and the rules to choose from.
     pub level: ChallengeSpec,
@@ -65,7 +65,7 @@ impl ChallengeTask {
 
 /// A challenge and the user's progress in it.
 pub struct Challenge {
-    /// What it asks of the user.
+    /// The user's task.
     pub task: ChallengeTask,
     whole: Architecture,
     judge: Judge,
