@@ -21,7 +21,7 @@ fn main() -> Result<(), Error> {
     }
 
     // The longer a write takes, the sooner the search finds reads that fall into it.
-    let search = hunt(&store.option("r", 1).option("w", 3)).without(Fault::Clock).runs(100);
+    let search = hunt(&store.option("r", 1).option("w", 3)).without(Fault::Skew).runs(100);
     println!("N = 3, W = 3, R = 1, in random runs:");
     // The book's exercise is to make the second guarantee hold.
     for guarantee in [Guarantee::ReadYourWrites, Guarantee::Linearizability] {

@@ -139,6 +139,7 @@ mod values;
 mod violation;
 
 pub use kvs_core::command::KVStoreError;
+pub use kvs_core::fault::Fault;
 pub use kvs_core::lattice::{Dot, Merge, ReplicaId, VectorClock};
 pub use kvs_core::process::NodeId;
 pub use kvs_core::version::{Version, Versioned};
@@ -153,7 +154,7 @@ pub use crate::crdt::{Crdt, Replica};
 pub use crate::data::{Data, Random, Seed};
 pub use crate::error::Error;
 pub use crate::failure::Failure;
-pub use crate::hunt::{Fault, Hunt, Summary, hunt};
+pub use crate::hunt::{Hunt, Summary, hunt};
 // Only a glob keeps the docs that these modules add to traits of `kvs-core`.
 pub use crate::machine::*;
 #[doc(hidden)]

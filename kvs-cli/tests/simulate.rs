@@ -304,12 +304,12 @@ fn search_says_what_it_has_tested_and_fails_if_that_is_nothing() {
         ("transactions loss=100% --safety-only --faults none --runs 3", 2, "nothing was tested"),
         ("local --reads 100% --safety-only --runs 3", 2, "no write was answered"),
         ("local loss=100% --faults none --runs 3", 2, "nothing was tested"),
-        ("local --faults flips --runs 20", 2, "no run had a flipped bit"),
-        ("gossip --faults crashes,files --runs 5", 2, "no run had a damaged file"),
-        ("local journal=on --faults flips --runs 40", 0, "faults: flips"),
-        ("local --faults views", 2, "no server of this store can join"),
+        ("local --faults flipped-bit --runs 20", 2, "no run had a flipped bit"),
+        ("gossip --faults crash,damaged-file --runs 5", 2, "no run had a damaged file"),
+        ("local journal=on --faults flipped-bit --runs 40", 0, "faults: flipped-bit"),
+        ("local --faults resharding --runs 5", 2, "a store whose servers can join and leave"),
         ("sharded-raft reads=local ordering=multi-paxos", 2, "a later option changes `reads`"),
-        ("abd replicas=5 --faults crashes,cuts --runs 3", 0, "5 servers; faults: crashes, cuts"),
+        ("abd replicas=5 --faults crash,cut-link --runs 10", 0, "5 servers; faults: crash, cut-link"),
     ] {
         check("hunt", "", words, code, expected);
     }

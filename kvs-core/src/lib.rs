@@ -17,7 +17,8 @@
 //! - [`server`]: the programs of servers, which combine the components, and the client.
 //! - [`custom`]: parts that a user has written, in place of the built-in ones. [`typed`]: the traits for that.
 //! - [`examples`]: two stores that are written as a user would write them.
-//! - [`zoo`]: the catalog of stores, with the components, options and guarantees of each.
+//! - [`zoo`]: the catalog of stores, with the components, options and guarantees of each. [`fault`]: the kinds of
+//!   fault that can end a guarantee, or that a search injects.
 
 #![no_std]
 #![forbid(unsafe_code)]
@@ -36,6 +37,7 @@ pub mod custom;
 pub mod disk;
 pub mod environment;
 pub mod examples;
+pub mod fault;
 pub mod gossip;
 pub mod key;
 pub mod lattice;

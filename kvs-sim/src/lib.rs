@@ -48,7 +48,6 @@ mod trace;
 pub mod world;
 
 pub use difference::{Difference, first_difference};
-pub use faults::FaultKind;
 pub use history::{Ended, History, HistoryEvent, Operation, RecentHistory};
 pub use input::{Fate, Input, Links, Pattern, Refusal, SLOWEST, SPEEDS};
 pub use recording::{Recording, Replay};

@@ -1,9 +1,10 @@
 //! The stores that are examples of the typed API, in random runs: they keep what they claim, and break what the book
 //! says they break.
 
+use kvs_core::fault::Fault;
 use kvs_core::zoo::Guarantee;
 use kvs_sim::check::play;
-use kvs_sim::explore::{Faults, Hunt};
+use kvs_sim::explore::Hunt;
 use kvs_sim::schedule::Schedule;
 
 fn hunt(store: &str) -> Hunt {
@@ -44,7 +45,7 @@ fn search_breaks_what_is_not_claimed() {
     ] {
         let usual = hunt(store);
         // A wrong clock would break each of Dynamo's, whatever the quorums are.
-        let hunt = Hunt { goal: Some(goal), faults: Faults { clocks: false, ..usual.faults }, ..usual };
+        let hunt = Hunt { goal: Some(goal), faults: usual.faults.without(&[Fault::Skew, Fault::Drift]), ..usual };
         assert!((1..=1_000).any(|seed| hunt.world(seed).is_some()), "{store} keeps {goal:?}");
     }
 }

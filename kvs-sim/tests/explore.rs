@@ -1,13 +1,14 @@
 //! Tests the searches: a finding must replay, and a shrunk one must be minimal.
 
 use kvs_check::{Budget, Verdict};
+use kvs_core::fault::{Fault, Faults};
 use kvs_core::op::{KVSOperation, Key, Value};
 use kvs_core::process::NodeId;
 use kvs_core::server::Call;
 use kvs_core::zoo::{Architecture, Guarantee, catalog};
 use kvs_sim::check::{Judge, Run};
 use kvs_sim::explore::exhaustive::{Bounds, SearchLimits, Space, State, Transition, explore, search, standing_still};
-use kvs_sim::explore::{Faults, Finding, Hunt, first_breach, shrink};
+use kvs_sim::explore::{Finding, Hunt, first_breach, shrink};
 use kvs_sim::schedule::Schedule;
 use kvs_sim::{Input, Recording, Runner};
 
@@ -85,7 +86,7 @@ fn incremental_and_final_verdicts_agree() {
             let architecture = architecture(name, options);
             let mut hunt = Hunt::new(architecture.clone());
             // With hundreds of requests, judging after each return takes minutes.
-            hunt.faults.overload = false;
+            hunt.faults = hunt.faults.without(&[Fault::Overload]);
             let mut observer = ();
             let mut run = kvs_sim::explore::RandomRun::new(&hunt, seed, &mut observer);
             let _breach = run.faults();
@@ -126,7 +127,7 @@ fn an_unknown_outcome_is_not_a_failure() {
     use kvs_core::op::{KVSResponse, Outcome};
     use kvs_sim::HistoryEvent;
     let hunt = Hunt {
-        faults: Faults { crashes: false, wipes: false, ..Faults::ALL },
+        faults: Faults::INJECTABLE.without(&[Fault::Crash, Fault::Wipe, Fault::FlippedBit, Fault::DamagedFile]),
         ..Hunt::new(architecture("local", &[("retries", "1"), ("loss", "25%")]))
     };
     let mut accused = 0;

@@ -7,12 +7,13 @@ use kvs_core::consensus::paxos::{LOST_SNAPSHOT, LOST_VOTES};
 use kvs_core::consensus::primary_backup::LOST_STATE;
 use kvs_core::consensus::rabia::SILENT;
 use kvs_core::consensus::raft::LOST_ENTRIES;
+use kvs_core::fault::{Fault, Faults};
 use kvs_core::process::{DAMAGED, Mark, NodeId};
 use kvs_core::server::Node;
 use kvs_core::time::Time;
 use kvs_core::zoo::Guarantee;
 use kvs_sim::check::play;
-use kvs_sim::explore::{Faults, Hunt, first_breach, verify};
+use kvs_sim::explore::{Hunt, first_breach, verify};
 use kvs_sim::schedule::Schedule;
 use kvs_sim::world::{Observer, WorldEvent};
 use kvs_sim::{Input, Runner};
@@ -133,7 +134,7 @@ fn a_raft_server_that_ignores_damage_forgets_confirmed_writes() {
 #[test]
 fn random_runs_catch_a_server_that_ignores_each_kind_of_lost_file() {
     let hunt = Hunt {
-        faults: Faults { files: true, ..Faults::NONE },
+        faults: Faults::of(&[Fault::DamagedFile, Fault::Roaming]),
         goal: Some(Guarantee::Linearizability),
         ..Hunt::new(parse("zoo local journal=on find-damage=off").architecture)
     };

@@ -6,13 +6,14 @@ use std::fs;
 use std::path::PathBuf;
 
 use kvs_check::Budget;
+use kvs_core::fault::Fault;
 use kvs_core::process::NodeId;
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::Architecture;
 use kvs_sim::check::{Attempt, Judge, Run, Standing, play};
-use kvs_sim::explore::{Breach, Faults, Hunt, RequestMix, shrink};
+use kvs_sim::explore::{Breach, Hunt, RequestMix, shrink};
 use kvs_sim::schedule::{ChallengeSpec, Schedule, ScheduleOutcome};
-use kvs_sim::{FaultKind, Input, Links, Recording, Runner};
+use kvs_sim::{Input, Links, Recording, Runner};
 
 /// A level, with the run in its file.
 struct Solved {
@@ -99,13 +100,13 @@ fn no_search_beats_par() {
         let workload = RequestMix { moves: 20, ..RequestMix::default() };
         let usual = Hunt::new(run.recording.architecture.clone());
         let without_faults = Hunt {
-            faults: Faults { views: usual.faults.views, ..Faults::NONE },
+            faults: usual.faults.iter().filter(|fault| matches!(fault, Fault::Resharding | Fault::Roaming)).collect(),
             workload,
             watches_inside: false,
             ..usual
         };
         let with_faults = Hunt {
-            faults: Faults { links: false, ..Hunt::new(without_faults.architecture.clone()).faults },
+            faults: Hunt::new(without_faults.architecture.clone()).faults.without(&[Fault::BadLinks]),
             ..without_faults.clone()
         };
         if level.par > 0 {
@@ -153,7 +154,7 @@ fn violations_after_a_guarantee_has_ended_do_not_count() {
     let run = schedule.run(&mut ());
     let attempt = judged(schedule.front.level.as_ref().expect("a level"), &run.recording, run.end);
     assert!(matches!(&attempt.standing, Standing::Over(faults) if faults.len() == 1), "{:?}", attempt.standing);
-    assert_eq!(attempt.faults, [FaultKind::Crash]);
+    assert_eq!(attempt.faults, [Fault::Crash]);
 }
 
 #[test]
@@ -166,8 +167,9 @@ fn repairs_do_not_count_as_faults() {
                 Request #1";
     let run = Schedule::parse(text).expect("a valid schedule").run(&mut ());
     assert_eq!(run.failure, None);
-    let kinds: Vec<FaultKind> = run.recording.inputs().iter().filter_map(|(_, input)| input.fault()).collect();
-    use FaultKind::{Clock, Crash, Cut, Delay, Drop, Duplicate, Links as Worse, Pause, Timer, Wipe};
-    assert_eq!(kinds, [Cut, Cut, Crash, Wipe, Pause, Clock, Drop, Delay, Worse, Timer, Duplicate, Delay, Delay, Drop]);
-    assert_eq!(Input::Cut(Links::pair(NodeId(0), NodeId(1))).fault(), Some(Cut));
+    let kinds: Vec<Fault> = run.recording.inputs().iter().filter_map(|(_, input)| input.fault()).collect();
+    use Fault::{BadLinks, Crash, CutLink, Delay, Duplicate, EarlyTimer, Loss, Partition, Pause, Skew, Wipe};
+    assert_eq!(kinds[..8], [Partition, Partition, Crash, Wipe, Pause, Skew, Loss, Delay]);
+    assert_eq!(kinds[8..], [BadLinks, EarlyTimer, Duplicate, Delay, Delay, Loss]);
+    assert_eq!(Input::Cut(Links::pair(NodeId(0), NodeId(1))).fault(), Some(CutLink));
 }

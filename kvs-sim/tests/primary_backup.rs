@@ -1,9 +1,10 @@
 //! Schedules for primary-backup replication, event by event.
 
 use kvs_check::{Budget, Verdict};
+use kvs_core::fault::Fault;
 use kvs_core::process::NodeId;
 use kvs_core::server::Node;
-use kvs_core::zoo::{Fault, Guarantee, catalog};
+use kvs_core::zoo::{Guarantee, catalog};
 use kvs_sim::check::{Judge, Judgement, Run, is_stuck, play};
 use kvs_sim::schedule::{Schedule, ScheduleOutcome};
 use kvs_sim::world::World;

@@ -12,8 +12,9 @@ mod story;
 use std::fmt;
 use std::sync::Arc;
 
+use kvs_core::fault::{Fault, Faults};
 use kvs_core::zoo::Architecture;
-use kvs_sim::explore::{self, CustomSearch, Faults, Finding, RandomRun, RequestMix, Tally, setting};
+use kvs_sim::explore::{self, CustomSearch, Finding, RandomRun, RequestMix, Tally, setting};
 
 pub(crate) use self::search::Search;
 use self::shrink::shrink;
@@ -36,39 +37,17 @@ use crate::{Error, Failure, Guarantee, KVSServer, Seed};
 /// # Ok::<(), Error>(())
 /// ```
 pub fn hunt<V, S, R>(store: &KVSServer<V, S, R>) -> Hunt {
-    let faults = Fault::BY_DEFAULT.into();
     let store = store.blueprint.clone();
-    Hunt { store, runs: 500, seed: Seed(1), moves: 40, faults, needs_duplicates: false, expects_progress: false }
+    let mut faults = Faults::INJECTABLE.without(&OFF_BY_DEFAULT);
+    // A user's protocol may rely on a lease.
+    if store.server.is_some() {
+        faults = faults.without(&[Fault::EarlyTimer]);
+    }
+    Hunt { store, runs: 500, seed: Seed(1), moves: 40, faults, expects_progress: false }
 }
 
-/// A kind of fault in a [`hunt`]. Each run has a random subset of the kinds that are on.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Fault {
-    /// Servers crash, any number of them at once, and restart with what is on their disks.
-    Crash,
-    /// Links are cut, in one or both directions, and healed.
-    Partition,
-    /// Messages are lost, or late by seconds. Even without this, they overtake each other.
-    Loss,
-    /// Messages arrive twice. This is a part of [`Loss`](Self::Loss), and happens only with it.
-    Duplicate,
-    /// Servers stop for a while, as in a long garbage collection.
-    Pause,
-    /// Wall clocks are set wrong, and monotonic clocks run fast or slow. Timers of built-in protocols fire early.
-    Clock,
-    /// Shards join and leave, in a [`Sharded`](crate::Sharded) store.
-    Reshard,
-    /// Servers lose their disks. Off by default.
-    LostDisk,
-    /// Half of all requests go to a random server, past the router. Off by default.
-    Roaming,
-}
-
-impl Fault {
-    const BY_DEFAULT: [Self; 7] =
-        [Self::Crash, Self::Partition, Self::Loss, Self::Duplicate, Self::Pause, Self::Clock, Self::Reshard];
-}
+const OFF_BY_DEFAULT: [Fault; 5] =
+    [Fault::Wipe, Fault::FlippedBit, Fault::DamagedFile, Fault::Overload, Fault::Roaming];
 
 /// A search through random runs of a store; see [`hunt`].
 ///
@@ -81,9 +60,7 @@ pub struct Hunt {
     runs: u32,
     seed: Seed,
     moves: u32,
-    faults: Vec<Fault>,
-    /// Whether the user has asked for duplicates by name.
-    needs_duplicates: bool,
+    faults: Faults,
     expects_progress: bool,
 }
 
@@ -104,22 +81,23 @@ impl Hunt {
         Self { moves: requests.saturating_mul(2), ..self }
     }
 
-    /// Adds a kind of fault.
-    pub fn with(mut self, fault: Fault) -> Self {
-        self.faults.push(fault);
-        self.needs_duplicates |= fault == Fault::Duplicate;
-        self
+    /// Adds a kind of fault. Each run has a random subset of the kinds that are on.
+    ///
+    /// By default, all that a search can inject are on, except `Wipe`, `FlippedBit`, `DamagedFile`, `Overload` and
+    /// `Roaming`, and for a [`Process`](crate::Process) also `EarlyTimer`. Even without faults, messages overtake each
+    /// other.
+    pub fn with(self, fault: Fault) -> Self {
+        Self { faults: self.faults.with(&[fault]), ..self }
     }
 
     /// Leaves out a kind of fault that the store isn't meant to survive.
-    pub fn without(mut self, fault: Fault) -> Self {
-        self.faults.retain(|other| *other != fault);
-        self
+    pub fn without(self, fault: Fault) -> Self {
+        Self { faults: self.faults.without(&[fault]), ..self }
     }
 
     /// Leaves out all faults. Add single ones again with [`with`](Self::with).
     pub fn without_faults(self) -> Self {
-        Self { faults: Vec::new(), ..self }
+        Self { faults: Faults::NONE, ..self }
     }
 
     /// Also checks the liveness of a [`Process`](crate::Process): from five seconds after the last fault on, every
@@ -145,8 +123,8 @@ impl Hunt {
     /// - [`Error::Invalid`] says that the store or the guarantee makes no sense. It also says if nothing was tested:
     ///   if there was no run, if no run could be decided, or if no write or no read was ever answered.
     pub fn check(&self, guarantee: Guarantee) -> Result<Summary, Error> {
-        if self.needs_duplicates && self.faults.contains(&Fault::Duplicate) && !self.faults.contains(&Fault::Loss) {
-            return Err(Error::invalid("`Fault::Duplicate` has no effect without `Fault::Loss`: add that, too"));
+        if let Some(fault) = self.faults.iter().find(|fault| !Faults::INJECTABLE.contains(*fault)) {
+            return Err(Error::Invalid(format!("a search can't inject `Fault::{fault:?}`: leave it out")));
         }
         if self.moves == 0 {
             return Err(Error::invalid("`requests(0)` tests nothing: ask for 1 or more"));
@@ -165,47 +143,26 @@ impl Hunt {
         }
         tally.check().map_err(Error::Invalid)?;
         let Tally { runs, undecided, requests, answered, .. } = tally;
-        let faults = self.possible_faults(&store);
+        let faults = self.possible_faults(&store).iter().collect();
         Ok(Summary { guarantee, servers: store.servers, faults, runs, undecided, requests, answered })
     }
 
     /// Returns the chosen faults that can happen in a store.
-    fn possible_faults(&self, store: &Architecture) -> Vec<Fault> {
-        let is_possible = |fault: &Fault| match fault {
-            Fault::Duplicate => self.faults.contains(&Fault::Loss),
-            Fault::Reshard => store.has_views(),
-            _ => true,
-        };
-        let all = Fault::BY_DEFAULT.into_iter().chain([Fault::LostDisk, Fault::Roaming]);
-        all.filter(|fault| self.faults.contains(fault)).filter(is_possible).collect()
+    fn possible_faults(&self, store: &Architecture) -> Faults {
+        if store.has_views() && self.faults.contains(Fault::Resharding) {
+            return self.faults;
+        }
+        self.faults.without(&[Fault::Resharding, Fault::PartialView])
     }
 
     fn of_simulator(&self, mix: Mix, store: Architecture, search: &Arc<dyn CustomSearch>) -> explore::Hunt {
-        let has = |fault| self.faults.contains(&fault) && mix.faults.is_none_or(|faults| faults.contains(&fault));
+        let faults = self.possible_faults(&store).iter().filter(|fault| mix.faults.contains(*fault)).collect();
         let is_process = self.store.server.is_some();
-        let faults = Faults {
-            crashes: has(Fault::Crash),
-            wipes: has(Fault::LostDisk),
-            cuts: has(Fault::Partition),
-            partitions: has(Fault::Partition),
-            fates: has(Fault::Loss),
-            links: has(Fault::Loss),
-            delays: has(Fault::Loss),
-            copies: has(Fault::Duplicate),
-            pauses: has(Fault::Pause),
-            clocks: has(Fault::Clock),
-            // A user's protocol may rely on a lease.
-            timeouts: has(Fault::Clock) && !is_process,
-            views: has(Fault::Reshard) && store.has_views(),
-            partial_views: true,
-            ..Faults::NONE
-        };
         let usual = RequestMix::default();
         let workload = RequestMix {
             moves: self.moves.saturating_mul(mix.length),
             keys: mix.keys,
             deletes_percent: if is_process { 0 } else { usual.deletes_percent },
-            named_percent: if has(Fault::Roaming) { 50 } else { 0 },
             ..usual
         };
         explore::Hunt {
@@ -221,8 +178,8 @@ impl Hunt {
 /// A kind of run. Crashes and partitions keep clients waiting, so races between requests need runs without them.
 #[derive(Clone, Copy)]
 struct Mix {
-    /// The faults that may happen if the user has chosen them; None for all.
-    faults: Option<&'static [Fault]>,
+    /// The faults that may happen if the user has chosen them.
+    faults: Faults,
     keys: u32,
     /// How many times as long as usual the run is.
     length: u32,
@@ -231,17 +188,24 @@ struct Mix {
 }
 
 impl Mix {
-    const USUAL: Self = Self { faults: None, keys: 2, length: 1, has_opening: false };
+    const USUAL: Self = Self { faults: Faults::INJECTABLE, keys: 2, length: 1, has_opening: false };
     const ALL: [Self; 5] = [
-        Self { faults: Some(&[Fault::Roaming]), keys: 1, length: 3, ..Self::USUAL },
+        Self { faults: Faults::of(&[Fault::Roaming]), keys: 1, length: 3, ..Self::USUAL },
         Self { has_opening: true, ..Self::USUAL },
         Self {
-            faults: Some(&[Fault::Roaming, Fault::Loss, Fault::Duplicate, Fault::Pause]),
+            faults: Faults::of(&[
+                Fault::Roaming,
+                Fault::Loss,
+                Fault::Duplicate,
+                Fault::Delay,
+                Fault::BadLinks,
+                Fault::Pause,
+            ]),
             keys: 1,
             length: 2,
             ..Self::USUAL
         },
-        Self { faults: Some(&[Fault::Roaming, Fault::Crash, Fault::LostDisk]), has_opening: true, ..Self::USUAL },
+        Self { faults: Faults::of(&[Fault::Roaming, Fault::Crash, Fault::Wipe]), has_opening: true, ..Self::USUAL },
         Self { keys: 1, has_opening: true, ..Self::USUAL },
     ];
 }
@@ -253,12 +217,13 @@ type Hunts = [explore::Hunt; Mix::ALL.len()];
 fn run(hunts: &Hunts, seed: u64, tally: &mut Tally) -> Result<Option<Finding>, Error> {
     let mix = usize::from(seed.to_le_bytes()[0]) % hunts.len();
     let hunt = &hunts[mix];
-    let has_opening = Mix::ALL[mix].has_opening && hunt.faults.crashes && hunt.architecture.custom.server.is_some();
+    let has_opening =
+        Mix::ALL[mix].has_opening && hunt.faults.contains(Fault::Crash) && hunt.architecture.custom.server.is_some();
     let simulate = || {
         let mut observer = ();
         let mut run = RandomRun::new(hunt, seed, &mut observer);
         let opened = if has_opening { opening::open(&mut run, hunt.faults, seed) } else { Ok(()) };
-        let breach = opened.and_then(|()| run.faults()).and_then(|()| run.peace()).err();
+        let breach = opened.and_then(|()| run.faults()).and_then(|()| run.recover()).err();
         tally.add(&run);
         breach.map(|breach| Finding::new(breach, run.runner()))
     };

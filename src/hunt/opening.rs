@@ -6,9 +6,10 @@
 use std::collections::BTreeSet;
 
 use kvs_core::choice::{Choose, Purpose, Stream};
+use kvs_core::fault::{Fault, Faults};
 use kvs_core::op::{KVSOperation as Op, Key};
 use kvs_core::server::Call;
-use kvs_sim::explore::{Breach, Faults, RandomRun};
+use kvs_sim::explore::{Breach, RandomRun};
 use kvs_sim::world::{MessageStatus, Sequence};
 use kvs_sim::{Fate, Input, Links};
 
@@ -48,7 +49,7 @@ impl Opening<'_, '_> {
         let Some(victim) = self.take(&mut idle).or_else(|| self.take(&mut servers)) else { return Ok(()) };
         servers.retain(|server| *server != victim);
         let others = servers.split_off(servers.len() / 2);
-        let is_cut = self.faults.cuts && !servers.is_empty() && self.random.choose(4) > 0;
+        let is_cut = self.faults.contains(Fault::Partition) && !servers.is_empty() && self.random.choose(4) > 0;
         if is_cut {
             self.run.act(Input::Cut(Links::Between(vec![servers, others])))?;
         }
@@ -102,7 +103,7 @@ impl Opening<'_, '_> {
             let before = std::mem::replace(&mut sent, self.travelling_from(server));
             steps_left -= u32::from(!sent.is_subset(&before));
         }
-        sent.retain(|_| holds && self.faults.fates);
+        sent.retain(|_| holds && self.faults.contains(Fault::Loss));
         sent.iter().try_for_each(|id| self.run.act(Input::Message { id: *id, fate: Fate::Hold }))?;
         self.run.act(Input::Crash(server))?;
         self.run.act(Input::Restart(server))?;

@@ -66,7 +66,7 @@ fn a_crash_says_which_write_it_has_undone() {
 fn settings_without_effect_are_errors_that_say_what_to_do() {
     let store = KVSServer::<KeyValue, _, _>::new(Raft, Leader);
     let error = |hunt: Hunt| hunt.runs(1).check(Guarantee::Linearizability).unwrap_err().to_string();
-    assert!(error(hunt(&store).without_faults().with(Fault::Duplicate)).contains("without `Fault::Loss`"));
+    assert!(error(hunt(&store).without_faults().with(Fault::Tie)).contains("can't inject `Fault::Tie`"));
     assert!(hunt(&store).without(Fault::Loss).runs(1).check(Guarantee::Linearizability).is_ok());
     let unknown = error(hunt(&store.option("timeout", "1s")));
     assert!(unknown.starts_with("there is no option `timeout`") && unknown.contains(" election-timeout,"), "{unknown}");

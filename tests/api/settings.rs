@@ -126,7 +126,7 @@ fn summary_names_what_was_tested() {
     let few = hunt(&store).runs(3).without_faults();
     let said = |hunt: Hunt| hunt.check(Guarantee::Linearizability).unwrap().to_string();
     assert!(said(few.clone()).ends_with("(Linearizability; 5 servers; faults: none)"));
-    assert!(said(few.with(Fault::Reshard).with(Fault::Pause)).ends_with("5 servers; faults: Pause)"));
+    assert!(said(few.with(Fault::Resharding).with(Fault::Pause)).ends_with("5 servers; faults: Pause)"));
 }
 
 #[test]
@@ -144,8 +144,9 @@ fn pass_that_has_tested_nothing_is_an_error() {
 #[test]
 fn no_fault_lets_a_message_overtake_on_a_fifo_link() {
     let store = KVSServer::<KeyValue, _, _>::new(Servers::<Ordered>::new(), Sticky);
-    let check =
-        |store| hunt(&store).runs(200).without(Fault::Crash).without(Fault::Clock).check(Guarantee::Linearizability);
+    let check = |store| {
+        hunt(&store).runs(200).without(Fault::Crash).without(Fault::EarlyTimer).check(Guarantee::Linearizability)
+    };
     fails(check(store.clone()), "arrives after", 6);
     check(store.option("fifo", "on")).unwrap();
 }

@@ -67,7 +67,7 @@ fn check<V: Crdt>() -> Result<Summary, Error> {
 #[test]
 fn right_value_passes_with_every_kind_of_gossip() {
     fn check(store: &KVSServer<Counter<RIGHT>, impl Sized, impl Sized>) {
-        passes(hunt(store).runs(30).with(Fault::LostDisk).with(Fault::Roaming).check(Guarantee::Convergence));
+        passes(hunt(store).runs(30).with(Fault::Wipe).with(Fault::Roaming).check(Guarantee::Convergence));
     }
     check(&KVSServer::new(Gossip::default(), Sticky));
     check(&KVSServer::new(Gossip::default(), RoundRobin).journal());

@@ -2,11 +2,11 @@
 
 use alloc::string::String;
 use alloc::vec::Vec;
-use core::fmt;
 
 use serde::{Deserialize, Serialize};
 
 use super::{Architecture, StorageOptions, catalog};
+use crate::fault::Fault;
 use crate::gossip::Delivery;
 use crate::sorted::SortedSet;
 use crate::storage::{Timestamps, Values};
@@ -209,64 +209,6 @@ impl Guarantee {
             Self::StrictSerializability => &[Self::SnapshotIsolation, Self::ReadCommitted],
             Self::SnapshotIsolation => &[Self::ReadCommitted],
             _ => &[],
-        }
-    }
-}
-
-/// A fault that may end a guarantee. Message loss, duplication, delay and reordering end none, and neither do
-/// partitions.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum Fault {
-    /// A server crashed.
-    Crash,
-    /// A server lost its disk.
-    Wipe,
-    /// The wall clock of a server is wrong.
-    Skew,
-    /// A write followed another one of its key so fast that the clocks may not have advanced.
-    Tie,
-    /// Two clocks run at speeds that differ by more than a tenth. Leases depend on clock speeds, not on the wall-clock
-    /// time.
-    Drift,
-    /// A client switched servers.
-    Roaming,
-    /// Keys moved to other servers.
-    Resharding,
-    /// Crashes erased the state in memory of so many servers that the rest cannot continue.
-    LostMemory,
-    /// A bit flipped on a server's disk, so that the server no longer starts.
-    DamagedDisk,
-}
-
-impl fmt::Display for Fault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Crash => "a crash",
-            Self::Wipe => "a lost disk",
-            Self::Skew => "clock skew",
-            Self::Tie => "writes that can have the same timestamp",
-            Self::Drift => "clocks that run at different speeds",
-            Self::Roaming => "a client that switches servers",
-            Self::Resharding => "keys that move to other servers",
-            Self::LostMemory => "a crash of too many servers",
-            Self::DamagedDisk => "a damaged disk",
-        })
-    }
-}
-
-impl Fault {
-    /// Returns the condition that this fault violates, as a clause: `no server crashes`.
-    pub fn condition(self) -> &'static str {
-        match self {
-            Self::Crash => "no server crashes",
-            Self::Wipe => "no disk is lost",
-            Self::Skew => "all clocks agree",
-            Self::Tie => "no two writes get the same timestamp",
-            Self::Drift => "all clocks run at the same speed",
-            Self::Roaming => "each client keeps to one server",
-            Self::Resharding => "no keys move to other servers",
-            Self::DamagedDisk => "no disk is damaged",
-            Self::LostMemory => "enough servers keep their memory",
         }
     }
 }

@@ -3,7 +3,8 @@
 use alloc::vec::Vec;
 use core::fmt;
 
-use super::{Architecture, Claim, Fault, Guarantee};
+use super::{Architecture, Claim, Guarantee};
+use crate::fault::Fault;
 use crate::sorted::SortedSet;
 
 /// A difference between the guarantees of two architectures.

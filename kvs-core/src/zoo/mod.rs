@@ -20,7 +20,7 @@ mod validate;
 
 pub use architecture::{Architecture, OrderingOptions, ReplicationOptions, StorageOptions};
 pub use catalog::StoreKind;
-pub use claims::{Claim, Fault, Guarantee};
+pub use claims::{Claim, Guarantee};
 pub use components::StoreComponent;
 pub use custom::CustomParts;
 pub use difference::ClaimChange;

@@ -5,18 +5,17 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 use kvs_check::{Budget, Verdict};
+use kvs_core::fault::Fault;
 use kvs_core::sorted::SortedSet;
-use kvs_core::zoo::Fault;
 
 use super::{Judge, Run};
-use crate::FaultKind;
 use crate::schedule::ChallengeSpec;
 
 /// A run of a level's store, seen as an attempt to break a guarantee.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Attempt {
     /// The faults so far, in order.
-    pub faults: Vec<FaultKind>,
+    pub faults: Vec<Fault>,
     /// Whether the guarantee holds.
     pub standing: Standing,
 }

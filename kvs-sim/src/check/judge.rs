@@ -8,6 +8,7 @@ use kvs_check::causal::{Notion, SessionGuarantee};
 use kvs_check::store::Semantics;
 use kvs_check::transactions::IsolationLevel;
 use kvs_check::{Budget, Undecided, Verdict};
+use kvs_core::fault::Fault;
 use kvs_core::op::KVSOperation;
 use kvs_core::routing::map::ShardMap;
 use kvs_core::server::Request;
@@ -15,7 +16,7 @@ use kvs_core::server::program::Workload;
 use kvs_core::sorted::SortedSet;
 use kvs_core::storage::smr::Eviction;
 use kvs_core::time::Time;
-use kvs_core::zoo::{Architecture, Claim, Fault, Guarantee, Names, Role};
+use kvs_core::zoo::{Architecture, Claim, Guarantee, Names, Role};
 
 use super::history::RunHistory;
 use super::mistake::Mistake;

@@ -2,13 +2,14 @@
 
 use alloc::vec::Vec;
 
+use kvs_core::fault::Fault;
 use kvs_core::op::Key;
 use kvs_core::process::NodeId;
 use kvs_core::routing::map::ShardMap;
 use kvs_core::server::Node;
 use kvs_core::sorted::{SortedMap, SortedSet};
 use kvs_core::time::{Span, Time, go_alike};
-use kvs_core::zoo::{Architecture, Fault, Role};
+use kvs_core::zoo::{Architecture, Role};
 
 use super::invariants::is_stuck;
 use crate::world::{Moment, World};

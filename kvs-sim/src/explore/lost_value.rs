@@ -47,11 +47,11 @@ impl Finding {
             value.as_ref().is_none_or(|value| words.any(|word| word == value.as_str()))
         };
         let names = Names::new(architecture);
-        let describe = |at: Time, fault: &Fault| match fault {
-            Fault::Crash(node) if [reader, writer].contains(&Some(*node)) => {
+        let describe = |at: Time, fault: &Cause| match fault {
+            Cause::Crash(node) if [reader, writer].contains(&Some(*node)) => {
                 Some(format!("At {at}, {} crashed and lost its memory.", names.name(*node)))
             }
-            Fault::Message { from, to, text, why } if reader == Some(*to) && has_value(text) => {
+            Cause::Message { from, to, text, why } if reader == Some(*to) && has_value(text) => {
                 let (from, to) = (names.name(*from), names.name(*to));
                 let why = match why {
                     Loss::Cut => ", because the link was cut",
@@ -68,7 +68,7 @@ impl Finding {
     }
 }
 
-enum Fault {
+enum Cause {
     Crash(NodeId),
     Message { from: NodeId, to: NodeId, text: String, why: Loss },
 }
@@ -76,7 +76,7 @@ enum Fault {
 /// Collects crashes and lost messages of programs, and which server has answered each request.
 #[derive(Default)]
 struct Losses {
-    faults: Vec<(Time, Fault)>,
+    faults: Vec<(Time, Cause)>,
     replies: Vec<(RequestId, NodeId)>,
 }
 
@@ -89,9 +89,9 @@ impl Losses {
 impl Observer<Node> for Losses {
     fn saw(&mut self, now: Time, event: WorldEvent<'_, Node>) {
         match event {
-            WorldEvent::Crashed { node } => self.faults.push((now, Fault::Crash(node))),
+            WorldEvent::Crashed { node } => self.faults.push((now, Cause::Crash(node))),
             WorldEvent::Lost { from, to, message: Message::Program(message), why, .. } => {
-                self.faults.push((now, Fault::Message { from, to, text: message.to_string(), why }));
+                self.faults.push((now, Cause::Message { from, to, text: message.to_string(), why }));
             }
             WorldEvent::Delivered { from, message: Message::Response(response), .. } => {
                 self.replies.push((response.id, from));

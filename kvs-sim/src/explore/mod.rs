@@ -35,7 +35,7 @@ use kvs_core::server::{Message, Node, ProgramMessage};
 use kvs_core::time::Time;
 use kvs_core::zoo::{Architecture, Guarantee, Names};
 pub use lost_value::LostValue;
-pub use random::{Faults, Hunt, RandomRun, RequestMix, Tally, setting};
+pub use random::{Hunt, RandomRun, RequestMix, Tally, setting};
 pub use scenario::FaultScenario;
 pub use scenario_run::{FaultPeriod, PeriodFault, ScenarioRun};
 pub use served::{Share, served};

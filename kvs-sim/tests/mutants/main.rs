@@ -24,9 +24,10 @@ mod transactions;
 mod versioned;
 mod vr;
 
+use kvs_core::fault::{Fault, Faults};
 use kvs_core::zoo::StoreKind;
 use kvs_sim::check::play;
-use kvs_sim::explore::{Faults, Hunt, first_breach};
+use kvs_sim::explore::{Hunt, first_breach};
 use kvs_sim::schedule::Schedule;
 use rig::{Mix, Sights, Variety, report, simulate};
 
@@ -118,7 +119,8 @@ fn enabled_safety_options_prevent_all_violations() {
 fn overload_alone_detects_a_lease_that_lasts_too_long() {
     let is_found = |options: &str, overload| {
         let store = Schedule::parse(&format!("zoo raft reads=lease {options}")).expect("a store").architecture;
-        let hunt = Hunt { faults: Faults { overload, ..Faults::NONE }, ..Hunt::new(store) };
+        let faults = Faults::of(if overload { &[Fault::Roaming, Fault::Overload] } else { &[Fault::Roaming] });
+        let hunt = Hunt { faults, ..Hunt::new(store) };
         (1..=60).any(|seed| hunt.world(seed).is_some())
     };
     let found =

@@ -2,8 +2,9 @@
 
 use std::fmt;
 
+use kvs_core::fault::{Fault, Faults};
 use kvs_core::zoo::{Architecture, StoreKind};
-use kvs_sim::explore::{Faults, Hunt, RequestMix};
+use kvs_sim::explore::{Hunt, RequestMix};
 
 /// The kinds of fault in a run, its size, and what is checked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -31,20 +32,15 @@ impl Mix {
 
     /// Returns the kinds of fault in this mix, from those that apply to the store.
     fn faults(self, usual: Faults) -> Faults {
-        let (races, large) = (self == Self::Races, self == Self::Large);
         // Here, the architecture itself determines how unreliable links are.
-        let usual = Faults {
-            flips: true,
-            files: true,
-            links: false,
-            delays: races,
-            timeouts: races,
-            partitions: races || large,
-            ..usual
-        };
+        let races = usual.with(&[Fault::FlippedBit, Fault::DamagedFile]).without(&[Fault::BadLinks]);
+        let large = races.without(&[Fault::Delay, Fault::EarlyTimer]);
+        let small = large.without(&[Fault::Partition]);
         match self {
-            Self::NoCrashes => Faults { crashes: false, wipes: false, flips: false, files: false, ..usual },
-            Self::Everything | Self::Large | Self::Races => usual,
+            Self::Races => races,
+            Self::Large => large,
+            Self::Everything => small,
+            Self::NoCrashes => small.without(&[Fault::Crash, Fault::Wipe, Fault::FlippedBit, Fault::DamagedFile]),
         }
     }
 

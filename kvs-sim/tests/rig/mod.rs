@@ -7,6 +7,7 @@ mod mixes;
 use std::collections::{BTreeMap, BTreeSet};
 
 use kvs_core::choice::{Choose, Purpose, Stream};
+use kvs_core::fault::Fault;
 use kvs_core::process::NodeId;
 use kvs_core::server::Node;
 use kvs_core::storage::Values;
@@ -17,7 +18,7 @@ use kvs_sim::check::is_stuck;
 use kvs_sim::explore::{Breach, Finding, Hunt, RandomRun, RequestMix};
 use kvs_sim::schedule::Schedule;
 use kvs_sim::world::{Observer, WorldEvent};
-use kvs_sim::{FaultKind, Input, Links, Runner};
+use kvs_sim::{Input, Links, Runner};
 pub(crate) use mixes::Mix;
 
 /// The events that occurred in a series of runs. Tests use them to check that the runs exercised what they should.
@@ -32,7 +33,7 @@ pub(crate) struct Sights {
     pub(crate) worlds: BTreeMap<Mix, u64>,
     /// The roles of the servers, and the faults that have hit a server of each role.
     pub(crate) roles: BTreeSet<Role>,
-    pub(crate) faults: BTreeSet<(Role, FaultKind)>,
+    pub(crate) faults: BTreeSet<(Role, Fault)>,
     /// The roles of servers that had something on their disks, and of those that started from a damaged one.
     pub(crate) with_disk: BTreeSet<Role>,
     pub(crate) damaged_starts: BTreeSet<Role>,
@@ -353,7 +354,7 @@ pub(crate) fn simulate(
 /// Simulates the run of this seed.
 pub(crate) fn simulate_hunt(hunt: &Hunt, seed: u64, mix: Mix, sights: &mut Sights) -> Result<(), Box<Finding>> {
     let mut run = RandomRun::new(hunt, seed, sights);
-    let mut outcome = run.faults().and_then(|()| run.peace());
+    let mut outcome = run.faults().and_then(|()| run.recover());
     if hunt.judges_liveness {
         outcome = outcome.and_then(|()| check_after_recovery(&run));
     }

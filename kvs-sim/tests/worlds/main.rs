@@ -19,9 +19,10 @@ use std::path::Path;
 use std::sync::OnceLock;
 
 use effort::effort;
+use kvs_core::fault::Fault;
 use kvs_core::process::Mark;
 use kvs_core::zoo::StoreKind;
-use kvs_sim::explore::{Faults, Hunt, RequestMix};
+use kvs_sim::explore::{Hunt, RequestMix};
 use kvs_sim::schedule::Schedule;
 use rig::{Mix, Sights, Variety, report, simulate, simulate_hunt};
 
@@ -692,7 +693,7 @@ fn past_failures_stay_fixed() {
     for (seed, mix, zoo) in broken {
         let usual = mix.hunt(Schedule::parse(&format!("zoo {zoo}")).expect("a store").architecture);
         // These runs are older than these kinds of fault.
-        let hunt = Hunt { faults: Faults { partial_views: false, overload: false, ..usual.faults }, ..usual };
+        let hunt = Hunt { faults: usual.faults.without(&[Fault::PartialView, Fault::Overload]), ..usual };
         if let Err(broken) = simulate_hunt(&hunt, seed, mix, &mut Sights::default()) {
             panic!("{zoo}, seed {seed}: {}", report(&broken));
         }

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
+use kvs_core::fault::Fault;
 use kvs_core::zoo::{Architecture, Kind, Role, StoreKind, catalog, options};
-use kvs_sim::FaultKind;
 
 use crate::rig::Sights;
 use crate::rig::declared::is_safe;
@@ -30,7 +30,7 @@ fn sights(kind: Option<StoreKind>) -> Vec<&'static Sights> {
 
 #[test]
 fn each_fault_hits_each_role_of_each_store() {
-    use FaultKind::{Clock, Crash, Cut, DamagedFile, Delay, FlippedBit, Pause, Slow, Timer, Wipe};
+    use Fault::{Crash, CutLink, DamagedFile, Delay, Drift, EarlyTimer, FlippedBit, Overload, Pause, Skew, Wipe};
     let mut missing = Vec::new();
     for store in &catalog::STORES {
         let all = sights(Some(store.kind));
@@ -38,19 +38,20 @@ fn each_fault_hits_each_role_of_each_store() {
         assert!(!roles.is_empty(), "{} has no random runs", store.name);
         for role in roles {
             let has_disk = all.iter().any(|sights| sights.with_disk.contains(&role));
-            let applies = |fault: &FaultKind| match fault {
+            let applies = |fault: &Fault| match fault {
                 FlippedBit | DamagedFile => has_disk,
                 Wipe => store.architecture().gossip().is_some(),
                 // The clocks of clients are set instead.
-                Clock => store.kind != StoreKind::Transactions,
+                Skew | Drift => store.kind != StoreKind::Transactions,
                 // These have no timers.
-                Timer => {
+                EarlyTimer => {
                     !matches!(store.kind, StoreKind::Local | StoreKind::Versioned)
                         && !matches!(role, Role::Acceptor | Role::TimestampServer)
                 }
                 _ => true,
             };
-            let faults = [Crash, Wipe, FlippedBit, DamagedFile, Pause, Slow, Clock, Timer, Cut, Delay];
+            let faults =
+                [Crash, Wipe, FlippedBit, DamagedFile, Pause, Overload, Skew, Drift, EarlyTimer, CutLink, Delay];
             for fault in faults.into_iter().filter(applies) {
                 if !all.iter().any(|sights| sights.faults.contains(&(role, fault))) {
                     missing.push(format!("{}, {}: {fault}", store.name, role.title()));

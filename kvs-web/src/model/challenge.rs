@@ -4,11 +4,12 @@
 use std::rc::Rc;
 
 use kvs_check::Budget;
+use kvs_core::fault::Fault;
 use kvs_core::time::Time;
 use kvs_core::zoo::Architecture;
+use kvs_sim::Recording;
 use kvs_sim::check::{Attempt, Judge, Standing};
 use kvs_sim::schedule::{ChallengeSpec, Schedule};
-use kvs_sim::{FaultKind, Recording};
 
 use crate::model::progress::LevelMark;
 use crate::model::share;
@@ -84,7 +85,7 @@ pub struct Won {
     /// The instant at which the violation was found.
     pub at: Time,
     /// The faults that the user injected.
-    pub faults: Vec<FaultKind>,
+    pub faults: Vec<Fault>,
     /// Why the guarantee is broken, in a sentence.
     pub why: String,
 }
@@ -258,7 +259,7 @@ mod tests {
         run(&mut player, "crash S1; restart S1; run 1s; C2: get x expect none");
         assert!(challenge.judge_present(&player), "{:?}", challenge.attempt());
         assert!(!challenge.judge_present(&player), "it is won once");
-        assert_eq!(challenge.won().expect("won").faults, [FaultKind::Crash]);
+        assert_eq!(challenge.won().expect("won").faults, [Fault::Crash]);
         let position_of = |is_right: bool| {
             challenge.task.level.rules.iter().position(|rule| rule.is_right == is_right).expect("both kinds")
         };

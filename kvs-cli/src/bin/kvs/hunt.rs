@@ -11,11 +11,12 @@ use std::thread;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::value_parser;
 use kvs_cli::{Result, error, find_store, log, print, set_options};
+use kvs_core::fault::{Fault, Faults};
 use kvs_core::process::NodeId;
 use kvs_core::server::{Call, Traffic};
 use kvs_core::zoo::{Architecture, Guarantee};
 use kvs_sim::explore::exhaustive::{Bounds, explore};
-use kvs_sim::explore::{Faults, Finding, Hunt, RequestMix, Tally, setting, shrink};
+use kvs_sim::explore::{Finding, Hunt, RequestMix, Tally, setting, shrink};
 use kvs_sim::schedule::{Line, Schedule, Statement};
 use serde_json::{Value, json};
 
@@ -68,8 +69,8 @@ struct RandomRuns {
     /// The number of threads [default: one for each core]
     #[arg(long, value_name = "N", value_parser = value_parser!(u16).range(1..=1_024).map(usize::from))]
     threads: Option<usize>,
-    /// The kinds of fault that may occur, separated by commas. flips flips bits on a disk; files zeroes, cuts and
-    /// removes files [default: all that the store must survive; these two only with find-damage=off]
+    /// The kinds of fault that may occur, separated by commas [default: all that the store must survive; flipped-bit
+    /// and damaged-file only with find-damage=off]
     #[arg(long, value_name = "LIST", value_delimiter = ',', value_parser = fault_names())]
     faults: Option<Vec<String>>,
     /// The minimum number of steps in a run, each with at most one request or fault
@@ -159,7 +160,7 @@ impl Arguments {
 impl RandomRuns {
     /// Returns the violation with the lowest seed, and a summary for `--json`.
     fn search(&self, architecture: Architecture) -> Result<(Option<Finding>, Value)> {
-        let hunt = self.hunt(architecture)?;
+        let hunt = self.hunt(architecture);
         hunt.check_target().map_err(|why| error(format!("{why} (--guarantee NAME)")))?;
         let too_high = || error(format!("--seed plus --runs must be at most {}: choose a lower seed", u64::MAX));
         let lowest_seed = AtomicU64::new(self.seed.checked_add(self.runs).ok_or_else(too_high)?);
@@ -215,28 +216,20 @@ impl RandomRuns {
         Ok((found, json!({ "runs": done, "seed": seed, "setting": hunt.setting(), "target": hunt.target() })))
     }
 
-    fn hunt(&self, architecture: Architecture) -> Result<Hunt> {
+    fn hunt(&self, architecture: Architecture) -> Hunt {
         let mut hunt = Hunt::new(architecture);
         if let Some(names) = &self.faults {
-            hunt.faults = Faults::NONE;
-            for (name, switch) in Faults::NAMED {
-                *switch(&mut hunt.faults) = names.iter().any(|given| given == name);
-            }
-            if hunt.faults.views && !hunt.architecture.has_views() {
-                return Err(error("--faults views: no server of this store can join or leave; leave it out"));
-            }
-            if hunt.faults.partial_views && !hunt.faults.views {
-                return Err(error("--faults partial-views has no effect without views: add that, too"));
-            }
+            hunt.faults =
+                Faults::INJECTABLE.iter().filter(|fault| names.iter().any(|name| name == fault.name())).collect();
         }
         let Self { moves, keys, reads: reads_percent, deletes: deletes_percent, .. } = *self;
-        Ok(Hunt {
-            workload: RequestMix { moves, keys, reads_percent, deletes_percent, ..hunt.workload },
+        Hunt {
+            workload: RequestMix { moves, keys, reads_percent, deletes_percent },
             goal: self.guarantee,
             watches_inside: !self.claims_only,
             judges_liveness: !self.safety_only,
             ..hunt
-        })
+        }
     }
 }
 
@@ -289,7 +282,7 @@ impl EveryOrder {
 }
 
 fn fault_names() -> PossibleValuesParser {
-    PossibleValuesParser::new(Faults::NAMED.map(|(name, _)| name).into_iter().chain(["none"]))
+    PossibleValuesParser::new(Faults::INJECTABLE.iter().map(Fault::name).chain(["none"]))
 }
 
 fn parse_guarantee(name: &str) -> std::result::Result<Guarantee, String> {

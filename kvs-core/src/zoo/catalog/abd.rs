@@ -1,6 +1,7 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
+use crate::fault::Fault;
 use crate::process::NodeId;
 use crate::routing::Retries;
 use crate::server::abd::{Abd, Options};
@@ -9,7 +10,7 @@ use crate::time::Span;
 use crate::zoo::architecture::StoreProtocol;
 use crate::zoo::catalog::StoreInfo;
 use crate::zoo::error::check;
-use crate::zoo::{Architecture, Claim, Fault, Guarantee, OptionError, ReplicationOptions, Role, StoreKind};
+use crate::zoo::{Architecture, Claim, Guarantee, OptionError, ReplicationOptions, Role, StoreKind};
 
 pub(super) const INFO: StoreInfo = StoreInfo {
     kind: StoreKind::Abd,

@@ -3,6 +3,7 @@ use alloc::vec::Vec;
 
 use super::example;
 use crate::examples::dynamo::{Dynamo, HANDOFF};
+use crate::fault::Fault;
 use crate::options::{CLUSTER, options};
 use crate::process::NodeId;
 use crate::routing::Retries;
@@ -12,7 +13,7 @@ use crate::typed::span;
 use crate::zoo::architecture::StoreProtocol;
 use crate::zoo::catalog::StoreInfo;
 use crate::zoo::error::check;
-use crate::zoo::{Architecture, Claim, Fault, Guarantee, OptionError, ReplicationOptions, StoreKind};
+use crate::zoo::{Architecture, Claim, Guarantee, OptionError, ReplicationOptions, StoreKind};
 
 pub(super) const INFO: StoreInfo = StoreInfo {
     kind: StoreKind::Dynamo,

@@ -3,13 +3,14 @@ use alloc::vec::Vec;
 
 use crate::consensus::ReadMode;
 use crate::consensus::paxos::{Acceptor, Cluster, PaxosConfig, PaxosRole, Proposer, Proxy, Replica};
+use crate::fault::Fault;
 use crate::process::NodeId;
 use crate::server::{Agreement, ClientOptions, Node};
 use crate::time::Span;
 use crate::zoo::architecture::StoreProtocol;
 use crate::zoo::catalog::StoreInfo;
 use crate::zoo::error::check;
-use crate::zoo::{Architecture, Claim, Fault, Guarantee, OptionError, OrderingOptions, Role, StoreKind};
+use crate::zoo::{Architecture, Claim, Guarantee, OptionError, OrderingOptions, Role, StoreKind};
 
 pub(super) const INFO: StoreInfo = StoreInfo {
     kind: StoreKind::Linearizable,

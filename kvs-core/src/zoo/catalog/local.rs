@@ -1,12 +1,13 @@
 use alloc::vec::Vec;
 
 use crate::environment::{DiskOptions, LinkOptions, LoadOptions};
+use crate::fault::Fault;
 use crate::routing::RoutingOptions;
 use crate::server::program::Task;
 use crate::server::{ClientOptions, ServerOptions};
 use crate::zoo::catalog::StoreInfo;
 use crate::zoo::{
-    Architecture, Claim, CustomParts, Fault, Guarantee, OrderingOptions, ReplicationOptions, StorageOptions, StoreKind,
+    Architecture, Claim, CustomParts, Guarantee, OrderingOptions, ReplicationOptions, StorageOptions, StoreKind,
 };
 
 pub(super) const INFO: StoreInfo = StoreInfo {

@@ -1,10 +1,11 @@
 use alloc::vec::Vec;
 
+use crate::fault::Fault;
 use crate::server::program::Trouble;
 use crate::server::{ClientOptions, Program};
 use crate::time::Span;
 use crate::zoo::catalog::StoreInfo;
-use crate::zoo::{Architecture, Claim, Fault, Guarantee, StoreKind};
+use crate::zoo::{Architecture, Claim, Guarantee, StoreKind};
 
 pub(super) const INFO: StoreInfo = StoreInfo {
     kind: StoreKind::Own,

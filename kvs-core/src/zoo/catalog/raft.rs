@@ -3,6 +3,7 @@ use alloc::vec::Vec;
 
 use crate::consensus::ReadMode;
 use crate::consensus::raft::{Raft, RaftOptions};
+use crate::fault::Fault;
 use crate::process::NodeId;
 use crate::routing::RoutingOptions;
 use crate::server::{Agreement, Node};
@@ -10,7 +11,7 @@ use crate::time::Span;
 use crate::zoo::architecture::StoreProtocol;
 use crate::zoo::catalog::StoreInfo;
 use crate::zoo::error::check;
-use crate::zoo::{Architecture, Claim, Fault, Guarantee, OptionError, OrderingOptions, StoreKind};
+use crate::zoo::{Architecture, Claim, Guarantee, OptionError, OrderingOptions, StoreKind};
 
 pub(super) const INFO: StoreInfo = StoreInfo {
     kind: StoreKind::Raft,

@@ -1,6 +1,7 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
+use crate::fault::Fault;
 use crate::gossip::{Delivery, GossipConfig};
 use crate::process::NodeId;
 use crate::routing::{Retries, RoutingOptions};
@@ -11,7 +12,7 @@ use crate::zoo::architecture::StoreProtocol;
 use crate::zoo::catalog::StoreInfo;
 use crate::zoo::error::check;
 use crate::zoo::{
-    Architecture, Claim, Fault, Guarantee, Names, OptionError, ReplicationOptions, Role, StorageOptions, StoreKind,
+    Architecture, Claim, Guarantee, Names, OptionError, ReplicationOptions, Role, StorageOptions, StoreKind,
 };
 
 pub(super) const INFO: StoreInfo = StoreInfo {

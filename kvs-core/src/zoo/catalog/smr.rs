@@ -3,6 +3,7 @@ use alloc::vec::Vec;
 
 use crate::consensus::ReadMode;
 use crate::consensus::rabia::{Rabia, RabiaOptions};
+use crate::fault::Fault;
 use crate::process::NodeId;
 use crate::server::{Agreement, Node};
 use crate::storage::smr::{Eviction, KVStoreConfig};
@@ -10,9 +11,7 @@ use crate::time::Span;
 use crate::zoo::architecture::StoreProtocol;
 use crate::zoo::catalog::StoreInfo;
 use crate::zoo::error::check;
-use crate::zoo::{
-    Architecture, Claim, Fault, Guarantee, OptionError, OrderingOptions, Role, StorageOptions, StoreKind,
-};
+use crate::zoo::{Architecture, Claim, Guarantee, OptionError, OrderingOptions, Role, StorageOptions, StoreKind};
 
 pub(super) const INFO: StoreInfo = StoreInfo {
     kind: StoreKind::Smr,

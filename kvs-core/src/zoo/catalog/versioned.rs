@@ -1,9 +1,10 @@
 use alloc::vec::Vec;
 
+use crate::fault::Fault;
 use crate::server::{ClerkOptions, ClientOptions};
 use crate::storage::versioned::VersionedOptions;
 use crate::zoo::catalog::StoreInfo;
-use crate::zoo::{Architecture, Claim, Fault, Guarantee, StorageOptions, StoreKind};
+use crate::zoo::{Architecture, Claim, Guarantee, StorageOptions, StoreKind};
 
 pub(super) const INFO: StoreInfo = StoreInfo {
     kind: StoreKind::Versioned,

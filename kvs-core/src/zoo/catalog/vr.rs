@@ -2,6 +2,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use crate::consensus::vr::{LONGEST_SILENCE, Vr, VrOptions};
+use crate::fault::Fault;
 use crate::process::NodeId;
 use crate::routing::RoutingOptions;
 use crate::server::{Agreement, Node};
@@ -9,7 +10,7 @@ use crate::time::Span;
 use crate::zoo::architecture::StoreProtocol;
 use crate::zoo::catalog::StoreInfo;
 use crate::zoo::error::check;
-use crate::zoo::{Architecture, Claim, Fault, Guarantee, OptionError, OrderingOptions, Role, StoreKind};
+use crate::zoo::{Architecture, Claim, Guarantee, OptionError, OrderingOptions, Role, StoreKind};
 
 pub(super) const INFO: StoreInfo = StoreInfo {
     kind: StoreKind::Vr,

@@ -3,13 +3,14 @@
 use alloc::vec::Vec;
 use core::ops::RangeInclusive;
 
+use kvs_core::fault::Fault;
 use kvs_core::process::{Mark, NodeId};
 use kvs_core::time::{Span, Time};
 use kvs_core::transaction::Timestamp;
 
 use super::trail::Stamp;
 use crate::world::Loss;
-use crate::{Fate, FaultKind, Input};
+use crate::{Fate, Input};
 
 /// The time in which a server usually gets the writes that it has missed.
 pub(super) const CATCH_UP: Span = Span::from_secs(2);
@@ -296,14 +297,14 @@ impl Event {
             EventKind::Retried { to, lost } => match (fault, lost) {
                 (Input::Slow { node, .. } | Input::Pause(node), _) => to.contains(node) && overlaps(at),
                 (_, Some((from, Loss::Cut))) => *period.start() <= at && cuts(from),
-                (_, Some((_, Loss::Random))) => overlaps(at) && fault.fault() == Some(FaultKind::Links),
+                (_, Some((_, Loss::Random))) => overlaps(at) && fault.fault() == Some(Fault::BadLinks),
                 _ => false,
             },
             EventKind::Undelivered { senders, loss, until, .. } if overlaps(*until) => match loss {
                 Some(Loss::Cut) => senders.iter().any(cuts),
                 Some(Loss::Down) => stops(&node),
                 Some(Loss::Dropped) => matches!(fault, Input::DropNext(_) | Input::Message { fate: Fate::Drop, .. }),
-                Some(Loss::Random) => fault.fault() == Some(FaultKind::Links),
+                Some(Loss::Random) => fault.fault() == Some(Fault::BadLinks),
                 Some(Loss::Overload) => false,
                 None if let Input::Hold(held) = fault => {
                     held.to.is_none_or(|to| to == node) && held.from.is_none_or(|from| senders.contains(&from))
@@ -315,7 +316,7 @@ impl Event {
             EventKind::Stamped { unaware: Some(_), .. } if let Input::Cut(links) = fault => {
                 is_recent && links.directions().iter().any(|(_, to)| *to == node)
             }
-            EventKind::Stamped { unaware: Some(_), .. } if stops(&node) || fault.fault() == Some(FaultKind::Links) => {
+            EventKind::Stamped { unaware: Some(_), .. } if stops(&node) || fault.fault() == Some(Fault::BadLinks) => {
                 is_recent
             }
             EventKind::Stamped { .. } | EventKind::Committed { .. } | EventKind::ReadAsOf { .. } => {

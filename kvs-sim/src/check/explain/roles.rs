@@ -2,6 +2,7 @@
 
 use core::ops::RangeInclusive;
 
+use kvs_core::fault::Fault;
 use kvs_core::process::NodeId;
 use kvs_core::time::Time;
 use kvs_core::zoo::{Architecture, Kind, OptionSpec, OptionValue, Role as ServerRole};
@@ -12,7 +13,7 @@ use super::rerun::Step;
 use super::story::{Story, Told};
 use super::{EventKind, claim};
 use crate::world::Loss;
-use crate::{Fate, FaultKind, Input};
+use crate::{Fate, Input};
 
 /// How a suspect relates to the anomaly in the trace, from the least to the most suspicious.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -126,7 +127,7 @@ impl Lab<'_> {
             (None, Input::Slow { .. } | Input::Fire { .. } | Input::Message { fate: Fate::Deliver, .. }) => {
                 Role::Timing
             }
-            (None, input) if input.fault() == Some(FaultKind::Links) => Role::Timing,
+            (None, input) if input.fault() == Some(Fault::BadLinks) => Role::Timing,
             // With a single copy, these only decide which requests are answered before its loss.
             (None, Input::Pause(_) | Input::Cut(_) | Input::Hold(_) | Input::DropNext(_) | Input::Message { .. })
                 if self.store().servers == 1 && story.start.is_some() =>

@@ -4,6 +4,7 @@ use alloc::vec::Vec;
 
 use kvs_core::choice::{Choose, Probability, Purpose, Stream};
 use kvs_core::environment::LinkOptions;
+use kvs_core::fault::Fault;
 use kvs_core::op::{BatchOperation, KVSOperation, Key, Value};
 use kvs_core::process::NodeId;
 use kvs_core::server::{Call, Client, Message, OpenTraffic, PacketLoss, Watch as Subscription, program};
@@ -50,8 +51,8 @@ impl RandomRun<'_> {
         let loss = Probability::from_percent(self.random.pick(&[0, 0, 5, 25], 0)).max(usual.loss);
         let duplication = Probability::from_percent(self.random.pick(&[0, 0, 5, 25], 0)).max(usual.duplication);
         LinkOptions {
-            loss,
-            duplication: if self.has.copies { duplication } else { usual.duplication },
+            loss: if self.hunt.faults.contains(Fault::Loss) { loss } else { usual.loss },
+            duplication: if self.hunt.faults.contains(Fault::Duplicate) { duplication } else { usual.duplication },
             latency_min: usual.latency_min.min(Span::from_ms(5)),
             latency_max: usual.latency_max.max(Span::from_ms(u64::from(self.random.pick(&[5_u32, 60, 500], 5)))),
             fifo: usual.fifo,
@@ -174,7 +175,7 @@ impl RandomRun<'_> {
         let other = self.random.pick(&self.servers, NodeId(0));
         let client = self.random.pick(&self.clients, NodeId(self.hunt.architecture.servers));
         let has = self.has;
-        if has.views && self.random.one_in(10) {
+        if has.contains(Fault::Resharding) && self.random.one_in(10) {
             let joins = self.random.one_in(2);
             return self.draw_view(server, joins);
         }
@@ -183,20 +184,21 @@ impl RandomRun<'_> {
             let watch = Subscription { server, prefix, is_on: !self.random.one_in(4) };
             return Some(Input::Watch { client, watch: watch.into() });
         }
-        if has.links && self.hunt.architecture.packet_loss().is_some() && self.random.one_in(16) {
+        let loses_packets = self.hunt.faults.contains(Fault::Loss) && self.hunt.architecture.packet_loss().is_some();
+        if has.contains(Fault::BadLinks) && loses_packets && self.random.one_in(16) {
             let [requests, replies] = [(); 2].map(|()| Probability::from_percent(self.random.pick(&[0, 10, 50], 0)));
             return Some(Input::PacketLoss(PacketLoss { requests, replies }));
         }
-        if has.delays && self.random.one_in(8) {
+        if has.contains(Fault::Delay) && self.random.one_in(8) {
             return self.draw_delay();
         }
-        if has.partitions && self.random.one_in(10) {
+        if has.contains(Fault::Partition) && self.random.one_in(10) {
             return self.draw_partition();
         }
-        if has.overload && self.random.one_in(8) {
+        if has.contains(Fault::Overload) && self.random.one_in(8) {
             return Some(self.draw_load(server));
         }
-        if has.timeouts && self.random.one_in(8) {
+        if has.contains(Fault::EarlyTimer) && self.random.one_in(8) {
             let timers = self.runner.world().timers(server);
             let count = u32::try_from(timers.len()).unwrap_or(u32::MAX);
             let (timer, _) = *timers.get(self.random.below(count) as usize)?;
@@ -207,28 +209,32 @@ impl RandomRun<'_> {
             0..=5 if self.queued(client) >= QUEUED_MAX => None,
             0..=5 => {
                 let op = self.draw_operation()?;
-                let to = self.random.percent(self.hunt.workload.named_percent).then_some(server);
-                let to = to.filter(|server| self.hunt.architecture.takes_requests(*server));
+                let roams = self.random.percent(50) && has.contains(Fault::Roaming);
+                let to = (roams && self.hunt.architecture.takes_requests(server)).then_some(server);
                 Some(Input::Call { client, call: Call { op, to }.into() })
             }
             // See `is_stuck`: a user's program must survive only one crash.
             6 if self.hunt.architecture.program.is_some() && self.runner.world().crashes() > 0 => None,
-            6 if has.crashes => Some(Input::Crash(server)),
-            7 | 8 if has.crashes => Some(Input::Restart(server)),
-            9 if has.wipes => Some(Input::Wipe(server)),
-            10 if has.cuts => Some(Input::Cut(Links::pair(self.random.pick(&[server, client], server), other))),
-            11 if has.cuts => Some(if self.random.one_in(2) {
+            6 if has.contains(Fault::Crash) => Some(Input::Crash(server)),
+            7 | 8 if has.contains(Fault::Crash) => Some(Input::Restart(server)),
+            9 if has.contains(Fault::Wipe) => Some(Input::Wipe(server)),
+            10 if has.contains(Fault::CutLink) => {
+                Some(Input::Cut(Links::pair(self.random.pick(&[server, client], server), other)))
+            }
+            11 if has.contains(Fault::CutLink) => Some(if self.random.one_in(2) {
                 Input::HealAll
             } else {
                 Input::Cut(Links::OneWay { from: [server].into(), to: [other].into() })
             }),
-            12 if has.pauses => Some(if self.random.one_in(2) { Input::Pause(server) } else { Input::Resume(server) }),
-            13 if has.clocks => {
+            12 if has.contains(Fault::Pause) => {
+                Some(if self.random.one_in(2) { Input::Pause(server) } else { Input::Resume(server) })
+            }
+            13 if has.contains(Fault::Skew) || has.contains(Fault::Drift) => {
                 // Transactions can take their timestamps from the clocks of clients.
                 let has_transactions = self.hunt.architecture.transactions().is_some();
                 let server = if has_transactions { client } else { server };
                 let drawn = self.random.below(400_000);
-                if drawn % 2 == 1 {
+                if has.contains(Fault::Drift) && (drawn % 2 == 1 || !has.contains(Fault::Skew)) {
                     // Leases tolerate speeds that differ by up to a tenth; see `go_alike`.
                     return Some(Input::ClockSpeed { node: server, percent: 95 + drawn / 2 % 11 });
                 }
@@ -236,13 +242,14 @@ impl RandomRun<'_> {
                 let times = if self.hunt.architecture.is_one_copy() { 50_000 } else { 1 };
                 Some(Input::Clock { node: server, offset_us: (i64::from(drawn) - 200_000) * times })
             }
-            14 | 15 if has.fates => {
+            14 | 15 if has.contains(Fault::Loss) || has.contains(Fault::Duplicate) => {
                 let messages = self.in_flight();
                 let count = u32::try_from(messages.len()).unwrap_or(u32::MAX);
                 let id = messages.get(self.random.below(count.max(1)) as usize)?.0;
                 let fates = [Fate::Drop, Fate::Duplicate, Fate::Duplicate, Fate::Hold, Fate::Release, Fate::Deliver];
                 let fate = self.random.pick(&fates, Fate::Deliver);
-                (fate != Fate::Duplicate || has.copies).then_some(Input::Message { id, fate })
+                let fault = if fate == Fate::Duplicate { Fault::Duplicate } else { Fault::Loss };
+                has.contains(fault).then_some(Input::Message { id, fate })
             }
             _ => None,
         }
@@ -250,7 +257,7 @@ impl RandomRun<'_> {
 
     /// Makes a server slower or faster, or changes how many requests arrive.
     fn draw_load(&mut self, server: NodeId) -> Input {
-        if self.random.one_in(2) {
+        if self.random.one_in(2) || self.hunt.custom.is_some() {
             return Input::Slow {
                 node: server,
                 by: Span::from_ms(u64::from(self.random.pick(&[0_u32, 5, 20, 100], 0))),
@@ -266,7 +273,7 @@ impl RandomRun<'_> {
     fn draw_view(&mut self, server: NodeId, joins: bool) -> Option<Input> {
         let Ok(Input::View { view, .. }) = self.runner.sim().change_of_members(&[server], joins) else { return None };
         let mut to = Vec::new();
-        if self.has.partial_views && self.random.one_in(2) {
+        if self.has.contains(Fault::PartialView) && self.random.one_in(2) {
             let first = self.random.pick(&self.servers, server);
             let others = self.servers.iter().copied();
             to.extend(others.filter(|other| *other == first || self.random.one_in(4)));

@@ -3,14 +3,15 @@
 
 mod draw;
 mod pass;
-mod peace;
 mod programs;
+mod recovery;
 mod sequences;
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_core::environment::LinkOptions;
+use kvs_core::fault::{Fault, Faults};
 use kvs_core::process::NodeId;
 use kvs_core::server::program::Trouble;
 use kvs_core::server::{Node, Traffic};
@@ -22,74 +23,6 @@ pub use self::pass::{Tally, setting};
 use super::{Breach, CustomSearch, Finding, NO_REPLY, RunCheck};
 use crate::world::Observer;
 use crate::{Fate, Input, Links, Pattern, Recording, Runner};
-
-/// The kinds of fault that a search may use. Each run draws its own subset.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[expect(clippy::struct_excessive_bools, reason = "each kind can be on or off")]
-pub struct Faults {
-    /// Servers crash and restart.
-    pub crashes: bool,
-    /// Servers lose their disks.
-    pub wipes: bool,
-    /// Bits flip on the disk of one server.
-    pub flips: bool,
-    /// The same server crashes, and one of its files is zeroed, cut short or removed.
-    pub files: bool,
-    /// Links are cut and healed.
-    pub cuts: bool,
-    /// Servers pause and resume.
-    pub pauses: bool,
-    /// Servers' clocks are set wrong or run at the wrong speed.
-    pub clocks: bool,
-    /// Single messages are dropped, duplicated, held, or delivered immediately.
-    pub fates: bool,
-    /// Links lose, duplicate and delay more messages than configured.
-    pub links: bool,
-    /// Servers join and leave, in stores that get their views from outside.
-    pub views: bool,
-    /// Messages of one kind on one link are held and released later, so that replies arrive several terms, ballots or
-    /// views late.
-    pub delays: bool,
-    /// The servers are partitioned: all links between two groups are cut at once, and later all links are healed.
-    pub partitions: bool,
-    /// Timers of servers fire early: elections, view changes and resends race with messages.
-    pub timeouts: bool,
-    /// Whether messages may be duplicated, by links or one by one.
-    pub copies: bool,
-    /// Servers become slow, and clients send requests at a rate, whether or not earlier ones were answered.
-    pub overload: bool,
-    /// With `views`: a new view is announced to some servers only. The others learn of it from messages.
-    pub partial_views: bool,
-}
-
-impl Faults {
-    /// No faults.
-    pub const NONE: Self = Self::all(false);
-    /// All faults but damage to disks. A run with that can hardly be shrunk: if an input is left out, it hits other
-    /// records.
-    pub const ALL: Self = Self { flips: false, files: false, ..Self::all(true) };
-
-    const fn all(may_occur: bool) -> Self {
-        Self {
-            crashes: may_occur,
-            wipes: may_occur,
-            flips: may_occur,
-            files: may_occur,
-            cuts: may_occur,
-            pauses: may_occur,
-            clocks: may_occur,
-            fates: may_occur,
-            links: may_occur,
-            views: may_occur,
-            delays: may_occur,
-            partitions: may_occur,
-            timeouts: may_occur,
-            copies: may_occur,
-            overload: may_occur,
-            partial_views: may_occur,
-        }
-    }
-}
 
 /// The requests of a random run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -103,13 +36,11 @@ pub struct RequestMix {
     pub reads_percent: u32,
     /// The percentage of deletes among the operations that are not reads.
     pub deletes_percent: u32,
-    /// The percentage of operations that name the server to contact.
-    pub named_percent: u32,
 }
 
 impl Default for RequestMix {
     fn default() -> Self {
-        Self { moves: 40, keys: 2, reads_percent: 40, deletes_percent: 10, named_percent: 50 }
+        Self { moves: 40, keys: 2, reads_percent: 40, deletes_percent: 10 }
     }
 }
 
@@ -120,7 +51,7 @@ pub struct Hunt {
     pub architecture: Architecture,
     /// The requests.
     pub workload: RequestMix,
-    /// The kinds of fault that may occur.
+    /// The kinds of fault that may occur. Each run draws its own subset.
     pub faults: Faults,
     /// The only guarantee to break, whether or not the store claims it. None to break any guarantee that the store
     /// claims.
@@ -137,33 +68,33 @@ pub struct Hunt {
 impl Hunt {
     /// Creates a search with the default requests and every kind of fault that applies.
     pub fn new(architecture: Architecture) -> Self {
+        let mut faults = Faults::INJECTABLE;
         // Without gossip, no guarantee survives a lost disk.
-        let wipes = architecture.gossip().is_some();
-        let views = architecture.has_views();
-        // Only a damaged disk can show what this rule is for.
-        let damages = !architecture.disks.finds_damage;
-        let faults = Faults { wipes, views, flips: damages, files: damages, ..Faults::ALL };
+        if architecture.gossip().is_none() {
+            faults = faults.without(&[Fault::Wipe]);
+        }
+        if !architecture.has_views() {
+            faults = faults.without(&[Fault::Resharding, Fault::PartialView]);
+        }
+        // A run with a damaged disk can hardly be shrunk: if an input is left out, the damage hits other records. But
+        // only such a run can show what this rule is for.
+        if architecture.disks.finds_damage {
+            faults = faults.without(&[Fault::FlippedBit, Fault::DamagedFile]);
+        }
         if architecture.program.is_some() {
             // Leaves out the faults that Maelstrom leaves out. A program has no disk, and need not recognise copies of
             // a request.
-            let network = Faults {
-                crashes: false,
-                pauses: false,
-                clocks: false,
-                timeouts: false,
-                copies: false,
-                overload: false,
-                ..faults
-            };
+            let network = faults
+                .without(&[Fault::Crash, Fault::Pause, Fault::Overload, Fault::Duplicate, Fault::Roaming])
+                .without(&[Fault::Skew, Fault::Drift, Fault::EarlyTimer]);
             let faults = match architecture.task.faults {
                 Trouble::Nothing => Faults::NONE,
                 Trouble::Network => network,
-                Trouble::Crash => Faults { crashes: true, ..network },
+                Trouble::Crash => network.with(&[Fault::Crash]),
             };
             // In the same time, short runs find about as many mistakes as long ones. Most of these are in replies to
             // reads.
-            let workload =
-                RequestMix { moves: 10, keys: 2, reads_percent: 60, deletes_percent: 0, ..RequestMix::default() };
+            let workload = RequestMix { moves: 10, keys: 2, reads_percent: 60, deletes_percent: 0 };
             return Self {
                 architecture,
                 workload,
@@ -209,7 +140,7 @@ impl Hunt {
 
     fn simulate(&self, seed: u64, observer: &mut dyn Observer<Node>, tally: &mut Tally) -> Option<Finding> {
         let mut run = RandomRun::new(self, seed, observer);
-        let result = run.faults().and_then(|()| run.peace());
+        let result = run.faults().and_then(|()| run.recover());
         tally.add(&run);
         let finding = Finding::new(result.err()?, &run.runner);
         if finding.breach.name() == NO_REPLY {
@@ -230,6 +161,32 @@ impl Hunt {
         let breach = run.ask_once(call.clone()).err()?;
         (breach.name() == NO_REPLY).then(|| Finding::new(breach, &run.runner))
     }
+}
+
+/// Draws the kinds of fault of one run (swarm testing).
+fn draw_faults(hunt: &Hunt, random: &mut Random, own: &mut Random) -> Faults {
+    let mut has = hunt.faults;
+    let mut keep_one_in = |runs, faults: &[Fault], random: &mut Random| {
+        if !random.one_in(runs) {
+            has = has.without(faults);
+        }
+    };
+    keep_one_in(2, &[Fault::Crash], random);
+    keep_one_in(4, &[Fault::Wipe], random);
+    keep_one_in(4, &[Fault::FlippedBit], own);
+    // With gossip, such a run takes three times as long, and no server has a timeout to miss.
+    keep_one_in(if hunt.architecture.gossip().is_some() { 16 } else { 4 }, &[Fault::Overload], own);
+    keep_one_in(2, &[Fault::CutLink], random);
+    keep_one_in(3, &[Fault::Pause], random);
+    keep_one_in(3, &[Fault::Skew, Fault::Drift], random);
+    keep_one_in(2, &[Fault::Loss, Fault::Duplicate], random);
+    keep_one_in(2, &[Fault::BadLinks], random);
+    for fault in [Fault::Resharding, Fault::Delay, Fault::Partition, Fault::EarlyTimer] {
+        if hunt.faults.contains(fault) {
+            keep_one_in(2, &[fault], random);
+        }
+    }
+    has
 }
 
 /// One random run.
@@ -259,26 +216,8 @@ impl<'a> RandomRun<'a> {
     pub fn new(hunt: &'a Hunt, seed: u64, observer: &'a mut dyn Observer<Node>) -> Self {
         let mut random = Random::new(seed);
         // Faults from a stream of their own leave the runs without them as they were.
-        let (mut own, may) = (Random::new(!seed), hunt.faults);
-        let mut has = Faults {
-            crashes: random.one_in(2) && may.crashes,
-            wipes: random.one_in(4) && may.wipes,
-            flips: own.one_in(4) && may.flips,
-            files: false,
-            // With gossip, such a run takes three times as long, and no server has a timeout to miss.
-            overload: own.one_in(if hunt.architecture.gossip().is_some() { 16 } else { 4 }) && may.overload,
-            cuts: random.one_in(2) && may.cuts,
-            pauses: random.one_in(3) && may.pauses,
-            clocks: random.one_in(3) && may.clocks,
-            fates: random.one_in(2) && may.fates,
-            links: random.one_in(2) && may.links,
-            views: may.views && random.one_in(2),
-            delays: may.delays && random.one_in(2),
-            partitions: may.partitions && random.one_in(2),
-            timeouts: may.timeouts && random.one_in(2),
-            copies: may.copies,
-            partial_views: may.partial_views,
-        };
+        let mut own = Random::new(!seed);
+        let mut has = draw_faults(hunt, &mut random, &mut own);
         let recording = Recording::new(hunt.architecture.clone(), seed);
         let mut watch = match hunt.goal {
             _ if let Some(search) = &hunt.custom => RunCheck::custom(&hunt.architecture, search),
@@ -289,7 +228,9 @@ impl<'a> RandomRun<'a> {
         let service = hunt.architecture.service();
         let servers: Vec<_> = hunt.architecture.server_ids().filter(|server| Some(*server) != service).collect();
         let damaged = own.pick(&servers, NodeId(0));
-        has.files = own.one_in(4) && may.files;
+        if !own.one_in(4) {
+            has = has.without(&[Fault::DamagedFile]);
+        }
         let clients = hunt.architecture.client_ids().collect();
         let (values, delayed, is_partly_announced) = (0, Vec::new(), false);
         Self {
@@ -368,7 +309,7 @@ impl<'a> RandomRun<'a> {
         if self.hunt.architecture.program.is_some() {
             return self.test_program();
         }
-        if self.has.links {
+        if self.has.contains(Fault::BadLinks) {
             let links = self.draw_links();
             self.set_links(links)?;
         }

@@ -3,43 +3,13 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use kvs_core::sorted::SortedSet;
+use kvs_core::fault::{Fault, Faults};
 use kvs_core::zoo::{Architecture, Claim, Guarantee};
 
-use super::{Faults, Hunt, RandomRun};
-use crate::FaultKind;
+use super::{Hunt, RandomRun};
+use crate::Input;
 
-/// The switch of a kind of fault.
-type Switch = fn(&mut Faults) -> &mut bool;
-
-impl Faults {
-    /// The kinds of fault by name, each with its switch.
-    pub const NAMED: [(&str, Switch); 15] = [
-        ("crashes", |faults| &mut faults.crashes),
-        ("wipes", |faults| &mut faults.wipes),
-        ("flips", |faults| &mut faults.flips),
-        ("files", |faults| &mut faults.files),
-        ("cuts", |faults| &mut faults.cuts),
-        ("pauses", |faults| &mut faults.pauses),
-        ("clocks", |faults| &mut faults.clocks),
-        ("fates", |faults| &mut faults.fates),
-        ("links", |faults| &mut faults.links),
-        ("views", |faults| &mut faults.views),
-        ("partial-views", |faults| &mut faults.partial_views),
-        ("delays", |faults| &mut faults.delays),
-        ("partitions", |faults| &mut faults.partitions),
-        ("timeouts", |faults| &mut faults.timeouts),
-        ("overload", |faults| &mut faults.overload),
-    ];
-
-    /// Returns the names of the kinds that are on.
-    fn names(mut self) -> Vec<&'static str> {
-        self.partial_views &= self.views;
-        Self::NAMED.into_iter().filter(|(_, switch)| *switch(&mut self)).map(|(name, _)| name).collect()
-    }
-}
-
-/// Says which servers and faults a search had, as in `3 servers; faults: crashes, cuts`.
+/// Says which servers and faults a search had, as in `3 servers; faults: crash, partition`.
 pub fn setting(servers: u32, faults: &[impl AsRef<str>]) -> String {
     let faults: Vec<&str> = faults.iter().map(AsRef::as_ref).collect();
     let faults = if faults.is_empty() { "none".into() } else { faults.join(", ") };
@@ -62,7 +32,7 @@ impl Hunt {
 
     /// Says which servers and faults the search has.
     pub fn setting(&self) -> String {
-        setting(self.architecture.servers, &self.faults.names())
+        setting(self.architecture.servers, &self.faults.iter().map(Fault::name).collect::<Vec<_>>())
     }
 
     /// Checks that there is a guarantee to break. The error names those that can be asked for.
@@ -94,7 +64,7 @@ pub struct Tally {
     /// For reads and for writes: whether the search needs one, and then whether one was answered.
     has_answer: [Option<bool>; 2],
     /// The kinds of fault that have occurred.
-    faults: SortedSet<FaultKind>,
+    faults: Faults,
 }
 
 impl Tally {
@@ -115,7 +85,18 @@ impl Tally {
             let is_late = operation.ended.as_ref().zip(run.lossless_since).is_some_and(|(end, since)| end.at > since);
             *self.has_answer[usize::from(operation.op().is_write())].get_or_insert(false) |= is_answered && !is_late;
         }
-        self.faults.extend(run.runner.inputs().iter().filter_map(|(_, input)| input.fault()));
+        for (_, input) in run.runner.inputs() {
+            self.faults = match input {
+                Input::View { to, .. } if to.is_empty() => self.faults.with(&[Fault::Resharding]),
+                Input::View { .. } => self.faults.with(&[Fault::Resharding, Fault::PartialView]),
+                Input::Call { call, .. } if call.to.is_some() => self.faults.with(&[Fault::Roaming]),
+                // The phase without faults sets the links, too.
+                Input::LinksEverywhere(_) if !run.has.contains(Fault::BadLinks) => continue,
+                // With two servers, a partition is one link.
+                Input::Cut(_) if run.servers.len() == 2 => self.faults.with(&[Fault::CutLink, Fault::Partition]),
+                _ => self.faults.with(input.fault().as_slice()),
+            };
+        }
     }
 
     /// Adds the runs of another tally.
@@ -125,22 +106,21 @@ impl Tally {
         self.requests += other.requests;
         self.answered += other.answered;
         self.has_answer = [0, 1].map(|kind| self.has_answer[kind].max(other.has_answer[kind]));
-        self.faults.extend(other.faults.iter().copied());
+        self.faults = self.faults.iter().chain(other.faults.iter()).collect();
     }
 
     /// Checks that the runs had the faults that a user has asked for by name. Some can't hit every store.
     pub fn check_faults(&self, faults: Faults) -> Result<(), String> {
-        let needed = [
-            (faults.flips, FaultKind::FlippedBit, "writes to its disk"),
-            (faults.files, FaultKind::DamagedFile, "writes to its disk"),
-            (faults.timeouts, FaultKind::Timer, "has timers"),
-        ];
-        match needed.into_iter().find(|(is_on, kind, _)| *is_on && !self.faults.contains(kind)) {
-            Some((_, kind, need)) => {
-                Err(format!("no run had {kind}, so that was not tested: it needs a store that {need}, and enough runs"))
-            }
-            None => Ok(()),
-        }
+        let Some(missing) = faults.iter().find(|fault| !self.faults.contains(*fault)) else { return Ok(()) };
+        let need = match missing {
+            Fault::FlippedBit | Fault::DamagedFile => "a store that writes to its disk, and ",
+            Fault::EarlyTimer => "a store that has timers, and ",
+            Fault::Resharding => "a store whose servers can join and leave, and ",
+            Fault::PartialView => "resharding, and ",
+            Fault::Partition => "several servers, and ",
+            _ => "",
+        };
+        Err(format!("no run had {missing}, so that was not tested: it needs {need}enough runs"))
     }
 
     /// Checks that the runs could have broken a guarantee. A silent store breaks none.

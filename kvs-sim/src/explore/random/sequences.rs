@@ -3,6 +3,7 @@
 use alloc::vec::Vec;
 
 use kvs_core::disk::FileDamage;
+use kvs_core::fault::Fault;
 use kvs_core::op::KVSOperation;
 use kvs_core::process::NodeId;
 use kvs_core::server::Call;
@@ -15,10 +16,10 @@ impl RandomRun<'_> {
     /// Sometimes returns inputs for one instant, in place of a single one.
     pub(super) fn draw_sequence(&mut self) -> Option<Vec<Input>> {
         if !self.runner.world().disk(self.damaged).has_rotted() {
-            if self.has.flips && self.random.one_in(16) {
+            if self.has.contains(Fault::FlippedBit) && self.random.one_in(16) {
                 return self.draw_flips();
             }
-            if self.has.files && self.random.one_in(16) {
+            if self.has.contains(Fault::DamagedFile) && self.random.one_in(16) {
                 let (node, how) = (self.damaged, self.random.pick(&FileDamage::ALL, FileDamage::Cut));
                 let damage = Input::DamageFile { node, how, byte: self.random.below(1 << 20) };
                 return Some([Input::Crash(node), damage, Input::Restart(node)].into());
@@ -46,7 +47,7 @@ impl RandomRun<'_> {
         let distances = self.random.pick(&choices, &[]);
         let bytes: Vec<u32> = distances.iter().map(|most| end - 1 - self.random.below(length.min(*most))).collect();
         let mut inputs: Vec<Input> = bytes.into_iter().map(|byte| Input::FlipBit { node, byte }).collect();
-        if self.hunt.faults.crashes && !self.random.one_in(4) {
+        if self.hunt.faults.contains(Fault::Crash) && !self.random.one_in(4) {
             inputs.extend([Input::Crash(node), Input::Restart(node)]);
         }
         Some(inputs)

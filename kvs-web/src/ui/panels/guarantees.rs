@@ -1,7 +1,7 @@
 use std::rc::Rc;
 
+use kvs_core::fault::Fault;
 use kvs_core::sorted::SortedSet;
-use kvs_core::zoo::Fault;
 use yew::prelude::*;
 
 use super::after_ok::AfterOk;

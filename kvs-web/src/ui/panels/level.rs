@@ -1,4 +1,4 @@
-use kvs_sim::FaultKind;
+use kvs_core::fault::Fault;
 use kvs_sim::check::Standing;
 use kvs_sim::schedule::QuizAnswer;
 use web_sys::{Element, ScrollLogicalPosition};
@@ -205,7 +205,7 @@ fn counted(faults: usize) -> String {
 }
 
 /// Lists the faults in parentheses.
-fn listed(faults: &[FaultKind]) -> String {
+fn listed(faults: &[Fault]) -> String {
     match faults {
         [] => ".".into(),
         faults => format!(" ({}).", faults.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")),

@@ -8,11 +8,12 @@ mod rules;
 use alloc::string::String;
 use alloc::vec::Vec;
 
+use kvs_core::fault::Fault;
 use kvs_core::op::{KVSOperation, Key, Value};
 use kvs_core::process::NodeId;
 use kvs_core::sorted::SortedSet;
 use kvs_core::time::{Span, Time};
-use kvs_core::zoo::{Fault, Guarantee, catalog};
+use kvs_core::zoo::{Guarantee, catalog};
 
 use super::{Contradiction, EventKind, Explanation, Fact, Statement};
 

@@ -3,6 +3,7 @@
 use alloc::vec::Vec;
 
 use kvs_core::environment::LinkOptions;
+use kvs_core::fault::Fault;
 use kvs_core::op::Outcome;
 use kvs_core::process::NodeId;
 use kvs_core::server::program::Workload;
@@ -22,7 +23,7 @@ impl<'a> RandomRun<'a> {
     /// Draws one of the aims that fit the task, or none, and runs it.
     pub(super) fn aim(&mut self) -> Result<(), Breach> {
         let (workload, servers) = (self.workload(), self.servers.len());
-        let may_cut = self.hunt.faults.partitions && servers > 1;
+        let may_cut = self.hunt.faults.contains(Fault::Partition) && servers > 1;
         let has_majorities = workload.has_keys() && may_cut && servers > 2;
         // Each with its share of the runs, in percent.
         let aims: [(bool, u32, Aim<'a>); 12] = [
@@ -33,7 +34,7 @@ impl<'a> RandomRun<'a> {
             (workload.has_keys(), 10, Self::await_first_write),
             (workload == Workload::LinKv, 5, Self::replace_a_value),
             (has_majorities && workload == Workload::ReadWrite, 5, Self::ask_a_majority),
-            (has_majorities && self.hunt.faults.crashes, 15, Self::forget_a_write),
+            (has_majorities && self.hunt.faults.contains(Fault::Crash), 15, Self::forget_a_write),
             (has_majorities, 15, Self::interrupt_a_write),
             (has_majorities, 5, Self::split_an_election),
             (has_majorities, 25, Self::change_leaders),
@@ -101,7 +102,7 @@ impl<'a> RandomRun<'a> {
         }
         let length = Span::from_secs(self.random.pick(&[1, 3, 8], 1));
         self.wait(length)?;
-        if self.has.crashes {
+        if self.has.contains(Fault::Crash) {
             self.act(Input::Crash(alone))?;
             self.act(Input::Restart(alone))?;
         }

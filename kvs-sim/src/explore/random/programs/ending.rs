@@ -14,7 +14,7 @@ use kvs_core::zoo::Names;
 use super::RandomRun;
 use crate::check::{SPREADING, answered};
 use crate::explore::Breach;
-use crate::explore::random::peace::{NO_FAULT, has_long_timeouts};
+use crate::explore::random::recovery::{NO_FAULT, has_long_timeouts};
 
 impl RandomRun<'_> {
     /// Writes at one server, and reads at all. Other runs choose other servers and other writes.

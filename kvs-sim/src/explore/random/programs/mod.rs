@@ -10,6 +10,7 @@ mod ending;
 
 use alloc::vec::Vec;
 
+use kvs_core::fault::Fault;
 use kvs_core::op::{KVSOperation, Key, Keyless};
 use kvs_core::process::NodeId;
 use kvs_core::server::program::{ProgramServer, Workload};
@@ -35,7 +36,7 @@ impl RandomRun<'_> {
             run.servers.iter().copied().all(is_ready)
         })?;
         self.aim()?;
-        if self.has.links {
+        if self.has.contains(Fault::BadLinks) {
             let links = self.draw_links();
             self.set_links(links)?;
         }

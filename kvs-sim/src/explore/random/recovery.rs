@@ -4,6 +4,7 @@ use alloc::vec::Vec;
 
 use kvs_core::choice::Probability;
 use kvs_core::environment::LinkOptions;
+use kvs_core::fault::Fault;
 use kvs_core::op::{KVSOperation, Outcome};
 use kvs_core::process::NodeId;
 use kvs_core::server::Call;
@@ -37,12 +38,12 @@ pub(super) fn has_long_timeouts(architecture: &Architecture) -> bool {
 impl RandomRun<'_> {
     /// Runs the phase without faults: ends all faults, waits until every client is idle and replicas had time to catch
     /// up, and checks the guarantees.
-    pub fn peace(&mut self) -> Result<(), Breach> {
+    pub fn recover(&mut self) -> Result<(), Breach> {
         if !self.hunt.judges_liveness {
             return self.watch.judge(&self.runner);
         }
         self.act(Input::Traffic(None))?;
-        if self.has.overload {
+        if self.has.contains(Fault::Overload) {
             self.act(Input::OpenTraffic(None))?;
         }
         for pattern in core::mem::take(&mut self.delayed) {
@@ -74,7 +75,7 @@ impl RandomRun<'_> {
             LinkOptions { loss: Probability::NEVER, duplication: Probability::NEVER, ..self.hunt.architecture.links };
         self.set_links(links)?;
         self.lossless_since = (self.hunt.architecture.links.loss != links.loss).then(|| self.now());
-        if let Some(usual) = self.hunt.architecture.packet_loss().filter(|_| self.has.links) {
+        if let Some(usual) = self.hunt.architecture.packet_loss().filter(|_| self.has.contains(Fault::BadLinks)) {
             self.act(Input::PacketLoss(usual))?;
         }
         let envelopes = self.runner.world().in_flight();

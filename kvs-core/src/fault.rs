@@ -1,0 +1,188 @@
+//! The kinds of fault. Guarantees name those that end them, a search chooses among them, and the inputs of a run are
+//! classified by them.
+
+use core::fmt;
+
+use serde::{Deserialize, Serialize};
+
+/// A kind of fault.
+///
+/// A search can inject those in [`Faults::INJECTABLE`]. Most of the others follow from these.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Fault {
+    /// A server crashes, and restarts with the data on its disk. Any number of servers can be down at once.
+    Crash,
+    /// A server crashes and loses its disk.
+    Wipe,
+    /// The wall clock of a node is wrong.
+    Skew,
+    /// A write follows another one of its key so fast that the clocks may not have advanced.
+    Tie,
+    /// Clocks run at different speeds. Leases tolerate a difference of a tenth, and a search stays within that.
+    Drift,
+    /// A client switches servers. In a search, half of all requests go to a random server, past the router.
+    Roaming,
+    /// Servers join or leave, and keys move to other servers.
+    Resharding,
+    /// Crashes have erased the state in memory of so many servers that the rest cannot continue.
+    LostMemory,
+    /// A [flipped bit](Self::FlippedBit) or a [damaged file](Self::DamagedFile) may keep a server from starting.
+    DamagedDisk,
+    /// A bit flips on a disk. In a search, that is the disk of only one server.
+    FlippedBit,
+    /// A server crashes, and one of its files is zeroed, cut short or removed. In a search, only one server is hit.
+    DamagedFile,
+    /// With [`Resharding`](Self::Resharding): only some servers are told of a new view. The others learn of it from
+    /// messages.
+    PartialView,
+    /// A shard is declared lost: its data will never arrive.
+    LostShard,
+    /// All links between two groups of nodes are cut.
+    Partition,
+    /// The link between two nodes is cut, in one or both directions.
+    CutLink,
+    /// A message is lost. A search also holds single messages back, and delivers some early.
+    Loss,
+    /// A message arrives twice.
+    Duplicate,
+    /// Messages are held. A search holds all of one kind on one link, so that they arrive several terms or views late.
+    Delay,
+    /// Links become slower. With [`Loss`](Self::Loss) or [`Duplicate`](Self::Duplicate), they also lose or duplicate a
+    /// share of all messages.
+    BadLinks,
+    /// A server stops for a while, as in a long garbage collection.
+    Pause,
+    /// A server becomes slow. Unless a search has requests of its own, clients also send requests at a fixed rate.
+    Overload,
+    /// A timer fires early, so that an election or a resend races with messages.
+    EarlyTimer,
+}
+
+impl Fault {
+    /// All kinds, in order.
+    pub const ALL: [Self; 22] = [
+        Self::Crash,
+        Self::Wipe,
+        Self::Skew,
+        Self::Tie,
+        Self::Drift,
+        Self::Roaming,
+        Self::Resharding,
+        Self::LostMemory,
+        Self::DamagedDisk,
+        Self::FlippedBit,
+        Self::DamagedFile,
+        Self::PartialView,
+        Self::LostShard,
+        Self::Partition,
+        Self::CutLink,
+        Self::Loss,
+        Self::Duplicate,
+        Self::Delay,
+        Self::BadLinks,
+        Self::Pause,
+        Self::Overload,
+        Self::EarlyTimer,
+    ];
+
+    /// Returns the name on the command line and in the summary of a search, such as `cut-link`.
+    pub fn name(self) -> &'static str {
+        self.texts().0
+    }
+
+    /// Returns the condition that this fault violates, as a clause: `no server crashes`.
+    pub fn condition(self) -> &'static str {
+        self.texts().2
+    }
+
+    /// Returns the name, the noun phrase and the condition.
+    fn texts(self) -> (&'static str, &'static str, &'static str) {
+        match self {
+            Self::Crash => ("crash", "a crash", "no server crashes"),
+            Self::Wipe => ("wipe", "a lost disk", "no disk is lost"),
+            Self::Skew => ("skew", "clock skew", "all clocks agree"),
+            Self::Tie => ("tie", "writes that can have the same timestamp", "no two writes get the same timestamp"),
+            Self::Drift => ("drift", "clocks that run at different speeds", "all clocks run at the same speed"),
+            Self::Roaming => ("roaming", "a client that switches servers", "each client keeps to one server"),
+            Self::Resharding => ("resharding", "keys that move to other servers", "no keys move to other servers"),
+            Self::LostMemory => ("lost-memory", "a crash of too many servers", "enough servers keep their memory"),
+            Self::DamagedDisk => ("damaged-disk", "a damaged disk", "no disk is damaged"),
+            Self::FlippedBit => ("flipped-bit", "a flipped bit on a disk", "no bit flips on a disk"),
+            Self::DamagedFile => ("damaged-file", "a damaged file", "no file is damaged"),
+            Self::PartialView => ("partial-view", "a view that only some servers get", "all servers get each view"),
+            Self::LostShard => ("lost-shard", "a lost shard", "no shard is lost"),
+            Self::Partition => ("partition", "a partition", "there is no partition"),
+            Self::CutLink => ("cut-link", "a cut link", "no link is cut"),
+            Self::Loss => ("loss", "a lost message", "no message is lost"),
+            Self::Duplicate => ("duplicate", "a duplicated message", "no message arrives twice"),
+            Self::Delay => ("delay", "a delay", "no message is held"),
+            Self::BadLinks => ("bad-links", "slower or lossy links", "no link gets worse"),
+            Self::Pause => ("pause", "a pause", "no server pauses"),
+            Self::Overload => ("overload", "a slow server", "no server is overloaded"),
+            Self::EarlyTimer => ("early-timer", "an early timer", "no timer fires early"),
+        }
+    }
+}
+
+/// Prints a noun phrase: `a lost disk`.
+impl fmt::Display for Fault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.texts().1)
+    }
+}
+
+/// A set of kinds of fault.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub struct Faults(u32);
+
+impl Faults {
+    /// The empty set.
+    pub const NONE: Self = Self(0);
+    /// The kinds that a search can inject.
+    pub const INJECTABLE: Self =
+        Self::of(&Fault::ALL).without(&[Fault::Tie, Fault::LostMemory, Fault::DamagedDisk, Fault::LostShard]);
+
+    /// Returns the set of these kinds.
+    pub const fn of(mut faults: &[Fault]) -> Self {
+        let mut bits = 0;
+        while let [fault, rest @ ..] = faults {
+            bits |= 1 << *fault as u32;
+            faults = rest;
+        }
+        Self(bits)
+    }
+
+    /// Returns the set with these kinds added.
+    #[must_use]
+    pub const fn with(self, faults: &[Fault]) -> Self {
+        Self(self.0 | Self::of(faults).0)
+    }
+
+    /// Returns the set with these kinds removed.
+    #[must_use]
+    pub const fn without(self, faults: &[Fault]) -> Self {
+        Self(self.0 & !Self::of(faults).0)
+    }
+
+    /// Whether the set has this kind.
+    pub const fn contains(self, fault: Fault) -> bool {
+        self.0 & (1 << fault as u32) != 0
+    }
+
+    /// Returns the kinds in the order of [`Fault::ALL`].
+    pub fn iter(self) -> impl Iterator<Item = Fault> {
+        Fault::ALL.into_iter().filter(move |fault| self.contains(*fault))
+    }
+}
+
+impl FromIterator<Fault> for Faults {
+    fn from_iter<I: IntoIterator<Item = Fault>>(faults: I) -> Self {
+        faults.into_iter().fold(Self::NONE, |set, fault| set.with(&[fault]))
+    }
+}
+
+impl fmt::Debug for Faults {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_set().entries(self.iter()).finish()
+    }
+}
