@@ -65,7 +65,7 @@ fn main() -> Result<(), Error> {
     cluster.client("Bob").at("R2").update("cart", Edit::Add("milk".into()))?;
     cluster.heal()?;
     cluster.settle()?;
-    let cart = cluster.client("Alice").get("cart")?.unwrap_or_default();
+    let cart = cluster.client("Alice").value("cart")?.unwrap_or_default();
     println!("Alice removes milk while Bob adds it again. The addition wins: {:?}.", cart.items());
     println!("The right merge: {}.", hunt(&store).runs(20).check(Guarantee::Convergence)?);
 

@@ -3,7 +3,9 @@
 use kvs_core::zoo::StoreKind;
 
 use crate::blueprint::Blueprint;
-use crate::{Causal, Crdt, KVStoreSMR, KeyValue, LastWriteWins, Siblings, StateMachine, Versioned, crdt, machine};
+#[cfg(doc)]
+use crate::{Causal, LastWriteWins, Siblings};
+use crate::{Crdt, KVStoreSMR, KeyValue, StateMachine, Versioned, crdt, machine};
 
 /// A way to store and replicate values `V`: the `S` of a [`KVSServer`](crate::KVSServer).
 ///
@@ -65,24 +67,6 @@ impl Gossip {
 impl<V: Crdt> Backend<V> for Gossip {
     fn into_blueprint(self) -> Blueprint {
         crdt::add_to::<V>(self.blueprint())
-    }
-}
-
-impl Backend<Siblings> for Gossip {
-    fn into_blueprint(self) -> Blueprint {
-        self.blueprint().with("values", "mv-register")
-    }
-}
-
-impl Backend<LastWriteWins> for Gossip {
-    fn into_blueprint(self) -> Blueprint {
-        self.blueprint().with("values", "lww")
-    }
-}
-
-impl Backend<Causal> for Gossip {
-    fn into_blueprint(self) -> Blueprint {
-        self.blueprint().with("values", "causal")
     }
 }
 

@@ -1,10 +1,10 @@
-//! Built-in lattices, as parts of your own [`Crdt`].
+//! Built-in lattices, as parts of your own [`Crdt`](crate::Crdt).
 //!
 //! [`UpDownCounter`] is the one that the page's gossip store uses for counters. It is a whole `Crdt`, too:
 //! `KVSServer::<UpDownCounter, _, _>::new(Gossip::default(), Sticky)`. The sets and maps have the usual methods of
-//! `BTreeSet` and `BTreeMap`. For a register in which the last write wins, use `Max<Option<(Duration, ReplicaId, T)>>`
-//! with the clock and the ID of the [`Replica`]. The other types that implement [`Merge`](crate::Merge) are parts of
-//! built-in stores, in the crate `kvs-core`.
+//! `BTreeSet` and `BTreeMap`. For a register in which the last write wins, use `Max<(HybridTimestamp, ReplicaId, T)>`
+//! with the timestamp and the ID of the [`Replica`](crate::Replica). The other types that implement
+//! [`Merge`](crate::Merge) are parts of built-in stores, in the crate `kvs-core`.
 //!
 //! ```
 //! use kvs_zoo::prelude::*;
@@ -38,24 +38,4 @@
 //! # Ok::<(), Error>(())
 //! ```
 
-pub use kvs_core::lattice::{MapUnion, Max, Pair, SetUnion, UpDownCounter};
-
-use crate::{Crdt, Random, Replica};
-
-/// An update adds an amount, which may be negative. It panics if a replica's count would exceed 64 bits.
-impl Crdt for UpDownCounter {
-    type Update = i64;
-
-    fn update(&mut self, amount: &i64, replica: Replica) {
-        assert!(self.add(replica.id, *amount), "the counter can't count that far");
-    }
-
-    fn random_update(random: &mut Random<'_>) -> i64 {
-        random.pick(&[-2, -1, 1, 2, 3])
-    }
-
-    fn check_updates(&self, amounts: &[i64]) -> Result<(), String> {
-        let sum: i128 = amounts.iter().copied().map(i128::from).sum();
-        if self.sum() == sum { Ok(()) } else { Err(format!("the sum is {sum}")) }
-    }
-}
+pub use kvs_core::lattice::{HybridTimestamp, MapUnion, Max, Pair, SetUnion, UpDownCounter};

@@ -103,7 +103,7 @@
 //! cluster.client("Alice").update("cart", "milk".into())?;
 //! cluster.client("Bob").update("cart", "eggs".into())?;
 //! cluster.settle()?;
-//! assert_eq!(cluster.client("Bob").get("cart")?, Some(Cart(["eggs".into(), "milk".into()].into())));
+//! assert_eq!(cluster.client("Bob").value("cart")?, Some(Cart(["eggs".into(), "milk".into()].into())));
 //!
 //! hunt(&store).runs(20).check(Guarantee::Convergence)?;
 //! # Ok::<(), Error>(())
@@ -139,6 +139,7 @@ mod values;
 mod violation;
 
 pub use kvs_core::command::KVStoreError;
+pub use kvs_core::crdt::Replica;
 pub use kvs_core::fault::Fault;
 pub use kvs_core::lattice::{Dot, Merge, ReplicaId, VectorClock};
 pub use kvs_core::process::NodeId;
@@ -150,7 +151,7 @@ pub use crate::backend::{
     Shardable, Sharded, Viewstamped,
 };
 pub use crate::cluster::{Client, Cluster};
-pub use crate::crdt::{Crdt, Replica};
+pub use crate::crdt::*;
 pub use crate::data::{Data, Random, Seed};
 pub use crate::error::Error;
 pub use crate::failure::Failure;

@@ -13,8 +13,6 @@ use core::ops::Deref;
 use serde::{Deserialize, Serialize, Serializer};
 
 use crate::key::Key;
-use crate::lattice::ReplicaId;
-use crate::time::Time;
 
 /// A value of a user's type.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -46,15 +44,6 @@ impl fmt::Display for CustomOp {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.key.as_str().is_empty() { self.data.fmt(f) } else { write!(f, "{} on key {}", self.data, self.key) }
     }
-}
-
-/// A type of values that replicas merge.
-pub trait CustomValues: Send + Sync {
-    /// Returns the state after an update at a replica whose wall clock shows `now`. `state` is None for a new key.
-    fn update(&self, state: Option<&Encoded>, update: &Encoded, replica: ReplicaId, now: Time) -> Encoded;
-
-    /// Returns the merged state; None if it is `mine`.
-    fn merge(&self, mine: &Encoded, other: &Encoded) -> Option<Encoded>;
 }
 
 /// A type of state machines. Each key has a machine of its own.

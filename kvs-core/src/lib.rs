@@ -11,9 +11,9 @@
 //!
 //! - The step function and what it may use: [`process`], [`time`], [`choice`] (randomness), [`disk`], [`environment`].
 //! - Operations and their results: [`key`], [`op`], [`command`], [`version`], [`request`], [`transaction`].
-//! - The components of a store: [`lattice`] (values that merge), [`storage`] (how values are stored), [`routing`]
-//!   (which server gets a request), [`gossip`] (how replicas exchange writes without agreement), [`consensus`] (how
-//!   servers agree on an order of requests), [`sharding`] (how keys are divided among servers).
+//! - The components of a store: [`lattice`] and [`crdt`] (values that merge), [`storage`] (how values are stored),
+//!   [`routing`] (which server gets a request), [`gossip`] (how replicas exchange writes without agreement),
+//!   [`consensus`] (how servers agree on an order of requests), [`sharding`] (how keys are divided among servers).
 //! - [`server`]: the programs of servers, which combine the components, and the client.
 //! - [`custom`]: parts that a user has written, in place of the built-in ones. [`typed`]: the traits for that.
 //! - [`examples`]: two stores that are written as a user would write them.
@@ -33,9 +33,12 @@ extern crate self as kvs_zoo;
 pub mod choice;
 pub mod command;
 pub mod consensus;
+pub mod crdt;
 pub mod custom;
+pub mod data;
 pub mod disk;
 pub mod environment;
+pub mod erased;
 pub mod examples;
 pub mod fault;
 pub mod gossip;

@@ -1,13 +1,13 @@
 //! The laws of lattices, checked on states that replicas really reach, and two types that violate them.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
+use kvs_core::crdt::Stored;
 use kvs_core::lattice::{BrokenLaw, DomPair, LwwWrapper, Merge, ReplicaId, SetUnion, VectorClock, check_laws};
 use kvs_core::op::Key;
 use kvs_core::process::NodeId;
 use kvs_core::server::Traffic;
-use kvs_core::storage::{StorageRef, Stored};
+use kvs_core::storage::StorageRef;
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::catalog;
 use kvs_sim::{Input, Recording, Replay};
@@ -18,7 +18,7 @@ fn reached(values: &str) -> Vec<Vec<Stored>> {
     for (name, value) in [("values", values), ("clients", "3"), ("latency-max", "400ms"), ("loss", "10%")] {
         architecture.set(name, value).expect("an option");
     }
-    let mut states: BTreeMap<Key, Vec<Arc<Stored>>> = BTreeMap::new();
+    let mut states: BTreeMap<Key, Vec<Stored>> = BTreeMap::new();
     for seed in 0..12 {
         let mut recording = Recording::new(architecture.clone(), seed);
         let mut replay = Replay::new(&recording, &mut ());
@@ -33,14 +33,13 @@ fn reached(values: &str) -> Vec<Vec<Stored>> {
             }) {
                 let key = Key::new(&format!("{key} {seed}")).expect("short");
                 let known = states.entry(key).or_default();
-                if known.len() < 25 && !known.iter().any(|state| Arc::ptr_eq(state, stored) || state == stored) {
+                if known.len() < 25 && !known.contains(stored) {
                     known.push(stored.clone());
                 }
             }
         }
     }
-    let states: Vec<Vec<Stored>> =
-        states.into_values().map(|known| known.iter().map(|state| (**state).clone()).collect()).collect();
+    let states: Vec<Vec<Stored>> = states.into_values().collect();
     assert!(states.iter().map(Vec::len).sum::<usize>() > 200, "many states are reached");
     states
 }

@@ -3,11 +3,12 @@
 use std::time::Duration;
 
 use kvs_core::command::{BatchData, BatchResult};
+use kvs_core::crdt::Change;
+use kvs_core::custom::{CustomOp, Encoded};
 use kvs_core::op::{BatchOperation, KVSOperation as Op, KVSResponse as Answer, Key, Value};
 use kvs_core::server::{Call, Watch};
 use kvs_sim::Input;
 
-use crate::crdt::Write;
 use crate::data::{decode, span};
 use crate::machine::{from_answer, to_op};
 use crate::{
@@ -71,20 +72,22 @@ impl<M: StateMachine> Client<'_, M> {
     }
 }
 
+/// The requests for your own [`Crdt`]. The built-in registers refuse them: they have `put`, `get` and `delete`.
 impl<V: Crdt> Client<'_, V> {
     /// Has a replica apply an update to the value of a key.
     pub fn update(&mut self, key: &str, update: V::Update) -> Result<(), Error> {
-        self.write(Write::<V, _>::Update(update).to(Key::new(key)?))
+        self.write(Change::<V, _>::Update(update).to_op(Key::new(key)?))
     }
 
     /// Has a replica merge a value into that of a key.
-    pub fn put(&mut self, key: &str, value: V) -> Result<(), Error> {
-        self.write(Write::<V, V::Update>::Merge(value).to(Key::new(key)?))
+    pub fn merge(&mut self, key: &str, value: V) -> Result<(), Error> {
+        self.write(Change::<V, V::Update>::Merge(value).to_op(Key::new(key)?))
     }
 
     /// Returns a replica's value of a key; None if it has none.
-    pub fn get(&mut self, key: &str) -> Result<Option<V>, Error> {
-        self.send(Op::Get(Key::new(key)?), |answer| match answer {
+    pub fn value(&mut self, key: &str) -> Result<Option<V>, Error> {
+        let data = Encoded { bytes: [].into(), text: "read".into() };
+        self.send(Op::Custom(CustomOp { key: Key::new(key)?, is_write: false, data }.into()), |answer| match answer {
             Answer::Custom(value) => Some(Some(decode(&value.bytes))),
             answer => answer.values().map(|_| None),
         })

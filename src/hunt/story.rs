@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use kvs_core::disk::WriteNumber;
 use kvs_core::op::RequestId;
 use kvs_core::server::{Message, Node, ProgramMessage, fields};
-use kvs_core::storage::StorageRef;
 use kvs_core::time::Time;
 use kvs_core::zoo::OptionValue;
 use kvs_sim::explore::Finding;
@@ -234,13 +233,6 @@ pub(crate) fn contents(world: &World<Node>, node: NodeId) -> Vec<String> {
     match &**world.node(node) {
         _ if !world.is_up(node) => Vec::new(),
         Node::Server(server) if let Some(process) = server.custom() => fields(&process),
-        // The server itself would shorten a user's values, and put them in quotes.
-        Node::Server(server)
-            if let StorageRef::Lattice(store) = server.storage()
-                && store.iter().any(|(_, stored)| stored.custom().is_some()) =>
-        {
-            store.iter().filter_map(|(key, stored)| Some(format!("{key} = {}", stored.custom()?))).collect()
-        }
         // A state machine without keys has the empty one.
         Node::Server(server) => server.held().iter().map(|line| line.trim_start_matches("\"\" = ").into()).collect(),
         _ => Vec::new(),

@@ -170,5 +170,37 @@ fn the_built_in_counter_goes_through_the_same_door() {
     cluster.client("Alice").at("R1").update("likes", 5).unwrap();
     cluster.client("Bob").at("R2").update("likes", -2).unwrap();
     cluster.settle().unwrap();
-    assert_eq!(cluster.client("Bob").at("R3").get("likes").unwrap().unwrap().sum(), 3);
+    assert_eq!(cluster.client("Bob").at("R3").value("likes").unwrap().unwrap().sum(), 3);
+}
+
+/// The built-in registers use only what a user's type can use, too.
+#[test]
+fn users_register_gets_timestamps_of_the_hybrid_clock() {
+    #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+    struct Latest(Max<(HybridTimestamp, ReplicaId, u32)>);
+
+    impl Merge for Latest {
+        fn merge(&mut self, other: &Self) -> bool {
+            self.0.merge(&other.0)
+        }
+    }
+
+    impl Crdt for Latest {
+        type Update = u32;
+
+        fn update(&mut self, value: &u32, replica: Replica) {
+            self.0 = Max((replica.timestamp(), replica.id, *value));
+        }
+
+        fn random_update(random: &mut Random<'_>) -> u32 {
+            random.unique()
+        }
+
+        fn timestamp(&self) -> Option<HybridTimestamp> {
+            Some(self.0.0.0)
+        }
+    }
+    // With a timestamp from a slow wall clock, a merge with the old value would undo the update.
+    let store = KVSServer::<Latest, _, _>::new(Gossip::default(), RoundRobin).journal();
+    passes(hunt(&store).runs(30).check(Guarantee::Convergence));
 }

@@ -17,11 +17,11 @@ pub(crate) const END: Time = Time::from_us(8_000_000);
 /// A store with its options, a seed, and the hash of the run's trace.
 const RUNS: [(&str, u64, u64); 17] = [
     ("local journal=on loss=10% crash-fate=torn", 7, 0x31a9_0992_71ec_1dae),
-    ("replicated replicas=5 duplication=5% direct-mail=on", 42, 0xa786_dc06_579c_4ce7),
-    ("replicated values=lww cooling=coin contacts=blind", u64::MAX, 0xb5ad_3091_77f1_8e35),
+    ("replicated replicas=5 duplication=5% direct-mail=on", 42, 0xae61_2fe7_8ea9_5db3),
+    ("replicated values=lww cooling=coin contacts=blind", u64::MAX, 0x9394_e07e_7313_f59a),
     ("sharded loss=5% misrouted=forwarded virtual-nodes=8", 11, 0x5fc3_e1ed_2cd0_c2a9),
-    ("sharded-causal duplication=5%", 12, 0xdac3_5f33_bcc6_c979),
-    ("sharded-replicated loss=5% duplication=5%", 13, 0x7efe_0589_b02d_99d4),
+    ("sharded-causal duplication=5%", 12, 0xcf01_ce3d_45f3_db50),
+    ("sharded-replicated loss=5% duplication=5%", 13, 0x4671_932c_7e9d_9cce),
     ("primary-backup loss=5% duplication=5%", 14, 0x7fe8_400b_5754_42c2),
     ("abd loss=5% duplication=5%", 15, 0x8ab5_65d8_96f0_9b05),
     ("vr loss=5% duplication=5%", 16, 0xe1c8_7636_cfe0_1ce8),

@@ -17,11 +17,12 @@ use alloc::vec::Vec;
 use serde::Serialize;
 
 use super::{Item, RumorId};
+use crate::crdt::Stored;
 use crate::lattice::{Dot, Merge, ReplicaId, VectorClock};
 use crate::op::Key;
 use crate::options::choices;
 use crate::sorted::SortedMap;
-use crate::storage::{LatticeKVSCore, Stored};
+use crate::storage::LatticeKVSCore;
 
 choices! {
     /// When a replica applies updates from others.
@@ -79,7 +80,7 @@ impl Updates {
     }
 
     /// Records a write of this replica as an update.
-    pub(super) fn record(&mut self, me: ReplicaId, key: &Key, value: Arc<Stored>) -> Item {
+    pub(super) fn record(&mut self, me: ReplicaId, key: &Key, value: Stored) -> Item {
         let deps = Arc::new(self.applied.clone());
         let dot = Dot { replica: me, count: self.applied.bump(me) };
         let item = Item { id: RumorId { key: key.clone(), dot: Some(dot), version: 0 }, value, deps: Some(deps) };

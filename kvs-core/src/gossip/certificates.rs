@@ -7,18 +7,17 @@
 //!
 //! Limit: a replica that was disconnected for longer than both periods together can resurrect a deleted value.
 
-use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
 use super::{Cx, EpidemicGossip, Item, Timer};
-use crate::lattice::Lww;
+use crate::crdt::{DeathCertificate, LastWriteWins, LwwContent, Stored};
 use crate::op::Key;
 use crate::options::{Condition, GOSSIP, SAFETY, choices, options};
 use crate::process::{Context, Mark, NodeId, Protocol};
 use crate::sorted::SortedMap;
-use crate::storage::{DeathCertificate, LatticeKVSCore, LwwContent, Stored};
+use crate::storage::LatticeKVSCore;
 use crate::time::{Span, Time};
 
 const LIMITED: &[Condition] = &[Condition::Is("certificates", "limited")];
@@ -80,7 +79,7 @@ pub const AWAKENED: Mark = Mark("dormant tombstone awakened");
 /// The dormant death certificates of a replica.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
-pub struct Dormant(SortedMap<Key, Lww<LwwContent>>);
+pub struct Dormant(SortedMap<Key, LastWriteWins>);
 
 impl Dormant {
     /// Returns the deleted keys.
@@ -90,10 +89,7 @@ impl Dormant {
 
     /// Returns the certificate of a key.
     pub fn get(&self, key: &Key) -> Option<&DeathCertificate> {
-        match &self.0.get(key)?.value {
-            LwwContent::Deleted(certificate) => Some(certificate),
-            LwwContent::Value(_) => None,
-        }
+        self.0.get(key)?.certificate()
     }
 }
 
@@ -123,7 +119,7 @@ impl EpidemicGossip {
         store: &mut LatticeKVSCore,
         cx: &mut Context<'_, R>,
     ) -> bool {
-        let Stored::Lww(new) = &*item.value else { return true };
+        let Some(new) = item.value.get::<LastWriteWins>() else { return true };
         let key = &item.id.key;
         if store.get(key).is_some() {
             return true;
@@ -133,7 +129,7 @@ impl EpidemicGossip {
                 *activated = cx.wall_clock();
             }
             self.dormant.0.remove(key);
-            store.merge(key, &Arc::new(Stored::Lww(certificate)));
+            store.merge(key, &Stored::new(certificate));
             cx.mark(AWAKENED, 0);
             self.start_rumor(&item.id);
             return false;
@@ -147,7 +143,7 @@ impl EpidemicGossip {
         self.dormant.0.retain(|key, certificate| {
             let stays = !is_wanted(key);
             if !stays {
-                store.merge(key, &Arc::new(Stored::Lww(certificate.clone())));
+                store.merge(key, &Stored::new(certificate.clone()));
             }
             stays
         });
@@ -155,16 +151,15 @@ impl EpidemicGossip {
 
     /// Returns a state that another shard has handed over, as it is stored here. The lifetime of a death certificate
     /// begins again, and the replicas of this shard are its retention sites.
-    pub(crate) fn renewed<R: Protocol>(&self, stored: &Arc<Stored>, cx: &Context<'_, R>) -> Arc<Stored> {
-        let mut stored = stored.clone();
-        if stored.certificate().is_some_and(|certificate| certificate.retained_by.is_some())
-            && let Stored::Lww(Lww { value: LwwContent::Deleted(certificate), .. }) = Arc::make_mut(&mut stored)
-        {
-            let mut sites: Vec<NodeId> = self.peers.iter().chain([cx.me()]).collect();
-            sites.sort_unstable();
-            *certificate = DeathCertificate { activated: cx.wall_clock(), retained_by: Some(sites.into()) };
+    pub(crate) fn renewed<R: Protocol>(&self, stored: Stored, cx: &Context<'_, R>) -> Stored {
+        let Some(lww) = stored.get::<LastWriteWins>() else { return stored };
+        if lww.certificate().is_none_or(|certificate| certificate.retained_by.is_none()) {
+            return stored;
         }
-        stored
+        let mut sites: Vec<NodeId> = self.peers.iter().chain([cx.me()]).collect();
+        sites.sort_unstable();
+        let certificate = DeathCertificate { activated: cx.wall_clock(), retained_by: Some(sites.into()) };
+        Stored::new(LastWriteWins { value: LwwContent::Deleted(certificate), ..*lww })
     }
 
     /// Whether a certificate has expired. Its date is the wall-clock time of the replica that deleted the key or last
@@ -181,8 +176,9 @@ impl EpidemicGossip {
         let old: Vec<Key> = store.iter().filter(|(_, stored)| is_old(stored)).map(|(key, _)| key.clone()).collect();
         for key in old {
             self.rumors.stop_rumor(&key);
-            if let Some(Stored::Lww(lww)) = store.forget(&key).as_deref()
-                && let LwwContent::Deleted(certificate) = &lww.value
+            if let Some(stored) = store.forget(&key)
+                && let Some(lww) = stored.get::<LastWriteWins>()
+                && let Some(certificate) = lww.certificate()
             {
                 if certificate.retained_by.as_ref().is_some_and(|sites| sites.contains(&cx.me())) {
                     self.dormant.0.insert(key, lww.clone());
@@ -191,9 +187,6 @@ impl EpidemicGossip {
             }
         }
         let lifetime = self.config.certificates.lifetime();
-        self.dormant.0.retain(|_, lww| match &lww.value {
-            LwwContent::Deleted(certificate) => now.since(certificate.activated) < lifetime,
-            LwwContent::Value(_) => false,
-        });
+        self.dormant.0.retain(|_, lww| lww.certificate().is_some_and(|it| now.since(it.activated) < lifetime));
     }
 }

@@ -21,20 +21,21 @@ use core::fmt;
 pub use anti_entropy::{Digest, Want};
 pub use causal::{Delivery, Updates};
 pub use certificates::{AWAKENED, Certificates, DROPPED, Dormant};
-pub use rumor::{Rumor, RumorId, RumorState, Rumors};
+pub use rumor::{Rumor, RumorId, Rumors};
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantArray, VariantNames};
 
 use self::peers::Peers;
 use self::rumor::Subject;
 use crate::choice::Probability;
+use crate::crdt::Stored;
 use crate::lattice::{ReplicaId, VectorClock};
 use crate::op::{Key, ShownValues};
 use crate::options::{Condition, GOSSIP, SAFETY, choices, options};
 use crate::process::{Context, Event, Mark, NodeId, Protocol};
 use crate::request::Write;
 use crate::sorted::SortedSet;
-use crate::storage::{LatticeKVSCore, Stored};
+use crate::storage::LatticeKVSCore;
 use crate::time::Span;
 
 const RUMORS: &[Condition] = &[Condition::Is("rumors", "on")];
@@ -150,7 +151,7 @@ pub struct Item {
     /// The rumor that carries the value. Direct mail and anti-entropy use version 0.
     pub id: RumorId,
     /// The sender's value for the key; for an update, the value at its origin.
-    pub value: Arc<Stored>,
+    pub value: Stored,
     /// The dependencies of an update.
     pub deps: Option<Arc<VectorClock>>,
 }
@@ -207,7 +208,7 @@ pub enum Message {
 
 impl Item {
     /// Makes an item for a value outside of any rumor.
-    pub fn of(key: &Key, value: &Arc<Stored>) -> Self {
+    pub fn of(key: &Key, value: &Stored) -> Self {
         Self { id: RumorId { key: key.clone(), dot: None, version: 0 }, value: value.clone(), deps: None }
     }
 }
@@ -364,7 +365,7 @@ impl EpidemicGossip {
 
     /// Returns how many rumors or updates the replica currently spreads.
     pub fn hot(&self) -> usize {
-        self.updates().map_or(self.rumors.infective() as usize, Updates::hot)
+        self.updates().map_or(self.rumors.infective(), Updates::hot)
     }
 
     /// Restores the dormant death certificates after a crash.
@@ -438,6 +439,10 @@ impl EpidemicGossip {
     /// Applies an item. If it changes the store, this replica spreads it as a rumor too. Returns true if the item was
     /// new.
     fn take_in<R: Protocol>(&mut self, item: &Item, store: &mut LatticeKVSCore, cx: &mut Context<'_, R>) -> bool {
+        if let Stored::Encoded(_) = item.value {
+            let Some(value) = store.decoded(&item.value) else { return false };
+            return self.take_in(&Item { value, ..item.clone() }, store, cx);
+        }
         if let Some(updates) = &mut self.updates {
             let is_news = cx.changed(updates.take_in(item));
             if is_news {

@@ -8,10 +8,9 @@ use serde::{Deserialize, Serialize};
 use super::{
     COOLED, Contacts, Cooling, Cx, EpidemicGossip, GossipConfig, Heard, Item, Message, RumorIdentity, Ticks, Timer,
 };
-use crate::lattice::Dot;
+use crate::lattice::{Dot, LwwWrapper, MapUnionWithTombstones};
 use crate::op::Key;
 use crate::process::NodeId;
-use crate::sorted::SortedMap;
 use crate::storage::LatticeKVSCore;
 
 /// The ID of a rumor at the replica that spreads it.
@@ -34,99 +33,77 @@ impl RumorId {
     }
 }
 
-/// The state of a rumor at a replica. A rumor that the replica has never received ("susceptible") has no state.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum RumorState {
-    /// The replica spreads the rumor.
-    Infective {
-        /// The number of contacts that count against the rumor.
-        misses: u32,
-    },
-    /// The replica has stopped spreading the rumor.
-    Removed,
-}
-
-/// The newest rumor about a key.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// The newest rumor about a key. A replica's rumors only grow in this order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Rumor {
     /// The number of the key's changes at this replica.
     pub version: u32,
-    /// Whether the replica still spreads it.
-    pub state: RumorState,
+    /// Whether the replica has stopped spreading it.
+    pub is_removed: bool,
 }
 
-/// All rumors that a replica has received, by key. Contains no values; these are in the store.
+/// The rumor store: the newest rumor about each key, by key and version. The values are in the lattice store.
+///
+/// The map has the rumors that the replica spreads ("infective"), with the number of contacts that count against each.
+/// A rumor that goes cold ("removed") leaves a tombstone, so it never spreads from here again. That is why the version
+/// is part of its ID.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-pub struct Rumors {
-    by_key: SortedMap<Key, Rumor>,
-    infective: u32,
-}
+#[serde(transparent)]
+pub struct Rumors(MapUnionWithTombstones<(Key, u32), LwwWrapper<u32>>);
 
 impl Rumors {
     /// Returns how many rumors the replica spreads.
-    pub fn infective(&self) -> u32 {
-        self.infective
+    pub fn infective(&self) -> usize {
+        self.0.map().len()
     }
 
-    /// Returns all rumors, sorted by key.
-    pub fn iter(&self) -> impl Iterator<Item = (&Key, &Rumor)> {
-        self.by_key.iter()
+    /// Iterates over the keys of all rumors.
+    pub fn keys(&self) -> impl Iterator<Item = &Key> {
+        self.0.map().keys().chain(self.0.tombstones()).map(|(key, _)| key)
     }
 
     /// Returns the rumor about a key.
-    pub fn get(&self, key: &Key) -> Option<&Rumor> {
-        self.by_key.get(key)
+    pub fn get(&self, key: &Key) -> Option<Rumor> {
+        let versions = (key.clone(), 0)..=(key.clone(), u32::MAX);
+        if let Some(((_, version), _)) = self.0.map().range(versions).next() {
+            return Some(Rumor { version: *version, is_removed: false });
+        }
+        let removed = self.0.tombstones().iter().as_slice();
+        let index = removed.binary_search_by(|(other, _)| other.cmp(key)).ok()?;
+        Some(Rumor { version: removed[index].1, is_removed: true })
     }
 
-    /// Starts a rumor about a key that has changed.
+    /// Starts a rumor about a key that has changed. It replaces the previous one.
     pub(super) fn start_rumor(&mut self, key: &Key, identity: RumorIdentity) {
-        let fresh = RumorState::Infective { misses: 0 };
-        match self.by_key.get_mut(key) {
-            None => {
-                self.by_key.insert(key.clone(), Rumor { version: 1, state: fresh });
-                self.infective += 1;
+        let version = match self.get(key) {
+            None => 1,
+            Some(Rumor { is_removed: true, .. }) if identity == RumorIdentity::KeyOnly => return,
+            Some(Rumor { version, .. }) => {
+                self.0.forget(&(key.clone(), version));
+                version.wrapping_add(1)
             }
-            Some(rumor) => {
-                if rumor.state == RumorState::Removed {
-                    if identity == RumorIdentity::KeyOnly {
-                        return;
-                    }
-                    self.infective += 1;
-                }
-                *rumor = Rumor { version: rumor.version.wrapping_add(1), state: fresh };
-            }
-        }
+        };
+        self.0.insert((key.clone(), version), LwwWrapper(0));
     }
 
     /// Stops spreading the rumor about a key.
     pub(super) fn stop_rumor(&mut self, key: &Key) {
-        if let Some(rumor) = self.by_key.get_mut(key)
-            && rumor.state != RumorState::Removed
-        {
-            rumor.state = RumorState::Removed;
-            self.infective -= 1;
+        if let Some(Rumor { version, .. }) = self.get(key) {
+            self.0.remove((key.clone(), version));
         }
     }
 
     /// Changes the number of contacts that count against a rumor, if it is the newest for its key and still spreading.
     /// If `next` returns None, the replica stops spreading it. Returns true in that case.
     fn update(&mut self, id: &RumorId, next: impl FnOnce(u32) -> Option<u32>) -> bool {
-        let Some(rumor) = self.by_key.get_mut(&id.key).filter(|rumor| rumor.version == id.version) else {
-            return false;
-        };
-        let RumorState::Infective { misses } = rumor.state else {
-            return false;
-        };
-        match next(misses) {
+        let id = (id.key.clone(), id.version);
+        let Some(LwwWrapper(misses)) = self.0.map().get(&id) else { return false };
+        match next(*misses) {
             Some(misses) => {
-                rumor.state = RumorState::Infective { misses };
+                self.0.insert(id, LwwWrapper(misses));
                 false
             }
-            None => {
-                rumor.state = RumorState::Removed;
-                self.infective -= 1;
-                true
-            }
+            None => self.0.remove(id),
         }
     }
 }
@@ -163,10 +140,10 @@ impl EpidemicGossip {
         if let Some(updates) = &self.updates {
             return updates.hot_items();
         }
-        let mut items = Vec::with_capacity(self.rumors.infective() as usize);
-        for (key, rumor) in self.rumors.iter().filter(|(_, rumor)| rumor.state != RumorState::Removed) {
+        let mut items = Vec::with_capacity(self.rumors.infective());
+        for (key, version) in self.rumors.0.map().keys() {
             if let Some(value) = store.get(key) {
-                let id = RumorId { key: key.clone(), dot: None, version: rumor.version };
+                let id = RumorId { key: key.clone(), dot: None, version: *version };
                 items.push(Item { id, value: value.clone(), deps: None });
             }
         }

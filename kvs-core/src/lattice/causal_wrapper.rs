@@ -9,7 +9,7 @@ use crate::sorted::SortedMap;
 
 /// The version of a write: a Lamport timestamp and the replica that wrote it. Versions are totally ordered, and a write
 /// has a greater version than everything its writer had seen.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct CausalVersion {
     /// One more than the greatest timestamp that the writer had seen. Lamport, *Time, Clocks, and the Ordering of
     /// Events*, CACM 1978.
@@ -40,7 +40,7 @@ impl Dependencies {
 /// The order of versions respects causality: if a writer has seen a value, its write has a greater version. Lloyd et
 /// al., *Don't Settle for Eventual: Scalable Causal Consistency for Wide-Area Storage with COPS*, SOSP 2011, call this
 /// "causal+".
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CausalWrapper<T> {
     /// The version.
     pub version: CausalVersion,

@@ -10,7 +10,7 @@ use super::Merge;
 /// The merge is not associative, even if every write increments its own entry. Example: replica a writes x; replica b
 /// writes y without having seen x; then a replaces x by z. The order x, y, z gives {x, y, z}. The order x, z, y gives
 /// {y, z}, with the same clock. Included to show this mistake; [`MvRegister`](super::MvRegister) does it correctly.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DomPair<K, V> {
     /// The clock.
     pub clock: K,

@@ -11,7 +11,7 @@ use super::{Merge, VectorClock};
 /// Example: p has the clock {a: 1}, q has {b: 5} and r has {a: 1, b: 3, c: 1}, so r has overwritten p. Merging in the
 /// order p, q, r gives p, but p, r, q gives r. Both have the clock {a: 1, b: 5, c: 1}, so the replicas can't detect the
 /// difference. Included to show this mistake; [`CausalWrapper`](super::CausalWrapper) keeps the winner's own version.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct JoinedClock<T> {
     /// The clock.
     pub clock: VectorClock,

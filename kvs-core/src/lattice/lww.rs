@@ -10,7 +10,7 @@ use super::{HybridTimestamp, Merge, ReplicaId};
 /// If a replica uses a timestamp twice, the greater value wins, which may be the older one. With wall-clock
 /// timestamps, a replica whose clock is slow loses acknowledged writes: see Demers et al. 1987, section 1.2. With a
 /// hybrid logical clock, a write wins over everything that its writer had seen: see [`HybridTimestamp`].
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Lww<T> {
     /// The timestamp of the write.
     pub time: HybridTimestamp,
@@ -42,7 +42,7 @@ impl<T: Ord + Clone> Merge for Lww<T> {
 ///
 /// This is correct for a single copy, which has only one order. Included among the replicated values to show this
 /// mistake.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct LwwWrapper<T>(pub T);
 

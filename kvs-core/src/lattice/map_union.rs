@@ -49,13 +49,22 @@ impl<K: Ord + Clone, V: Merge + Clone> MapUnionWithTombstones<K, V> {
         if self.tombstones.contains(&key) {
             return false;
         }
-        self.map.merge(&MapUnion(SortedMap::from([(key, value)])))
+        match self.map.0.get_mut(&key) {
+            Some(mine) => mine.merge(&value),
+            None => self.map.0.insert(key, value).is_none(),
+        }
     }
 
     /// Removes a key forever. Returns false if it was removed already.
     pub fn remove(&mut self, key: K) -> bool {
         self.map.0.remove(&key);
         self.tombstones.insert(key)
+    }
+
+    /// Drops a key or its tombstone, to free memory. That is safe only if no later merge or insert has the key.
+    pub fn forget(&mut self, key: &K) {
+        self.map.0.remove(key);
+        self.tombstones.remove(key);
     }
 
     /// Returns the keys that were not removed, with their values.

@@ -30,6 +30,7 @@ mod set_union;
 mod timestamp;
 mod vector_clock;
 
+use alloc::string::String;
 use core::fmt;
 
 pub use causal_wrapper::{CausalVersion, CausalWrapper, Dependencies};
@@ -79,13 +80,41 @@ impl<T: fmt::Debug> fmt::Display for BrokenLaw<T> {
     }
 }
 
+impl<T: Merge + Clone + PartialEq + fmt::Debug> BrokenLaw<T> {
+    /// Names the law, and shows the states and their merges, one in each line.
+    pub fn explain(&self) -> String {
+        let joined = |a: &T, b: &T| join(a, b).0;
+        match self {
+            Self::Idempotence(a) => format!("merge is not idempotent\n  a     = {a:?}\n  a ⊔ a = {:?}", joined(a, a)),
+            Self::Commutativity(a, b) => {
+                let (ab, ba) = (joined(a, b), joined(b, a));
+                format!(
+                    "merge is not commutative\n  a     = {a:?}\n  b     = {b:?}\n  a ⊔ b = {ab:?}\n  b ⊔ a = {ba:?}"
+                )
+            }
+            Self::Associativity(a, b, c) => {
+                let (left, right) = (joined(&joined(a, b), c), joined(a, &joined(b, c)));
+                let states = format!("  a = {a:?}\n  b = {b:?}\n  c = {c:?}");
+                format!("merge is not associative\n{states}\n  (a ⊔ b) ⊔ c = {left:?}\n  a ⊔ (b ⊔ c) = {right:?}")
+            }
+            Self::Report(a, b) => {
+                let ab = joined(a, b);
+                let wrong = if ab == *a { "true, but has not changed" } else { "false, but has changed" };
+                format!("a.merge(&b) returns {wrong} a\n  a     = {a:?}\n  b     = {b:?}\n  a ⊔ b = {ab:?}")
+            }
+        }
+    }
+}
+
+/// Returns `a ⊔ b`, and whether `merge` has reported a change.
+fn join<T: Merge + Clone>(a: &T, b: &T) -> (T, bool) {
+    let mut joined = a.clone();
+    let changed = joined.merge(b);
+    (joined, changed)
+}
+
 /// Checks the lattice laws on all pairs and triples of the given states.
 pub fn check_laws<T: Merge + Clone + PartialEq>(states: &[T]) -> Result<(), BrokenLaw<T>> {
-    let join = |a: &T, b: &T| {
-        let mut joined = a.clone();
-        let changed = joined.merge(b);
-        (joined, changed)
-    };
     for a in states {
         if join(a, a).0 != *a {
             return Err(BrokenLaw::Idempotence(a.clone()));

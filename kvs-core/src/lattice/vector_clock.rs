@@ -33,6 +33,12 @@ impl fmt::Debug for ReplicaId {
     }
 }
 
+impl Default for ReplicaId {
+    fn default() -> Self {
+        Self { node: NodeId(0), incarnation: 0, epoch: 0 }
+    }
+}
+
 impl fmt::Display for ReplicaId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}", self.node)?;

@@ -161,7 +161,9 @@ impl Sharding {
             match (parcel, &mut *host.entries, &mut host.gossip) {
                 // The other servers of this shard learn of the value by gossip.
                 (Parcel::Stored(value), Entries::Lattice(store), Some(gossip)) => {
-                    gossip.merge(&[gossip::Item::of(key, &gossip.renewed(value, cx))], store, cx);
+                    if let Some(value) = store.decoded(value) {
+                        gossip.merge(&[gossip::Item::of(key, &gossip.renewed(value, cx))], store, cx);
+                    }
                 }
                 (parcel, entries, _) => {
                     entries.unpack(key, parcel);

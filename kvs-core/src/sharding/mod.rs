@@ -38,7 +38,7 @@ use strum::{IntoStaticStr, VariantArray, VariantNames};
 use xxhash_rust::xxh64::xxh64;
 
 use crate::gossip::EpidemicGossip;
-use crate::op::{ClientId, Key, RequestId, Value};
+use crate::op::{ClientId, Key, RequestId};
 use crate::options::{CLUSTER, Needs, SAFETY, choices, options};
 use crate::process::{Context, Mark, NodeId, Protocol};
 use crate::request::{Request, Write};
@@ -308,9 +308,9 @@ impl Durable {
         self.forwarded.insert(forwarded.request.id.client, forwarded);
     }
 
-    /// Whether this value is waiting to be handed over.
-    pub fn hands_over(&self, key: &Key, value: &Value) -> bool {
-        self.leaving.iter().any(|(other, parcel)| other == key && parcel.values().contains(value))
+    /// Returns the state of a key that is waiting to be handed over.
+    pub fn leaving(&self, key: &Key) -> Option<&Parcel> {
+        self.leaving.iter().find(|(other, _)| other == key).map(|(_, parcel)| parcel)
     }
 }
 

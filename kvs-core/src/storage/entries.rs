@@ -1,11 +1,10 @@
-use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
-use super::{KVSCore, LatticeKVSCore, Stamp, StorageRef, Stored};
-use crate::command::KVStoreError;
-use crate::op::{KVSOperation, KVSResponse, Key, Keyless, Value};
+use super::{KVSCore, LatticeKVSCore, StorageRef};
+use crate::crdt::{Replica, Stored};
+use crate::op::{KVSOperation, KVSResponse, Key, Value};
 
 /// The keys and values of a server that executes requests as they arrive. They can move to another server, key by key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -22,7 +21,7 @@ pub enum Parcel {
     /// A plain value.
     Value(Value),
     /// A value with its timestamp, clock or version, as merging needs them.
-    Stored(Arc<Stored>),
+    Stored(Stored),
 }
 
 impl Parcel {
@@ -45,27 +44,18 @@ impl Entries {
     }
 
     /// Executes a write, and refuses those that this store doesn't support. Also returns whether the store has changed.
-    pub fn write(&mut self, op: &KVSOperation, stamp: Stamp<'_>) -> (KVSResponse, bool) {
-        match (op, self) {
-            (_, Self::Core(core)) => {
+    pub fn write(&mut self, op: &KVSOperation, replica: Replica<'_>) -> (KVSResponse, bool) {
+        match self {
+            Self::Core(core) => {
                 let response = core.apply(op);
                 let has_changed = response.refusal().is_none();
                 (response, has_changed)
             }
-            (KVSOperation::Put(key, value), Self::Lattice(store)) => {
-                (KVSResponse::PutOk, store.write(key, Some(value), stamp))
-            }
-            (KVSOperation::Delete(key), Self::Lattice(store)) => (KVSResponse::DeleteOk, store.write(key, None, stamp)),
-            (KVSOperation::Keyless(Keyless::Add(value)), Self::Lattice(store)) => match store.add(value, stamp.replica)
-            {
-                Ok(has_changed) => (KVSResponse::PutOk, has_changed),
-                Err(error) => (KVSResponse::Refused(error), false),
+            Self::Lattice(store) => match (store.write(op, replica), op) {
+                (Ok(has_changed), KVSOperation::Delete(_)) => (KVSResponse::DeleteOk, has_changed),
+                (Ok(has_changed), _) => (KVSResponse::PutOk, has_changed),
+                (Err(error), _) => (KVSResponse::Refused(error), false),
             },
-            (KVSOperation::Custom(op), Self::Lattice(store)) => match store.update(op, stamp) {
-                Some(has_changed) => (KVSResponse::PutOk, has_changed),
-                None => (KVSResponse::Refused(KVStoreError::Unsupported), false),
-            },
-            _ => (KVSResponse::Refused(KVStoreError::Unsupported), false),
         }
     }
 

@@ -21,40 +21,18 @@ use alloc::vec::Vec;
 pub use entries::{Entries, Parcel};
 pub use frame::records;
 pub use group::{Group, GroupSnapshot, MoveRules};
-pub use lattice_core::{DeathCertificate, LatticeKVSCore, LwwContent, Stamp, Stored, Timestamps};
+pub use lattice_core::{LatticeKVSCore, Timestamps};
 pub use machine::{ExtraState, Known, Machine, MachineSnapshot, MachineState, Sessions};
 
 pub use self::core::KVSCore;
 use self::smr::KVStoreSMR;
 use self::transactions::{KeyRecord, Records};
 use self::versioned::KeyValueServer;
+use crate::crdt::Stored;
 use crate::custom::Encoded;
 use crate::lattice::VectorClock;
-use crate::op::{KVSResponse, Kept, Key, ShownValues, Value};
-use crate::options::choices;
+use crate::op::{KVSResponse, Kept, Key, Value};
 use crate::sorted::SortedMap;
-
-choices! {
-    /// How a store represents the values of a key.
-    pub enum Values {
-        /// All concurrent versions (siblings).
-        MvRegister = ("mv-register", "Conflicting versions (siblings)"),
-        /// Last write wins: only the version with the latest timestamp.
-        Lww = ("lww", "Last write wins"),
-        /// The value that arrived last, without any timestamp. Not a lattice.
-        LwwWrapper = ("lww-wrapper", "Last arrival wins"),
-        /// The set of values with the greater vector clock; the union where the clocks are concurrent. Not a lattice.
-        DomPair = ("dom-pair", "Broken merge: clock and value"),
-        /// The greatest version, with its dependencies.
-        CausalWrapper = ("causal", "Versions with dependencies"),
-        /// One of two concurrent values, with the join of both clocks. Not a lattice.
-        JoinedClock = ("joined-clock", "Broken merge: joined clocks"),
-        /// One set that clients add to. Merging gives the union.
-        Set = ("set", "A set that merges"),
-        /// One counter that clients add to. Merging keeps the additions at each replica.
-        Counter = ("counter", "A counter that merges"),
-    }
-}
 
 /// What a server stores, for reading.
 #[derive(Clone, Copy, Debug)]
@@ -79,10 +57,8 @@ impl StorageRef<'_> {
         if let Self::Versioned(store) = self {
             return store.shown(key).cloned().map_or_else(KVSResponse::nothing, KVSResponse::GetAt);
         }
-        if let Self::Lattice(store) = self
-            && let Some(value) = store.get(key).and_then(|stored| stored.custom())
-        {
-            return KVSResponse::Custom(value.clone());
+        if let Self::Lattice(store) = self {
+            return store.get(key).map_or_else(KVSResponse::nothing, Stored::read);
         }
         let Kept { values, context, .. } = self.kept(key);
         KVSResponse::GetResult { values, context }
@@ -118,7 +94,7 @@ impl StorageRef<'_> {
             Self::Lattice(store) => {
                 let stored = store.get(key);
                 let (values, context) = stored.map(|stored| (stored.values(), stored.context())).unwrap_or_default();
-                (values, context, stored.and_then(|stored| stored.version()))
+                (values, context, stored.and_then(Stored::version))
             }
         };
         Kept { key: key.clone(), values, context, version }
@@ -143,9 +119,9 @@ impl StorageRef<'_> {
             }
             Self::Custom(states) => states.iter().map(|(key, state)| format!("{key} = {state}")).collect(),
             Self::Lattice(store) => {
-                let stored = store.iter().map(|(key, stored)| (key, stored.values()));
-                let line = |(key, values): (&Key, Vec<Value>)| format!("{key} = {}", ShownValues(&values));
-                stored.filter(|(_, values)| !values.is_empty()).map(line).collect()
+                let read = store.iter().map(|(key, stored)| (key, stored.read()));
+                let present = read.filter(|(_, read)| read.values() != Some(&[]));
+                present.map(|(key, read)| format!("{key} = {read}")).collect()
             }
         }
     }

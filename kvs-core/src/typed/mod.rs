@@ -3,14 +3,13 @@
 //! The crate `kvs-zoo` re-exports them, with examples. They are here so that the catalog can run the
 //! [`examples`](crate::examples), which are written with them.
 
-mod data;
 #[doc(hidden)]
 pub mod host;
 mod machine;
 mod process;
 mod simulated;
 
-pub use data::{BROKEN_CONTRACT, Data, Random, decode, encode, fail, span, to_bytes};
+pub use crate::data::{BROKEN_CONTRACT, Data, Random, decode, encode, fail, span, to_bytes};
 pub use machine::{
     KVSOperation, KVSResponse, KeyValue, StateMachine, from_answer, from_op, is_key_value, to_answer, to_op,
 };

@@ -6,10 +6,11 @@ use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 
 use super::{Architecture, StorageOptions, catalog};
+use crate::crdt::Values;
 use crate::fault::Fault;
 use crate::gossip::Delivery;
 use crate::sorted::SortedSet;
-use crate::storage::{Timestamps, Values};
+use crate::storage::Timestamps;
 
 /// A consistency or durability guarantee of a store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

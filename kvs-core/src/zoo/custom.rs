@@ -1,6 +1,7 @@
 //! The places in a store where a user's parts can go.
 
-use crate::custom::{CustomMachine, CustomValues, Guard, Part};
+use crate::crdt::Stored;
+use crate::custom::{CustomMachine, Guard, Part};
 use crate::routing::CustomRouter;
 use crate::server::CustomServer;
 use crate::storage::engine::CustomEngine;
@@ -8,8 +9,8 @@ use crate::storage::engine::CustomEngine;
 /// The parts of a store that a user has written. Each replaces the built-in part that the store's options name.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CustomParts {
-    /// The values of replicas that gossip.
-    pub values: Option<Part<dyn CustomValues>>,
+    /// The initial value of the keys of replicas that gossip.
+    pub values: Option<Stored>,
     /// The state machine of servers that agree on an order.
     pub machine: Option<Part<dyn CustomMachine>>,
     /// The engine of a server of versioned values.

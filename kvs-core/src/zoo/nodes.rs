@@ -97,9 +97,9 @@ impl Architecture {
     pub(super) fn stores(&self) -> Vec<Node> {
         let map = Arc::new(self.first_map());
         let entries = match self.storage {
-            StorageOptions::Lattice(values) => Entries::Lattice(
-                LatticeKVSCore::new(values, self.server.timestamps).with_custom(self.custom.values.clone()),
-            ),
+            StorageOptions::Lattice(values) => {
+                Entries::Lattice(LatticeKVSCore::new(values, self.custom.values.clone(), self.server.timestamps))
+            }
             _ => Entries::Core(KVSCore::default()),
         };
         let (servers, options): (Arc<[NodeId]>, _) = (self.server_ids().collect(), Arc::new(self.server.clone()));

@@ -14,6 +14,7 @@ use crate::consensus::rabia::RabiaOptions;
 use crate::consensus::raft::RaftOptions;
 use crate::consensus::vr::VrOptions;
 use crate::consensus::{paxos, primary_backup, raft, vr};
+use crate::crdt::Values;
 use crate::environment::{DiskOptions, LinkOptions, LoadOptions};
 use crate::gossip::{Certificates, GossipConfig};
 use crate::options::{CLUSTER, NamedOptions, Needs, OptionSpec, OptionValue, Setting, choices};
@@ -25,11 +26,11 @@ use crate::server::program::Task;
 use crate::server::{CausalReads, ClerkOptions, ClientOptions, ServerOptions};
 use crate::sharding::ShardingOptions;
 use crate::sorted::SortedMap;
+use crate::storage::MoveRules;
 use crate::storage::engine::{EmbeddedDbOptions, EngineOptions, FlatFileOptions};
 use crate::storage::smr::KVStoreConfig;
 use crate::storage::transactions::TransactionOptions;
 use crate::storage::versioned::VersionedOptions;
-use crate::storage::{MoveRules, Values};
 
 /// All components, in the order of the form.
 const COMPONENTS: [&[Component]; 4] = [CLUSTERS, ReplicationOptions::COMPONENTS, OrderingOptions::COMPONENTS, OTHERS];

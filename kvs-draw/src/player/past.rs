@@ -3,10 +3,11 @@
 use std::cell::{Ref, RefCell};
 
 use kvs_core::consensus::ServerStatus;
+use kvs_core::crdt::Stored;
 use kvs_core::lattice::VectorClock;
 use kvs_core::process::NodeId;
 use kvs_core::server::{Message, Node, RETRIED};
-use kvs_core::storage::{StorageRef, Stored};
+use kvs_core::storage::StorageRef;
 use kvs_core::time::{Span, Time};
 use kvs_sim::check::Anomaly;
 use kvs_sim::world::{Observer, WorldEvent};
@@ -234,8 +235,7 @@ impl Held {
             for key in server.storage().keys().iter().take(KEYS_MAX) {
                 let clock = server.storage().kept(key).context;
                 let stored = if let StorageRef::Lattice(entries) = server.storage() { entries.get(key) } else { None };
-                let stamp =
-                    if let Some(Stored::Lww(last)) = stored.map(|it| &**it) { Some(last.time.time) } else { None };
+                let stamp = stored.and_then(Stored::timestamp).map(|timestamp| timestamp.time);
                 let read = server.read(key);
                 let siblings = read.values().filter(|values| values.len() > 1).unwrap_or_default();
                 let siblings = siblings.iter().map(ToString::to_string).collect();

@@ -5,6 +5,7 @@ use alloc::vec::Vec;
 
 use kvs_check::{Undecided, Verdict};
 use kvs_core::choice::Odometer;
+use kvs_core::crdt::{Stored, Values};
 use kvs_core::disk::Disk;
 use kvs_core::op::{KVSOperation, Key, Outcome, Value};
 use kvs_core::process::{Clocks, Context, Event, NodeId, Process as _};
@@ -15,7 +16,7 @@ use kvs_core::sharding;
 use kvs_core::sharding::{Ownership, RESEND as HANDOFF_RESEND};
 use kvs_core::sorted::SortedSet;
 use kvs_core::storage::versioned::{KeyValueServer, VersionedOptions};
-use kvs_core::storage::{LatticeKVSCore, StorageRef, Stored, Values};
+use kvs_core::storage::{LatticeKVSCore, StorageRef};
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::{Architecture, Names, StorageOptions};
 
@@ -361,7 +362,7 @@ fn is_ordered_by_causes(run: &Run<'_>) -> bool {
 fn is_known_as_replaced(run: &Run<'_>, key: &Key, value: &Value) -> bool {
     let Run { world, architecture, .. } = run;
     let is_replaced = |stored: &Stored| !stored.values().contains(value);
-    let is_replaced_in = |store: &LatticeKVSCore| store.get(key).is_some_and(|stored| is_replaced(stored));
+    let is_replaced_in = |store: &LatticeKVSCore| store.get(key).is_some_and(is_replaced);
     let knows = |node: NodeId| match server(world, node) {
         Some(server) if world.is_up(node) => {
             let sharding = server.sharding();

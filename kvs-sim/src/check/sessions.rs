@@ -8,10 +8,10 @@ use kvs_check::model::{StoreModel, StoreOp};
 use kvs_check::numbers::{Numbers, number};
 use kvs_check::sequential::SequentialConsistency;
 use kvs_check::{Budget, Verdict};
+use kvs_core::crdt::Values;
 use kvs_core::op::{ClientId, KVSOperation, KVSResponse, Key, Outcome, Value};
 use kvs_core::routing::map::ShardMap;
 use kvs_core::sorted::SortedMap;
-use kvs_core::storage::Values;
 use kvs_core::storage::smr::Eviction;
 use kvs_core::zoo::{Architecture, StorageOptions};
 

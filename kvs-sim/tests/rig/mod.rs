@@ -7,10 +7,10 @@ mod mixes;
 use std::collections::{BTreeMap, BTreeSet};
 
 use kvs_core::choice::{Choose, Purpose, Stream};
+use kvs_core::crdt::Values;
 use kvs_core::fault::Fault;
 use kvs_core::process::NodeId;
 use kvs_core::server::Node;
-use kvs_core::storage::Values;
 use kvs_core::time::Time;
 use kvs_core::zoo::{Architecture, Kind, Role, StorageOptions, StoreKind, catalog};
 use kvs_sim::check::invariants::Violation;

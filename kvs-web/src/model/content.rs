@@ -241,10 +241,6 @@ impl Serializer for &mut Stack {
     fn serialize_struct_variant(self, _: &'static str, _: u32, name: &'static str, _: usize) -> Result<Self, Refused> {
         self.begin(Whole::Variant, name)
     }
-
-    fn is_human_readable(&self) -> bool {
-        false
-    }
 }
 
 /// Implements the traits for values whose parts have no names.

@@ -6,6 +6,7 @@ use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 
 use super::Store;
+use crate::crdt::Stored;
 use crate::disk::Disk;
 use crate::gossip::Dormant;
 use crate::lattice::HybridTimestamp;
@@ -18,7 +19,7 @@ use crate::sharding::Forwarded;
 use crate::sorted::SortedMap;
 use crate::storage::engine::StorageFault;
 use crate::storage::journal::Journal;
-use crate::storage::{Entries, KVSCore, Sessions, Stored};
+use crate::storage::{Entries, KVSCore, Parcel, Sessions};
 
 const CHECKPOINT_AFTER_RECORDS: u32 = 64;
 
@@ -33,14 +34,14 @@ pub(super) enum Record {
     /// to the write that has changed them. In one record: if a crash could lose the response alone, the client's retry
     /// would become a second write, newer than any write made since. `clock`: the store's clock after the changes,
     /// which can be ahead of all timestamps in the store.
-    Changed { entries: Vec<(Key, Option<Arc<Stored>>)>, response: Option<Arc<Response>>, clock: HybridTimestamp },
+    Changed { entries: Vec<(Key, Option<Stored>)>, response: Option<Arc<Response>>, clock: HybridTimestamp },
 }
 
 /// A checkpoint in the journal.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Checkpoint {
     core: KVSCore,
-    entries: SortedMap<Key, Arc<Stored>>,
+    entries: SortedMap<Key, Stored>,
     dormant: Dormant,
     clock: HybridTimestamp,
     served: Sessions,
@@ -148,7 +149,8 @@ impl Store {
     /// death certificate, or will have it.
     pub fn replays_certificate(&self, disk: &Disk, key: &Key, me: NodeId) -> bool {
         let Checkpoint { entries, dormant, .. } = replayed(Journal::<_, _>::look(disk));
-        let certificate = entries.get(key).and_then(|stored| stored.certificate());
+        let stored = self.decoded(entries.get(key));
+        let certificate = stored.as_ref().and_then(Stored::certificate);
         let sites = certificate.and_then(|certificate| certificate.retained_by.as_deref());
         dormant.keys().any(|it| it == key) || sites.is_some_and(|sites| sites.contains(&me))
     }
@@ -156,8 +158,18 @@ impl Store {
     /// Whether the journal on this disk contains this value of a key, either in the store or waiting to be handed over.
     pub fn replays_to(&self, disk: &Disk, key: &Key, value: &Value) -> bool {
         let Checkpoint { core, entries, sharding, .. } = replayed(Journal::<_, _>::look(disk));
-        let is_merged = entries.get(key).is_some_and(|stored| stored.values().contains(value));
-        is_merged || core.get(key) == Some(value) || sharding.is_some_and(|sharding| sharding.hands_over(key, value))
+        let has_value = |stored| self.decoded(stored).is_some_and(|stored| stored.values().contains(value));
+        let is_leaving = match sharding.as_ref().and_then(|sharding| sharding.leaving(key)) {
+            Some(Parcel::Value(leaving)) => leaving == value,
+            Some(Parcel::Stored(stored)) => has_value(Some(stored)),
+            None => false,
+        };
+        is_leaving || has_value(entries.get(key)) || core.get(key) == Some(value)
+    }
+
+    fn decoded(&self, stored: Option<&Stored>) -> Option<Stored> {
+        let Entries::Lattice(store) = &self.entries else { return None };
+        store.decoded(stored?)
     }
 }
 

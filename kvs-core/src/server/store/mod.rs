@@ -10,12 +10,14 @@ mod seen;
 use alloc::boxed::Box;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
+use core::time::Duration;
 
 use serde::Serialize;
 
 use self::durable::{Checkpoint, Record};
 use super::{Message, Node, OUTDATED, REPEATED, ServerProgram, Timer};
 use crate::command::KVStoreError;
+use crate::crdt::{Clocks, Replica, Stored};
 use crate::gossip::EpidemicGossip;
 use crate::lattice::{ReplicaId, VectorClock};
 use crate::op::{ClientId, KVSOperation, KVSResponse, Key, Keyless};
@@ -25,7 +27,7 @@ use crate::request::{Request, Response};
 use crate::sharding::{Admission, Forwarded, HostState, Sharding};
 use crate::sorted::SortedMap;
 use crate::storage::journal::Journal;
-use crate::storage::{Entries, Known, LatticeKVSCore, Sessions, Stamp, StorageRef, Timestamps};
+use crate::storage::{Entries, Known, LatticeKVSCore, Sessions, StorageRef, Timestamps};
 use crate::time::Span;
 use crate::{gossip, sharding};
 
@@ -336,6 +338,12 @@ impl Store {
                 response
             }
             KVSOperation::Keyless(Keyless::Read) => self.total(),
+            KVSOperation::Custom(op)
+                if !op.is_write
+                    && let Entries::Lattice(store) = &self.entries =>
+            {
+                store.get(&op.key).map_or_else(KVSResponse::nothing, Stored::read_whole)
+            }
             KVSOperation::MGet(keys) => self.storage().read_several(keys),
             KVSOperation::GetAll => {
                 let map = self.sharding.as_ref().map(|sharding| sharding.map());
@@ -358,17 +366,19 @@ impl Store {
         let incarnation = if self.options.new_incarnation { cx.incarnation() } else { 0 };
         let me = ReplicaId { node: cx.me(), incarnation, epoch };
         let read = self.context_of(request);
-        let stamp = Stamp {
-            replica: me,
-            now: cx.wall_clock(),
-            read: &read,
-            by: self.options.replaces_own_writes.then_some(request.id),
+        let replica = Replica {
+            id: me,
+            wall_clock: Duration::from_micros(cx.wall_clock().as_us()),
+            context: &read,
+            request: self.options.replaces_own_writes.then_some(request.id),
             seen: &request.seen,
             retained_by: retained_by.as_deref(),
+            // The store has them.
+            clocks: Clocks::default(),
         };
-        let (response, has_changed) = self.entries.write(&request.op, stamp);
+        let (response, has_changed) = self.entries.write(&request.op, replica);
         if let (true, Entries::Lattice(store), Some(gossip)) = (has_changed, &self.entries, &mut self.gossip)
-            && let Some(key) = request.op.written().cloned().or_else(|| store.only_key())
+            && let Some(key) = store.key_of(&request.op)
         {
             if let (Some(second), Some(stored)) = (&mut self.second_store, store.get(&key)) {
                 second.merge(&key, stored);

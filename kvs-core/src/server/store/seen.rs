@@ -4,6 +4,7 @@
 use alloc::sync::Arc;
 
 use super::{CausalReads, Store};
+use crate::crdt::Stored;
 use crate::gossip;
 use crate::lattice::{Dependencies, HybridTimestamp, Max, Merge, VectorClock};
 use crate::op::{KVSOperation, Key};
@@ -42,7 +43,7 @@ impl Store {
     fn has_dependencies(&self, request: &Request) -> bool {
         let Entries::Lattice(store) = &self.entries else { return true };
         let CausalReads { wait, are_closed, .. } = self.options.causal_reads;
-        let has = |key: &Key, version| store.get(key).and_then(|stored| stored.version()) >= Some(version);
+        let has = |key: &Key, version| store.get(key).and_then(Stored::version) >= Some(version);
         let owns =
             |key: &Key| self.sharding.as_ref().is_none_or(|sharding| sharding.ownership(key) != Ownership::Elsewhere);
         let seen = request.seen.versions.as_deref();
@@ -50,7 +51,7 @@ impl Store {
         match &request.op {
             KVSOperation::Get(_) | KVSOperation::MGet(_) => !wait || request.op.keys().iter().all(is_there),
             KVSOperation::GetAll => {
-                let kept = store.iter().filter_map(|(_, stored)| Some(&*stored.causal()?.dependencies));
+                let kept = store.iter().filter_map(|(_, stored)| stored.dependencies());
                 let needed = kept.filter(|_| are_closed).chain(seen.filter(|_| wait));
                 let mut needed = needed.flat_map(|dependencies| &dependencies.0).filter(|(key, _)| owns(key));
                 needed.all(|(key, Max(version))| has(key, *version))
@@ -77,13 +78,14 @@ impl Store {
         let all = store.iter().map(|(key, _)| key).filter(|_| *op == KVSOperation::GetAll);
         let keys = op.keys().iter().chain(all);
         for key in keys {
-            let Some(wrapper) = store.get(key).and_then(|stored| stored.causal()) else { continue };
-            if wrapper.value.is_none() && !op.is_write() && !self.options.causal_reads.name_deletions {
+            let Some(stored) = store.get(key) else { continue };
+            let (Some(version), Some(causes)) = (stored.version(), stored.dependencies()) else { continue };
+            if !self.options.causal_reads.name_deletions && !op.is_write() && stored.values().is_empty() {
                 continue;
             }
-            dependencies.merge(&Dependencies::on(key, wrapper.version));
+            dependencies.merge(&Dependencies::on(key, version));
             if !op.is_write() {
-                dependencies.merge(&wrapper.dependencies);
+                dependencies.merge(causes);
             }
         }
         (!dependencies.0.is_empty()).then(|| dependencies.into())

@@ -1,12 +1,12 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
+use crate::crdt::Values;
 use crate::fault::Fault;
 use crate::gossip::{Delivery, GossipConfig};
 use crate::process::NodeId;
 use crate::routing::{Retries, RoutingOptions};
 use crate::server::Node;
-use crate::storage::Values;
 use crate::time::Span;
 use crate::zoo::architecture::StoreProtocol;
 use crate::zoo::catalog::StoreInfo;

@@ -1,6 +1,6 @@
+use crate::crdt::Values;
 use crate::gossip::GossipConfig;
 use crate::sharding::{Misrouted, ShardingOptions};
-use crate::storage::Values;
 use crate::time::Span;
 use crate::zoo::catalog::StoreInfo;
 use crate::zoo::{Architecture, ReplicationOptions, Shards, StorageOptions, StoreKind};

@@ -1,5 +1,5 @@
+use crate::crdt::Values;
 use crate::gossip::GossipConfig;
-use crate::storage::Values;
 use crate::zoo::catalog::StoreInfo;
 use crate::zoo::{Architecture, ReplicationOptions, Shards, StorageOptions, StoreKind};
 

@@ -19,7 +19,7 @@ use kvs_core::server::abd::{self, Tag};
 use kvs_core::server::{Message, Node, Server};
 use kvs_core::sharding;
 use kvs_core::sorted::{SortedMap, SortedSet};
-use kvs_core::storage::{StorageRef, Stored};
+use kvs_core::storage::StorageRef;
 use kvs_core::time::Time;
 use kvs_core::zoo::Architecture;
 
@@ -451,10 +451,10 @@ pub(super) fn shown(world: &World<Node>, node: NodeId, key: &Key) -> Option<Vec<
 fn stamp(server: &Server, key: &Key) -> Option<Stamp> {
     match (server.abd(), server.storage()) {
         (Some(abd), _) => abd.tags().get(key).copied().map(Stamp::Tag),
-        (_, StorageRef::Lattice(store)) => match &**store.get(key)? {
-            Stored::Lww(lww) => Some(Stamp::Time(lww.time)),
-            stored => stored.version().map(Stamp::Version),
-        },
+        (_, StorageRef::Lattice(store)) => {
+            let stored = store.get(key)?;
+            stored.timestamp().map(Stamp::Time).or(stored.version().map(Stamp::Version))
+        }
         _ => None,
     }
 }

@@ -5,11 +5,11 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::fmt;
 
+use kvs_core::crdt::{Causal, DeathCertificate, LastWriteWins, Siblings, Stored};
 use kvs_core::disk::WriteNumber;
-use kvs_core::gossip::{Certificates, Dormant, EpidemicGossip, RumorState, Rumors};
+use kvs_core::gossip::{Certificates, Dormant, EpidemicGossip, Rumors};
 use kvs_core::lattice::{
-    Dependencies, Dot, HybridTimestamp, JoinedClock, Lww, LwwWrapper, Max, ReplicaId, VectorClock, check_laws,
-    is_at_most,
+    Dependencies, Dot, HybridTimestamp, Max, ReplicaId, UpDownCounter, VectorClock, check_laws, is_at_most,
 };
 use kvs_core::op::{KVSOperation, KVSResponse, Key, Keyless, RequestId, Value};
 use kvs_core::process::NodeId;
@@ -17,7 +17,7 @@ use kvs_core::server::{Message, Node, Request, Response, Server};
 use kvs_core::sharding;
 use kvs_core::sharding::Ownership;
 use kvs_core::sorted::{SortedMap, SortedSet};
-use kvs_core::storage::{DeathCertificate, LatticeKVSCore, LwwContent, StorageRef, Stored};
+use kvs_core::storage::{LatticeKVSCore, StorageRef};
 use kvs_core::time::Time;
 use kvs_core::zoo::Architecture;
 
@@ -78,7 +78,7 @@ pub(super) struct GossipInvariants {
     /// By replica: versions that it has replaced in this incarnation.
     gone: SortedMap<NodeId, SortedSet<(Key, VersionId)>>,
     /// Different states of a key that were reached, for R1.
-    states: SortedMap<Key, Vec<Arc<Stored>>>,
+    states: SortedMap<Key, Vec<Stored>>,
     /// The writes that have reached a server, and those of them that may be lost, because every server that had them
     /// has crashed since.
     reached: SortedSet<RequestId>,
@@ -184,8 +184,7 @@ impl Invariant for GossipInvariants {
 
     fn when_quiet(&self, world: &World<Node>, facts: &Facts) -> FoundAt {
         for (key, states) in &self.states {
-            let states: Vec<Stored> = states.iter().map(|state| (**state).clone()).collect();
-            check_laws(&states).map_err(|violation| ("R1", NodeId(0), format!("{key}: {violation}")))?;
+            check_laws(states).map_err(|violation| ("R1", NodeId(0), format!("{key}: {violation}")))?;
         }
         let acknowledged: Vec<&Arc<Request>> =
             facts.acknowledged.iter().filter_map(|id| facts.requests.get(id)).collect();
@@ -230,7 +229,7 @@ impl GossipInvariants {
         let keeps = |key: &Key, (other, server): &(NodeId, &Server)| {
             let StorageRef::Lattice(store) = server.storage() else { return false };
             let is_asleep = server.gossip().is_some_and(|gossip| gossip.dormant().keys().any(|it| it == key));
-            let certificate = store.get(key).and_then(|stored| stored.certificate());
+            let certificate = store.get(key).and_then(Stored::certificate);
             let sites = certificate.and_then(|certificate| certificate.retained_by.as_deref());
             is_asleep || sites.is_some_and(|sites| sites.contains(other))
         };
@@ -288,15 +287,15 @@ impl GossipInvariants {
         if let KVSOperation::Keyless(Keyless::Add(value)) = &request.op {
             let stored = store.only_key().and_then(|key| store.get(&key));
             // A counter shows only the sum.
-            return stored.is_some_and(|all| matches!(**all, Stored::Counter(_)) || all.values().contains(value));
+            return stored.is_some_and(|all| all.get::<UpDownCounter>().is_some() || all.values().contains(value));
         }
         let Some(stored) = request.op.written().and_then(|key| store.get(key)) else { return false };
-        let has_replaced = match &**stored {
-            Stored::MvRegister(register) => {
+        let has_replaced = match stored.get::<Siblings>() {
+            Some(register) => {
                 let is_read = |(dot, _): (Dot, &Value)| request.context.covers(dot);
                 register.context().has_seen(&request.context) && !register.versions().any(is_read)
             }
-            _ => true,
+            None => true,
         };
         has_replaced
             && match &request.op {
@@ -345,7 +344,7 @@ impl GossipInvariants {
     ) -> Found {
         for (key, stored) in store.iter() {
             let old = old_store.and_then(|store| store.get(key));
-            if !old.is_some_and(|old| Arc::ptr_eq(old, stored)) {
+            if !old.is_some_and(|old| old.is_same(stored)) {
                 self.check_key(node, key, old, stored)?;
             }
         }
@@ -369,28 +368,28 @@ impl GossipInvariants {
         Ok(())
     }
 
-    fn check_key(&mut self, node: NodeId, key: &Key, old: Option<&Arc<Stored>>, new: &Arc<Stored>) -> Found {
+    fn check_key(&mut self, node: NodeId, key: &Key, old: Option<&Stored>, new: &Stored) -> Found {
         let states = self.states.entry(key.clone()).or_default();
         if states.len() < STATES_MAX && !states.contains(new) {
             states.push(new.clone());
         }
         if let Some(old) = old
-            && !is_at_most(&**old, &**new)
+            && !is_at_most(old, new)
         {
             return Err(("R2", format!("the new value of {key} has lost a part of the old one")));
         }
-        if let Some(wrapper) = new.causal() {
+        if let Some(wrapper) = new.get::<Causal>() {
             self.causes.entry((key.clone(), wrapper.version)).or_insert_with(|| wrapper.dependencies.clone());
         }
         self.check_deletion(key, new)?;
-        if let Some(wrapper) = new.causal()
+        if let Some(wrapper) = new.get::<Causal>()
             && let Some((cause, _)) =
                 wrapper.dependencies.0.iter().find(|(_, version)| version.0.lamport >= wrapper.version.lamport)
         {
             return Err(("C2", format!("{key}: version {} is not newer than its dependency {cause}", wrapper.version)));
         }
-        if let (Some(certificates), Stored::Lww(lww), Some(certificate)) =
-            (&self.certificates, &**new, new.certificate())
+        if let (Some(certificates), Some(lww), Some(certificate)) =
+            (&self.certificates, new.get::<LastWriteWins>(), new.certificate())
         {
             let latest = (lww.rank(), certificate.activated + certificates.lifetime());
             let known = self.deleted.entry(key.clone()).or_insert(latest);
@@ -406,7 +405,7 @@ impl GossipInvariants {
         if let Some(back) = versions.keys().find(|version| gone.contains(&(key.clone(), (*version).clone()))) {
             return Err(("R4", format!("{key}: {back} was replaced here, but has reappeared")));
         }
-        let replaced = old.map(|old| self::versions(old)).unwrap_or_default();
+        let replaced = old.map(self::versions).unwrap_or_default();
         gone.extend(
             replaced
                 .into_keys()
@@ -419,7 +418,7 @@ impl GossipInvariants {
     /// A deletion gets its timestamp when a client requests it, and keeps it (R9). A new timestamp would also delete
     /// later writes.
     fn check_deletion(&mut self, key: &Key, new: &Stored) -> Found {
-        let Stored::Lww(lww) = new else { return Ok(()) };
+        let Some(lww) = new.get::<LastWriteWins>() else { return Ok(()) };
         if new.certificate().is_none() || !self.has_dedupe {
             return Ok(());
         }
@@ -462,7 +461,7 @@ impl GossipInvariants {
         let of_group = |request: &&&Arc<Request>| request.op.written().is_some_and(is_theirs);
         for request in acknowledged.iter().filter(of_group).filter(must_exist) {
             let held = request.op.written().and_then(|key| first.get(key));
-            if let Some(Stored::MvRegister(register)) = held.map(Arc::as_ref)
+            if let Some(register) = held.and_then(Stored::get::<Siblings>)
                 && let Some((_, value)) = register.versions().find(|(dot, _)| request.context.covers(*dot))
             {
                 let what = format!("{} was acknowledged, but has not replaced {value}, which it had seen", request.op);
@@ -485,8 +484,8 @@ impl GossipInvariants {
     /// Checks that no deleted value has reappeared while a certificate should prevent it (R8).
     fn check_deletions(&self, world: &World<Node>, store: &LatticeKVSCore) -> FoundAt {
         let back = self.deleted.iter().find(|(key, (rank, until))| {
-            let is_older = |stored: &Arc<Stored>| {
-                matches!(&**stored, Stored::Lww(lww) if stored.certificate().is_none() && lww.rank() < *rank)
+            let is_older = |stored: &Stored| {
+                stored.get::<LastWriteWins>().is_some_and(|lww| lww.certificate().is_none() && lww.rank() < *rank)
             };
             let is_forgotten = self.forgotten.get(key).is_some_and(|forgotten| forgotten >= rank);
             world.now() < *until && !is_forgotten && store.get(key).is_some_and(is_older)
@@ -510,14 +509,18 @@ impl GossipInvariants {
             .iter()
             .filter(|((known, _), written)| known == key && *written == value)
             .map(|((_, version), _)| version);
-        names.any(|version| match (version, &**stored) {
-            (VersionId::Dot(dot), Stored::MvRegister(register)) => register.context().covers(*dot),
-            (VersionId::Stamp(time, replica), Stored::Lww(lww)) => (*time, *replica) <= lww.rank(),
-            (VersionId::Causal(version), Stored::CausalWrapper(wrapper)) => *version <= wrapper.version,
+        let lww = stored.get::<LastWriteWins>();
+        // A write that lost at once has never had a version.
+        if lww.is_some() && names.clone().next().is_none() {
+            return true;
+        }
+        names.any(|version| match version {
+            VersionId::Dot(dot) => stored.get::<Siblings>().is_some_and(|register| register.context().covers(*dot)),
+            VersionId::Stamp(time, replica) => lww.is_some_and(|lww| (*time, *replica) <= lww.rank()),
+            VersionId::Causal(version) => Some(*version) <= stored.version(),
             // These types of values don't guarantee that a newer write wins.
-            (VersionId::Value(_), Stored::LwwWrapper(_) | Stored::DomPair(_) | Stored::JoinedClock(_)) => true,
-            _ => false,
-        }) || matches!(&**stored, Stored::Lww(_) if !self.values.iter().any(|((known, _), written)| known == key && written == value))
+            VersionId::Value(_) => true,
+        })
     }
 }
 
@@ -526,8 +529,8 @@ impl GossipInvariants {
 fn returns_what_is_stored(key: &Key, response: &Response, server: &Server) -> Found {
     let StorageRef::Lattice(store) = server.storage() else { return Ok(()) };
     let held = store.get(key);
-    let values = held.map(|stored| stored.values()).unwrap_or_default();
-    let context = held.map(|stored| stored.context()).unwrap_or_default();
+    let values = held.map(Stored::values).unwrap_or_default();
+    let context = held.map(Stored::context).unwrap_or_default();
     let held = KVSResponse::GetResult { values, context };
     check(held == response.result, "G4", || {
         format!("a read of {key} was answered {}, but the store has {held}", response.result)
@@ -536,26 +539,19 @@ fn returns_what_is_stored(key: &Key, response: &Response, server: &Server) -> Fo
 
 /// Returns the versions that a stored value contains.
 fn versions(stored: &Stored) -> SortedMap<VersionId, Value> {
-    match stored {
-        Stored::MvRegister(register) => {
-            register.versions().map(|(dot, value)| (VersionId::Dot(dot), value.clone())).collect()
-        }
-        Stored::Lww(Lww { time, replica, value: LwwContent::Value(value) }) => {
-            SortedMap::from([(VersionId::Stamp(*time, *replica), value.clone())])
-        }
-        // The sum of a counter can return to an earlier one.
-        Stored::Lww(_) | Stored::Counter(_) | Stored::Custom(_) => SortedMap::new(),
-        Stored::CausalWrapper(wrapper) => {
-            wrapper.value.iter().map(|value| (VersionId::Causal(wrapper.version), value.clone())).collect()
-        }
-        Stored::LwwWrapper(LwwWrapper(value)) | Stored::JoinedClock(JoinedClock { value, .. }) => {
-            value.iter().map(|value| (VersionId::Value(value.clone()), value.clone())).collect()
-        }
-        Stored::DomPair(pair) => {
-            pair.value.0.iter().map(|value| (VersionId::Value(value.clone()), value.clone())).collect()
-        }
-        Stored::Set(_) => stored.values().into_iter().map(|value| (VersionId::Value(value.clone()), value)).collect(),
+    if let Some(register) = stored.get::<Siblings>() {
+        return register.versions().map(|(dot, value)| (VersionId::Dot(dot), value.clone())).collect();
     }
+    // The sum of a counter can return to an earlier one.
+    if stored.get::<UpDownCounter>().is_some() {
+        return SortedMap::new();
+    }
+    let id = |value: &Value| match (stored.get::<LastWriteWins>(), stored.version()) {
+        (Some(lww), _) => VersionId::Stamp(lww.time, lww.replica),
+        (_, Some(version)) => VersionId::Causal(version),
+        _ => VersionId::Value(value.clone()),
+    };
+    stored.values().into_iter().map(|value| (id(&value), value)).collect()
 }
 
 /// Whether a replica keeps a death certificate dormant after all others have dropped it.
@@ -620,12 +616,8 @@ fn rumors(before: Option<&ReplicaState>, server: &Server) -> Found {
     if old == new {
         return Ok(());
     }
-    for (key, rumor) in old.iter() {
-        let is_fine = new.get(key).is_some_and(|now| match rumor.state {
-            RumorState::Removed => now.version > rumor.version || now.state == RumorState::Removed,
-            RumorState::Infective { .. } => now.version >= rumor.version,
-        });
-        check(is_fine, "R6", || format!("the rumor of {key} is gone, or is older than before"))?;
+    for key in old.keys() {
+        check(new.get(key) >= old.get(key), "R6", || format!("the rumor of {key} is gone, or is older than before"))?;
     }
     Ok(())
 }

@@ -13,11 +13,11 @@ use core::ops::Bound;
 
 use key::{ClientOutcome, KeyContradiction, KeyHistory};
 use kvs_check::model::{Access, Modification, Observed, StoreOp};
+use kvs_core::crdt::Values;
 use kvs_core::op::{BatchOperation, ClientId, KVSOperation, Key, Outcome, RequestId, Value};
 use kvs_core::server::program::Workload;
 use kvs_core::server::{Message, Node, Request};
 use kvs_core::sorted::{SortedMap, SortedSet};
-use kvs_core::storage::Values;
 use kvs_core::storage::smr::Eviction;
 use kvs_core::time::Time;
 use kvs_core::transaction::IsolationLevel;

@@ -14,9 +14,9 @@ mod versions;
 use alloc::vec::Vec;
 use core::ops::RangeInclusive;
 
+use kvs_core::crdt::Values;
 use kvs_core::op::Value;
 use kvs_core::process::NodeId;
-use kvs_core::storage::Values;
 use kvs_core::time::Time;
 use kvs_core::zoo::{Architecture, Guarantee, OptionValue, StorageOptions};
 

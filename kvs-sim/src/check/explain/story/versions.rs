@@ -2,10 +2,11 @@
 
 use alloc::vec::Vec;
 
+use kvs_core::crdt::Values;
 use kvs_core::lattice::HybridTimestamp;
 use kvs_core::process::NodeId;
 use kvs_core::sorted::SortedSet;
-use kvs_core::storage::{Timestamps, Values};
+use kvs_core::storage::Timestamps;
 use kvs_core::zoo::{Architecture, StorageOptions};
 
 use super::teller::Teller;
