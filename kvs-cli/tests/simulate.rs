@@ -366,7 +366,9 @@ fn hunt_is_deterministic_and_its_findings_replay() {
     assert_eq!((code, told.as_str()), (Some(0), ""), "{extent}");
     assert!(extent.contains("explored all reachable states, no violation found"), "{extent}");
     std::fs::write(&path, calls.replace("clients", "dedupe=off clients")).expect("it is written");
-    let (code, told, extent) = hunted(&["--exhaustive", "--duplicates", "1", &file]);
+    assert_eq!(hunted(&["--exhaustive", "--duplicates", "1", &file]).0, Some(1));
+    // In the shrunk run, a client's retry can take the place of the duplicate.
+    let (code, told, extent) = hunted(&["--exhaustive", "--keep", "--duplicates", "1", &file]);
     assert_eq!(code, Some(1), "{extent}");
     assert!(told.contains("\nduplicate Request ") && extent.contains("on one of the shortest paths"), "{told}{extent}");
     std::fs::remove_file(path).expect("it is removed");

@@ -23,7 +23,7 @@
 //! compares two traces.
 //!
 //! A [`schedule`] is a run as text. [`check`] judges runs and explains what broke, and [`explore`] searches for such
-//! runs.
+//! runs. [`edit`] changes a run so that it keeps its meaning, and [`shrink`] makes one smaller while it still fails.
 
 #![no_std]
 #![forbid(unsafe_code)]
@@ -35,6 +35,7 @@ extern crate std;
 
 pub mod check;
 mod difference;
+pub mod edit;
 pub mod explore;
 pub mod export;
 mod faults;
@@ -43,6 +44,7 @@ mod input;
 mod recording;
 mod runner;
 pub mod schedule;
+pub mod shrink;
 mod sim;
 mod trace;
 pub mod world;

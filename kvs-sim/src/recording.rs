@@ -1,13 +1,11 @@
-use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_core::process::NodeId;
-use kvs_core::server::{Message, Node, Request, Timer, Traffic};
+use kvs_core::server::Node;
 use kvs_core::time::Time;
 use kvs_core::zoo::Architecture;
 use serde::{Deserialize, Serialize};
 
-use crate::world::{Moment, Observer, WorldEvent};
+use crate::world::{Moment, Observer};
 use crate::{Input, Refusal, Sim};
 
 /// All that is needed to repeat a run.
@@ -146,62 +144,11 @@ impl Replay {
         self.advance_to_moment(until.into(), recording, observer);
     }
 
-    /// Returns the later inputs. Up to and including `until`, random traffic is replaced by the requests that it makes,
-    /// so that a run with a change has the same requests. Random traffic would send others, because it depends on when
-    /// replies come.
-    pub fn later_inputs_without_traffic(mut self, recording: &Recording, until: Time) -> Vec<(Moment, Input)> {
-        let later = &recording.inputs[self.inputs_done..];
-        let (soon, rest) = later.split_at(later.partition_point(|(at, _)| at.time <= until));
-        let is_traffic = |(_, input): &(Moment, Input)| matches!(input, Input::Traffic(_));
-        if self.traffic(recording).is_none() && !soon.iter().any(is_traffic) {
-            return later.to_vec();
-        }
-        let mut inputs = vec![(self.moment(), Input::Traffic(None))];
-        while self.next_moment(recording).is_some_and(|next| next.time <= until) {
-            inputs.extend(self.next_input(recording).filter(|input| !is_traffic(input)).cloned());
-            let mut seen = TrafficRequest::default();
-            self.step(recording, &mut seen);
-            let Moment { time, events } = self.moment();
-            let calls = self.sim.calls_of_traffic(&seen.requests).into_iter();
-            inputs.extend(calls.map(|call| (Moment { time, events: events.saturating_sub(1) }, call)));
-        }
-        if let Some(traffic) = self.traffic(recording) {
-            inputs.push((until.into(), Input::Traffic(Some(traffic))));
-        }
-        inputs.extend_from_slice(rest);
-        inputs
-    }
-
-    /// Returns the random traffic that is on at this moment.
-    fn traffic(&self, recording: &Recording) -> Option<Traffic> {
-        let mut done = recording.inputs[..self.inputs_done].iter().rev();
-        done.find_map(|(_, input)| if let Input::Traffic(traffic) = input { Some(*traffic) } else { None })?
-    }
-
     fn do_input(&mut self, at: Moment, input: &Input, observer: &mut dyn Observer<Node>) {
         self.sim.advance_to_moment(at, observer);
         // Refused inputs are never recorded. A refusal during a replay means that the recording comes from another
         // build. Then the closest run is the one without this input.
         let _refused = self.sim.apply(input, observer);
         self.inputs_done += 1;
-    }
-}
-
-/// Finds the requests that random traffic makes in one step.
-#[derive(Default)]
-struct TrafficRequest {
-    fired: Option<NodeId>,
-    requests: Vec<Arc<Request>>,
-}
-
-impl Observer<Node> for TrafficRequest {
-    fn saw(&mut self, _: Time, event: WorldEvent<'_, Node>) {
-        match event {
-            WorldEvent::Fired { node, timer: Timer::NextRequest } => self.fired = Some(node),
-            WorldEvent::Told { node, message: Message::Called(request) } if self.fired == Some(node) => {
-                self.requests.push(request.clone());
-            }
-            _ => {}
-        }
     }
 }

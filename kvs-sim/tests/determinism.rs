@@ -7,6 +7,7 @@ use kvs_core::op::KVSOperation;
 use kvs_core::process::NodeId;
 use kvs_core::time::{Span, Time};
 use kvs_core::transaction::TransactionOp;
+use kvs_sim::edit::branch;
 use kvs_sim::schedule::Schedule;
 use kvs_sim::world::Moment;
 use kvs_sim::{History, Input, Operation, Replay, Trace, TraceHash};
@@ -96,11 +97,8 @@ fn random_transfers_stay_the_same_in_a_changed_run() {
     let run = |crashes: bool| {
         let mut replay = Replay::new(&recording, &mut ());
         replay.advance_to(from, &recording, &mut ());
-        let (now, place) = (replay.moment(), replay.inputs_done());
-        let mut changed = recording.clone();
-        let later = replay.later_inputs_without_traffic(&recording, until);
-        let crash = crashes.then_some((now, Input::Crash(NodeId(0))));
-        changed.swap_tail(place, crash.into_iter().chain(later).collect());
+        let crash = crashes.then_some((replay.moment(), Input::Crash(NodeId(0))));
+        let changed = branch(&recording, replay, crash.into_iter().collect(), until);
         let mut history = History::default();
         Replay::new(&changed, &mut history).advance_to(until, &changed, &mut history);
         (changed, history)

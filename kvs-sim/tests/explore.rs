@@ -5,6 +5,7 @@ use kvs_core::fault::{Fault, Faults};
 use kvs_core::op::{KVSOperation, Key, Value};
 use kvs_core::process::NodeId;
 use kvs_core::server::Call;
+use kvs_core::time::Time;
 use kvs_core::zoo::{Architecture, Guarantee, catalog};
 use kvs_sim::check::{Judge, Run};
 use kvs_sim::explore::exhaustive::{Bounds, SearchLimits, Space, State, Transition, explore, search, standing_still};
@@ -309,4 +310,26 @@ fn a_shrunk_run_lists_calls_in_the_order_in_which_they_begin() {
         }
     }
     assert!(compared > 20, "{compared}");
+}
+
+/// The predicate asks only for a crash that follows a write of `y`.
+#[test]
+fn shrinking_keeps_what_the_predicate_needs_and_stops_at_its_budget() {
+    let text = "zoo replicated\nput x=1\nrun 1s\npause R2\nput y=2\nrun 1s\nresume R2\ncrash R3\nget x\nrun 1s";
+    let recording = Schedule::parse(text).expect("a schedule").run(&mut ()).recording;
+    let shrunk = |replays_max| {
+        let mut replays = 0;
+        let mut fails = |run: &Recording, _| {
+            replays += 1;
+            let writes_y =
+                |input: &Input| matches!(input, Input::Call { call, .. } if call.op.to_string() == "put y=2");
+            let mut later = run.inputs().iter().skip_while(|(_, input)| !writes_y(input));
+            later.find(|(_, input)| input.fault() == Some(Fault::Crash)).map(|(at, _)| at.time)
+        };
+        let (small, at) = kvs_sim::shrink::shrink(recording.clone(), Time::from_us(3_000_000), replays_max, &mut fails);
+        (small.inputs().len(), small.architecture.servers, at, replays)
+    };
+    let (inputs, servers, at, _) = shrunk(u64::MAX);
+    assert_eq!((inputs, servers, at), (2, 1, Time::ZERO));
+    assert_eq!(shrunk(1), (6, 3, Time::from_us(2_000_000), 1));
 }

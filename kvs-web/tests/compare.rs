@@ -15,7 +15,7 @@ use kvs_sim::world::{Moment, Sequence};
 use kvs_sim::{Fate, Input, Recording, Refusal, TraceEvent};
 use kvs_web::model::compare::chart::{outline, scale, stretch, target, words};
 use kvs_web::model::compare::figures::{Tone, rows, span_words};
-use kvs_web::model::compare::what_if::parting;
+use kvs_web::model::compare::what_if::divergence;
 use kvs_web::model::compare::{AlternateFate, ChangedMessage, Comparison, ComparisonError, ComparisonLink, WhatIf};
 use proptest::prelude::*;
 
@@ -278,9 +278,9 @@ fn a_message_can_be_lost_late_or_duplicated() {
         if fate == AlternateFate::Twice {
             assert!(is.len() > was.len(), "{was:?}, {is:?}");
         }
-        let parting = parting(&what_if, &comparison).expect("it makes a difference");
-        assert!(parting.time > what_if.at && parting.time <= was[0].max(is[0]), "{}", fate.name());
-        assert_ne!(parting.actual, parting.alternative);
+        let divergence = divergence(&what_if, &comparison).expect("it makes a difference");
+        assert!(divergence.time > what_if.at && divergence.time <= was[0].max(is[0]), "{}", fate.name());
+        assert_ne!(divergence.actual, divergence.alternative);
         assert!(what_if.question.contains(kind) && what_if.question.contains("R1"), "{}", what_if.question);
     }
 }
@@ -290,9 +290,9 @@ fn the_first_difference_after_a_loss_is_the_missing_delivery() {
     let (player, id) = run_with_message();
     let what_if = WhatIf::new(&player, ChangedMessage::Now(id), AlternateFate::Lost).expect("it is in flight");
     let comparison = both_runs(&what_if);
-    let parting = parting(&what_if, &comparison).expect("it makes a difference");
-    assert!(parting.actual.starts_with("R1 receives"), "{parting:?}");
-    assert_eq!(parting.alternative, "No such event.");
+    let divergence = divergence(&what_if, &comparison).expect("it makes a difference");
+    assert!(divergence.actual.starts_with("R1 receives"), "{divergence:?}");
+    assert_eq!(divergence.alternative, "No such event.");
 }
 
 #[test]
@@ -393,8 +393,8 @@ fn random_traffic_sends_the_same_requests_in_the_alternative_run() {
     for (client, ops) in &alternative {
         assert!(ops.len() > 50 && actual[client].starts_with(ops), "{client}: {:?}, {ops:?}", actual[client]);
     }
-    let parting = parting(&what_if, &comparison).expect("it makes a difference");
-    assert!(parting.actual.contains("receives"), "{parting:?}");
+    let divergence = divergence(&what_if, &comparison).expect("it makes a difference");
+    assert!(divergence.actual.contains("receives"), "{divergence:?}");
     // After the comparison, the traffic goes on.
     let mut kept = Player::new(what_if.alternative.clone());
     let _sought = kept.apply(Command::Seek(what_if.horizon + Span::from_secs(2))).expect("it may");
@@ -441,8 +441,8 @@ fn the_fate_of_an_earlier_message_can_be_changed() {
             // Up to that entry, both runs have the same trace.
             let before = |lane: usize| comparison.lanes()[lane].player().whole_trace()[..place].to_vec();
             assert_eq!(before(0), before(1));
-            let parting = parting(&what_if, &comparison).expect("it makes a difference");
-            assert!(parting.time >= what_if.at, "{}", fate.name());
+            let divergence = divergence(&what_if, &comparison).expect("it makes a difference");
+            assert!(divergence.time >= what_if.at, "{}", fate.name());
         }
     }
     let (asked, receiver) = ChangedMessage::about_past(&player, id).expect("it is in the trace");

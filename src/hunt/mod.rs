@@ -4,9 +4,7 @@ pub(crate) mod calm;
 mod naming;
 mod opening;
 mod report;
-mod script;
 mod search;
-mod shrink;
 mod story;
 
 use std::fmt;
@@ -14,10 +12,9 @@ use std::sync::Arc;
 
 use kvs_core::fault::{Fault, Faults};
 use kvs_core::zoo::Architecture;
-use kvs_sim::explore::{self, CustomSearch, Finding, RandomRun, RequestMix, Tally, setting};
+use kvs_sim::explore::{self, CustomSearch, Finding, RandomRun, RequestMix, Tally, setting, shrink_custom};
 
 pub(crate) use self::search::Search;
-use self::shrink::shrink;
 pub(crate) use self::story::contents;
 use crate::blueprint::Blueprint;
 use crate::guard::catch;
@@ -244,14 +241,14 @@ fn smallest(
     const MORE_FAILURES: u32 = 2;
     let length = |(_, finding): &(u64, Finding)| finding.recording.inputs().len();
     let kind = first.breach.name();
-    let (mut best, mut failures) = ((seed, shrink(first, search)), 0);
+    let (mut best, mut failures) = ((seed, shrink_custom(&first, search)), 0);
     for seed in seeds.take(MORE_RUNS) {
         if length(&best) <= SHORT || failures == MORE_FAILURES {
             break;
         }
         if let Some(other) = run(hunts, seed, &mut Tally::default())?.filter(|other| other.breach.name() == kind) {
             failures += 1;
-            best = std::cmp::min_by_key(best, (seed, shrink(other, search)), length);
+            best = std::cmp::min_by_key(best, (seed, shrink_custom(&other, search)), length);
         }
     }
     Ok(best)

@@ -109,14 +109,14 @@ async fn smoke_a_lost_message_is_compared_with_the_actual_run_and_kept() {
             assert_eq!(lanes, serde_json::json!(["Actual run", "If it were lost"]));
             page.until(
                 "the first difference is shown",
-                "return document.querySelector('[data-testid=go-to-parting]') !== null",
+                "return document.querySelector('[data-testid=go-to-divergence]') !== null",
             )
             .await;
-            assert!(page.text("[data-testid=parting]").await.contains("R1 receives"));
-            page.click("[data-testid=go-to-parting]").await;
-            let parting =
-                page.script("return Number(document.querySelector('[data-testid=parting]').dataset.us)").await;
-            assert_eq!(parting.as_u64(), Some(all_now_us(&page).await));
+            assert!(page.text("[data-testid=divergence]").await.contains("R1 receives"));
+            page.click("[data-testid=go-to-divergence]").await;
+            let divergence =
+                page.script("return Number(document.querySelector('[data-testid=divergence]').dataset.us)").await;
+            assert_eq!(divergence.as_u64(), Some(all_now_us(&page).await));
 
             page.click("[data-testid=what-if-keep]").await;
             page.until("it is closed", is_gone).await;
@@ -151,7 +151,7 @@ async fn the_fate_of_a_delivered_message_can_be_changed_in_the_log() {
             page.script(ask).await;
             page.click("[data-testid=log] [data-testid=what-if-lost]").await;
             page.until("both runs are computed", READY).await;
-            assert!(page.text("[data-testid=parting]").await.contains("R1 receives"));
+            assert!(page.text("[data-testid=divergence]").await.contains("R1 receives"));
             page.click("[data-testid=what-if-keep]").await;
             page.until(
                 "it did not come",

@@ -649,7 +649,7 @@ impl Player {
         if architecture.kind != self.architecture().kind || architecture.program.is_some() {
             return self.replace(Recording::new(architecture, self.recording().seed));
         }
-        let (recording, at) = kvs_sim::check::explain::with_options(self.recording(), self.now(), &architecture);
+        let (recording, at) = kvs_sim::edit::with_options(self.recording(), self.now(), &architecture);
         let changes = self.replace(recording);
         self.go(Goal::Time(at));
         changes

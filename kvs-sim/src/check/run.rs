@@ -12,6 +12,7 @@ use kvs_core::time::{Span, Time, go_alike};
 use kvs_core::zoo::{Architecture, Role};
 
 use super::invariants::is_stuck;
+use crate::edit::Rerun;
 use crate::world::{Moment, World};
 use crate::{Ended, Fate, History, HistoryEvent, Input, Operation, Runner};
 
@@ -190,5 +191,11 @@ impl<'a> Run<'a> {
             faults.insert(Fault::LostMemory);
         }
         faults
+    }
+}
+
+impl Rerun {
+    pub(super) fn run(&self) -> Run<'_> {
+        Run::so_far(&self.runner)
     }
 }

@@ -39,7 +39,7 @@ pub use random::{Hunt, RandomRun, RequestMix, Tally, setting};
 pub use scenario::FaultScenario;
 pub use scenario_run::{FaultPeriod, PeriodFault, ScenarioRun};
 pub use served::{Share, served};
-pub use shrink::{Shrink, shrink};
+pub use shrink::{shrink, shrink_custom};
 pub use verify::verify;
 
 use crate::check::explain::Explanation;
@@ -412,11 +412,11 @@ pub fn first_found(watch: &mut RunCheck, recording: &Recording, until: Time) -> 
     Some(Finding::new(watch.judge(&runner).err()?, &runner))
 }
 
-/// The progress of a search.
+/// The progress of shrinking.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Progress {
-    /// The number of runs or shrinking attempts so far.
+    /// The number of runs that were tried.
     pub tried: u64,
-    /// The current activity, in words.
-    pub doing: String,
+    /// The number of inputs of the smallest run so far.
+    pub inputs: usize,
 }

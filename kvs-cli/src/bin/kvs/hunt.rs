@@ -310,7 +310,7 @@ fn shrink_finding(found: &Finding) -> Finding {
     let bar = progress(0, "{spinner} shrinking: {pos} attempts, {msg}");
     let small = shrink(found, &mut |progress| {
         bar.set_position(progress.tried);
-        bar.set_message(progress.doing.clone());
+        bar.set_message(format!("{} inputs left", progress.inputs));
         true
     });
     drop(bar);

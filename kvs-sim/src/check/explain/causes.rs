@@ -12,11 +12,11 @@ use kvs_core::time::Time;
 
 use super::doubts::Cause;
 use super::experiments::{Lab, Reduced, SEEDS, Suspect};
-use super::rerun::{Rerun, Step};
 use super::roles::Role;
 use super::story::Story;
 use super::{Ending, Event, EventKind, Evidence, Experiment, Fact, Statement};
 use crate::Input;
+use crate::edit::{Rerun, Step};
 
 /// Tries an experiment without some suspects. The inner None: it fails.
 type Attempt<'a> = &'a dyn Fn(&mut Lab<'_>, &[usize]) -> Option<Option<Experiment>>;
@@ -224,7 +224,7 @@ impl Lab<'_> {
         match suspect {
             Suspect::Step(index) => {
                 let Step { at, input, message, .. } = self.steps[index].clone();
-                let message = message.map(|(pattern, _)| pattern);
+                let message = message.map(|it| it.pattern);
                 let outage = if let Input::Wipe(node) = input { self.record.seen.outage(node, at) } else { None };
                 let down_since = outage.map(|outage| outage.since.time).filter(|since| *since < at.time);
                 let (at, until) = (at.time, self.repair(index));

@@ -10,10 +10,10 @@ use kvs_core::request::Write;
 use kvs_core::time::Time;
 use kvs_core::zoo::{Guarantee, Names};
 
-use super::rerun::is_open;
 use super::trail::shown;
 use crate::check::isolation::Miss;
 use crate::check::{Anomaly, AnomalyKind, Mistake, Run, answered, isolation, replicas};
+use crate::edit::is_open;
 use crate::{HistoryEvent, Operation};
 
 /// How many of the newest writes of a key are examined, besides those of the proof. Each takes a pass over the history.

@@ -16,9 +16,9 @@ use kvs_core::zoo::{
 use super::contradiction::{found, signs, writers};
 use super::event::CATCH_UP;
 use super::record::{Record, Sightings};
-use super::rerun::{OperationRef, Rerun, Step, is_open};
 use super::{Contradiction, Ending, Experiment, Miss};
 use crate::check::{Anomaly, AnomalyKind, Judge, Mistake, answered, isolation, replicas};
+use crate::edit::{OperationRef, Rerun, Step, is_open};
 use crate::world::{Moment, Timing};
 use crate::{Input, Recording};
 

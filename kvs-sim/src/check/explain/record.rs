@@ -13,8 +13,8 @@ use kvs_core::time::{Span, Time};
 use kvs_core::transaction::{Action, Timestamp, TransactionOp};
 
 use super::EventKind;
-use super::rerun::{Rerun, Step, is_open};
 use crate::check::{Anomaly, AnomalyKind, replicas};
+use crate::edit::{Rerun, Step, is_open};
 use crate::world::{Loss, Moment, Observer, Sequence, Timing, WorldEvent};
 use crate::{Input, Recording, Runner};
 

@@ -11,9 +11,9 @@ use kvs_core::server::Message;
 use kvs_core::zoo::{Architecture, Guarantee, Kind, OptionSpec, catalog};
 
 use super::experiments::{Lab, SEEDS, Suspect, alternatives, is_built_in, with_option};
-use super::rerun::{Rerun, Step};
 use super::{Ending, Evidence, Experiment, Fact, Statement, claim};
 use crate::check::AnomalyKind;
+use crate::edit::{Rerun, Step};
 use crate::{Input, Pattern, Recording, Sim};
 
 /// Returns the first change that prevents the anomaly. `needed` is a run with only the faults that it needs.
@@ -109,7 +109,7 @@ fn is_portable(step: &Step, other: &Sim) -> bool {
     };
     match &step.input {
         Input::Hold(pattern) | Input::Release(pattern) | Input::DropNext(pattern) => is_general(pattern),
-        Input::Message { .. } => step.message.as_ref().is_some_and(|(pattern, _)| is_general(pattern)),
+        Input::Message { .. } => step.message.as_ref().is_some_and(|it| is_general(&it.pattern)),
         Input::Fire { .. } | Input::FlipBit { .. } | Input::DamageFile { .. } | Input::View { .. } => false,
         input => other.check(input).is_ok(),
     }

@@ -9,9 +9,9 @@ use kvs_core::zoo::{Architecture, Kind, OptionSpec, OptionValue, Role as ServerR
 
 use super::event::blocks;
 use super::experiments::{Lab, Suspect, with_option};
-use super::rerun::Step;
 use super::story::{Story, Told};
 use super::{EventKind, claim};
+use crate::edit::Step;
 use crate::world::Loss;
 use crate::{Fate, Input};
 

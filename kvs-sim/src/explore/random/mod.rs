@@ -151,7 +151,7 @@ impl Hunt {
 
     /// Returns a run with only the last request of another one. None if it gets a reply there.
     ///
-    /// [`Shrink`](super::Shrink) can't find this run: in the runs that it tries, a fault can be the reason for a
+    /// Shrinking can't find this run: in the runs that it tries, a fault can be the reason for a
     /// missing reply.
     fn single_request(&self, seed: u64, finding: &Finding) -> Option<Finding> {
         let mut calls = finding.recording.inputs().iter().rev().map(|(_, input)| input);

@@ -2,6 +2,7 @@
 
 use kvs_core::process::NodeId;
 use kvs_core::time::{Span, Time};
+use kvs_sim::edit::branch;
 use kvs_sim::world::{Moment, Sequence};
 use kvs_sim::{
     Difference, Fate, Input, Recording, Refusal, Replay, Trace, TraceEntry, TraceEvent, describe, first_difference,
@@ -143,17 +144,11 @@ impl WhatIf {
         sim.clone().apply(&input, &mut trace)?;
         let actual = player.recording().clone();
         let horizon = player.horizon().max(now.time + AHEAD_MIN).min(now.time + AHEAD_MAX);
-        let later = Replay::from_sim(sim.clone(), inputs_done).later_inputs_without_traffic(&actual, horizon);
-        let is_about_one = |input: &Input| matches!(input, Input::Message { .. } | Input::Fire { .. });
-        let mut tail: Vec<(Moment, Input)> = vec![(now, input)];
-        tail.extend(later.into_iter().filter(|(_, input)| !is_about_one(input)));
+        let mut added = vec![(now, input)];
         if fate == AlternateFate::Late {
-            let then = Moment { time: now.time + LATE, events: 0 };
-            let index = tail.partition_point(|(at, _)| *at <= then);
-            tail.insert(index, (then, Input::Message { id, fate: Fate::Release }));
+            added.push((Moment { time: now.time + LATE, events: 0 }, Input::Message { id, fate: Fate::Release }));
         }
-        let mut alternative = actual.clone();
-        alternative.swap_tail(inputs_done, tail);
+        let alternative = branch(&actual, Replay::from_sim(sim.clone(), inputs_done), added, horizon);
         let (from, to) = (player.names().name(envelope.from), player.names().name(envelope.to));
         let kind = envelope.message.kind();
         let (question, title) = match fate {
@@ -207,7 +202,7 @@ pub fn may_crash(player: &Player, changed: ChangedMessage, receiver: NodeId) -> 
 
 /// The first difference between the two runs, in words.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Parting {
+pub struct Divergence {
     /// The time of the difference.
     pub time: Time,
     /// The event in the actual run.
@@ -217,7 +212,7 @@ pub struct Parting {
 }
 
 /// Returns the first difference between the two runs of a comparison, as far as both are computed.
-pub fn parting(what_if: &WhatIf, comparison: &Comparison) -> Option<Parting> {
+pub fn divergence(what_if: &WhatIf, comparison: &Comparison) -> Option<Divergence> {
     let [one, other] = comparison.lanes() else { return None };
     let difference = what_if.difference(one.player(), other.player())?;
     let words = |lane: &Lane, entry: Option<&TraceEntry>| match entry {
@@ -226,7 +221,7 @@ pub fn parting(what_if: &WhatIf, comparison: &Comparison) -> Option<Parting> {
         }
         None => "No such event.".into(),
     };
-    Some(Parting {
+    Some(Divergence {
         time: difference.time,
         actual: words(one, difference.one),
         alternative: words(other, difference.other),

@@ -4,7 +4,7 @@ use kvs_core::time::{Span, Time};
 use kvs_core::zoo::{Architecture, Guarantee};
 use kvs_sim::Recording;
 use kvs_sim::check::{Anomaly, AnomalyKind};
-use kvs_sim::explore::{Breach, Finding, Hunt, NO_REPLY, Shrink, Tally};
+use kvs_sim::explore::{Breach, Finding, Hunt, NO_REPLY, Tally, shrink};
 use serde::{Deserialize, Serialize};
 
 use super::Report;
@@ -102,7 +102,7 @@ pub fn search(order: &Search, report: &mut impl FnMut(Report)) {
     for tried in 0..order.worlds {
         let seed = u64::from(order.seed) + u64::from(tried);
         if let Some(finding) = hunt.world_counted(seed, &mut tally) {
-            let found = smallest(finding, tried + 1, report);
+            let found = smallest(&finding, tried + 1, report);
             return report(Report::Found(found));
         }
         report(Report::Searching(tried + 1));
@@ -110,16 +110,14 @@ pub fn search(order: &Search, report: &mut impl FnMut(Report)) {
     report(tally.check().map_or_else(Report::Refused, |()| Report::Nothing(order.worlds)));
 }
 
-fn smallest(finding: Finding, worlds: u32, report: &mut impl FnMut(Report)) -> FoundRun {
-    let inputs_before = inputs(&finding);
-    let mut shrink = Shrink::new(finding);
+fn smallest(finding: &Finding, worlds: u32, report: &mut impl FnMut(Report)) -> FoundRun {
+    let inputs_before = inputs(finding);
     let mut tried = 0;
-    while !shrink.is_done() {
-        shrink.attempt();
+    let best = &shrink(finding, &mut |progress| {
         tried += 1;
-        report(Report::Shrinking { tried, inputs: inputs(shrink.best()) });
-    }
-    let best = shrink.best();
+        report(Report::Shrinking { tried, inputs: u32::try_from(progress.inputs).unwrap_or(u32::MAX) });
+        true
+    });
     let name = best.breach.name();
     // The names of a program's failures, such as "No reply", say what is wrong. Those of guarantees and invariants
     // don't.

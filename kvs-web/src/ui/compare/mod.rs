@@ -4,7 +4,7 @@
 //! `[data-chart=latency] [data-strip="0"]`; `[data-testid=compare]` has `data-ready`; the other `[data-testid=…]` are
 //! all-play, all-step, all-back, all-speed, all-seek, all-now, scenario, open-lane, remove-lane, comparison,
 //! scenario-partition …, compare-reseed, add-store, open-comparison, what-if, what-if-lost …, what-if-keep,
-//! what-if-drop, twin, twin-close, parting, go-to-parting.
+//! what-if-drop, twin, twin-close, divergence, go-to-divergence.
 
 pub mod chart;
 pub mod lane;

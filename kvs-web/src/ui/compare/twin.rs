@@ -49,7 +49,7 @@ pub fn TwinDialog(props: &TwinProps) -> Html {
     html! {
         <Modal title="The same requests, with one change" testid="twin" {verbs}
             on_close={props.on_close.clone()}>
-            <div class="parting">
+            <div class="divergence">
                 <dl>
                     <div>
                         <dt>
@@ -63,7 +63,7 @@ pub fn TwinDialog(props: &TwinProps) -> Html {
                     </div>
                 </dl>
             </div>
-            <Compare {comparison} parting={explained.anomaly.at} {on_change} may_open={props.may_open} />
+            <Compare {comparison} divergence={explained.anomaly.at} {on_change} may_open={props.may_open} />
         </Modal>
     }
 }

@@ -61,7 +61,7 @@ pub struct CompareProps {
     pub periods: Vec<FaultPeriod>,
     /// The time of the first difference between the runs, to mark it in the charts.
     #[prop_or_default]
-    pub parting: Option<Time>,
+    pub divergence: Option<Time>,
     /// Whether a run can be opened on its own page. That leaves this page.
     #[prop_or_default]
     pub may_open: bool,
@@ -174,7 +174,7 @@ impl Component for Compare {
             let chart = Chart {
                 comparison,
                 pointed: self.pointed,
-                parting: props.parting,
+                divergence: props.divergence,
                 on_point: ctx.link().callback(Msg::Point),
                 on_seek: ctx.link().callback(Msg::Seek),
             };
@@ -192,7 +192,7 @@ impl Component for Compare {
                         { scenario(&props.periods, comparison) }
                         { for Measure::ALL.into_iter().map(|measure| chart.view(measure)) }
                     </section>
-                    { transport(ctx, comparison, props.parting) }
+                    { transport(ctx, comparison, props.divergence) }
                 </div>
             }
         })
@@ -360,7 +360,7 @@ fn scenario(periods: &[FaultPeriod], comparison: &Comparison) -> Html {
 }
 
 /// The time controls for all runs: play, step, speed and seek.
-fn transport(ctx: &Context<Compare>, comparison: &Comparison, parting: Option<Time>) -> Html {
+fn transport(ctx: &Context<Compare>, comparison: &Comparison, divergence: Option<Time>) -> Html {
     let click = |msg: fn() -> Msg| ctx.link().callback(move |_: MouseEvent| msg());
     let (now, horizon) = (comparison.now(), comparison.horizon());
     let (icon, word) = if comparison.is_playing() { ("❚❚", " Pause") } else { ("▶︎", " Play") };
@@ -371,7 +371,7 @@ fn transport(ctx: &Context<Compare>, comparison: &Comparison, parting: Option<Ti
         let chosen = value_of(&event);
         Msg::Speed(Speed::all().find(|speed| speed.label() == chosen).unwrap_or_default())
     });
-    let part = parting.map(|time| time.as_us() as f64 / horizon.as_us().max(1) as f64 * 100.0);
+    let part = divergence.map(|time| time.as_us() as f64 / horizon.as_us().max(1) as f64 * 100.0);
     html! {
         <section class="transport" aria-label="Time">
             <div class="row">

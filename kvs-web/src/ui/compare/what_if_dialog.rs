@@ -7,7 +7,7 @@ use yew::prelude::*;
 
 use super::modal::Modal;
 use super::view::{Compare, SharedComparison, moment};
-use crate::model::compare::what_if::{Parting, parting};
+use crate::model::compare::what_if::{Divergence, divergence};
 use crate::model::compare::{Comparison, WhatIf};
 use crate::ui::panels::transport::clock;
 
@@ -33,7 +33,7 @@ pub fn WhatIfDialog(props: &WhatIfProps) -> Html {
         Callback::from(move |()| revision.set(revision.wrapping_add(1)))
     };
     let is_ready = comparison.read(Comparison::is_ready);
-    let parting = if is_ready { comparison.read(|comparison| parting(&what_if, comparison)) } else { None };
+    let divergence = if is_ready { comparison.read(|comparison| divergence(&what_if, comparison)) } else { None };
     let decide = |keeps: bool| props.on_decide.reform(move |_: MouseEvent| keeps);
     let verbs = html! { <>
         <button class="primary" data-testid="what-if-keep" onclick={decide(true)}>{ "Keep this" }</button>
@@ -42,11 +42,11 @@ pub fn WhatIfDialog(props: &WhatIfProps) -> Html {
     html! {
         <Modal title={what_if.question.clone()} testid="what-if" {verbs} on_close={props.on_decide.reform(|()| false)}>
             <p class="hint">{ "“Keep this” continues the run that way. Undo brings the old one back." }</p>
-            <div class="parting" role="status" data-testid="parting"
-                data-us={parting.as_ref().map(|parting| parting.time.as_us().to_string())}>
-                { said(&what_if, is_ready, parting.as_ref(), &comparison, &on_change) }
+            <div class="divergence" role="status" data-testid="divergence"
+                data-us={divergence.as_ref().map(|divergence| divergence.time.as_us().to_string())}>
+                { said(&what_if, is_ready, divergence.as_ref(), &comparison, &on_change) }
             </div>
-            <Compare comparison={(*comparison).clone()} parting={parting.map(|parting| parting.time)} {on_change} />
+            <Compare comparison={(*comparison).clone()} divergence={divergence.map(|it| it.time)} {on_change} />
         </Modal>
     }
 }
@@ -54,11 +54,11 @@ pub fn WhatIfDialog(props: &WhatIfProps) -> Html {
 fn said(
     what_if: &WhatIf,
     is_ready: bool,
-    parting: Option<&Parting>,
+    divergence: Option<&Divergence>,
     comparison: &SharedComparison,
     on_change: &Callback<()>,
 ) -> Html {
-    let Some(parting) = parting else {
+    let Some(divergence) = divergence else {
         let says = if is_ready {
             format!("No difference up to {}: this fault had no visible effect.", clock(what_if.horizon))
         } else {
@@ -68,10 +68,10 @@ fn said(
     };
     html! {
         <>
-            <p>{ "First difference at " }{ moment(parting.time, "go-to-parting", comparison, on_change) }</p>
+            <p>{ "First difference at " }{ moment(divergence.time, "go-to-divergence", comparison, on_change) }</p>
             <dl>
-                <div><dt>{ "Actual run" }</dt><dd>{ &parting.actual }</dd></div>
-                <div><dt>{ what_if.title().to_owned() }</dt><dd>{ &parting.alternative }</dd></div>
+                <div><dt>{ "Actual run" }</dt><dd>{ &divergence.actual }</dd></div>
+                <div><dt>{ what_if.title().to_owned() }</dt><dd>{ &divergence.alternative }</dd></div>
             </dl>
         </>
     }

@@ -1,0 +1,82 @@
+//! Adds inputs in the middle of a run.
+
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+
+use kvs_core::process::NodeId;
+use kvs_core::server::{Message, Node, Request, Timer, Traffic};
+use kvs_core::time::Time;
+
+use crate::world::{Moment, Observer, WorldEvent};
+use crate::{Input, Recording, Replay};
+
+/// Returns a run with the same past as a replay of `recording`, and with more inputs from there on.
+///
+/// The later inputs keep their moments, except those about single messages and timers, which are left out. Up to and
+/// including `until`, random traffic is replaced by the requests that it makes. It would send others in the new run,
+/// because it depends on when replies come.
+pub fn branch(recording: &Recording, from: Replay, added: Vec<(Moment, Input)>, until: Time) -> Recording {
+    let past = from.inputs_done();
+    let mut tail = later_inputs(from, recording, until);
+    tail.retain(|(_, input)| !matches!(input, Input::Message { .. } | Input::Fire { .. }));
+    for (at, input) in added.into_iter().rev() {
+        tail.insert(tail.partition_point(|(other, _)| *other < at), (at, input));
+    }
+    let mut changed = recording.clone();
+    changed.swap_tail(past, tail);
+    changed
+}
+
+/// Returns the inputs that a replay has not reached, with calls in place of random traffic up to `until`.
+fn later_inputs(mut replay: Replay, recording: &Recording, until: Time) -> Vec<(Moment, Input)> {
+    let (past, later) = recording.inputs().split_at(replay.inputs_done());
+    let (soon, rest) = later.split_at(later.partition_point(|(at, _)| at.time <= until));
+    let is_traffic = |(_, input): &(Moment, Input)| matches!(input, Input::Traffic(_));
+    if traffic_after(past).is_none() && !soon.iter().any(is_traffic) {
+        return later.to_vec();
+    }
+    let mut inputs = vec![(replay.moment(), Input::Traffic(None))];
+    while replay.next_moment(recording).is_some_and(|next| next.time <= until) {
+        inputs.extend(replay.next_input(recording).filter(|input| !is_traffic(input)).cloned());
+        let mut seen = TrafficRequest::default();
+        replay.step(recording, &mut seen);
+        let Moment { time, events } = replay.moment();
+        for call in replay.sim().calls_of_traffic(&seen.requests) {
+            inputs.push((Moment { time, events: events.saturating_sub(1) }, call));
+        }
+    }
+    if let Some(traffic) = traffic_after(&recording.inputs()[..replay.inputs_done()]) {
+        inputs.push((until.into(), Input::Traffic(Some(traffic))));
+    }
+    inputs.extend_from_slice(rest);
+    inputs
+}
+
+/// Returns the random traffic that is on after these inputs.
+fn traffic_after(inputs: &[(Moment, Input)]) -> Option<Traffic> {
+    for (_, input) in inputs.iter().rev() {
+        if let Input::Traffic(traffic) = input {
+            return *traffic;
+        }
+    }
+    None
+}
+
+/// Finds the requests that random traffic makes in one step.
+#[derive(Default)]
+struct TrafficRequest {
+    fired: Option<NodeId>,
+    requests: Vec<Arc<Request>>,
+}
+
+impl Observer<Node> for TrafficRequest {
+    fn saw(&mut self, _: Time, event: WorldEvent<'_, Node>) {
+        match event {
+            WorldEvent::Fired { node, timer: Timer::NextRequest } => self.fired = Some(node),
+            WorldEvent::Told { node, message: Message::Called(request) } if self.fired == Some(node) => {
+                self.requests.push(request.clone());
+            }
+            _ => {}
+        }
+    }
+}
