@@ -47,6 +47,7 @@ pub mod schedule;
 pub mod shrink;
 mod sim;
 mod trace;
+mod words;
 pub mod world;
 
 pub use difference::{Difference, first_difference};
@@ -55,4 +56,5 @@ pub use input::{Fate, Input, Links, Pattern, Refusal, SLOWEST, SPEEDS};
 pub use recording::{Recording, Replay};
 pub use runner::Runner;
 pub use sim::Sim;
-pub use trace::{Trace, TraceEntry, TraceEvent, TraceHash, describe, summarize};
+pub use trace::{Trace, TraceEntry, TraceEvent, TraceHash};
+pub use words::{describe, describe_input, summarize};

@@ -29,6 +29,12 @@ impl Recording {
         &self.inputs
     }
 
+    /// Whether random traffic is turned on by an instant.
+    pub(crate) fn has_traffic(&self, until: Time) -> bool {
+        let mut inputs = self.inputs.iter().take_while(|(at, _)| at.time <= until);
+        inputs.any(|(_, input)| matches!(input, Input::Traffic(Some(_)) | Input::OpenTraffic(Some(_))))
+    }
+
     /// Adds an input at a moment. Removes all later ones, because the run differs from here on.
     pub fn record(&mut self, moment: Moment, input: Input) {
         self.truncate(moment);

@@ -1,14 +1,10 @@
-//! Traces: the events of a run, and their description in words.
+//! Traces: the events of a run.
 
-use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
-use kvs_core::disk::FileDamage;
-use kvs_core::op::{KVSResponse, Outcome};
 use kvs_core::process::{Mark, NodeId, SourceLine};
-use kvs_core::server::{ClerkMessage, Message, Node, PacketLoss, ProgramMessage, Timer};
-use kvs_core::time::{Span, Time};
-use kvs_core::zoo::{Names, OptionValue};
+use kvs_core::server::{Message, Node, Timer};
+use kvs_core::time::Time;
 use strum::IntoStaticStr;
 use xxhash_rust::xxh64::Xxh64;
 
@@ -30,6 +26,20 @@ impl TraceEntry {
     /// Creates an entry without a line.
     pub const fn new(time: Time, what: TraceEvent) -> Self {
         Self { time, what, line: SourceLine::Unknown }
+    }
+
+    /// Whether a short account of the run tells this entry: an operation of a client, an input, a fault or a mark. A cut
+    /// or crash has its own entry, so the messages that are lost because of it are left out.
+    pub fn is_key_event(&self) -> bool {
+        match self.what {
+            TraceEvent::Lost { why, .. } => !matches!(why, Loss::Cut | Loss::Down),
+            TraceEvent::Told { .. }
+            | TraceEvent::Crashed { .. }
+            | TraceEvent::Booted { .. }
+            | TraceEvent::Marked { .. }
+            | TraceEvent::Did(_) => true,
+            _ => false,
+        }
     }
 }
 
@@ -163,155 +173,4 @@ impl Observer<Node> for TraceHash {
             WorldEvent::Marked { node, mark, subject } => self.add(&(9, node, mark, subject)),
         }
     }
-}
-
-/// Summarizes the content of a message in a few words: `put k=x`, `k = {x, y}`.
-pub fn summarize(message: &Message) -> String {
-    match message {
-        Message::Invoke(call) => call.op.to_string(),
-        Message::Called(request) | Message::Request(request) | Message::Clerk(ClerkMessage::Ask { request, .. }) => {
-            request.op.to_string()
-        }
-        Message::Fill(fill) => format!("put {} keys", fill.keys),
-        Message::Traffic(Some(_)) => String::from("random traffic on"),
-        Message::Traffic(None) => String::from("random traffic off"),
-        Message::PacketLoss(loss) => packet_loss_words(*loss),
-        Message::Returned(returned) => returned.outcome.to_string(),
-        Message::Redirect { to: Some(_), .. } => String::from("not the leader: ask the leader"),
-        Message::Redirect { to: None, .. } => String::from("not the leader"),
-        Message::Response(response) | Message::Clerk(ClerkMessage::Answer { response, .. }) => {
-            response.result.to_string()
-        }
-        Message::Watch(watch) => String::from(if watch.is_on { "subscribe" } else { "unsubscribe" }),
-        Message::Noticed(noticed) => noticed.notice.to_string(),
-        Message::Subscription(message) => message.to_string(),
-        Message::Program(message) => message.to_string(),
-        // A protocol's message.
-        message => message.words(),
-    }
-}
-
-fn packet_loss_words(PacketLoss { requests, replies }: PacketLoss) -> String {
-    let percent = |loss| OptionValue::Percent(loss).to_string();
-    format!("clients drop {} of requests, servers drop {} of replies", percent(requests), percent(replies))
-}
-
-/// Describes an entry in a sentence. Returns None if other entries already say the same.
-pub fn describe(entry: &TraceEntry, names: &Names) -> Option<String> {
-    let name = |node: &NodeId| names.name(*node);
-    Some(match &entry.what {
-        TraceEvent::Sent { from, to, message, .. } => {
-            format!("{} sends {} to {}: {}", name(from), message.kind(), name(to), summarize(message))
-        }
-        TraceEvent::Delivered { from, to, message, .. } => {
-            format!("{} receives {} from {}: {}", name(to), message.kind(), name(from), summarize(message))
-        }
-        TraceEvent::Lost { from, to, message, why, .. } => {
-            let why = match why {
-                Loss::Random => "the network lost it",
-                Loss::Cut => "the link is cut",
-                Loss::Down => "the receiver is down",
-                Loss::Dropped => "it was dropped",
-                Loss::Overload => "the receiver's queue is full",
-            };
-            format!("{} from {} to {} is lost: {why}", message.kind(), name(from), name(to))
-        }
-        TraceEvent::Told { node, message: Message::Called(request) } => format!("{} calls {}", name(node), request.op),
-        TraceEvent::Told { node, message: Message::Noticed(noticed) } => {
-            format!("{} gets a notification from {}: {}", name(node), name(&noticed.server), noticed.notice)
-        }
-        TraceEvent::Told {
-            node,
-            message:
-                Message::Program(
-                    text @ (ProgramMessage::Printed(_) | ProgramMessage::NotSent(_) | ProgramMessage::Improper(_)),
-                ),
-        } => {
-            format!("{} prints: {text}", name(node))
-        }
-        TraceEvent::Told { node, message: Message::Program(ProgramMessage::Stopped(why)) } => {
-            format!("{}: the program has stopped: {why}", name(node))
-        }
-        TraceEvent::Told { node, message: Message::Returned(returned) } => match &returned.outcome {
-            Outcome::Ok(response) if response.refusal().is_some() => format!("{} is told: {response}", name(node)),
-            Outcome::Ok(response @ KVSResponse::Custom(_)) => format!("{} is told: {response}", name(node)),
-            Outcome::Ok(response) if !response.is_confirmation() => format!("{} reads {response}", name(node)),
-            outcome => format!("{} returns: {outcome}", name(node)),
-        },
-        TraceEvent::Fired { node, timer } => format!("{}: {}", name(node), timer_words(*timer)),
-        TraceEvent::Booted { .. } if entry.time == Time::ZERO => return None,
-        TraceEvent::Booted { node } => format!("{} restarts", name(node)),
-        TraceEvent::Crashed { node } => format!("{} crashes", name(node)),
-        TraceEvent::Synced { node } => format!("{}: writes are on disk", name(node)),
-        TraceEvent::Marked { node, mark, .. } => format!("{}: {}", name(node), mark.0),
-        TraceEvent::Did(input) => return describe_input(input, names),
-        TraceEvent::Asked { .. } | TraceEvent::Told { .. } => return None,
-    })
-}
-
-fn timer_words(timer: Timer) -> &'static str {
-    match timer {
-        Timer::Retry => "time to ask again",
-        Timer::NextRequest => "time for the next request",
-        Timer::Renew => "renews its subscription",
-        Timer::Batch => "takes a snapshot for reads",
-        Timer::Insert => "stores the value that it checked before",
-        Timer::Wake => "a timer of its program is due",
-        timer => timer.words(),
-    }
-}
-
-/// Describes an input in a sentence. Returns None if other entries already say the same.
-fn describe_input(input: &Input, names: &Names) -> Option<String> {
-    use super::{Fate, Links};
-    let name = |node: &NodeId| names.name(*node);
-    let group = |nodes: &[NodeId]| nodes.iter().map(name).collect::<Vec<_>>().join(", ");
-    let links = |links: &Links| match links {
-        Links::Between(groups) => groups.iter().map(|nodes| group(nodes)).collect::<Vec<_>>().join(" and "),
-        Links::OneWay { from, to } => format!("{} to {}", group(from), group(to)),
-    };
-    Some(match input {
-        Input::Cut(some) => format!("the link between {} is cut", links(some)),
-        Input::Heal(some) => format!("the link between {} is healed", links(some)),
-        Input::HealAll => String::from("all links are healed"),
-        Input::Wipe(node) => format!("the disk of {} is wiped", name(node)),
-        Input::DamageFile { node, how, .. } => match how {
-            FileDamage::Zeroed => format!("the end of a file of {} becomes zeros", name(node)),
-            FileDamage::Cut => format!("a file of {} is cut short", name(node)),
-            FileDamage::Removed => format!("a file of {} goes missing", name(node)),
-        },
-        Input::FlipBit { node, .. } => format!("a bit flips on the disk of {}", name(node)),
-        Input::Pause(node) => format!("{} is paused", name(node)),
-        Input::Resume(node) => format!("{} is resumed", name(node)),
-        Input::Clock { node, offset_us } => {
-            format!("the clock of {} is set off by {}ms", name(node), offset_us / 1_000)
-        }
-        Input::ClockSpeed { node, percent } => format!("the clock of {} is set to {percent} % speed", name(node)),
-        Input::Slow { node, by: Span::ZERO } => format!("{} is as fast as before", name(node)),
-        Input::Slow { node, by } => format!("{} gets slower: it works {by} longer on each message", name(node)),
-        Input::Traffic(Some(traffic)) => {
-            format!("random traffic is turned on: every client sends a request every {}", traffic.every)
-        }
-        Input::Traffic(None) => String::from("random traffic is turned off"),
-        Input::OpenTraffic(Some(traffic)) => format!("clients begin to send {} requests a second", traffic.rate),
-        Input::OpenTraffic(None) => String::from("open traffic is turned off"),
-        Input::View { view, to } if to.is_empty() => format!("shard map {} is announced", view.epoch),
-        Input::View { view, to } => format!("shard map {} is announced to {}", view.epoch, group(to)),
-        Input::Lost(shard) => format!("shard {shard} is declared lost"),
-        Input::Fill(keys) => format!("{keys} keys are put"),
-        Input::PacketLoss(loss) => format!("packet loss is set: {}", packet_loss_words(*loss)),
-        Input::Message { fate: Fate::Hold, .. } | Input::Hold(_) => String::from("messages are held back"),
-        Input::Message { fate: Fate::Release, .. } | Input::Release(_) => String::from("messages are released"),
-        Input::Message { fate: Fate::Duplicate, .. } => String::from("a copy of a message is sent"),
-        Input::Message { fate: Fate::Deliver, .. } => String::from("a message is delivered early"),
-        Input::LinksEverywhere(_) | Input::LinksBetween(..) => String::from("the links are changed"),
-        // The entries for the call, the crash, the loss, the timer and the subscription follow.
-        Input::Call { .. }
-        | Input::Watch { .. }
-        | Input::Crash(_)
-        | Input::Restart(_)
-        | Input::Fire { .. }
-        | Input::Message { fate: Fate::Drop, .. }
-        | Input::DropNext(_) => return None,
-    })
 }

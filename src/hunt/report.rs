@@ -61,16 +61,17 @@ fn reason(finding: &Finding, store: &Blueprint) -> String {
     match &finding.breach {
         Breach::Invariant(violation) if violation.node == NodeId::OUTSIDE => violation.what.clone(),
         Breach::Invariant(violation) => format!("{:?}: {}", violation.node, violation.what),
-        // Only built-in parts have data and messages that an explanation can follow.
         Breach::Claim(..) | Breach::Goal(..) if store.is_built_in() => finding.describe(),
+        // The commands of a user's type need not be reads and writes, so the report lists those of the proof.
         Breach::Claim(guarantee, proof) | Breach::Goal(guarantee, proof) => {
             let runner = Runner::until(finding.recording.clone(), finding.at);
             let operations = operations_text(proof.operations.iter().copied(), &runner);
-            // Replays show the causes. Other facts would rely on what a user's servers say of their data.
-            let explanation = finding.explanation();
-            let causes = explanation.iter().flat_map(|it| it.facts.iter().map(move |fact| (it, fact)));
-            let causes = causes.filter(|(_, fact)| fact.is_cause());
-            let why: String = causes.map(|(it, fact)| format!("\n{}", it.tell(fact))).collect();
+            let mut why = String::new();
+            if let Some(explanation) = finding.explanation() {
+                for fact in &explanation.facts {
+                    why += &format!("\n{}", explanation.tell(fact));
+                }
+            }
             format!("not {}: {}{operations}{why}", guarantee.title().to_lowercase(), proof.what)
         }
     }

@@ -1,20 +1,19 @@
-//! Tells a run, line by line. Nodes are written as `Debug` prints them, which [`Naming`] replaces by their names.
+//! Picks the events of a run for a report, and adds the data of servers. The sentences are those of [`describe`].
 
 use std::collections::BTreeSet;
 
 use kvs_core::disk::WriteNumber;
 use kvs_core::op::RequestId;
-use kvs_core::server::{Message, Node, ProgramMessage, fields};
+use kvs_core::server::{Message, Node, fields};
 use kvs_core::time::Time;
-use kvs_core::zoo::OptionValue;
 use kvs_sim::explore::Finding;
-use kvs_sim::world::{Loss, World};
-use kvs_sim::{Fate, Input, Links, Pattern, Runner, Trace, TraceEntry, TraceEvent, describe, summarize};
+use kvs_sim::world::World;
+use kvs_sim::{Input, Runner, Trace, TraceEntry, TraceEvent, describe, describe_input, summarize};
 
 use super::naming::Naming;
 use super::search::check_that_run_ends;
 use crate::NodeId;
-use crate::violation::{milliseconds, outcome_text};
+use crate::violation::milliseconds;
 
 /// What happens in a run.
 pub(super) struct Story {
@@ -120,108 +119,53 @@ impl Story {
     }
 
     fn add_event(&mut self, entry: &TraceEntry) {
-        if let TraceEvent::Sent { to, message, .. } | TraceEvent::Lost { to, message, .. } = &entry.what
-            && let Some(request) = message.as_request()
-            && request.id.client.node >= self.first_client
-            && self.asked.insert((request.id, *to))
-        {
-            let servers = self.asked.iter().filter(|(id, _)| *id == request.id).count();
-            let asks = if servers > 1 { "also sends its request to" } else { "asks" };
-            self.add(entry.time, &format!("{:?} {asks} {to:?}: {}", request.id.client.node, request.op), false);
-        }
-        let line = match &entry.what {
-            TraceEvent::Told { node, message: Message::Returned(returned) } => {
-                format!("{node:?} {}", outcome_text(&returned.outcome))
+        let Some(mut line) = describe(entry, &self.naming.names) else { return };
+        let is_detail = match &entry.what {
+            TraceEvent::Sent { to, message, .. } => !self.is_first_request(message, *to),
+            TraceEvent::Delivered { message, .. } => !matches!(message, Message::Program(_)),
+            TraceEvent::Lost { message, .. } => {
+                line = format!("{line} ({})", summarize(message));
+                !is_visible(message)
             }
-            TraceEvent::Told { node, message: Message::Program(ProgramMessage::Printed(text)) } => {
-                format!("{node:?}: {text}")
+            // The request that the client sends says the same.
+            TraceEvent::Told { message, .. } => matches!(message, Message::Called(_)),
+            TraceEvent::Crashed { node } => {
+                if self.has_failed(*node) {
+                    line = format!("{node:?} {FAILS}");
+                } else if let Some(at) = self.unsynced.take() {
+                    line = format!("{line} before what it wrote at {} is on its disk", milliseconds(at));
+                }
+                false
             }
-            TraceEvent::Delivered { from, to, message: Message::Program(message), .. } => {
-                format!("{to:?} gets {message} from {from:?}")
-            }
-            TraceEvent::Lost { from, to, message, why, .. } if is_visible(message) => {
-                let why = match why {
-                    Loss::Cut => ": the link is cut",
-                    Loss::Down => ": the receiver is down",
-                    Loss::Random | Loss::Dropped | Loss::Overload => "",
-                };
-                format!("{} from {from:?} to {to:?} is lost{why}", message_text(message))
-            }
-            TraceEvent::Crashed { node } if self.has_failed(*node) => format!("{node:?} {FAILS}"),
-            TraceEvent::Crashed { node } if let Some(at) = self.unsynced.take() => {
-                format!("{node:?} crashes before what it wrote at {} is on its disk", milliseconds(at))
-            }
-            what => {
-                let is_detail = !matches!(what, TraceEvent::Crashed { .. } | TraceEvent::Booted { .. });
-                let line = describe(entry, &self.naming.names);
-                return line.iter().for_each(|line| self.add(entry.time, line, is_detail));
-            }
+            TraceEvent::Booted { .. } => false,
+            _ => true,
         };
-        self.add(entry.time, &line, false);
+        self.add(entry.time, &line, is_detail);
     }
 
-    /// Tells an input. `world` is the one before it.
+    /// Whether a message is the first copy of a client's request to a server.
+    fn is_first_request(&mut self, message: &Message, to: NodeId) -> bool {
+        let Some(request) = message.as_request() else { return false };
+        request.id.client.node >= self.first_client && self.asked.insert((request.id, to))
+    }
+
+    /// Tells an input, unless the events that follow do. `world` is the one before it.
     fn add_input(&mut self, time: Time, input: &Input, world: &World<Node>) {
-        let matching = |Pattern { kind, from, to }: &Pattern| {
-            let kind = kind.and_then(|kind| Message::KINDS.get(usize::from(kind))).filter(|kind| **kind != "Message");
-            let end = |node: &Option<NodeId>| node.map_or_else(|| "any node".into(), |node| format!("{node:?}"));
-            format!(
-                "{} from {} to {}",
-                kind.map_or("messages".into(), |it| format!("{it} messages")),
-                end(from),
-                end(to)
-            )
-        };
-        let line = match input {
+        match input {
             Input::Crash(node) => {
                 let writes: Vec<_> = self.writes.extract_if(.., |(writer, ..)| writer == node).collect();
                 let pending = writes.iter().find(|(_, write, _)| *write > world.disk(*node).durable());
                 self.unsynced = pending.filter(|_| world.is_up(*node)).map(|(.., at)| *at);
-                None
             }
-            Input::Cut(Links::Between(groups)) if groups.iter().any(|group| group.len() > 1) => {
-                let sides: Vec<_> = groups.iter().map(|group| format!("{group:?}")).collect();
-                Some(format!("the network is split into {}", sides.join(" and ")))
-            }
-            Input::Hold(pattern) => Some(format!("{} are held back", matching(pattern))),
-            Input::Release(pattern) => Some(format!("{} are released", matching(pattern))),
-            Input::Fire { node, timer } => Some(format!("the timer {} of {node:?} fires early", timer.name())),
-            Input::LinksEverywhere(links) => {
-                let (loss, copies) = (OptionValue::Percent(links.loss), OptionValue::Percent(links.duplication));
-                let (min, max) = (links.latency_min, links.latency_max);
-                Some(format!("messages now take {min} to {max}; {loss} are lost, and {copies} duplicated"))
-            }
-            Input::Message { id, fate } => {
-                let fate = match fate {
-                    Fate::Drop => "dropped",
-                    Fate::Duplicate => "duplicated",
-                    Fate::Hold => "held back",
-                    Fate::Release => "released",
-                    Fate::Deliver => "delivered now",
-                };
-                let found = world.in_flight().into_iter().find(|(other, ..)| other == id);
-                found.map(|(.., it)| {
-                    format!("{} from {:?} to {:?} is {fate}", message_text(&it.message), it.from, it.to)
-                })
-            }
-            input => describe(&TraceEntry::new(time, TraceEvent::Did(input.clone())), &self.naming.names),
-        };
-        line.iter().for_each(|line| self.add(time, line, false));
+            Input::Call { .. } | Input::Restart(_) | Input::DropNext(_) => {}
+            input => self.add(time, &describe_input(input, world, &self.naming.names), false),
+        }
     }
 }
 
 /// Whether a message is one of a user's protocol, or one between a client and a server.
 fn is_visible(message: &Message) -> bool {
     matches!(message, Message::Program(_)) || message.as_request().is_some() || message.as_response().is_some()
-}
-
-fn message_text(message: &Message) -> String {
-    match message {
-        Message::Program(message) => message.to_string(),
-        _ if message.as_request().is_some() => format!("the request `{}`", summarize(message)),
-        _ if message.as_response().is_some() => format!("the reply `{}`", summarize(message)),
-        _ => message.kind().into(),
-    }
 }
 
 fn listed(data: &[String]) -> String {

@@ -58,7 +58,7 @@ fn a_crash_says_which_write_it_has_undone() {
     }
     assert_eq!(cluster.client("Alice").get("n0"), Ok(None));
     let report = cluster.check(Guarantee::Linearizability).unwrap_err().to_string();
-    assert!(report.contains("C1 asks S1: put n0=n1") && report.contains("S1 crashes\n"), "{report}");
+    assert!(report.contains("C1 sends Request to S1: put n0=n1") && report.contains("S1 crashes\n"), "{report}");
     assert_eq!(report.matches("S1 crashes before what it wrote at ").count(), 1, "{report}");
 }
 

@@ -14,9 +14,9 @@ use kvs_core::transaction::Timestamp;
 use kvs_core::zoo::{Architecture, Guarantee, Names};
 
 use super::answered;
-use super::explain::time;
 use super::observed::{Access, ObservedTransaction, transactions};
 use super::proof::Proof;
+use crate::words::time;
 use crate::{History, Operation};
 
 /// Transactions that were not isolated from each other.

@@ -4,11 +4,12 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_core::process::NodeId;
-use kvs_core::server::{Message, Node, Request, Timer, Traffic};
+use kvs_core::server::{Call, Message, Node, Request, Timer, Traffic};
 use kvs_core::time::Time;
 
+use super::is_open;
 use crate::world::{Moment, Observer, WorldEvent};
-use crate::{Input, Recording, Replay};
+use crate::{Input, Recording, Replay, Runner};
 
 /// Returns a run with the same past as a replay of `recording`, and with more inputs from there on.
 ///
@@ -25,6 +26,20 @@ pub fn branch(recording: &Recording, from: Replay, added: Vec<(Moment, Input)>, 
     let mut changed = recording.clone();
     changed.swap_tail(past, tail);
     changed
+}
+
+/// Returns a run up to an instant, with calls in place of random traffic. Those of open traffic wait for each other.
+pub(crate) fn without_traffic(recording: &Recording, until: Time) -> Recording {
+    let mut inputs = later_inputs(Replay::new(recording, &mut ()), recording, until);
+    inputs.retain(|(at, input)| at.time <= until && !matches!(input, Input::Traffic(_) | Input::OpenTraffic(_)));
+    for operation in Runner::until(recording.clone(), until).history().operations().iter().filter(|it| is_open(it)) {
+        let (at, call) = (Moment::from(operation.called), Call { op: operation.op().clone(), to: None });
+        let index = inputs.partition_point(|(other, _)| *other <= at);
+        inputs.insert(index, (at, Input::Call { client: operation.client(), call: call.into() }));
+    }
+    let mut calls = recording.clone();
+    calls.swap_tail(0, inputs);
+    calls
 }
 
 /// Returns the inputs that a replay has not reached, with calls in place of random traffic up to `until`.

@@ -15,6 +15,7 @@ use kvs_core::time::{Span, Time};
 use kvs_core::zoo::{Architecture, Names};
 
 pub use self::branch::branch;
+pub(crate) use self::branch::without_traffic;
 pub(crate) use self::renumber::renumbered;
 use self::renumber::{Renumbering, renumber_pattern};
 pub(crate) use self::rerun::{OperationRef, Rerun, Step, is_open};

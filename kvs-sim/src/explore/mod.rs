@@ -39,7 +39,7 @@ pub use random::{Hunt, RandomRun, RequestMix, Tally, setting};
 pub use scenario::FaultScenario;
 pub use scenario_run::{FaultPeriod, PeriodFault, ScenarioRun};
 pub use served::{Share, served};
-pub use shrink::{shrink, shrink_custom};
+pub use shrink::{shrink, shrink_anomaly, shrink_custom};
 pub use verify::verify;
 
 use crate::check::explain::Explanation;

@@ -5,8 +5,11 @@ use alloc::sync::Arc;
 use kvs_core::time::{Span, Time};
 
 use super::{Breach, CustomSearch, Finding, Progress, RunCheck, first_found};
+use crate::check::Anomaly;
+use crate::check::explain::is_small;
+use crate::edit::without_traffic;
 use crate::shrink::Shrinker;
-use crate::{Input, Recording};
+use crate::{Input, Recording, Runner};
 
 /// Shrinks a run while it still breaks the same guarantee or invariant. Calls `may_go_on` after every attempt; false
 /// stops and returns the smallest run so far.
@@ -19,6 +22,18 @@ pub fn shrink_custom(finding: &Finding, search: &Arc<dyn CustomSearch>) -> Findi
     shrink_with(finding, Some(search), &mut |_| true)
 }
 
+/// Returns a [small](is_small) run that is made of a long one's requests and faults, and that breaks the same guarantee
+/// as its anomaly. It may do so in another way. None if shrinking doesn't find one.
+pub fn shrink_anomaly(recording: &Recording, anomaly: &Anomaly) -> Option<Finding> {
+    /// The number of events after which shrinking gives up, counted as if each attempt were as long as the run.
+    const EVENTS_MAX: u64 = 20_000_000;
+    let events = Runner::until(recording.clone(), anomaly.at).world().events();
+    let mut check = RunCheck::for_goal(&recording.architecture, anomaly.guarantee);
+    let found = first_found(&mut check, recording, anomaly.at)?;
+    let small = shrink(&found, &mut |progress| progress.tried * events < EVENTS_MAX);
+    (small.anomaly().is_some() && is_small(&small.recording, small.at)).then_some(small)
+}
+
 fn shrink_with(
     finding: &Finding,
     custom: Option<&Arc<dyn CustomSearch>>,
@@ -26,12 +41,21 @@ fn shrink_with(
 ) -> Finding {
     /// The most steps of all replays of a user's program. More would take minutes.
     const STEPS_MAX: u32 = 1_000_000;
+    /// The number of seeds with which calls are tried in place of random traffic.
+    const SEEDS_FOR_CALLS: u64 = 8;
     let has_program = finding.recording.architecture.program.is_some();
     // After a change, all later messages have other latencies, so the wrong reply of a program may come later.
     let slack = if has_program { Span::from_secs(1) } else { Span::ZERO };
     let mut shrinker = Shrinker::new(finding.recording.clone(), finding.at);
     let (mut best, mut steps) = (finding.clone(), 0_u32);
-    while !shrinker.is_done() && (!has_program || steps <= STEPS_MAX) {
+    let mut seeds = 0..SEEDS_FOR_CALLS;
+    while !has_program || steps <= STEPS_MAX {
+        if shrinker.is_done() {
+            let Some(calls) = seeds.next().and_then(|nth| with_calls_for_traffic(&best, nth)) else { break };
+            let replays = shrinker.replays;
+            shrinker = Shrinker::new(calls, best.at + Span::from_secs(1));
+            shrinker.replays = replays;
+        }
         shrinker.attempt(&mut |recording, until| {
             if has_program && !is_same_task(recording, &best.recording) {
                 return None;
@@ -54,6 +78,18 @@ fn shrink_with(
     }
     best.recording.truncate(best.at.into());
     best
+}
+
+/// Returns a run that breaks a guarantee with calls in place of its random traffic, because only such a run can be
+/// explained. The seed is its own if `nth_seed` is 0. None if it has no traffic, or too much.
+fn with_calls_for_traffic(finding: &Finding, nth_seed: u64) -> Option<Recording> {
+    const INPUTS_MAX: usize = 500;
+    if matches!(finding.breach, Breach::Invariant(_)) || !finding.recording.has_traffic(finding.at) {
+        return None;
+    }
+    let mut calls = without_traffic(&finding.recording, finding.at);
+    calls.seed = calls.seed.wrapping_add(nth_seed);
+    (calls.inputs().len() <= INPUTS_MAX).then_some(calls)
 }
 
 /// Whether a changed run is still a test of the task that a user's program was written for: it has the same cluster,

@@ -6,9 +6,9 @@ use kvs_core::process::NodeId;
 use kvs_core::time::Time;
 use kvs_sim::check::AnomalyKind;
 use kvs_sim::check::explain::{
-    Ending, Event, EventKind, Experiment, Explanation, Fact, Possession, Remnant, Stamp, Statement,
+    Ending, Event, EventKind, Experiment, Explanation, Fact, Persistence, Possession, Statement, is_small,
 };
-use kvs_sim::world::{Loss, Sequence};
+use kvs_sim::world::Sequence;
 use kvs_sim::{Input, Operation, Recording, Runner, Trace, TraceEntry, TraceEvent};
 
 use crate::runs::{Found, first_anomaly};
@@ -97,23 +97,9 @@ fn has_happened(event: &Event, asked: Option<&Key>, cited: &[Sequence], run: &Ru
     };
     match kind {
         EventKind::Stored => shows(write, node, at),
-        EventKind::Stamped { stamp: Stamp::Tag(tag), .. } => {
-            let stored = state(node, at).and_then(|it| it.as_server()?.abd()?.tags().get(key?).copied());
-            tag.replica == node && stored == Some(*tag)
-        }
-        EventKind::Stamped { .. } => has(trace, at, |it| matches!(*it, TraceEvent::Delivered { to, .. } if to == node)),
+        EventKind::Stamped(_) => has(trace, at, |it| matches!(*it, TraceEvent::Delivered { to, .. } if to == node)),
         EventKind::Began => {
             operations.iter().any(|it| (it.client(), it.called) == (node, at) && it.begins_transaction())
-        }
-        EventKind::Down { since, wiped, restart } => {
-            let is_up = |at| state(node, at).is_some();
-            let is_wiped = |at| run.inputs().iter().any(|(when, it)| when.time == at && *it == Input::Wipe(node));
-            let last = restart.map_or(run.world().now(), before);
-            let is_down = *restart == Some(at) || !(is_up(at) || is_up(last));
-            has(trace, *since, |it| *it == TraceEvent::Crashed { node })
-                && is_down
-                && restart.is_none_or(is_up)
-                && wiped.is_none_or(is_wiped)
         }
         EventKind::Committed { timestamp, .. } => operations.iter().filter(|it| it.client() == node).any(|it| {
             let ended = it.ended.as_ref().filter(|ended| ended.at == at).map(|ended| &ended.outcome);
@@ -122,12 +108,9 @@ fn has_happened(event: &Event, asked: Option<&Key>, cited: &[Sequence], run: &Ru
         EventKind::ReadAsOf { server, .. } => {
             has(trace, at, |it| matches!(*it, TraceEvent::Delivered { from, to, .. } if (from, to) == (node, *server)))
         }
-        EventKind::Confirmed { holders, .. } => {
+        EventKind::Confirmed { holders, is_only_copy, .. } => {
             let is_alone = || run.architecture().server_ids().all(|other| other == node || lacks(other, at));
-            sends()
-                && holders
-                    .as_ref()
-                    .is_none_or(|all| all.iter().all(|it| holds(*it, at)) && (!all.is_empty() || is_alone()))
+            sends() && holders.iter().all(|it| holds(*it, at)) && (!is_only_copy || is_alone())
         }
         EventKind::Retried { .. } => {
             has(trace, at, |it| match it {
@@ -151,38 +134,34 @@ fn has_happened(event: &Event, asked: Option<&Key>, cited: &[Sequence], run: &Ru
             let found: Vec<_> = trace.entries().iter().filter(is_it).collect();
             found.len() == cited.len() && cited.len() <= *count && found[0].time == at
         }
-        EventKind::Unapplied { message: (sender, _), kept, .. } => {
+        EventKind::Unapplied { from: sender, kept } => {
             let is_it = |it: &TraceEvent| match *it {
                 TraceEvent::Delivered { id, from, to, .. } => cited == [id] && (from, to) == (*sender, node),
                 _ => false,
             };
             has(trace, at, is_it) && lacks(node, at) && kept.iter().all(|kept| shows(*kept, node, at))
         }
-        EventKind::Crashed { since, is_wiped, restart, is_logged, .. } => {
+        EventKind::Crashed { persistence, is_wiped, restart, is_logged, .. } => {
+            let written = |at| Runner::until(run.recording().clone(), at).world().disk(node).last_write();
             let is_back = |at| {
                 has(trace, at, |it| *it == TraceEvent::Booted { node })
                     && lacks(node, at)
                     && (!is_logged || holds(node, at))
             };
-            has(trace, *since, |it| *it == TraceEvent::Crashed { node })
-                && (*is_logged || holds(node, before(*since)))
+            has(trace, at, |it| *it == TraceEvent::Crashed { node })
+                && (*is_logged || holds(node, before(at)))
                 && *is_wiped == run.inputs().iter().any(|(when, it)| when.time == at && *it == Input::Wipe(node))
                 && restart.is_none_or(is_back)
+                && (*persistence != Persistence::Memory || written(before(at)) == written(operations[write].called))
         }
         EventKind::Replaced { by, .. } => {
             holds(node, before(at)) && lacks(node, at) && by.iter().all(|by| shows(*by, node, at))
         }
-        EventKind::Skipped { .. } => holds(node, at) && lacks(node, at),
-        EventKind::CutOff { senders, .. } => has(trace, at, |it| match *it {
-            TraceEvent::Lost { from, to, why: Loss::Cut, .. } => to == node && senders.contains(&from),
-            _ => false,
-        }),
         EventKind::Truncated(_) => holds(node, before(at)) && !logs(node, at),
-        EventKind::Elected { is_lacking, is_log_short, voter, rival, .. } => {
+        EventKind::Elected { is_lacking, voter, rival, .. } => {
             let mut lacking = voter.iter().chain(is_lacking.then_some(&node));
             status(node, at).is_some_and(|it| it.leads)
                 && !status(node, before(at)).is_some_and(|it| it.leads)
-                && !(*is_log_short && logs(node, at))
                 && rival != &Some(node)
                 && lacking.all(|it| lacks(*it, at))
         }
@@ -195,23 +174,13 @@ fn has_happened(event: &Event, asked: Option<&Key>, cited: &[Sequence], run: &Ru
             let owns = |at| state(node, at).and_then(|it| Some(it.as_server()?.shard_map()?.owns(node, key?)));
             owns(at) == Some(true) && owns(before(at)) != Some(true)
         }
-        EventKind::HandedOver(_) => sends() && lacks(node, at),
-        EventKind::Answered { had, copies, .. } => {
+        EventKind::Answered { had, asked, holders, .. } => {
             let is_so = match *had {
-                Possession::Applied(write, since) => shows(write, node, since),
-                Possession::Logged(_) | Possession::Blocked(_) | Possession::Passed(_) => {
-                    lacks(node, at) && holds(node, at)
-                }
+                Possession::Applied(since) => shows(write, node, since),
+                Possession::Logged(_) => lacks(node, at) && holds(node, at),
                 _ => lacks(node, at),
             };
-            let is_true = |(other, remnant): &(NodeId, Remnant)| match remnant {
-                Remnant::Kept => shows(write, *other, at),
-                Remnant::Logged => holds(*other, at) && lacks(*other, at),
-                Remnant::Superseded => state(*other, at).is_some() && lacks(*other, at),
-                Remnant::Down => state(*other, at).is_none(),
-                Remnant::Lost | Remnant::Wiped => lacks(*other, at),
-            };
-            sends() && is_so && copies.iter().all(is_true)
+            sends() && is_so && !asked.contains(&node) && holders.iter().all(|other| shows(write, *other, at))
         }
     }
 }
@@ -251,18 +220,21 @@ fn ends_as_told(found: &Found, run: &Runner, experiment: &Experiment) -> bool {
         replay.history().operations().iter().filter(is_equal).nth(operations[..index].iter().filter(is_equal).count())
     };
     let outcome = |operation: Option<&Operation>| Some(operation?.ended.as_ref()?.outcome.clone());
-    let has_open_traffic = run.inputs().iter().any(|(_, input)| matches!(input, Input::OpenTraffic(_)));
     let anomaly = || first_anomaly(&experiment.recording, experiment.at);
     match &experiment.ending {
-        // Open traffic can overtake equal requests, and a clerk adds the versions that it knows.
-        Ending::Replies(_) if has_open_traffic || run.architecture().versioned().is_some() => true,
+        // A clerk adds the versions that it knows.
+        Ending::Replies(_) if run.architecture().versioned().is_some() => true,
         Ending::Replies(replies) => replies.iter().all(|(index, told)| outcome(same(*index)) == *told),
-        Ending::Unsent(index) => has_open_traffic || same(*index).is_none(),
+        Ending::Unsent(index) => same(*index).is_none(),
         Ending::Recurs => found.anomaly.kind != AnomalyKind::WrongAnswer || anomaly().is_some(),
         Ending::Kept => {
             let is_lost =
                 anomaly().is_some_and(|it| (it.kind, it.subject) == (AnomalyKind::LostWrite, found.anomaly.subject));
             !is_lost && outcome(same(found.anomaly.subject)).as_ref().is_none_or(Outcome::is_success)
+        }
+        // In a long run, other operations have the same numbers.
+        Ending::Gone if !is_small(&found.recording, found.anomaly.at) => {
+            anomaly().is_none_or(|it| it.guarantee != found.anomaly.guarantee)
         }
         Ending::Allowed | Ending::Converged | Ending::Gone => {
             anomaly().is_none_or(|it| it.subject != found.anomaly.subject)

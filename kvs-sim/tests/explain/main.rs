@@ -13,14 +13,14 @@ mod runs;
 use std::fmt::Write;
 use std::sync::Arc;
 
-use kvs_check::Budget;
 use kvs_core::op::{KVSOperation, Value};
 use kvs_core::process::NodeId;
 use kvs_core::time::Time;
 use kvs_core::zoo::{catalog, options};
 use kvs_sim::check::Anomaly;
-use kvs_sim::check::explain::{Explanation, Statement};
-use kvs_sim::schedule::Schedule;
+use kvs_sim::check::explain::{Explanation, Fact, Statement, is_small};
+use kvs_sim::explore::shrink_anomaly;
+use kvs_sim::schedule::{Schedule, ScheduleOutcome};
 use kvs_sim::world::Moment;
 use kvs_sim::{Input, Recording, Runner, Trace, TraceEvent};
 use runs::Found;
@@ -51,6 +51,15 @@ fn first_anomaly(schedule: &str) -> Found {
 
 fn explain(found: &Found) -> Explanation {
     Explanation::new(&found.recording, &found.anomaly).expect("the run has the anomaly")
+}
+
+/// Returns the run itself if it is small, and otherwise the small run that is made of it.
+fn small(found: Found) -> Option<Found> {
+    if is_small(&found.recording, found.anomaly.at) {
+        return Some(found);
+    }
+    let small = shrink_anomaly(&found.recording, &found.anomaly)?;
+    Some(Found { anomaly: small.anomaly()?, recording: small.recording })
 }
 
 /// Returns random runs that have an anomaly, with their seeds: of each store in turn.
@@ -84,6 +93,14 @@ fn sentences_of_the_cases() {
         let explanation = explain(&found);
         evidence::check(&found, &explanation, name);
         writeln!(text, "== {name}\n{}\n", explanation.sentences().join("\n")).unwrap();
+        if !explanation.is_small {
+            assert!(explanation.facts.iter().all(Fact::is_remedy), "{name}");
+            let Some(found) = small(found) else { continue };
+            let explanation = explain(&found);
+            evidence::check(&found, &explanation, name);
+            let schedule = Schedule::from_recording(&found.recording);
+            writeln!(text, "-- shrunk\n{schedule}\n{}\n", explanation.sentences().join("\n")).unwrap();
+        }
     }
     insta::assert_snapshot!(text);
 }
@@ -110,18 +127,35 @@ fn sentences_of_what_each_store_tells_readers_to_try() {
 
 #[test]
 fn facts_of_random_runs_have_their_evidence() {
-    let (mut all, mut explained) = (0, 0);
+    let (mut all, mut unexplained) = (0, String::new());
     for (seed, found) in random_runs(48) {
+        all += 1;
+        let long =
+            format!("== seed {seed}, not shrunk\n{}{:?}\n", Schedule::from_recording(&found.recording), found.anomaly);
+        let Some(found) = small(found) else {
+            unexplained += &long;
+            continue;
+        };
         if let Some(folder) = std::env::var_os("KVS_WRITE") {
             let schedule = format!("{}at {}\n", Schedule::from_recording(&found.recording), found.anomaly.at);
             std::fs::write(std::path::Path::new(&folder).join(format!("{seed}.kvs")), schedule).expect("a folder");
         }
         let explanation = explain(&found);
         evidence::check(&found, &explanation, &format!("seed {seed}"));
-        all += 1;
-        explained += usize::from(explanation.facts.iter().any(|fact| !fact.is_remedy()));
+        if explanation.facts.iter().all(Fact::is_remedy) {
+            writeln!(
+                unexplained,
+                "== seed {seed}\n{}{}",
+                Schedule::from_recording(&found.recording),
+                explanation.outcome()
+            )
+            .unwrap();
+        }
     }
-    assert!(explained * 10 >= all * 9, "only {explained} of {all} explanations say why");
+    assert!(
+        unexplained.matches("== ").count() * 10 <= all,
+        "of {all} explanations, these don't say why:\n{unexplained}"
+    );
 }
 
 /// Returns the facts of a run after a change of its inputs that leaves the anomaly as it is.
@@ -146,6 +180,7 @@ fn renamed_values_and_a_harmless_fault_change_no_fact() {
         }
     };
     for (seed, found) in random_runs(8) {
+        let Some(found) = small(found) else { continue };
         let facts = gist(&explain(&found));
         let blink = [Input::Pause(NodeId(0)), Input::Resume(NodeId(0))].map(|input| (Moment::default(), input));
         let with_fault = gist_after(&found, |inputs| _ = inputs.splice(..0, blink));
@@ -158,12 +193,11 @@ fn renamed_values_and_a_harmless_fault_change_no_fact() {
 }
 
 #[test]
-fn an_unneeded_fault_another_key_or_other_traffic_change_no_fact() {
+fn an_unneeded_fault_or_another_key_change_no_fact() {
     for (name, old, new) in [
         ("crash_of_an_empty_spare", "crash S4\nrestart S4\n", ""),
         ("same_value_under_another_key", "y=1", "y=7"),
         ("same_value_written_again", "replicated\nC1: put x=1", "replicated\nC1: put x=0"),
-        ("split_brain_with_open_traffic", "open-traffic 1/s reads 100%\n", ""),
         ("cut", "run 5s", "crash R2\nrun 5s"),
     ] {
         assert!(case(name).contains(old), "{name}");
@@ -181,11 +215,40 @@ fn a_fault_that_would_defeat_the_remedy_changes_no_other_fact() {
 
 #[test]
 fn a_fault_is_not_blamed_if_the_replay_without_it_is_wrong_too() {
-    // The page stops at a later read. `kvs run` explains the two refusals before it.
-    let Found { recording, anomaly } = first_anomaly(case("lost_disk_whose_replay_has_the_anomaly"));
-    let anomaly = Anomaly::first(&recording, anomaly.at, Budget::GLANCE).expect("an anomaly");
-    assert_eq!(anomaly.at.to_string(), "9.693748s");
-    assert_eq!(gist(&explain(&Found { recording, anomaly })), ["drop-copies is off", "duplication is 25%"]);
+    let schedule = "zoo replicated direct-mail=on rumors=off anti-entropy=off\ncut R1 | R3\ncrash R2\n\
+                    C1: put x=1 -> R1 expect ok\nrun 1s\nrestart R2\nC2: get x -> R2 expect none\n\
+                    C2: get x -> R3 expect none";
+    let outcome = Schedule::parse(schedule).expect("a schedule").run(&mut ());
+    // The second read is explained. Without the cut, the first one is still stale.
+    let anomaly = Anomaly { operations: vec![0, 2], subject: 2, at: outcome.end, ..first_anomaly(schedule).anomaly };
+    let explanation = explain(&Found { recording: outcome.recording, anomaly });
+    let is_cut = |statement: &Statement| matches!(statement, Statement::Fault { input: Input::Cut(_), .. });
+    let cut = explanation.facts.iter().find(|fact| is_cut(&fact.statement)).expect("the cut is a cause");
+    let others = &cut.experiment.as_ref().expect("a replay").also_without;
+    assert!(matches!(others[..], [Statement::Fault { input: Input::Crash(_), .. }]), "{others:?}");
+}
+
+/// The explanations of lessons must be true, too. `KVS_WRITE=folder` saves them.
+#[test]
+#[ignore = "slow: the second tier runs it"]
+fn facts_of_lessons_have_their_evidence() {
+    let mut text = String::new();
+    for entry in std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../book/lessons")).expect("a folder") {
+        let path = entry.expect("a file").path();
+        let Ok(Ok(lesson)) = std::fs::read_to_string(&path).map(|text| Schedule::parse(&text)) else { continue };
+        for schedule in lesson.halves() {
+            let ScheduleOutcome { recording, end, .. } = schedule.run(&mut ());
+            let Some(anomaly) = runs::first_anomaly(&recording, end) else { continue };
+            let found = Found { recording, anomaly };
+            let explanation = explain(&found);
+            evidence::check(&found, &explanation, &path.to_string_lossy());
+            writeln!(text, "== {}\n{}\n", path.display(), explanation.sentences().join("\n")).unwrap();
+        }
+    }
+    assert!(text.matches("== ").count() >= 20, "{text}");
+    if let Some(folder) = std::env::var_os("KVS_WRITE") {
+        std::fs::write(std::path::Path::new(&folder).join("lessons.txt"), text).expect("a folder");
+    }
 }
 
 /// Returns the options whose marks are in a run.

@@ -100,8 +100,8 @@ fn recordings_can_be_exported_as_lessons() {
         .collect();
     let expected = [
         "C1 sends put k=x to R1.",
-        "The link between R1 and R2, R3 is cut.",
-        "The next Rumor gets lost.",
+        "The links between {R1} and {R2, R3} are cut.",
+        "The next Rumor message is set to be dropped.",
         "C2 sends get k to R3.",
         "All links are healed.",
         "R2 crashes.",

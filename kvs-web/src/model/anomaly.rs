@@ -2,10 +2,12 @@
 //!
 //! The page says at once what happened. The causes take many replays, so a worker finds them, and the page's download
 //! doesn't have their code. Of a very long run, the page says only what kind of anomaly it is until the worker answers.
+//! The causes of a long run are not sought: the worker shrinks it, and the page offers the small run.
 
 use kvs_core::time::Time;
 use kvs_sim::check::explain::{Evidence, Explanation, HopRole};
 use kvs_sim::check::{Anomaly, AnomalyKind};
+use kvs_sim::explore::shrink_anomaly;
 use serde::{Deserialize, Serialize};
 
 use crate::model::share;
@@ -30,6 +32,8 @@ pub struct Explained {
     pub guarantee: String,
     /// The events that led to it, and its causes.
     pub reasons: Vec<Reason>,
+    /// If the run is too long to find its causes: a link to a small run, made of it, that breaks the same guarantee.
+    pub small_run: Option<String>,
     /// The option or store that prevents it.
     pub remedy: Option<Reason>,
     /// The messages that explain it, for the picture.
@@ -89,7 +93,9 @@ impl Explained {
         let mut reasons: Vec<Reason> = reasons.collect();
         let remedy = found.remedy().and_then(|_| reasons.pop());
         reasons.extend(found.caveat().map(|text| Reason { text, ..Reason::default() }));
-        Self { headline: found.headline(), reasons, remedy, ..Self::of(player, anomaly, &found) }
+        let small = if found.is_small { None } else { shrink_anomaly(player.recording(), anomaly) };
+        let small_run = small.map(|small| share::encode(&small.recording, small.at));
+        Self { headline: found.headline(), reasons, small_run, remedy, ..Self::of(player, anomaly, &found) }
     }
 
     /// Returns what happened, without the reasons.
@@ -129,6 +135,7 @@ impl Explained {
             headline: outcome.into(),
             guarantee: format!("Broken guarantee: {}. {}", guarantee.title(), guarantee.meaning()),
             reasons: Vec::new(),
+            small_run: None,
             remedy: None,
             spotlight: None,
             legs: Vec::new(),

@@ -1,7 +1,6 @@
-//! The trace as sentences: for the log panel, for text export, and for screen readers.
+//! Selects the entries of the trace for the log panel, for text export, and for screen readers.
 
 use kvs_core::time::Time;
-use kvs_sim::world::Loss;
 use kvs_sim::{TraceEntry, TraceEvent, describe};
 
 use crate::model::sentence;
@@ -10,8 +9,7 @@ use kvs_draw::player::Player;
 /// Selects the entries shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Filter {
-    /// Client operations, user inputs, faults and notable state changes. Leaves out delivered messages, timers, and
-    /// messages that were lost because of a cut or crash.
+    /// The [key events](TraceEntry::is_key_event).
     Story,
     /// All entries.
     All,
@@ -36,21 +34,12 @@ impl Filter {
     }
 
     fn admits(self, entry: &TraceEntry) -> bool {
-        let is_fault = matches!(
-            entry.what,
-            TraceEvent::Lost { .. }
-                | TraceEvent::Crashed { .. }
-                | TraceEvent::Booted { .. }
-                | TraceEvent::Did(_)
-                | TraceEvent::Marked { .. }
-        );
-        // The cut or crash has its own entry, so the messages lost because of it are left out.
-        let is_consequence = matches!(entry.what, TraceEvent::Lost { why: Loss::Cut | Loss::Down, .. });
+        let is_told = matches!(entry.what, TraceEvent::Told { .. });
         match self {
             Self::All => true,
-            Self::Clients => matches!(entry.what, TraceEvent::Told { .. }),
-            Self::Faults => is_fault,
-            Self::Story => (is_fault && !is_consequence) || matches!(entry.what, TraceEvent::Told { .. }),
+            Self::Story => entry.is_key_event(),
+            Self::Clients => is_told,
+            Self::Faults => (entry.is_key_event() && !is_told) || matches!(entry.what, TraceEvent::Lost { .. }),
         }
     }
 }
@@ -181,7 +170,7 @@ mod tests {
         let mut player = player();
         at(&mut player, 2_000);
         let story = text(&player, Filter::Story);
-        for words in ["The link between R1 and R2, R3 is cut.", "C1 calls put x=1.", "R2 crashes.", "C2 reads"] {
+        for words in ["The links between {R1} and {R2, R3} are cut.", "C1 calls put x=1.", "R2 crashes.", "C2 reads"] {
             assert!(story.contains(words), "{words} is missing in:\n{story}");
         }
         assert!(!story.contains("receives"), "{story}");

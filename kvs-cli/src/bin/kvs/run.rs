@@ -9,9 +9,9 @@ use kvs_core::time::Time;
 use kvs_core::zoo::{Architecture, catalog};
 use kvs_sim::check::explain::{Experiment, Explanation};
 use kvs_sim::check::{Anomaly, LiveCheck, play};
-use kvs_sim::explore::{Finding, RunCheck, first_found, verify};
+use kvs_sim::explore::{Finding, RunCheck, first_found, shrink_anomaly, verify};
 use kvs_sim::schedule::{Schedule, ScheduleOutcome, Words};
-use kvs_sim::{Runner, Trace, TraceEntry, TraceEvent, describe, export};
+use kvs_sim::{Recording, Runner, Trace, describe, export};
 use serde::Serialize;
 use serde_json::json;
 
@@ -139,7 +139,7 @@ impl Arguments {
     fn steps(&self, schedule: &Schedule, trace: &Trace, outcome: &ScheduleOutcome) -> Vec<Step> {
         let names = schedule.names();
         let captions = outcome.words.iter().map(|(at, words)| Step::new(*at, true, caption(words)));
-        let events = trace.entries().iter().filter(|entry| self.all || is_key_event(entry));
+        let events = trace.entries().iter().filter(|entry| self.all || entry.is_key_event());
         let events =
             events.filter_map(|entry| Some(Step::new(entry.time, false, describe(entry, &names)?.to_string())));
         let mut steps: Vec<Step> = captions.chain(events).collect();
@@ -174,6 +174,15 @@ struct Explained {
     prevented_by: Option<String>,
     /// The replays that the sentences mention, in their order.
     replays: Vec<Replay>,
+    /// If the run is too long to find its causes: a small one that breaks the same guarantee.
+    small_run: Option<SmallRun>,
+}
+
+#[derive(Serialize)]
+struct SmallRun {
+    schedule: String,
+    /// Its explanation.
+    sentences: Vec<String>,
 }
 
 /// A run that differs from the explained one by a fault, an option or its store.
@@ -184,7 +193,7 @@ struct Replay {
 }
 
 impl Explained {
-    fn new(kind: &'static str, at: Time, explanation: &Explanation) -> Self {
+    fn new(kind: &'static str, recording: &Recording, explanation: &Explanation) -> Self {
         let remedy = explanation.remedy().and_then(|remedy| remedy.experiment.as_ref());
         let prevented_by = remedy.map(|remedy| store_words(&remedy.recording.architecture));
         let replays = explanation.facts.iter().filter_map(|fact| {
@@ -192,16 +201,29 @@ impl Explained {
             let schedule = format!("{}at {at}\n", Schedule::from_recording(recording));
             Some(Replay { title: explanation.title(fact), schedule })
         });
-        Self { kind, at_us: at.as_us(), sentences: explanation.sentences(), prevented_by, replays: replays.collect() }
+        let small = if explanation.is_small { None } else { shrink_anomaly(recording, &explanation.anomaly) };
+        let small_run = small.map(|small| SmallRun {
+            schedule: small.schedule().to_string(),
+            sentences: small.describe().lines().map(String::from).collect(),
+        });
+        let (at_us, sentences) = (explanation.anomaly.at.as_us(), explanation.sentences());
+        Self { kind, at_us, sentences, prevented_by, replays: replays.collect(), small_run }
     }
 
     fn plain(kind: &'static str, at: Time, sentence: String) -> Self {
-        Self { kind, at_us: at.as_us(), sentences: vec![sentence], prevented_by: None, replays: Vec::new() }
+        Self {
+            kind,
+            at_us: at.as_us(),
+            sentences: vec![sentence],
+            prevented_by: None,
+            replays: Vec::new(),
+            small_run: None,
+        }
     }
 
     fn violation(finding: &Finding) -> Self {
         match finding.explanation() {
-            Some(explanation) => Self::new(VIOLATION, finding.at, &explanation),
+            Some(explanation) => Self::new(VIOLATION, &finding.recording, &explanation),
             None => Self::plain(VIOLATION, finding.at, finding.describe()),
         }
     }
@@ -210,7 +232,13 @@ impl Explained {
         let style = if self.kind == VIOLATION { BAD } else { UNSURE };
         let title = paint(style, format_args!("{} at {}", self.kind, Time::from_us(self.at_us)));
         say!("{name}: {title}: {}", self.sentences.join("\n    "))?;
-        self.prevented_by.iter().try_for_each(|store| say!("    Try it: zoo {store}"))
+        if let Some(store) = &self.prevented_by {
+            say!("    Try it: zoo {store}")?;
+        }
+        let Some(SmallRun { schedule, sentences }) = &self.small_run else { return Ok(()) };
+        say!("    A few of its requests and faults are enough to break the same guarantee:")?;
+        say!("        {}", schedule.trim_end().replace('\n', "\n        "))?;
+        say!("    In that run: {}", sentences.join("\n    "))
     }
 }
 
@@ -227,7 +255,7 @@ fn findings(outcome: &ScheduleOutcome) -> Vec<Explained> {
     let anomaly =
         first_anomaly(outcome).filter(|anomaly| Some(anomaly.subject) != explained).map(
             |anomaly| match Explanation::new(&outcome.recording, &anomaly) {
-                Some(explanation) => Explained::new(ANOMALY, anomaly.at, &explanation),
+                Some(explanation) => Explained::new(ANOMALY, &outcome.recording, &explanation),
                 None => Explained::plain(ANOMALY, anomaly.at, format!("{} is broken.", anomaly.guarantee.title())),
             },
         );
@@ -289,11 +317,6 @@ fn print_export(name: &str, options: &[String], export: Export) -> Result<Status
         report(format_args!("{name}: {failure}"));
     }
     Ok(Status::success_if(failure.is_none()))
-}
-
-/// Whether an entry is an action of a client or the user, a fault, or a mark. Single messages and timers are not.
-fn is_key_event(entry: &TraceEntry) -> bool {
-    !matches!(entry.what, TraceEvent::Sent { .. } | TraceEvent::Delivered { .. } | TraceEvent::Fired { .. })
 }
 
 fn caption(words: &Words) -> String {

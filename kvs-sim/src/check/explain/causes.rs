@@ -1,234 +1,158 @@
 //! Finds the faults and options that an anomaly needs, by taking them away while it recurs.
 //!
-//! Any change also shifts when messages arrive, which alone can end an anomaly. So a trial first keeps the
-//! random numbers of the run, and then tries other seeds. A suspect stays only if the anomaly recurs in none of them.
+//! Any change also shifts when messages arrive, which alone can end an anomaly. So a trial first keeps the random
+//! numbers of the run, and then tries other seeds. A suspect stays only if the anomaly recurs in none of them.
 
 use alloc::vec::Vec;
 use core::cmp::Reverse;
 
-use kvs_core::disk::Honesty;
 use kvs_core::process::{Mark, NodeId};
 use kvs_core::time::Time;
+use kvs_core::zoo::OptionSpec;
 
-use super::doubts::Cause;
-use super::experiments::{Lab, Reduced, SEEDS, Suspect};
-use super::roles::Role;
+use super::experiments::{Lab, SEEDS, Suspect};
 use super::story::Story;
-use super::{Ending, Event, EventKind, Evidence, Experiment, Fact, Statement};
-use crate::Input;
+use super::{Ending, EventKind, Evidence, Experiment, Fact, Statement};
 use crate::edit::{Rerun, Step};
+use crate::{Fate, Input};
 
-/// Tries an experiment without some suspects. The inner None: it fails.
-type Attempt<'a> = &'a dyn Fn(&mut Lab<'_>, &[usize]) -> Option<Option<Experiment>>;
-
-/// The causes that an anomaly needs.
-#[derive(Default)]
-pub(super) struct Causes {
-    pub(super) facts: Vec<Fact>,
-    /// A run with the anomaly, without what it doesn't need. None if no replay has the anomaly.
-    pub(super) reduced: Option<Rerun>,
+/// The order in which suspects are taken away. If either of two is enough, the one that is tried last stays.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Priority {
+    Fault,
+    /// It comes before the faults of the story, so that a rule that had no part in this run can't take their place.
+    SafetyOption,
+    /// A fault that destroyed or stopped a copy of the write. It is a cause, even if chance can do the same.
+    FaultOfStory,
+    /// It comes last, because it may protect the store.
+    OtherOption,
 }
 
 impl Lab<'_> {
-    /// Finds what the anomaly needs.
-    pub(super) fn causes(&mut self, story: &Story) -> Option<Causes> {
-        let roles: Vec<Role> = self.suspects.iter().map(|suspect| self.role(*suspect, story)).collect();
-        let Some(base) = self.reduce(&roles)? else { return Some(Causes::default()) };
-        let mut needed: Vec<usize> = (0..roles.len()).filter(|it| !base.without.contains(it)).collect();
-        needed.sort_by_key(|suspect| (Reverse(roles[*suspect]), *suspect));
-        let (mut named, mut recurrences) = (Vec::new(), None);
-        let has_option = needed.iter().any(|it| self.suspects[*it].step().is_none());
-        for suspect in needed.iter().copied() {
-            let has_account = !story.events.is_empty() && (has_option || !named.is_empty());
-            let is_named = match (roles[suspect], self.suspects[suspect]) {
-                (Role::Past, _) => false,
-                (Role::Timing, _) => roles[needed[0]] < Role::OnTheWay && !has_account,
-                (Role::Plausible, Suspect::Step(_)) if !has_account => true,
-                // If the anomaly rarely recurs even with it, its absence from the other seeds proves little.
-                (Role::Doubtful, _) | (Role::Plausible, Suspect::Step(_)) => {
-                    let count = recurrences.map_or_else(|| self.count_recurrences(&base.without), Some)?;
-                    *recurrences.insert(count) * 3 >= SEEDS
+    /// Returns the causes of the anomaly, and a run with only these. None if no replay has the anomaly.
+    pub(super) fn causes(&mut self, story: &Story) -> Option<(Vec<Fact>, Rerun)> {
+        let mut reduced = self.recurrence(&[], SEEDS)?;
+        let mut order: Vec<usize> = (0..self.suspects.len()).collect();
+        order.sort_by_key(|suspect| (self.priority(*suspect, story), Reverse(*suspect)));
+        let (mut needed, mut unneeded) = (Vec::new(), Vec::new());
+        for suspect in order {
+            let seeds = if self.priority(suspect, story) == Priority::FaultOfStory { 1 } else { SEEDS };
+            match self.recurrence(&[&*unneeded, &[suspect]].concat(), seeds) {
+                Some(run) => {
+                    reduced = run;
+                    unneeded.push(suspect);
                 }
-                _ => true,
-            };
-            if is_named {
-                named.extend(self.try_cause(suspect, roles[suspect], &base.without, story)?);
+                None => needed.push(suspect),
             }
         }
-        self.drop_doubtful(&mut named, story)?;
-        let without_wipes = self.with_crashes_for_wipes(None, &base.without)?;
-        // A disk that lies loses data in a plain crash, too. To say only that a crash is enough would mislead.
-        let spares_all =
-            self.store().disks.honesty == Honesty::Honest && self.with_crashes_for_wipes(None, &[])?.is_some();
-        let (mut facts, told) = (Vec::new(), Vec::from_iter(named.iter().map(|cause| cause.suspect)));
-        for Cause { suspect, experiment, .. } in named {
-            let step = self.suspects[suspect].step().filter(|_| spares_all);
-            let is_crash_enough = step.is_some() && self.with_crashes_for_wipes(step, &[])?.is_some();
-            facts.push(self.cause(suspect, Some(experiment), is_crash_enough, story));
+        if needed.is_empty() {
+            return Some((Vec::from_iter(self.no_fault()), reduced));
         }
-        // A rule whose absence decided a step of the story is named even if the anomaly can do without that step.
-        for suspect in base.without.iter().copied().filter(|it| roles[*it] == Role::OnTheWay && !told.contains(it)) {
-            if let Suspect::Option(option, _) = self.suspects[suspect]
-                && self.told_mark(option, story).is_some()
-            {
-                let run = self.play_without(&[suspect], self.seed(0), None)?;
-                let ending = self.ending(&run);
-                let experiment = (!ending.is_silent()).then(|| self.experiment(run, ending));
-                facts.push(self.cause(suspect, experiment, false, story));
-            }
+        needed.sort_unstable();
+        let (mut strong, mut weak) = (Vec::new(), Vec::new());
+        for suspect in needed {
+            let Some(experiment) = self.counterfactual(suspect, &unneeded) else { continue };
+            let is_weak = self.is_weak(suspect, &experiment, story);
+            let facts = if is_weak { &mut weak } else { &mut strong };
+            facts.push(self.cause(suspect, experiment, story));
         }
-        let faults: Vec<usize> = (0..roles.len()).filter(|it| self.suspects[*it].step().is_some()).collect();
-        if facts.is_empty() && !has_option {
-            let found = if faults.is_empty() { None } else { self.any_recurrence(&faults, SEEDS)? };
-            let experiment = found.map(|found| self.experiment(found.run, Ending::Recurs));
-            if faults.is_empty() || experiment.is_some() {
-                facts.push(Fact { statement: Statement::NoFault, evidence: Evidence::default(), experiment });
-            }
-        }
-        Some(Causes { facts, reduced: Some(without_wipes.unwrap_or(base).run) })
+        Some((if strong.is_empty() { weak } else { strong }, reduced))
     }
 
-    /// Returns a suspect as a cause, if there is a run without it and without the anomaly.
-    pub(super) fn try_cause(
-        &mut self,
-        suspect: usize,
-        role: Role,
-        unneeded: &[usize],
-        story: &Story,
-    ) -> Option<Option<Cause>> {
-        let (is_option, is_marked) = match self.suspects[suspect] {
-            Suspect::Option(option, _) => (true, self.mark(option, story).is_some()),
-            Suspect::Step(_) => (false, false),
-        };
-        let experiment = self.counterfactual(suspect, role, unneeded)?;
-        Some(experiment.map(|experiment| Cause { suspect, role, is_option, is_marked, experiment }))
-    }
-
-    /// Returns a run with the anomaly in which lost disks are plain crashes: that of one step, or all of them.
-    /// The inner None: no disk is lost, or the anomaly needs that.
-    fn with_crashes_for_wipes(&mut self, only: Option<usize>, without: &[usize]) -> Option<Option<Reduced>> {
-        let (steps, mut has_wipe) = (self.steps.clone(), false);
-        for (_, step) in self.steps.iter_mut().enumerate().filter(|(index, _)| only.is_none_or(|only| only == *index)) {
-            if let Input::Wipe(node) = step.input {
-                (step.input, has_wipe) = (Input::Crash(node), true);
+    /// Whether a cause says little, so that it is named only if there is no better one. That is so if it mostly decides
+    /// when things happen, or if its experiment only leaves a client without an answer.
+    fn is_weak(&self, suspect: usize, experiment: &Experiment, story: &Story) -> bool {
+        match self.suspects[suspect] {
+            _ if self.priority(suspect, story) == Priority::FaultOfStory => false,
+            Suspect::Step(step) if matches!(self.steps[step].input, Input::Wipe(_)) => false,
+            Suspect::Step(step) => is_about_timing(&self.steps[step].input) || experiment.ending.is_silent(),
+            Suspect::Option(option, _) => {
+                let is_marked = |option: &OptionSpec| self.mark(option, story).is_some();
+                let has_marked =
+                    self.suspects.iter().any(|it| matches!(it, Suspect::Option(other, _) if is_marked(other)));
+                has_marked && !is_marked(option) && experiment.ending.is_silent()
             }
         }
-        let found = if has_wipe { self.recurrence(without, self.seed(0), None) } else { Some(None) };
-        self.steps = steps;
-        found
     }
 
-    /// Takes suspects away while the anomaly recurs. The inner None: it recurs not even with all of them.
-    fn reduce(&mut self, roles: &[Role]) -> Option<Option<Reduced>> {
-        let found = self.recurrence(&[], self.seed(0), Some(self.record.timing.clone()))?;
-        let Some(mut base) = (if found.is_some() { found } else { self.any_recurrence(&[], SEEDS)? }) else {
-            return Some(None);
-        };
-        // If either of two suspects is enough, the one that is tried last stays: the more suspicious, or the earlier.
-        let mut order: Vec<usize> = (0..roles.len()).collect();
-        order.sort_by_key(|suspect| (roles[*suspect], Reverse(*suspect)));
-        // Other faults come first. Those on the write's way come after the safety options, so that one that had no part
-        // in this run can't take their place. The remaining options come last: some of them protect the store.
-        let (faults, options): (Vec<usize>, Vec<usize>) =
-            order.into_iter().partition(|it| self.suspects[*it].step().is_some());
-        let (direct, faults): (Vec<usize>, Vec<usize>) =
-            faults.into_iter().partition(|it| roles[*it] >= Role::OnTheWay);
-        let (safety, rest): (Vec<usize>, Vec<usize>) =
-            options.into_iter().partition(|it| roles[*it] == Role::Plausible);
-        for (suspects, is_thorough) in
-            [(&faults, false), (&faults, true), (&safety, true), (&direct, true), (&rest, true)]
-        {
-            for suspect in suspects.iter().copied() {
-                if base.without.contains(&suspect) {
-                    continue;
-                }
-                let without = [&*base.without, &[suspect]].concat();
-                // What stopped the write in this run is a cause, even if chance can stop it in another one.
-                let found = match roles[suspect] {
-                    Role::LostIt => self.any_recurrence(&without, 1)?,
-                    role => match self.recurrence(&without, base.seed, Some(base.timing.clone()))? {
-                        None if is_thorough => {
-                            self.any_recurrence(&without, if role == Role::OnTheWay { 1 } else { SEEDS })?
-                        }
-                        found => found,
-                    },
-                };
-                base = found.unwrap_or(base);
-            }
+    fn priority(&self, suspect: usize, story: &Story) -> Priority {
+        match self.suspects[suspect] {
+            Suspect::Step(step) if story.effects_of(&self.steps[step].input).next().is_some() => Priority::FaultOfStory,
+            Suspect::Step(_) => Priority::Fault,
+            Suspect::Option(option, _) if option.group == "Safety" => Priority::SafetyOption,
+            Suspect::Option(..) => Priority::OtherOption,
         }
-        Some(Some(base))
     }
 
-    /// Returns when the fault of a step was repaired. None if it wasn't, or only in part.
-    pub(super) fn repair(&self, index: usize) -> Option<Time> {
-        let fault = &self.steps[index].input;
-        if let Input::Crash(node) | Input::Wipe(node) = *fault {
-            return Some(self.record.seen.outage(node, self.steps[index].at)?.until?.time);
+    /// States that the anomaly needs no fault, if the run has none or if it recurs without them.
+    fn no_fault(&mut self) -> Option<Fact> {
+        let faults: Vec<usize> = (0..self.suspects.len()).filter(|it| self.suspects[*it].is_fault()).collect();
+        let mut experiment = None;
+        if !faults.is_empty() {
+            // The experiment must be a plain recording, which doesn't keep the run's random numbers.
+            let run = self.recurrence_with_seeds(&faults, SEEDS)?;
+            experiment = Some(self.experiment(run, Ending::Recurs));
         }
-        let repair = self.steps[index..].iter().find(|step| match (fault, &step.input) {
-            (Input::Cut(_), Input::HealAll) | (Input::LinksEverywhere(_), Input::LinksEverywhere(_)) => {
-                step.input != *fault
-            }
-            (Input::Cut(cut), Input::Heal(healed)) => {
-                cut.directions().iter().all(|it| healed.directions().contains(it))
-            }
-            (Input::Pause(node), Input::Resume(it) | Input::Crash(it) | Input::Wipe(it)) => node == it,
-            (Input::Hold(held), Input::Release(released)) => held == released,
-            _ => false,
-        });
-        repair.map(|step| step.at.time)
+        Some(Fact { statement: Statement::NoFault, evidence: Evidence::default(), experiment })
     }
 
-    /// Returns a run without a suspect in which the anomaly doesn't recur. As little else as possible is different.
-    fn counterfactual(&mut self, suspect: usize, role: Role, unneeded: &[usize]) -> Option<Option<Experiment>> {
+    /// Returns a run without a suspect and without the anomaly. If one of the unneeded suspects can take its place, the
+    /// run is without that one, too.
+    fn counterfactual(&mut self, suspect: usize, unneeded: &[usize]) -> Option<Experiment> {
+        if let Some(experiment) = self.escape(suspect, &[]) {
+            return Some(experiment);
+        }
         // A fault that matters only with other options is none of this run's causes.
-        let is_option = |it: usize| self.suspects[it].step().is_none();
-        let unneeded = Vec::from_iter(unneeded.iter().copied().filter(|it| is_option(suspect) || !is_option(*it)));
-        let attempt = |lab: &mut Lab<'_>, others: &[usize], may_break: bool| {
-            let (without, timing) = ([others, &[suspect]].concat(), Some(lab.record.timing.clone()));
-            if role != Role::LostIt && lab.recurrence(&without, lab.seed(0), timing)?.is_some() {
-                return Some(None);
-            }
-            let run = lab.play_without(&without, lab.seed(0), None)?;
-            let ending = lab.ending(&run);
-            Some(
-                (ending != Ending::Recurs).then(|| lab.experiment(run, ending)).filter(|it| may_break || !it.is_broken),
-            )
-        };
-        let plain = attempt(self, &[], true)?;
-        if plain.as_ref().is_some_and(|it| !it.is_broken) {
-            return Some(plain);
-        }
-        // If the anomaly only moves, a second fault may do the same as this one.
-        let found = self.without_fewest(&unneeded, &|lab, others| attempt(lab, others, plain.is_none()))?;
-        Some(found.filter(|it| plain.is_none() || (role >= Role::OnTheWay && it.also_without.len() == 1)).or(plain))
-    }
-
-    /// Returns an experiment that succeeds without as few of some suspects as possible, and that names them.
-    fn without_fewest(&mut self, suspects: &[usize], attempt: Attempt<'_>) -> Option<Option<Experiment>> {
-        let Some(mut experiment) = attempt(self, suspects)? else { return Some(None) };
-        let mut without = suspects.to_vec();
-        for suspect in suspects {
-            let fewer: Vec<usize> = without.iter().copied().filter(|it| it != suspect).collect();
-            if let Some(found) = attempt(self, &fewer)? {
-                (experiment, without) = (found, fewer);
+        let is_fault = self.suspects[suspect].is_fault();
+        let mut others =
+            Vec::from_iter(unneeded.iter().copied().filter(|it| !is_fault || self.suspects[*it].is_fault()));
+        let mut experiment = self.escape(suspect, &others)?;
+        for other in others.clone() {
+            let fewer: Vec<usize> = others.iter().copied().filter(|it| *it != other).collect();
+            if let Some(found) = self.escape(suspect, &fewer) {
+                (experiment, others) = (found, fewer);
             }
         }
-        without.sort_unstable();
-        experiment.also_without =
-            without.into_iter().map(|it| self.statement(self.suspects[it], None, false)).collect();
-        Some(Some(experiment))
+        others.sort_unstable();
+        experiment.also_without = others.into_iter().map(|other| self.statement(other, None)).collect();
+        Some(experiment)
     }
 
-    fn statement(&self, suspect: Suspect, mark: Option<(Time, NodeId, Mark)>, is_crash_enough: bool) -> Statement {
-        match suspect {
+    /// Returns the run without some suspects, if that is rid of the anomaly. No fault is blamed if the replay without
+    /// it is wrong, too.
+    fn escape(&mut self, suspect: usize, others: &[usize]) -> Option<Experiment> {
+        let run = self.play_without(&[others, &[suspect]].concat(), 0, None);
+        let ending = self.ending(&run);
+        let experiment = self.experiment(run, ending);
+        let is_in_doubt = experiment.is_broken && self.suspects[suspect].is_fault();
+        (experiment.ending != Ending::Recurs && !is_in_doubt).then_some(experiment)
+    }
+
+    fn cause(&self, suspect: usize, experiment: Experiment, story: &Story) -> Fact {
+        let (mut evidence, mut mark) = (Evidence::default(), None);
+        match self.suspects[suspect] {
+            Suspect::Step(index) => {
+                let Step { at, input, .. } = &self.steps[index];
+                evidence.instants.push(at.time);
+                evidence.messages = match input {
+                    Input::Message { id, .. } => vec![*id],
+                    _ => story.effects_of(input).flat_map(|effect| &effect.messages).copied().collect(),
+                };
+            }
+            Suspect::Option(option, _) => {
+                mark = self.mark(option, story);
+                evidence.instants.extend(mark.map(|(at, ..)| at));
+            }
+        }
+        Fact { statement: self.statement(suspect, mark), evidence, experiment: Some(experiment) }
+    }
+
+    fn statement(&self, suspect: usize, mark: Option<(Time, NodeId, Mark)>) -> Statement {
+        match self.suspects[suspect] {
             Suspect::Step(index) => {
                 let Step { at, input, message, .. } = self.steps[index].clone();
                 let message = message.map(|it| it.pattern);
-                let outage = if let Input::Wipe(node) = input { self.record.seen.outage(node, at) } else { None };
-                let down_since = outage.map(|outage| outage.since.time).filter(|since| *since < at.time);
-                let (at, until) = (at.time, self.repair(index));
-                Statement::Fault { at, until, input, message, is_crash_enough, down_since, loss: None }
+                Statement::Fault { at: at.time, until: self.repair(index), input, message, loss: None }
             }
             Suspect::Option(option, default) => {
                 Statement::Option { option, value: self.store().option(option.name).unwrap_or(default), mark }
@@ -236,29 +160,56 @@ impl Lab<'_> {
         }
     }
 
-    fn cause(&self, suspect: usize, experiment: Option<Experiment>, is_crash_enough: bool, story: &Story) -> Fact {
-        let (suspect, mut evidence, mut mark) = (self.suspects[suspect], Evidence::default(), None);
-        match suspect {
-            Suspect::Step(index) => {
-                let Step { at, input, .. } = &self.steps[index];
-                let period = at.time..=self.repair(index).unwrap_or(Time::MAX);
-                let lost = self.record.seen.losses.iter().filter(|(at, lost, why)| {
-                    let kind =
-                        EventKind::Undelivered { senders: vec![lost.from], count: 1, loss: Some(*why), until: *at };
-                    Event { at: *at, node: lost.to, write: self.anomaly.subject, kind }.involves(&period, input)
-                });
-                evidence.messages = match input {
-                    Input::Message { id, .. } => vec![*id],
-                    Input::DropNext(_) => lost.take(1).map(|(_, lost, _)| lost.id).collect(),
-                    _ => lost.rev().take(Evidence::MESSAGES_MAX).map(|(_, lost, _)| lost.id).collect(),
-                };
-                evidence.instants.push(at.time);
+    /// Returns when the fault of a step was repaired. None if it wasn't, or only in part.
+    fn repair(&self, index: usize) -> Option<Time> {
+        let fault = &self.steps[index].input;
+        let repair = self.steps[index + 1..].iter().find(|step| match (fault, &step.input) {
+            (Input::Cut(_), Input::HealAll) => true,
+            (Input::LinksEverywhere(old), Input::LinksEverywhere(new)) => old != new,
+            (Input::Cut(cut), Input::Heal(healed)) => {
+                cut.directions().iter().all(|link| healed.directions().contains(link))
             }
-            Suspect::Option(option, _) => {
-                mark = self.mark(option, story);
-                evidence.instants.extend(mark.map(|(at, ..)| at));
+            (Input::Crash(node) | Input::Wipe(node), Input::Restart(other))
+            | (Input::Pause(node), Input::Resume(other) | Input::Crash(other) | Input::Wipe(other)) => node == other,
+            (Input::Hold(held), Input::Release(released)) => held == released,
+            _ => false,
+        });
+        repair.map(|step| step.at.time)
+    }
+
+    /// Returns where a node acted without the rule of an option: in an event of the story, or while it served the wrong
+    /// reply, or else the only time that this happened.
+    fn mark(&self, option: &OptionSpec, story: &Story) -> Option<(Time, NodeId, Mark)> {
+        let seen = &self.record.seen;
+        let lapses: Vec<_> = seen.lapses.iter().copied().filter(|(.., mark)| Some(*mark) == option.mark).collect();
+        for event in story.events().rev() {
+            let step = match event.kind {
+                EventKind::Crashed { restart: Some(restart), .. } => (restart, event.node),
+                EventKind::ReadAsOf { server, .. } => (event.at, server),
+                _ => (event.at, event.node),
+            };
+            if let Some(lapse) = lapses.iter().find(|(at, node, _)| (*at, *node) == step) {
+                return Some(*lapse);
             }
         }
-        Fact { statement: self.statement(suspect, mark, is_crash_enough), evidence, experiment }
+        let subject = &self.record.operations()[self.anomaly.subject];
+        if let Some((answer, _)) = seen.answer(subject.id, None) {
+            let serving = subject.called..=answer.at.time;
+            if let Some(lapse) = lapses.iter().rfind(|(at, node, _)| *node == answer.server && serving.contains(at)) {
+                return Some(*lapse);
+            }
+        }
+        if let [only] = *lapses { Some(only) } else { None }
     }
+}
+
+fn is_about_timing(fault: &Input) -> bool {
+    matches!(
+        fault,
+        Input::Slow { .. }
+            | Input::Fire { .. }
+            | Input::Message { fate: Fate::Deliver, .. }
+            | Input::LinksEverywhere(_)
+            | Input::LinksBetween(..)
+    )
 }

@@ -66,25 +66,25 @@ pub enum KnownBy {
 impl Contradiction {
     pub(super) fn of(run: &Run<'_>, anomaly: &Anomaly) -> Self {
         let (store, operations, subject) = (run.architecture, run.operations(), anomaly.subject);
-        // The client can have called its next operation in the same step.
-        let told = run.history.events().iter().position(|event| *event == HistoryEvent::Returned(subject));
-        let broken = |events| isolation::broken(run.history, events, &Names::new(store));
-        if store.transactions().is_some()
-            && let Some((_, found)) = told.and_then(|it| broken(it + 1)).or_else(|| broken(run.events))
-        {
-            return Self::NotIsolated(found.kind, found.story, found.misses);
+        if store.transactions().is_some() {
+            // The client can have called its next operation in the same step.
+            let returned = run.history.events().iter().position(|event| *event == HistoryEvent::Returned(subject));
+            for events in [returned.map_or(run.events, |index| index + 1), run.events] {
+                if let Some((_, found)) = isolation::broken(run.history, events, &Names::new(store)) {
+                    return Self::NotIsolated(found.kind, found.story, found.misses);
+                }
+            }
         }
         if let Some(mistake) = Mistake::of(store.workload(), store.task.isolation, operations, subject) {
             return Self::Mistake(mistake);
         }
-        let found = match anomaly.kind {
-            AnomalyKind::LostWrite => Some(Self::Lost),
-            AnomalyKind::Divergence => {
-                diverged(run, subject).or_else(|| replicas::has_lost(run, subject).then_some(Self::Lost))
-            }
-            AnomalyKind::WrongAnswer => of_read(operations, anomaly),
-        };
-        found.unwrap_or(Self::Unspecified)
+        match anomaly.kind {
+            AnomalyKind::LostWrite => Self::Lost,
+            AnomalyKind::Divergence if let Some(diverged) = diverged(run, subject) => diverged,
+            AnomalyKind::Divergence if replicas::has_lost(run, subject) => Self::Lost,
+            AnomalyKind::Divergence => Self::Unspecified,
+            AnomalyKind::WrongAnswer => of_read(operations, anomaly).unwrap_or(Self::Unspecified),
+        }
     }
 
     /// Returns the key that it is about, if that is one of several in a reply.
@@ -162,12 +162,15 @@ pub(super) fn knew(operations: &[Operation], write: usize, other: usize) -> bool
 
 fn diverged(run: &Run<'_>, write: usize) -> Option<Contradiction> {
     let key = run.operations()[write].op().written()?;
-    replicas::groups(run.world).into_iter().find_map(|group| {
+    for group in replicas::groups(run.world) {
         let mut sides = group.into_iter().filter_map(|node| Some((node, shown(run.world, node, key)?)));
-        let one = sides.next()?;
-        let other = sides.find(|(_, values)| *values != one.1)?;
-        Some(Contradiction::Diverged(key.clone(), [one, other]))
-    })
+        if let Some(one) = sides.next()
+            && let Some(other) = sides.find(|(_, values)| *values != one.1)
+        {
+            return Some(Contradiction::Diverged(key.clone(), [one, other]));
+        }
+    }
+    None
 }
 
 fn of_read(operations: &[Operation], anomaly: &Anomaly) -> Option<Contradiction> {
@@ -185,54 +188,74 @@ fn of_read(operations: &[Operation], anomaly: &Anomaly) -> Option<Contradiction>
             _ => {}
         }
     }
-    let mut candidates = Vec::new();
+    let mut best = None;
     for (key, _) in keys {
-        let writes = (0..operations.len()).rev().filter(|index| operations[*index].op().writes(key)).enumerate();
-        for (_, write) in writes.filter(|(newer, it)| *newer < RECENT_WRITES || anomaly.operations.contains(it)) {
-            let signs = signs(operations, anomaly.subject, key, write).into_iter();
-            candidates.extend(signs.chain(effect(operations, anomaly, key, write)).map(|known| (key, write, known)));
+        let writes = (0..operations.len()).rev().filter(|index| operations[*index].op().writes(key));
+        for (newer, write) in writes.enumerate() {
+            let is_in_proof = anomaly.operations.contains(&write);
+            if newer >= RECENT_WRITES && !is_in_proof {
+                continue;
+            }
+            let mut signs = signs(operations, anomaly.subject, key, write);
+            signs.extend(effect(operations, anomaly, key, write));
+            for known in signs {
+                let rank = (proves(operations, anomaly, write, known), is_in_proof, write);
+                if best.as_ref().is_none_or(|(best, _)| rank > *best) {
+                    best = Some((rank, Contradiction::Missed { key: key.clone(), write, known }));
+                }
+            }
         }
     }
-    // The best one shows that the named guarantee is broken.
-    let fits = |write: usize, known| match (anomaly.guarantee, known) {
-        (Guarantee::ReadYourWrites, KnownBy::Acknowledgment) => is_same_client(&operations[write], asked),
-        (Guarantee::MonotonicReads, KnownBy::Read(read)) => is_same_client(&operations[read], asked),
-        (Guarantee::ReadYourWrites | Guarantee::MonotonicReads, _) => false,
-        (Guarantee::Linearizability, known) => known == KnownBy::Acknowledgment,
-        (_, KnownBy::Acknowledgment) => is_same_client(&operations[write], asked),
-        (_, KnownBy::Read(read)) => is_same_client(&operations[read], asked),
-        (_, KnownBy::Effect { .. }) => true,
+    Some(best?.1)
+}
+
+/// Whether a missed write, known in this way, shows that the anomaly's own guarantee is broken.
+fn proves(operations: &[Operation], anomaly: &Anomaly, write: usize, known: KnownBy) -> bool {
+    let witness = match (anomaly.guarantee, known) {
+        (Guarantee::Linearizability, _) => return known == KnownBy::Acknowledgment,
+        (Guarantee::ReadYourWrites, KnownBy::Acknowledgment) => write,
+        (Guarantee::MonotonicReads, KnownBy::Read(read)) => read,
+        (Guarantee::ReadYourWrites | Guarantee::MonotonicReads, _) => return false,
+        (_, KnownBy::Acknowledgment) => write,
+        (_, KnownBy::Read(read)) => read,
+        (_, KnownBy::Effect { .. }) => return true,
     };
-    let rank = |(_, write, known): &(_, usize, _)| (fits(*write, *known), anomaly.operations.contains(write), *write);
-    let (key, write, known) = candidates.into_iter().rev().max_by_key(rank)?;
-    Some(Contradiction::Missed { key: key.clone(), write, known })
+    is_same_client(&operations[witness], &operations[anomaly.subject])
 }
 
 /// Whether a read lacks a write, and found only what had been written by an instant.
 fn is_older(operations: &[Operation], read: &Operation, key: &Key, write: &Operation, since: Time) -> bool {
-    let Some(((ended, _), values)) = answered(read).zip(found(read, key)) else { return false };
-    let is_old = |value| {
-        let possible = writers(operations, key, value).map(|index| &operations[index]).filter(|it| it.called < ended);
-        match &*possible.collect::<Vec<_>>() {
-            [only] if operations.iter().any(|it| is_answered_by(it, since) && shows(it, only)) => true,
-            all => all.iter().all(|writer| is_answered_by(writer, since)),
-        }
-    };
-    let may_delete = |it: &Operation| {
-        let deletes = write_of(it, key).is_some_and(|write| write.value.is_none());
-        deletes && !is_refused(it) && it.called < ended && !is_answered_by(it, since)
-    };
-    let may_expire = matches!(write.op(), KVSOperation::PutFor(_, _, ttl) if write.called + *ttl <= ended);
-    let is_lacking = !is_refused(write) && write_of(write, key).is_some_and(|write| !write.is_in(values));
-    is_lacking
-        && if values.is_empty() { !may_expire && !operations.iter().any(may_delete) } else { values.iter().all(is_old) }
+    let (Some((ended, _)), Some(values)) = (answered(read), found(read, key)) else { return false };
+    if is_refused(write) || write_of(write, key).is_none_or(|write| write.is_in(values)) {
+        return false;
+    }
+    if !values.is_empty() {
+        return values.iter().all(|value| was_written_by(operations, key, value, since, ended));
+    }
+    // The value can have expired, or a later request can have deleted it.
+    if matches!(write.op(), KVSOperation::PutFor(_, _, ttl) if write.called + *ttl <= ended) {
+        return false;
+    }
+    let mut deletions = operations.iter().filter(|it| write_of(it, key).is_some_and(|write| write.value.is_none()));
+    deletions.all(|it| is_refused(it) || it.called >= ended || is_answered_by(it, since))
+}
+
+/// Whether the value that a read had found when it `ended` is known to have been written by an instant.
+fn was_written_by(operations: &[Operation], key: &Key, value: &Value, since: Time, ended: Time) -> bool {
+    let possible = writers(operations, key, value).map(|index| &operations[index]).filter(|it| it.called < ended);
+    match &*possible.collect::<Vec<_>>() {
+        [only] if operations.iter().any(|it| is_answered_by(it, since) && shows(it, only)) => true,
+        all => all.iter().all(|writer| is_answered_by(writer, since)),
+    }
 }
 
 /// Returns a read that had found the value of another read by an instant, if its write was not confirmed by then.
 pub(super) fn earlier_read(operations: &[Operation], read: usize, key: &Key, since: Time) -> Option<usize> {
     let [value] = found(&operations[read], key)? else { return None };
-    let write =
-        &operations[writers(operations, key, value).next().filter(|it| !is_answered_by(&operations[*it], since))?];
+    let write = &operations[writers(operations, key, value).next()?];
+    if is_answered_by(write, since) {
+        return None;
+    }
     operations.iter().position(|it| is_answered_by(it, since) && found(it, key).is_some() && shows(it, write))
 }
 
@@ -241,26 +264,41 @@ pub(super) fn signs(operations: &[Operation], read: usize, key: &Key, write: usi
     let (asked, written) = (&operations[read], &operations[write]);
     let is_sign =
         |sign: &Operation| is_answered_by(sign, asked.called) && is_older(operations, asked, key, written, sign.called);
-    let mut signs = Vec::from_iter(is_sign(written).then_some(KnownBy::Acknowledgment));
-    let has_value =
-        |it: &Operation| found(it, key).is_some() && it.ended.as_ref().is_some_and(|end| end.at > written.called);
-    let reads = (0..read).rev().filter(|it| has_value(&operations[*it]) && shows(&operations[*it], written));
-    signs.extend(reads.take(RECENT_WRITES).filter(|it| is_sign(&operations[*it])).map(KnownBy::Read));
+    let mut signs = Vec::new();
+    if is_sign(written) {
+        signs.push(KnownBy::Acknowledgment);
+    }
+    let earlier = operations[..read].iter().enumerate().rev();
+    let reads = earlier.filter(|(_, it)| found(it, key).is_some() && shows(it, written));
+    for (index, read) in reads.take(RECENT_WRITES) {
+        if !is_answered_by(read, written.called) && is_sign(read) {
+            signs.push(KnownBy::Read(index));
+        }
+    }
     signs
 }
 
 /// Returns a later write of the proof that the client of the wrong read has found.
 fn effect(operations: &[Operation], anomaly: &Anomaly, key: &Key, write: usize) -> Option<KnownBy> {
     let (asked, written) = (&operations[anomaly.subject], &operations[write]);
-    is_older(operations, asked, key, written, written.called).then_some(())?;
-    let proof = || anomaly.operations.iter().copied();
-    let mut pairs = proof().flat_map(|read| proof().map(move |effect| (read, effect)));
-    let (read, effect) = pairs.find(|(read, effect)| {
-        let is_later = match anomaly.guarantee {
-            Guarantee::SnapshotReads => *read == anomaly.subject && is_answered_by(written, operations[*effect].called),
-            _ => *effect > write && knew(operations, *effect, write),
-        };
-        is_same_client(&operations[*read], asked) && shows(&operations[*read], &operations[*effect]) && is_later
-    })?;
-    Some(KnownBy::Effect { read, effect })
+    if !is_older(operations, asked, key, written, written.called) {
+        return None;
+    }
+    for &read in &anomaly.operations {
+        for &effect in &anomaly.operations {
+            if !is_same_client(&operations[read], asked) || !shows(&operations[read], &operations[effect]) {
+                continue;
+            }
+            let is_later = match anomaly.guarantee {
+                Guarantee::SnapshotReads => {
+                    read == anomaly.subject && is_answered_by(written, operations[effect].called)
+                }
+                _ => effect > write && knew(operations, effect, write),
+            };
+            if is_later {
+                return Some(KnownBy::Effect { read, effect });
+            }
+        }
+    }
+    None
 }

@@ -13,12 +13,11 @@ use kvs_core::zoo::{
     Architecture, ClaimChange, CustomParts, Guarantee, Kind, Names, OptionSpec, OptionValue, StoreKind, catalog,
 };
 
-use super::contradiction::{found, signs, writers};
-use super::event::CATCH_UP;
-use super::record::{Record, Sightings};
-use super::{Contradiction, Ending, Experiment, Miss};
-use crate::check::{Anomaly, AnomalyKind, Judge, Mistake, answered, isolation, replicas};
-use crate::edit::{OperationRef, Rerun, Step, is_open};
+use super::contradiction::{found, signs};
+use super::record::Record;
+use super::{Contradiction, Ending, Experiment, Explanation, Miss};
+use crate::check::{Anomaly, AnomalyKind, Judge, Mistake, isolation, replicas};
+use crate::edit::{OperationRef, Rerun, Step};
 use crate::world::{Moment, Timing};
 use crate::{Input, Recording};
 
@@ -28,10 +27,10 @@ pub(super) const SEEDS: u64 = 9;
 const COUNTS_MAX: usize = 10;
 /// How long a replay waits for a reply. By default, clients give up much earlier.
 const PATIENCE: Span = Span::from_secs(10);
-/// A reply that comes so much earlier in a replay may just have escaped the other faults.
-const EARLY: Span = Span::from_ms(250);
-/// Starting a replay takes about as long as this number of events.
-const START_EVENTS: u64 = 30;
+/// How long a replay waits for a loss that a change may only have put off.
+const CATCH_UP: Span = Span::from_secs(2);
+/// The number of events that all replays together may take. A browser needs a few seconds for them.
+const EVENTS_MAX: u64 = 2_000_000;
 /// Judging a run compares pairs of operations. So many pairs take about as long as one event.
 const PAIRS_PER_EVENT: u64 = 200;
 /// A step of a user's program takes about as long as this number of events.
@@ -47,297 +46,224 @@ pub(super) enum Suspect {
 }
 
 impl Suspect {
-    /// Returns the index of its step. None for an option.
-    pub(super) fn step(self) -> Option<usize> {
-        if let Self::Step(index) = self { Some(index) } else { None }
+    pub(super) fn is_fault(self) -> bool {
+        matches!(self, Self::Step(_))
     }
 }
 
-/// A run with the anomaly.
-pub(super) struct Reduced {
-    /// The suspects that were taken away, as indices.
-    pub(super) without: Vec<usize>,
-    pub(super) seed: u64,
-    pub(super) timing: Arc<Timing>,
-    pub(super) run: Rerun,
-}
-
-/// Replays variants of a run within a budget. Its methods return None if the budget is exhausted.
+/// Replays variants of a run within a budget.
 pub(super) struct Lab<'a> {
     pub(super) record: &'a Record,
     pub(super) anomaly: &'a Anomaly,
     contradiction: &'a Contradiction,
-    /// The operations that prove the anomaly and had ended, in the order of their calls.
-    pub(super) witnesses: Vec<usize>,
-    /// The read that lacked a write, if that is known.
-    stale_read: Option<usize>,
+    /// Whether the run is small. Only then are the replies of a replay compared with its own.
+    pub(super) is_small: bool,
+    /// The operations that prove the anomaly and had ended, in the order of their calls. Empty in a long run.
+    witnesses: Vec<usize>,
     /// The steps of the run. They wait only for witnesses, so that the others keep their timing.
     pub(super) steps: Vec<Step>,
     pub(super) suspects: Vec<Suspect>,
     /// The number of events that further replays may take.
     events: u64,
+    /// Whether a replay was cut short for lack of events. No later result counts.
     pub(super) is_exhausted: bool,
 }
 
 impl<'a> Lab<'a> {
-    pub(super) fn new(
-        record: &'a Record,
-        anomaly: &'a Anomaly,
-        contradiction: &'a Contradiction,
-        stale_read: Option<usize>,
-        events: u64,
-    ) -> Self {
-        let (run, store) = (&record.run, record.run.runner.architecture());
+    pub(super) fn new(record: &'a Record, outline: &'a Explanation) -> Self {
+        let Explanation { anomaly, contradiction, is_small, .. } = outline;
+        let (run, store) = (&record.run, record.store());
         let mut witnesses = [&[anomaly.subject], &*anomaly.operations, &*contradiction.operations()].concat();
-        witnesses.retain(|index| run.operations().get(*index).is_some_and(|operation| operation.ended.is_some()));
+        witnesses.retain(|index| *is_small && run.operations().get(*index).is_some_and(|it| it.ended.is_some()));
         witnesses.sort_unstable();
         witnesses.dedup();
-        // Open traffic waits for nothing. If the faults were put off, they would miss its requests.
-        let may_wait = !witnesses.iter().any(|index| is_open(&run.operations()[*index]));
-        let mut steps = record.steps.clone();
-        for step in &mut steps {
-            step.after.retain(|ended| may_wait && run.index(*ended).is_some_and(|index| witnesses.contains(&index)));
+        let (mut steps, mut suspects) = (record.steps.clone(), Vec::new());
+        for (index, step) in steps.iter_mut().enumerate() {
+            step.after.retain(|ended| run.index(*ended).is_some_and(|index| witnesses.contains(&index)));
+            if is_fault(&step.input, store) {
+                suspects.push(Suspect::Step(index));
+            }
         }
-        let is_fault = |input: &Input| match input {
-            Input::LinksEverywhere(new) => *new != store.links,
-            // The judge of users' programs makes the links to services faster.
-            Input::LinksBetween(_, new) => is_worse(new, &store.links),
-            input => input.fault().is_some() || matches!(input, Input::View { .. }),
-        };
-        let faults = (0..steps.len()).filter(|index| is_fault(&steps[*index].input)).map(Suspect::Step);
-        let suspects = faults.chain(changed_options(store, anomaly.guarantee)).collect();
-        let events = if store.program.is_some() { events / PROGRAM_EVENTS } else { events };
-        let mut lab = Self {
-            record,
-            anomaly,
-            contradiction,
-            witnesses,
-            stale_read,
-            steps,
-            suspects,
-            events,
-            is_exhausted: false,
-        };
-        let is_new =
-            |suspect: &&Suspect| suspect.step().is_none_or(|step| !(0..step).any(|first| lab.repeats(step, first)));
-        lab.suspects = lab.suspects.iter().filter(is_new).copied().collect();
-        lab
-    }
-
-    /// Whether a step repeats a fault that is still in effect. Both count as one suspect.
-    fn repeats(&self, step: usize, first: usize) -> bool {
-        let input = &self.steps[step].input;
-        let is_lasting = matches!(input, Input::Cut(_) | Input::Hold(_) | Input::LinksEverywhere(_));
-        is_lasting
-            && *input == self.steps[first].input
-            && !self.steps[first..step].iter().any(|it| matches!(it.input, Input::Heal(_)))
-            && self.repair(first) == self.repair(step)
+        suspects.extend(changed_options(store, anomaly.guarantee));
+        let events = if store.program.is_some() { EVENTS_MAX / PROGRAM_EVENTS } else { EVENTS_MAX };
+        let is_small = *is_small;
+        Self { record, anomaly, contradiction, is_small, witnesses, steps, suspects, events, is_exhausted: false }
     }
 
     pub(super) fn store(&self) -> &'a Architecture {
-        self.record.run.runner.architecture()
+        self.record.store()
     }
 
-    /// Returns the seed of the run for 0, and otherwise another one.
-    pub(super) fn seed(&self, nth: u64) -> u64 {
-        self.record.run.runner.recording().seed.wrapping_add(nth)
+    /// Returns a run without these suspects that has the anomaly: with the random numbers of the run, or else with one
+    /// of a number of seeds.
+    pub(super) fn recurrence(&mut self, without: &[usize], seeds: u64) -> Option<Rerun> {
+        let run = self.play_without(without, 0, Some(self.record.timing.clone()));
+        if self.ending(&run) == Ending::Recurs { Some(run) } else { self.recurrence_with_seeds(without, seeds) }
     }
 
-    pub(super) fn count_recurrences(&mut self, without: &[usize]) -> Option<u64> {
-        (0..SEEDS).map(|nth| Some(u64::from(self.recurrence(without, self.seed(nth), None)?.is_some()))).sum()
-    }
-
-    /// Whether the guarantee breaks with any of many seeds, without these suspects.
-    pub(super) fn ever_breaks(&mut self, without: &[usize]) -> Option<bool> {
-        for nth in 0..2 * SEEDS {
-            let run = self.play_without(without, self.seed(nth), None)?;
-            if self.is_broken(&run) {
-                return Some(true);
-            }
-        }
-        Some(false)
-    }
-
-    /// Returns the first run, of a number of seeds, that has the anomaly without these suspects.
-    pub(super) fn any_recurrence(&mut self, without: &[usize], seeds: u64) -> Option<Option<Reduced>> {
+    pub(super) fn recurrence_with_seeds(&mut self, without: &[usize], seeds: u64) -> Option<Rerun> {
         for nth in 0..seeds {
-            if let found @ Some(_) = self.recurrence(without, self.seed(nth), None)? {
-                return Some(found);
+            let run = self.play_without(without, nth, None);
+            if self.ending(&run) == Ending::Recurs {
+                return Some(run);
             }
         }
-        Some(None)
+        None
     }
 
-    /// Returns the run without these suspects, if it has the anomaly.
-    pub(super) fn recurrence(
-        &mut self,
-        without: &[usize],
-        seed: u64,
-        timing: Option<Arc<Timing>>,
-    ) -> Option<Option<Reduced>> {
-        let mut run = self.play_without(without, seed, Some(timing.unwrap_or_default()))?;
-        let timing = run.runner.world_mut().take_timing();
-        Some((self.ending(&run) == Ending::Recurs).then(|| Reduced { without: without.into(), seed, timing, run }))
-    }
-
-    pub(super) fn play_without(&mut self, without: &[usize], seed: u64, timing: Option<Arc<Timing>>) -> Option<Rerun> {
-        let mut store = self.store().clone();
+    /// Repeats the run without some suspects. The seed is that of the run if `nth_seed` is 0.
+    pub(super) fn play_without(&mut self, without: &[usize], nth_seed: u64, timing: Option<Arc<Timing>>) -> Rerun {
+        let (mut store, mut skipped) = (self.store().clone(), Vec::new());
         for suspect in without {
-            // The option can have gone with another one.
-            if let Suspect::Option(option, default) = self.suspects[*suspect] {
-                store = with_option(&store, option, default).unwrap_or(store);
+            match self.suspects[*suspect] {
+                Suspect::Step(step) => skipped.push(step),
+                // The option can have gone with another one.
+                Suspect::Option(option, default) => store = with_option(&store, option, default).unwrap_or(store),
             }
         }
-        self.play(Recording::new(store, seed), &self.steps_of(without), timing)
-    }
-
-    /// Returns the steps of the faults among some suspects.
-    fn steps_of(&self, suspects: &[usize]) -> Vec<usize> {
-        let with_repeats =
-            |first: usize| (first..self.steps.len()).filter(move |it| *it == first || self.repeats(*it, first));
-        suspects.iter().filter_map(|it| self.suspects[*it].step()).flat_map(with_repeats).collect()
+        self.play(store, &skipped, nth_seed, timing)
     }
 
     /// Repeats the steps, except for some, until the witnesses have ended and the anomaly is due.
-    pub(super) fn play(&mut self, start: Recording, skipped: &[usize], timing: Option<Arc<Timing>>) -> Option<Rerun> {
-        let mut run = Rerun::new(start, PATIENCE, self.events);
-        timing.into_iter().for_each(|timing| run.runner.world_mut().follow_timing(timing));
+    pub(super) fn play(
+        &mut self,
+        store: Architecture,
+        skipped: &[usize],
+        nth_seed: u64,
+        timing: Option<Arc<Timing>>,
+    ) -> Rerun {
+        let seed = self.record.run.runner.recording().seed.wrapping_add(nth_seed);
+        let mut run = Rerun::new(Recording::new(store, seed), PATIENCE, self.events);
+        if let Some(timing) = timing {
+            run.runner.world_mut().follow_timing(timing);
+        }
         for (index, step) in self.steps.iter().enumerate() {
             run.advance(step.at, &step.after);
             if run.is_cut_short() {
                 break;
-            } else if !skipped.contains(&index) {
+            }
+            if !skipped.contains(&index) {
                 run.apply(step);
             }
         }
         let witnesses: Vec<OperationRef> = self.witnesses.iter().map(|it| self.record.run.references[*it]).collect();
-        match self.anomaly.kind {
-            AnomalyKind::WrongAnswer => run.wait(&witnesses, run.world().now().max(self.anomaly.at) + PATIENCE),
-            _ => run.advance(Moment { events: u32::MAX, ..self.record.run.world().moment() }, &witnesses),
+        if self.is_small && self.anomaly.kind == AnomalyKind::WrongAnswer {
+            run.wait(&witnesses, run.world().now().max(self.anomaly.at) + PATIENCE);
+        } else {
+            run.advance(Moment { events: u32::MAX, ..self.record.run.world().moment() }, &witnesses);
         }
-        // A change may only have put the loss off.
         if *self.contradiction == Contradiction::Lost && self.ending(&run) == Ending::Kept {
             run.advance((self.anomaly.at + CATCH_UP).into(), &[]);
         }
         let judging = (run.operations().len() as u64).pow(2) / PAIRS_PER_EVENT;
-        self.events = self.events.saturating_sub(START_EVENTS + run.world().events() + judging);
+        self.events = self.events.saturating_sub(run.world().events() + judging);
         self.is_exhausted |= run.is_cut_short();
-        (!self.is_exhausted).then_some(run)
+        run
     }
 
     /// Compares a replay with the run.
     pub(super) fn ending(&self, run: &Rerun) -> Ending {
-        let (original, store, now) = (&self.record.run, self.store(), run.run());
-        let there = |index: usize| run.index(original.references[index]);
-        let outcome = |index: usize| run.outcome(original.references[index]);
-        let differs = |index: &usize| {
-            let before = original.outcome(original.references[*index]);
-            !is_same_outcome(before, outcome(*index), store.transactions().is_some())
-        };
-        let replies = |of: &[usize]| Ending::Replies(of.iter().map(|it| (*it, outcome(*it).cloned())).collect());
+        if !self.is_small {
+            return if self.is_broken(run) { Ending::Recurs } else { Ending::Gone };
+        }
         let subject = self.anomaly.subject;
-        let Some(index) = there(subject) else { return Ending::Unsent(subject) };
-        if outcome(subject).is_none() {
-            return replies(&[subject]);
+        let Some(index) = self.index_in(run, subject) else { return Ending::Unsent(subject) };
+        let Some(outcome) = self.outcome_in(run, subject) else { return self.replies(run, &[subject]) };
+        if *self.contradiction == Contradiction::Lost {
+            if self.differs(run, subject) && !outcome.is_success() {
+                return self.replies(run, &[subject]);
+            }
+            return if self.is_lost(run, index) { Ending::Recurs } else { Ending::Kept };
         }
-        // Open traffic makes other requests with another seed.
-        let is_reseeded = run.runner.recording().seed != self.seed(0)
-            && self.witnesses.iter().any(|it| is_open(&original.operations()[*it]));
-        if is_reseeded {
-            return Ending::Gone;
+        if self.anomaly.kind == AnomalyKind::Divergence {
+            let is_equal = replicas::convergence(&run.run(), Time::MAX) == Verdict::Holds;
+            return if is_equal { Ending::Converged } else { Ending::Recurs };
         }
-        let recurs = match self.contradiction {
-            Contradiction::Lost if differs(&subject) && !now.ended(index).is_some_and(|it| it.outcome.is_success()) => {
-                return replies(&[subject]);
-            }
-            Contradiction::Lost => {
-                // The check that runs while a run plays also reports writes that others may have replaced.
-                let is_gone = |(key, value): &(&_, &_)| !replicas::is_kept(&now, key, value);
-                let is_lost = match replicas::has_lost(&original.run(), subject) {
-                    true => replicas::has_lost(&now, index),
-                    false => run.operations()[index].op().puts().iter().any(is_gone),
-                };
-                return if is_lost { Ending::Recurs } else { Ending::Kept };
-            }
-            _ if self.anomaly.kind == AnomalyKind::Divergence => {
-                let is_equal = replicas::convergence(&now, Time::MAX) == Verdict::Holds;
-                return if is_equal { Ending::Converged } else { Ending::Recurs };
-            }
-            Contradiction::Missed { key, write, .. } => {
-                there(*write).is_some_and(|write| !signs(run.operations(), index, key, write).is_empty())
-            }
-            Contradiction::NotIsolated(kind, _, misses) => {
-                let is_same = |new: &Miss| misses.iter().any(|old| there(old.by.operation) == Some(new.by.operation));
-                let found = isolation::broken(now.history, now.events, &Names::new(store));
-                let is_unchanged = |miss: &Miss| {
-                    !differs(&miss.by.operation) && miss.write.commit.is_some_and(|(it, _)| !differs(&it))
-                };
-                let is_stale = *kind == Phenomenon::StaleRead && misses.iter().any(is_unchanged);
-                let is_read = |index: &&usize| original.operations()[**index].op().key().is_some();
-                let has_same_reads = !misses.iter().any(|miss| differs(&miss.by.operation));
-                let has_same_replies = !self.witnesses.iter().filter(is_read).any(differs);
-                found.is_some_and(|(_, it)| {
-                    let is_alike = misses.is_empty() || it.misses.iter().any(is_same);
-                    is_stale || (has_same_reads && is_alike && (it.kind == *kind || has_same_replies))
-                })
-            }
-            Contradiction::Siblings(key) => {
-                found(&run.operations()[index], key).is_some_and(|values| values.len() > 1) && self.is_broken(run)
-            }
-            Contradiction::Mistake(_) => {
-                Mistake::of(store.workload(), store.task.isolation, run.operations(), index).is_some()
-            }
-            _ => false,
-        };
-        let changed: Vec<usize> = self.witnesses.iter().copied().filter(differs).collect();
-        let is_unconfirmed = |index: &&usize| {
-            **index != subject
-                && original.operations()[**index].op().is_write()
-                && !outcome(**index).is_some_and(Outcome::is_success)
-        };
-        // Open traffic numbers its values anew if it no longer shares the count with other random traffic.
-        let is_renamed = |index: usize| {
-            there(index).is_some_and(|it| run.operations()[it].op().puts() != original.operations()[index].op().puts())
-        };
-        let has_other_values = (0..original.operations().len()).any(is_renamed);
-        match (changed.first(), changed.iter().find(is_unconfirmed)) {
-            _ if recurs => Ending::Recurs,
-            _ if has_other_values && outcome(subject).is_some_and(Outcome::is_success) => {
-                let is_known = matches!(self.contradiction, Contradiction::Missed { .. });
-                if !is_known && self.is_broken(run) { Ending::Recurs } else { Ending::Gone }
-            }
-            _ if has_other_values => replies(&[subject]),
-            (None, _) if self.is_broken(run) => Ending::Recurs,
-            (None, _) => Ending::Allowed,
-            // Replies to a transaction are many, and only those that differ say something.
-            _ if let Contradiction::NotIsolated(.., misses) = self.contradiction => {
-                let is_telling =
-                    |index: &usize| original.operations()[*index].op().key().is_some() || *index == subject;
-                let mut changed =
-                    misses.iter().map(|miss| miss.by.operation).filter(differs).chain(changed.iter().copied());
-                let is_refused = differs(&subject) && outcome(subject).is_some_and(Outcome::is_refused);
-                is_refused
-                    .then_some(subject)
-                    .or_else(|| changed.find(is_telling))
-                    .map_or(Ending::Gone, |index| replies(&[index]))
-            }
-            (Some(first), _) if store.transactions().is_some() => replies(&[*first]),
-            _ if let Some(read) = self.stale_read.filter(|read| *read != subject) => replies(&[read, subject]),
-            (_, Some(write)) => replies(&[*write, subject]),
-            _ if differs(&subject) => replies(&[subject]),
-            (Some(first), None) => replies(&[*first, subject]),
+        if self.has_contradiction(run, index) {
+            return Ending::Recurs;
+        }
+        let changed: Vec<usize> = self.witnesses.iter().copied().filter(|it| self.differs(run, *it)).collect();
+        match *changed {
+            [] if self.is_broken(run) => Ending::Recurs,
+            [] => Ending::Allowed,
+            _ if self.store().transactions().is_some() => self.ending_of_transactions(run, &changed),
+            [first, ..] => match changed.iter().find(|it| **it != subject && self.is_unconfirmed(run, **it)) {
+                Some(write) => self.replies(run, &[*write, subject]),
+                None if changed.contains(&subject) => self.replies(run, &[subject]),
+                None => self.replies(run, &[first, subject]),
+            },
         }
     }
 
-    /// Whether the stale read of a replay finds the value of another write. Then the missing write may still
-    /// be missing.
-    pub(super) fn is_overwritten(&self, ending: &Ending) -> bool {
-        let (Contradiction::Missed { key, write, .. }, Ending::Replies(replies)) = (self.contradiction, ending) else {
+    /// Picks one of the many changed replies to transactions: a refusal of the subject, or else that of a read.
+    fn ending_of_transactions(&self, run: &Rerun, changed: &[usize]) -> Ending {
+        let subject = self.anomaly.subject;
+        if changed.contains(&subject) && self.outcome_in(run, subject).is_some_and(Outcome::is_refused) {
+            return self.replies(run, &[subject]);
+        }
+        match changed.iter().find(|it| self.record.operations()[**it].op().key().is_some()) {
+            Some(index) => self.replies(run, &[*index]),
+            None => Ending::Gone,
+        }
+    }
+
+    /// Whether the subject of a replay, which has this index there, is contradicted as in the run.
+    fn has_contradiction(&self, run: &Rerun, subject: usize) -> bool {
+        let store = self.store();
+        match self.contradiction {
+            Contradiction::Missed { key, write, .. } => {
+                self.index_in(run, *write).is_some_and(|write| !signs(run.operations(), subject, key, write).is_empty())
+            }
+            Contradiction::NotIsolated(kind, _, misses) => self.has_misses(run, *kind, misses),
+            Contradiction::Siblings(key) => {
+                found(&run.operations()[subject], key).is_some_and(|values| values.len() > 1) && self.is_broken(run)
+            }
+            Contradiction::Mistake(_) => {
+                Mistake::of(store.workload(), store.task.isolation, run.operations(), subject).is_some()
+            }
+            _ => false,
+        }
+    }
+
+    /// Whether the transactions of a replay miss the same writes, and break their isolation in the same way.
+    fn has_misses(&self, run: &Rerun, kind: Phenomenon, misses: &[Miss]) -> bool {
+        let now = run.run();
+        let Some((_, found)) = isolation::broken(now.history, now.events, &Names::new(self.store())) else {
             return false;
         };
-        let Some((_, Some(Outcome::Ok(response)))) = replies.last() else { return false };
-        let mut values = response.values().into_iter().flatten();
-        values.any(|value| writers(self.record.run.operations(), key, value).all(|writer| writer != *write))
+        found.kind == kind && !misses.iter().any(|miss| self.differs(run, miss.by.operation))
+    }
+
+    /// Whether a replay has lost the subject, which has this index there.
+    fn is_lost(&self, run: &Rerun, subject: usize) -> bool {
+        if replicas::has_lost(&self.record.run.run(), self.anomaly.subject) {
+            return replicas::has_lost(&run.run(), subject);
+        }
+        // The check that runs while a run plays also reports writes that others may have replaced.
+        run.operations()[subject].op().puts().iter().any(|(key, value)| !replicas::is_kept(&run.run(), key, value))
+    }
+
+    /// Returns the index that an operation of the run has in a replay.
+    fn index_in(&self, run: &Rerun, index: usize) -> Option<usize> {
+        run.index(self.record.run.references[index])
+    }
+
+    fn outcome_in<'b>(&self, run: &'b Rerun, index: usize) -> Option<&'b Outcome> {
+        run.outcome(self.record.run.references[index])
+    }
+
+    /// Whether an operation has another outcome in a replay.
+    fn differs(&self, run: &Rerun, index: usize) -> bool {
+        let has_timestamps = self.store().transactions().is_some();
+        !is_same_outcome(self.outcome_in(&self.record.run, index), self.outcome_in(run, index), has_timestamps)
+    }
+
+    fn is_unconfirmed(&self, run: &Rerun, index: usize) -> bool {
+        self.record.operations()[index].op().is_write() && !self.outcome_in(run, index).is_some_and(Outcome::is_success)
+    }
+
+    fn replies(&self, run: &Rerun, operations: &[usize]) -> Ending {
+        Ending::Replies(operations.iter().map(|index| (*index, self.outcome_in(run, *index).cloned())).collect())
     }
 
     /// Whether a replay breaks the guarantee that the anomaly breaks, with any reply.
@@ -350,20 +276,19 @@ impl<'a> Lab<'a> {
     pub(super) fn experiment(&self, run: Rerun, ending: Ending) -> Experiment {
         let is_broken =
             self.anomaly.kind == AnomalyKind::WrongAnswer && ending != Ending::Recurs && self.is_broken(&run);
-        let original = &self.record.run;
-        let (at, read) = (run.world().now(), self.stale_read.unwrap_or(self.anomaly.subject));
-        let there = run.index(original.references[read]).map(|index| run.operations()[index].clone());
-        let recording = run.runner.finish().0;
-        let key = self.contradiction.key();
-        let answer = there.filter(|_| self.stale_read.is_some()).and_then(|there| {
-            let seen = Sightings::of(&recording, at);
-            Some((seen.answer(there.id, key)?.0.server, answered(&there)?.0))
-        });
-        let first = self.record.seen.answer(original.operations()[read].id, key).map(|(answer, _)| answer);
-        let (elsewhere, early) = answer.zip(first).map_or((None, None), |((server, at), first)| {
-            (Some(server).filter(|it| *it != first.server), Some(at).filter(|at| *at + EARLY < first.at.time))
-        });
-        Experiment { recording, at, ending, also_without: Vec::new(), elsewhere, early, is_broken }
+        let at = run.world().now();
+        Experiment { recording: run.runner.finish().0, at, ending, also_without: Vec::new(), is_broken }
+    }
+}
+
+/// Whether an input can be blamed: it is a fault, or changes the members.
+pub(super) fn is_fault(input: &Input, store: &Architecture) -> bool {
+    match input {
+        Input::LinksEverywhere(new) => *new != store.links,
+        // The judge of users' programs makes the links to services faster.
+        Input::LinksBetween(_, new) => is_worse(new, &store.links),
+        Input::View { .. } => true,
+        input => input.fault().is_some(),
     }
 }
 
@@ -429,22 +354,22 @@ fn changed_options(store: &Architecture, guarantee: Guarantee) -> Vec<Suspect> {
         let is_choice = matches!(option.kind, Kind::Switch | Kind::Choice(_))
             || option.group == "Safety"
             || costs_a_claim(store, option, default);
-        let is_no_worse = |reset: Architecture| {
-            let changes = store.changes_of_claims(&reset);
-            // If keys are placed otherwise, the faults hit other keys.
-            let is_comparable = reset.first_map() == store.first_map();
-            let claims = |it: &Architecture| it.claims().iter().any(|claim| claim.guarantee == guarantee);
-            is_comparable
-                && (changes.is_empty() || (claims(store) && claims(&reset)) || changes.iter().any(ClaimChange::is_gain))
-        };
         if plain.set(option.name, &value.to_string()).is_ok()
             && (option.kind == Kind::Percent || (is_choice && is_built_in(store)))
-            && with_option(store, option, default).is_some_and(is_no_worse)
+            && with_option(store, option, default).is_some_and(|reset| is_no_weaker(store, &reset, guarantee))
         {
             suspects.push(Suspect::Option(option, default));
         }
     }
     suspects
+}
+
+/// Whether a store with an option reset places its keys alike, and has not given up a guarantee for nothing.
+fn is_no_weaker(store: &Architecture, reset: &Architecture, guarantee: Guarantee) -> bool {
+    let changes = store.changes_of_claims(reset);
+    let both_claim = [store, reset].iter().all(|it| it.claims().iter().any(|claim| claim.guarantee == guarantee));
+    reset.first_map() == store.first_map()
+        && (changes.is_empty() || both_claim || changes.iter().any(ClaimChange::is_gain))
 }
 
 /// Whether links are slower or less reliable than the usual ones, in any respect.

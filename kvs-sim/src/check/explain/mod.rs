@@ -2,22 +2,23 @@
 //!
 //! An explanation is data: what contradicts the reply ([`Contradiction`]), and a few [`Fact`]s, each with its evidence.
 //!
+//! Only a small run gets all facts: see [`is_small`]. In a long one, a replay without a fault differs in too much else.
+//! Its explanation says what happened and what prevents it, and [`crate::explore::shrink_anomaly`] makes a small run of
+//! it.
+//!
 //! - `trail` follows the key through the run, and `story` picks the events that lead from the write to the reply.
-//! - `causes` takes faults and changed options away while the anomaly recurs. What remains are its causes. That
-//!   needs no knowledge of a protocol, so it also serves a user's own store.
-//! - `roles` and `marks` tie causes to the story, and `doubts` leaves out those that may only have changed the timing.
+//! - `causes` takes faults and changed options away while the anomaly recurs. What remains are its causes.
 //! - `remedy` looks for an option or a store that guarantees what broke, and replays the run there.
 //! - `words` makes the sentences. Nothing else does, and no decision depends on them.
+//!
+//! No part knows a protocol. It reads the status of servers, their marks, and the claims of the store.
 
 mod causes;
 mod contradiction;
-mod doubts;
 mod event;
 mod experiments;
-mod marks;
 mod record;
 mod remedy;
-mod roles;
 mod story;
 mod trail;
 mod words;
@@ -25,7 +26,7 @@ mod words;
 use alloc::vec::Vec;
 
 pub use contradiction::{Contradiction, KnownBy};
-pub use event::{Event, EventKind, Possession, Remnant};
+pub use event::{Event, EventKind, Persistence, Possession};
 use kvs_check::Budget;
 use kvs_core::fault::Fault;
 use kvs_core::op::Outcome;
@@ -36,11 +37,9 @@ use kvs_core::zoo::catalog::StoreInfo;
 use kvs_core::zoo::{Architecture, Guarantee, Names, OptionSpec, OptionValue};
 use serde::{Deserialize, Serialize};
 pub use trail::Stamp;
-pub(super) use words::time;
 
 pub use super::isolation::Miss;
 
-use self::causes::Causes;
 use self::experiments::Lab;
 use self::record::{Record, Sightings, Transit};
 use self::story::Story;
@@ -61,6 +60,8 @@ pub struct Explanation {
     pub path: Vec<Hop>,
     /// If the store claims the guarantee: the faults that end the claim, without those that the anomaly doesn't need.
     pub claim: Option<SortedSet<Fault>>,
+    /// Whether the run is small. Otherwise the only fact is the remedy.
+    pub is_small: bool,
     /// Whether the budget was enough for all experiments.
     pub is_complete: bool,
     /// All faults of the run that end the claim.
@@ -101,10 +102,6 @@ pub enum Statement {
         input: Input,
         /// The kind and link of the message, if the input is about a single one.
         message: Option<Pattern>,
-        /// If it is the loss of a disk: whether the anomaly also happens if the server only crashes.
-        is_crash_enough: bool,
-        /// If its server was down already: since when.
-        down_since: Option<Time>,
         /// If it is a crash: what that did to the write.
         loss: Option<Event>,
     },
@@ -157,10 +154,6 @@ pub struct Experiment {
     pub ending: Ending,
     /// The other faults and options that it lacks, because with them, the anomaly comes about in another way.
     pub also_without: Vec<Statement>,
-    /// If another server answers the wrong read: that server.
-    pub elsewhere: Option<NodeId>,
-    /// If the wrong read is answered much earlier: when.
-    pub early: Option<Time>,
     /// Whether another reply breaks the same guarantee.
     pub is_broken: bool,
 }
@@ -241,10 +234,8 @@ impl Fact {
         matches!(self.statement, Statement::Fault { .. } | Statement::Option { .. })
     }
 
-    /// Whether this is an option with whose default the anomaly doesn't happen.
-    fn is_needed_option(&self) -> bool {
-        let recurs = self.experiment.as_ref().is_some_and(|experiment| experiment.ending == Ending::Recurs);
-        matches!(self.statement, Statement::Option { .. }) && !recurs
+    fn blames_option(&self, blamed: &OptionSpec) -> bool {
+        matches!(self.statement, Statement::Option { option, .. } if option.name == blamed.name)
     }
 
     fn blames(&self, fault: &Input) -> bool {
@@ -257,40 +248,35 @@ impl Fact {
     }
 }
 
-impl Explanation {
-    /// The number of events that all experiments together may take. A browser needs a few seconds for them.
-    const EVENTS_MAX: u64 = 2_000_000;
+/// The most inputs of a small run.
+const SMALL_INPUTS_MAX: usize = 40;
 
+/// Whether a run is small enough to find its causes: up to an instant, it has few inputs and no random traffic.
+pub fn is_small(recording: &Recording, until: Time) -> bool {
+    recording.inputs().partition_point(|(at, _)| at.time <= until) <= SMALL_INPUTS_MAX && !recording.has_traffic(until)
+}
+
+impl Explanation {
     /// Explains an anomaly of a recording. Returns None if the recording has no such operation.
     pub fn new(recording: &Recording, anomaly: &Anomaly) -> Option<Self> {
         let record = Record::new(recording, anomaly);
         let outline = Self::observe(recording, &record, anomaly)?;
-        let Self { anomaly, contradiction, architecture, .. } = &outline;
-        let story = Story::of(&record, anomaly, contradiction);
-        let mut lab = Lab::new(&record, anomaly, contradiction, story.read(), Self::EVENTS_MAX);
-        let Causes { facts: mut causes, reduced } = lab.causes(&story).unwrap_or_default();
-        let remedy = reduced.as_ref().and_then(|needed| remedy::find(&mut lab, &causes, needed));
+        let Self { anomaly, contradiction, architecture, is_small, .. } = &outline;
+        let mut lab = Lab::new(&record, &outline);
+        let story = if *is_small { Story::of(&record, anomaly, contradiction) } else { Story::default() };
+        let found = if *is_small { lab.causes(&story) } else { None };
+        let (mut causes, needed) = match &found {
+            Some((causes, reduced)) if !lab.is_exhausted => (causes.clone(), reduced.run()),
+            _ => (Vec::new(), record.run.run()),
+        };
+        let remedy = if found.is_some() || !is_small { remedy::find(&mut lab, &causes, &needed) } else { None };
         if let Some(Fact { statement: Statement::BetterOption(..), experiment: Some(better), .. }) = &remedy {
             // The remedy has the same experiment.
             for fact in &mut causes {
                 fact.experiment.take_if(|it| it.recording.architecture == better.recording.architecture);
             }
         }
-        let is_complete = !lab.is_exhausted;
-        let named = record.run.runner.inputs().iter().filter_map(|(at, input)| {
-            let cause = causes.iter().find(|fact| fact.blames(input)).map(|fact| &fact.statement);
-            match (cause, input) {
-                (Some(Statement::Fault { is_crash_enough: true, .. }), Input::Wipe(node)) => {
-                    Some((*at, Input::Crash(*node)))
-                }
-                _ => (cause.is_some() || input.fault().is_none()).then(|| (*at, input.clone())),
-            }
-        });
-        let named: Vec<_> = named.collect();
-        let ended_by = |run: &Run<'_>| claim(run, architecture, anomaly.guarantee);
-        // Faults that aren't named count only if the claim would stand without them.
-        let claim = ended_by(&Run { inputs: &named, ..record.run.run() }).filter(|faults| !faults.is_empty());
-        let claim = claim.or_else(|| ended_by(&reduced.as_ref().unwrap_or(&record.run).run()));
+        let (claim, is_complete) = (claim(&needed, architecture, anomaly.guarantee), !lab.is_exhausted);
         let mut facts = story.into_facts(&mut causes);
         facts.extend(causes);
         facts.sort_by_key(Fact::place);
@@ -319,6 +305,7 @@ impl Explanation {
             claim: claim(&run, architecture, anomaly.guarantee),
             limits: claim(&run, architecture, anomaly.guarantee).unwrap_or_default(),
             facts: Vec::new(),
+            is_small: is_small(recording, anomaly.at),
             is_complete: false,
             architecture: architecture.clone(),
             seed: recording.seed,
@@ -338,32 +325,46 @@ impl Explanation {
 
 /// Returns the messages that show an anomaly in a picture.
 fn path(record: &Record, anomaly: &Anomaly, found: &Contradiction, facts: &[Fact]) -> Vec<Hop> {
-    let events = || facts.iter().filter_map(Fact::event);
-    let answer = events().find_map(|event| match &event.kind {
-        EventKind::Answered { read, had, copies, .. } => Some((event, *read, *had, copies)),
-        _ => None,
-    });
-    let named = found.operations().first().copied().unwrap_or(anomaly.subject);
-    let (write, wrong) = answer.map_or((named, anomaly.subject), |(event, read, ..)| (event.write, read));
-    let id = |index: usize| record.run.operations()[index].id;
-    let hop = |Transit { from, to, .. }: Transit, role| Hop { from, to, role };
-    let request = record.seen.requests.get(&id(write)).map(|transit| hop(*transit, HopRole::Fine));
-    let lost = events().rev().find_map(|event| match &event.kind {
-        EventKind::Undelivered { senders, .. } => Some((*senders.first()?, event.node)),
-        _ => None,
-    });
-    let unsent = answer.and_then(|(answer, _, had, copies)| {
-        let has_arrived = |event: &Event| event.node == answer.node && event.kind.is_loss();
-        (matches!(had, Possession::Nothing | Possession::Foreign | Possession::Behind(..))
-            && !events().any(has_arrived))
-        .then_some(())?;
-        let holders = Vec::from_iter(copies.iter().filter(|(_, it)| it.exists()).map(|(node, _)| *node));
-        let first = request.map(|hop| hop.to).filter(|server| holders.contains(server));
-        Some((first.or(holders.first().copied())?, answer.node))
-    });
-    let missing = lost.or(unsent).map(|(from, to)| Hop { from, to, role: HopRole::Missing });
-    let reply = record.seen.answer(id(wrong), found.key()).filter(|_| anomaly.kind != AnomalyKind::Divergence);
-    [request, missing, reply.map(|(_, transit)| hop(*transit, HopRole::Wrong))].into_iter().flatten().collect()
+    let write = found.operations().first().copied().unwrap_or(anomaly.subject);
+    let mut path = Vec::new();
+    let request = record.seen.requests.get(&record.operations()[write].id);
+    if let Some(&Transit { from, to, .. }) = request {
+        path.push(Hop { from, to, role: HopRole::Fine });
+    }
+    if let Some((from, to)) = missing_message(facts, request.map(|request| request.to)) {
+        path.push(Hop { from, to, role: HopRole::Missing });
+    }
+    if let Some(&(_, Transit { from, to, .. })) =
+        record.seen.answer(record.operations()[anomaly.subject].id, found.key())
+        && anomaly.kind != AnomalyKind::Divergence
+    {
+        path.push(Hop { from, to, role: HopRole::Wrong });
+    }
+    path
+}
+
+/// Returns the link on which the write was lost, or else the one on which it could have reached the server that
+/// answered without it. `first` is the server that got the write from its client.
+fn missing_message(facts: &[Fact], first: Option<NodeId>) -> Option<(NodeId, NodeId)> {
+    let mut unsent: Option<(NodeId, NodeId)> = None;
+    for event in facts.iter().rev().filter_map(Fact::event) {
+        match &event.kind {
+            EventKind::Undelivered { senders, .. } => return Some((*senders.first()?, event.node)),
+            EventKind::Answered { had: Possession::Nothing | Possession::Foreign, holders, .. } => {
+                let holder = first.filter(|first| holders.contains(first)).or(holders.first().copied());
+                unsent = holder.map(|holder| (holder, event.node));
+            }
+            // The write had reached that server.
+            EventKind::Crashed { .. }
+            | EventKind::Replaced { .. }
+            | EventKind::Truncated(_)
+            | EventKind::Unapplied { .. } => {
+                unsent.take_if(|(_, to)| *to == event.node);
+            }
+            _ => {}
+        }
+    }
+    unsent
 }
 
 /// Returns the faults of a run that end a store's claim about a guarantee. None if the store doesn't claim it.

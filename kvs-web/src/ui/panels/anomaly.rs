@@ -92,6 +92,14 @@ pub fn AnomalyCard(props: &AnomalyCardProps) -> Html {
                     if !hides_cause {
                         <ul class="reasons" data-testid="reasons">
                             { for explained.reasons.iter().map(|it| reason(it, &props.on_point, &on_compare)) }
+                            if let Some(link) = explained.small_run.as_ref().filter(|_| !props.is_embedded) {
+                                <li>
+                                    { "A few of its requests and faults are enough to break the same guarantee. " }
+                                    <a href={format!("#{link}")} data-testid="small-run">
+                                        { "Open that run, with its explanation" }
+                                    </a>
+                                </li>
+                            }
                             <li data-testid={(!explained.is_partial).then_some("prevention")}>{ remedy(explained) }</li>
                         </ul>
                     }

@@ -1,215 +1,224 @@
 //! Picks the events that lead from a write to the reply that lacks it.
 //!
 //! It begins at the server that answered, and asks why that one lacked the write. If the server relied on another one
-//! (its quorum, its leader, a voter, the previous owner of the key), it asks the same about that one.
+//! (its quorum, its leader, a voter), it asks the same about that one.
 
+mod builder;
 mod copies;
 mod leaders;
-mod moves;
-mod outages;
-mod teller;
 mod transactions;
-mod versions;
 
 use alloc::vec::Vec;
-use core::ops::RangeInclusive;
 
 use kvs_core::crdt::Values;
-use kvs_core::op::Value;
+use kvs_core::op::{Key, Value};
 use kvs_core::process::NodeId;
-use kvs_core::time::Time;
-use kvs_core::zoo::{Architecture, Guarantee, OptionValue, StorageOptions};
+use kvs_core::zoo::{Architecture, StorageOptions};
 
-use self::teller::Teller;
-use self::transactions::of_transactions;
-use super::contradiction::{is_refused, knew, write_of, writers};
+use self::builder::StoryBuilder;
+use super::contradiction::{is_refused, knew, writers};
 use super::record::Record;
 use super::trail::Trail;
-use super::{Contradiction, Event, EventKind, Evidence, Fact, KnownBy, Miss, Possession, Statement};
-use crate::Input;
+use super::{Contradiction, Event, EventKind, Evidence, Fact, KnownBy, Miss, Statement};
 use crate::check::Anomaly;
-use crate::world::Moment;
+use crate::world::{Loss, Moment, Sequence};
+use crate::{Fate, Input};
 
-/// An event with its evidence.
-pub(super) struct Told {
-    pub(super) event: Event,
-    pub(super) evidence: Evidence,
-    /// Whether it is told only if the anomaly needs the fault that led to it.
-    pub(super) is_optional: bool,
-    at: Moment,
-}
-
-/// The events that lead to an anomaly, in the order of time.
+/// The events that lead to an anomaly.
 #[derive(Default)]
 pub(super) struct Story {
-    pub(super) events: Vec<Told>,
-    /// When a server first had the missing write, if nothing that happened before can have kept it from another one.
-    pub(super) start: Option<Time>,
-    /// Whether the write is lost, so that it matters why each server lacks it.
-    is_about_all_copies: bool,
+    /// In the order of time.
+    events: Vec<(Moment, Event, Evidence)>,
     /// Two writes of which the first doesn't replace the second, because its client had not seen that one.
-    pub(super) unaware: Option<(usize, usize)>,
+    unaware: Option<(usize, usize)>,
 }
 
 impl Story {
-    /// Tells the story of an anomaly. It is empty if no write explains the anomaly, or if that can't be followed.
+    /// Finds the story of an anomaly. It is empty if no write explains the anomaly, or if that can't be followed.
     pub(super) fn of(record: &Record, anomaly: &Anomaly, contradiction: &Contradiction) -> Self {
-        tell(record, anomaly, contradiction).unwrap_or_default()
-    }
-
-    /// Returns the events to which a fault can have led.
-    pub(super) fn led_to_by(&self, period: RangeInclusive<Time>, fault: &Input) -> impl Iterator<Item = &Told> {
-        let is_cited = move |told: &Told| match fault {
-            Input::Message { id, .. } => told.evidence.messages.contains(id),
-            Input::DropNext(pattern) => pattern.to.is_none_or(|to| to == told.event.node),
-            _ => true,
+        let (operations, subject) = (record.operations(), anomaly.subject);
+        let story = match contradiction {
+            Contradiction::NotIsolated(.., misses) => Some(transactions::story(record, anomaly, misses)),
+            _ if record.store().transactions().is_some() => {
+                let miss = anomaly.operations.iter().find_map(|write| Miss::of(operations, *write, subject));
+                Some(transactions::story(record, anomaly, miss.as_slice()))
+            }
+            Contradiction::Missed { key, write, known } => of_stale_read(record, key, *write, *known, subject),
+            Contradiction::Lost => of_lost_write(record, subject),
+            Contradiction::Diverged(key, sides) => of_divergence(record, key, sides),
+            Contradiction::Siblings(key) => of_siblings(record, key, subject),
+            Contradiction::Refused(key, write) => Trail::new(record, key, *write).map(|it| origins(&it, &[*write])),
+            Contradiction::Unspecified => {
+                let mut story = Self::default();
+                for write in anomaly.operations.iter().filter(|index| operations[**index].op().is_write()) {
+                    story.add_retry(record, *write, record.run.world().moment());
+                }
+                Some(story)
+            }
+            Contradiction::Mistake(_) => None,
         };
-        self.events.iter().filter(move |told| told.event.involves(&period, fault) && is_cited(told))
+        story.unwrap_or_default()
     }
 
-    /// Whether a server has a part in it.
-    pub(super) fn is_about(&self, node: NodeId) -> bool {
-        self.events.iter().any(|told| told.event.node == node && !told.is_optional)
+    pub(super) fn events(&self) -> impl DoubleEndedIterator<Item = &Event> {
+        self.events.iter().map(|(_, event, _)| event)
     }
 
-    /// Whether an event tells how a server lost the write, or that it didn't get or apply it.
-    pub(super) fn has_reason(&self, node: NodeId) -> bool {
-        let own = self.events.iter().filter(|told| told.event.node == node && !told.is_optional);
-        own.map(|told| &told.event.kind)
-            .any(|kind| kind.is_loss() || matches!(kind, EventKind::CutOff { .. } | EventKind::Undelivered { .. }))
+    /// Adds an event, unless the story has it.
+    fn add(&mut self, at: Moment, node: NodeId, write: usize, kind: EventKind, messages: Vec<Sequence>) {
+        let event = Event { at: at.time, node, write, kind };
+        if self.events().any(|known| *known == event) {
+            return;
+        }
+        let mut evidence = Evidence { operations: vec![write], messages, instants: vec![at.time] };
+        if let EventKind::Answered { read, .. } | EventKind::ReadAsOf { read, .. } = event.kind {
+            evidence.operations.push(read);
+        }
+        let index = self.events.partition_point(|(other, ..)| *other <= at);
+        self.events.insert(index, (at, event, evidence));
     }
 
-    /// Whether an event is a read that no way of serving it would have saved: no server had the write, or an old
-    /// request had overwritten it.
-    pub(super) fn is_beyond_help(&self, event: &Event) -> bool {
-        let EventKind::Answered { had: Possession::Nothing, copies, .. } = &event.kind else { return false };
-        let is_overwritten = |it: &Told| {
-            it.event.node == event.node && matches!(it.event.kind, EventKind::Replaced { is_again: true, .. })
-        };
-        !copies.iter().any(|(_, copy)| copy.exists()) || self.events.iter().any(is_overwritten)
+    /// Adds the last copy of a write that its client sent after a server had answered it, if there is one by a moment.
+    fn add_retry(&mut self, record: &Record, write: usize, until: Moment) {
+        let id = record.operations()[write].id;
+        if let Some(retry) = record.seen.retries.iter().rfind(|retry| retry.request == id && retry.at <= until) {
+            let kind = EventKind::Retried { lost: retry.lost };
+            self.add(retry.at, retry.transit.from, write, kind, vec![retry.transit.id]);
+        }
     }
 
-    /// Returns the facts. The crash among the causes tells the loss that it led to.
+    /// Returns the evidence of the events in which a fault of this kind destroyed or stopped a copy of the write.
+    pub(super) fn effects_of(&self, fault: &Input) -> impl Iterator<Item = &Evidence> {
+        let effects = self.events.iter().filter(move |(_, event, evidence)| is_effect(event, evidence, fault));
+        effects.map(|(.., evidence)| evidence)
+    }
+
+    /// Returns the events as facts. A crash that is among the causes tells its loss itself.
     pub(super) fn into_facts(self, causes: &mut [Fact]) -> Vec<Fact> {
         let mut facts = Vec::new();
-        for Told { event, evidence, is_optional, .. } in self.events {
-            let mut is_blamed = false;
-            let mut crash = None;
-            for fact in causes.iter_mut() {
-                let Statement::Fault { at, until, input, loss, .. } = &mut fact.statement else { continue };
-                let is_involved = event.involves(&(*at..=until.unwrap_or(Time::MAX)), input);
-                is_blamed |= is_involved;
-                let is_crash = matches!(event.kind, EventKind::Crashed { .. } | EventKind::Down { .. });
-                if is_involved && is_crash && *at == event.at && loss.is_none() {
-                    crash = crash.or(Some(loss));
+        'events: for (_, event, evidence) in self.events {
+            for cause in &mut *causes {
+                if let Statement::Fault { at, input, loss: loss @ None, .. } = &mut cause.statement
+                    && let EventKind::Crashed { is_wiped, .. } = event.kind
+                    && *at == event.at
+                    && *input == if is_wiped { Input::Wipe(event.node) } else { Input::Crash(event.node) }
+                {
+                    *loss = Some(event);
+                    continue 'events;
                 }
             }
-            match crash {
-                Some(loss) => *loss = Some(event),
-                None if is_optional && !is_blamed && !self.is_about_all_copies => {}
-                None => facts.push(Fact { statement: Statement::Event(event), evidence, experiment: None }),
-            }
+            facts.push(Fact { statement: Statement::Event(event), evidence, experiment: None });
         }
-        facts.extend(self.unaware.map(|(one, other)| Fact {
-            statement: Statement::Unaware(one, other),
-            evidence: Evidence { operations: vec![one, other], ..Evidence::default() },
-            experiment: None,
-        }));
+        if let Some((one, other)) = self.unaware {
+            let evidence = Evidence { operations: vec![one, other], ..Evidence::default() };
+            facts.push(Fact { statement: Statement::Unaware(one, other), evidence, experiment: None });
+        }
         facts
-    }
-
-    /// Returns the read that lacked the write.
-    pub(super) fn read(&self) -> Option<usize> {
-        self.events.iter().find_map(|told| match told.event.kind {
-            EventKind::Answered { read, .. } => Some(read),
-            _ => None,
-        })
     }
 }
 
-fn tell(record: &Record, anomaly: &Anomaly, contradiction: &Contradiction) -> Option<Story> {
-    let (run, subject) = (&record.run.runner, anomaly.subject);
-    let (store, operations) = (run.architecture(), record.run.operations());
-    match contradiction {
-        Contradiction::NotIsolated(.., misses) => return Some(of_transactions(record, anomaly, misses)),
-        Contradiction::Unspecified if store.transactions().is_some() => {
-            let miss = anomaly.operations.iter().find_map(|write| Miss::of(operations, *write, subject));
-            return Some(of_transactions(record, anomaly, miss.as_slice()));
-        }
-        _ => {}
+fn is_effect(event: &Event, evidence: &Evidence, fault: &Input) -> bool {
+    match (&event.kind, fault) {
+        (
+            EventKind::Crashed { .. } | EventKind::Undelivered { loss: Some(Loss::Down), .. },
+            Input::Crash(node) | Input::Wipe(node),
+        ) => *node == event.node,
+        (EventKind::Undelivered { senders, loss, .. }, _) => match (loss, fault) {
+            (Some(Loss::Random), Input::LinksEverywhere(_)) => true,
+            (Some(Loss::Cut), Input::Cut(links)) | (None | Some(Loss::Random), Input::LinksBetween(links, _)) => {
+                links.directions().iter().any(|(from, to)| senders.contains(from) && *to == event.node)
+            }
+            (Some(Loss::Dropped), Input::DropNext(pattern)) | (None, Input::Hold(pattern)) => {
+                pattern.to.is_none_or(|to| to == event.node) && pattern.from.is_none_or(|from| senders.contains(&from))
+            }
+            (_, Input::Message { id, fate: Fate::Drop | Fate::Hold }) => evidence.messages.contains(id),
+            _ => false,
+        },
+        _ => false,
     }
-    let key = contradiction.key().or(operations[subject].op().key())?;
-    let write = if let Contradiction::Missed { write, .. } = contradiction { *write } else { subject };
-    let trail = Trail::new(record, key, write)?;
-    let teller = Teller::new(record, &trail);
-    let (write, read, node) = match contradiction {
-        Contradiction::Lost => return Some(teller.lost()),
-        Contradiction::Siblings(_) | Contradiction::Refused(..) => return teller.origins(subject),
-        Contradiction::Diverged(_, [one, other]) => {
-            let only = |(_, values): &(NodeId, Vec<Value>), (node, lacking): &(NodeId, Vec<Value>)| {
-                let value = values.iter().find(|value| !lacking.contains(value))?;
-                Some((writers(operations, key, value).next_back()?, *node))
-            };
-            let (write, node) = only(one, other).max(only(other, one))?;
-            (write, None, Some(node))
+}
+
+fn of_stale_read(record: &Record, key: &Key, write: usize, known: KnownBy, read: usize) -> Option<Story> {
+    let (operations, trail) = (record.operations(), Trail::new(record, key, write)?);
+    let found = trail.found(read)?;
+    for other in found.iter().copied() {
+        // The read is not stale if it shows the effect of a refused request.
+        if is_refused(&operations[other]) {
+            return Some(origins(&trail, &[other]));
         }
-        // Replies alone don't tell which of two reads is the stale one. The order in which servers got the writes does.
-        Contradiction::Missed { known, .. }
-            if teller.is_newer(write, &trail.found(subject)?)
-                && (*known == KnownBy::Acknowledgment || teller.stamps(write, Time::MAX.into()).is_empty()) =>
-        {
-            (write, Some(subject), None)
+        // A deletion removes only the values that its client has seen.
+        let survives = operations[write].op().puts().is_empty() && !operations[other].op().puts().is_empty();
+        if survives && keeps_siblings(record.store()) && !knew(&trail.renamed, write, other) {
+            return Some(Story { unaware: Some((write, other)), ..origins(&trail, &[write, other]) });
         }
-        Contradiction::Missed { .. } => {
-            let (write, read) = teller
-                .stale_read(anomaly)
-                .filter(|_| store.is_one_copy() || store.followers().is_some())
-                .unwrap_or((write, subject));
-            (write, Some(read), None)
+        // If the read has found the later one of two concurrent writes, the stale read may be the earlier one.
+        if known != KnownBy::Acknowledgment && trail.first_shown(other)?.1.at > trail.first_shown(write)?.1.at {
+            return None;
         }
-        Contradiction::Unspecified if store.versioned().is_some() => {
-            return Some(teller.forgotten(anomaly.operations.iter().map(|it| operations[*it].called).min()?));
-        }
-        Contradiction::Unspecified
-            if store.is_one_copy()
-                || store.followers().is_some()
-                || anomaly.guarantee == Guarantee::Linearizability =>
-        {
-            teller.stale_read(anomaly).map(|(write, read)| (write, Some(read), None))?
-        }
-        _ => return None,
-    };
-    let other = if write == trail.write() { None } else { Some(Trail::new(record, key, write)?) };
-    let mut teller = other.as_ref().map_or(teller, |trail| Teller::new(record, trail));
-    let Some(read) = read else { return Some(teller.diverged(node?)) };
-    // A deletion removes only the values that its client has seen.
-    let is_deletion = write_of(&operations[write], key).is_some_and(|write| write.value.is_none());
-    let survivor = teller
-        .trail
-        .found(read)?
-        .into_iter()
-        .find(|kept| !operations[*kept].op().puts().is_empty() && !knew(&teller.trail.renamed, write, *kept));
-    if let Some(kept) = survivor.filter(|_| is_deletion && keeps_siblings(store)) {
-        return teller.stored([write, kept], true);
     }
     let (answer, _) = record.seen.answer(operations[read].id, Some(key))?;
-    // The read is not stale if it shows the effect of a refused request.
-    let state = store.is_server(answer.server).then(|| teller.trail.state(answer.server, answer.at))?;
-    if let Some(refused) = state.writes.iter().copied().find(|it| is_refused(&operations[*it])) {
-        return teller.stored([refused; 2], false);
+    let mut builder = StoryBuilder::new(record, &trail, answer.at);
+    builder.add_read(read, &found, answer.server, answer.at);
+    Some(builder.finish())
+}
+
+fn of_lost_write(record: &Record, write: usize) -> Option<Story> {
+    let trail = Trail::new(record, record.operations()[write].op().key()?, write)?;
+    let end = record.run.world().moment();
+    let mut builder = StoryBuilder::new(record, &trail, end);
+    for node in record.store().server_ids() {
+        builder.add_versions(&trail.state(node, end).writes, end);
+        builder.add_lack(node, end);
     }
-    teller.missed(read, answer.server, answer.at)?;
-    Some(teller.finish())
+    Some(builder.finish())
+}
+
+/// Follows the newest write that only one of two replicas has.
+fn of_divergence(record: &Record, key: &Key, [one, other]: &[(NodeId, Vec<Value>); 2]) -> Option<Story> {
+    let mut newest = None;
+    for ((_, values), (node, others)) in [(one, other), (other, one)] {
+        for value in values.iter().filter(|value| !others.contains(value)) {
+            newest = newest.max(Some((writers(record.operations(), key, value).next_back()?, *node)));
+        }
+    }
+    let (write, node) = newest?;
+    let (trail, end) = (Trail::new(record, key, write)?, record.run.world().moment());
+    let mut builder = StoryBuilder::new(record, &trail, end);
+    builder.add_versions(&trail.state(node, end).writes, end);
+    builder.add_lack(node, end);
+    Some(builder.finish())
+}
+
+fn of_siblings(record: &Record, key: &Key, read: usize) -> Option<Story> {
+    let trail = Trail::new(record, key, read)?;
+    let mut found = trail.found(read)?;
+    found.retain(|write| !record.operations()[*write].op().puts().is_empty());
+    for (nth, one) in found.iter().copied().enumerate() {
+        for other in found[nth + 1..].iter().copied() {
+            if keeps_siblings(record.store())
+                && record.operations()[one].op().puts() != record.operations()[other].op().puts()
+                && !knew(&trail.renamed, one, other)
+                && !knew(&trail.renamed, other, one)
+            {
+                let unaware = Some((one.min(other), one.max(other)));
+                return Some(Story { unaware, ..origins(&trail, &[one, other]) });
+            }
+        }
+    }
+    Some(origins(&trail, &found))
+}
+
+/// Tells where some writes were first stored.
+fn origins(trail: &Trail<'_>, writes: &[usize]) -> Story {
+    let mut story = Story::default();
+    for write in writes {
+        if let Some((node, change)) = trail.first_shown(*write) {
+            story.add(change.at, node, *write, EventKind::Stored, Vec::new());
+        }
+    }
+    story
 }
 
 fn keeps_siblings(store: &Architecture) -> bool {
     matches!(store.storage, StorageOptions::Lattice(Values::MvRegister | Values::DomPair))
-}
-
-/// Whether servers keep their values only in memory.
-pub(super) fn is_volatile(store: &Architecture) -> bool {
-    match store.versioned() {
-        Some(versioned) => !versioned.is_to_survive(),
-        None => store.vr().is_some() || store.option("journal") == Some(OptionValue::Switch(false)),
-    }
 }

@@ -12,10 +12,10 @@ use kvs_core::fault::Fault;
 use kvs_core::op::{KVSOperation, Key, Value};
 use kvs_core::process::NodeId;
 use kvs_core::sorted::SortedSet;
-use kvs_core::time::{Span, Time};
 use kvs_core::zoo::{Guarantee, catalog};
 
 use super::{Contradiction, EventKind, Explanation, Fact, Statement};
+use crate::words::list;
 
 impl Explanation {
     /// Says everything, one item a line: what happened, why, which guarantee that breaks, and what prevents it.
@@ -29,18 +29,21 @@ impl Explanation {
     pub fn headline(&self) -> String {
         let mut facts: Vec<&Fact> = self.facts.iter().filter(|fact| fact.is_cause()).collect();
         if facts.is_empty() {
-            let is_telling = |fact: &&Fact| match &fact.statement {
+            facts.extend(self.facts.iter().find(|fact| match &fact.statement {
                 Statement::Event(event) => !matches!(event.kind, EventKind::Confirmed { .. } | EventKind::Stored),
                 _ => !fact.is_remedy(),
-            };
-            facts.extend(self.facts.iter().find(is_telling));
+            }));
         }
-        facts.into_iter().fold(self.outcome(), |text, fact| format!("{text} {}", self.state(fact)))
+        let mut text = self.outcome();
+        for fact in facts {
+            text += &format!(" {}", self.state(fact));
+        }
+        text
     }
 
-    /// Says that causes may be missing, if the budget was not enough.
+    /// Says that the causes are not known, if the run is too long for that.
     pub fn caveat(&self) -> Option<String> {
-        let is_unknown = !self.is_complete && !self.facts.iter().any(Fact::is_cause);
+        let is_unknown = !self.is_small || (!self.is_complete && !self.facts.iter().any(Fact::is_cause));
         is_unknown.then(|| "The run is too long to find out which faults and options it takes.".into())
     }
 
@@ -50,7 +53,7 @@ impl Explanation {
         if guarantee == Guarantee::Replies {
             return format!("The rule: {}", self.architecture.workload().rule());
         }
-        let has_option = self.facts.iter().any(Fact::is_needed_option);
+        let has_option = self.facts.iter().any(|fact| matches!(fact.statement, Statement::Option { .. }));
         let usual = catalog::info(self.architecture.kind).architecture().claims();
         let conditions = |faults: &SortedSet<Fault>| list(faults.iter().map(|it| it.condition().into()).collect());
         let claim = match (&self.claim, has_option) {
@@ -83,10 +86,7 @@ impl Explanation {
     }
 
     fn names(&self, nodes: &[NodeId]) -> String {
-        match nodes {
-            [first, _, _, _, _, _, _, ..] => format!("{} and {} others", self.name(*first), nodes.len() - 1),
-            _ => list(nodes.iter().map(|node| self.name(*node).into()).collect()),
-        }
+        list(nodes.iter().map(|node| self.name(*node).into()).collect())
     }
 
     /// Returns the name of an operation's client.
@@ -128,25 +128,6 @@ fn values(key: &Key, values: &[Value]) -> String {
         [] => format!("no value for {key}"),
         _ => list(values.iter().map(|value| format!("{key}={value}")).collect()),
     }
-}
-
-/// Joins words as in "a, b and c".
-fn list(mut words: Vec<String>) -> String {
-    let last = words.pop().unwrap_or_default();
-    if words.is_empty() { last } else { format!("{} and {last}", words.join(", ")) }
-}
-
-/// Formats a duration in whole milliseconds: `35 ms`, `1.25 s`.
-fn span(span: Span) -> String {
-    match span.as_us() / 1_000 {
-        ms @ ..1_000 => format!("{ms} ms"),
-        ms => format!("{} s", ms as f64 / 1_000.0),
-    }
-}
-
-/// Formats an instant in whole milliseconds.
-pub(in crate::check) fn time(time: Time) -> String {
-    span(time.since(Time::ZERO))
 }
 
 /// Returns the term for a guarantee within a sentence.

@@ -7,11 +7,11 @@ use kvs_check::transactions::Phenomenon;
 use kvs_core::op::{KVSOperation, Key, Keyless};
 use kvs_core::time::Span;
 
-use super::{span, time, values};
-use crate::Operation;
+use super::values;
 use crate::check::explain::contradiction::{earlier_read, found, knew, shows, write_of};
 use crate::check::explain::{Contradiction, Explanation, KnownBy};
 use crate::check::{AnomalyKind, Mistake, answered, sum_words};
+use crate::words::{span, time};
 
 /// The most operations that a sentence lists.
 const LISTED_MAX: usize = 6;
@@ -57,25 +57,32 @@ impl Explanation {
             Contradiction::Unspecified if self.anomaly.operations == [subject] => {
                 format!("{}, which a single copy could not have answered", self.exchange(subject))
             }
-            Contradiction::Unspecified => {
-                let last = &self.anomaly.operations[self.anomaly.operations.len().saturating_sub(LISTED_MAX)..];
-                let mut told: Vec<String> = last.iter().map(|index| self.exchange(*index)).collect();
-                if last.len() < self.anomaly.operations.len() {
-                    told.insert(0, "…".into());
-                }
-                // A write without a confirmation may take effect at any time, but only once.
-                let is_open = |index: &usize| {
-                    let operation = &self.operations[*index];
-                    let has_key = self.operations[subject].op().key().is_some_and(|key| operation.op().writes(key));
-                    let is_read = last.iter().any(|read| shows(&self.operations[*read], operation));
-                    has_key && is_read && answered(operation).is_none() && !last.contains(index)
-                };
-                let open = (0..self.operations.len()).rfind(is_open);
-                told.extend(open.map(|index| self.exchange(index)));
-                format!("No order of the requests explains these replies: {}", told.join("; "))
-            }
+            Contradiction::Unspecified => format!("No order of the requests explains these replies: {}", self.proof()),
         };
         format!("{what}.")
+    }
+
+    /// Lists the last operations of the proof.
+    fn proof(&self) -> String {
+        let all = &self.anomaly.operations;
+        let last = &all[all.len().saturating_sub(LISTED_MAX)..];
+        let mut told: Vec<String> = last.iter().map(|index| self.exchange(*index)).collect();
+        if last.len() < all.len() {
+            told.insert(0, "…".into());
+        }
+        // A write without a confirmation may take effect at any time, but only once.
+        for (index, write) in self.operations.iter().enumerate().rev() {
+            if let Some(key) = self.operations[self.anomaly.subject].op().key()
+                && write.op().writes(key)
+                && answered(write).is_none()
+                && !last.contains(&index)
+                && last.iter().any(|read| shows(&self.operations[*read], write))
+            {
+                told.push(self.exchange(index));
+                break;
+            }
+        }
+        told.join("; ")
     }
 
     fn missed(&self, key: &Key, write: usize, known: KnownBy) -> String {
@@ -105,27 +112,35 @@ impl Explanation {
                 format!("{reader} {}, which {author} wrote after {after}", self.written(effect))
             }
         };
-        // Without that read, a write that is still open could have taken effect last.
         let sign = if let KnownBy::Read(read) = known { read } else { write };
-        let earlier = earlier_read(&self.operations, subject, key, self.operations[sign].called).map(|read| {
+        format!("{}, although {although}{}", self.read(subject, key), self.order_of_writes(key, write, sign))
+    }
+
+    /// Says what is known about the order of the missed write and the one that was found, unless their confirmations
+    /// settle it. `sign` is the operation that has shown the missed write to a client.
+    fn order_of_writes(&self, key: &Key, write: usize, sign: usize) -> String {
+        let (subject, since) = (self.anomaly.subject, self.operations[sign].called);
+        // Without that read, a write that is still open could have taken effect last.
+        if let Some(read) = earlier_read(&self.operations, subject, key, since) {
             let (client, found) = (self.client(read), found(&self.operations[read], key).unwrap_or_default());
-            format!(". {} is the older value: {client} had read it {}", values(key, found), self.before(read))
-        });
+            return format!(". {} is the older value: {client} had read it {}", values(key, found), self.before(read));
+        }
         // If the two writes overlap, their order is open.
-        let stale = found(&self.operations[subject], key).unwrap_or_default();
-        let may_be_newer = |it: &&Operation| {
-            let is_source = write_of(it, key).is_some_and(|write| write.value.as_ref() == stale.first());
-            is_source
-                && answered(it)
-                    .is_some_and(|(at, _)| self.operations[write].called < at && at <= self.operations[sign].called)
-        };
-        let either = self.operations.iter().find(may_be_newer).filter(|_| sign != write).map(|_| {
-            let done = stale
-                .first()
-                .map_or(format!("{key} had been deleted"), |value| format!("{key}={value} had been saved"));
-            format!(". {done} before that read, so one of the two reads is stale")
-        });
-        format!("{}, although {although}{}", self.read(subject, key), earlier.or(either).unwrap_or_default())
+        let stale = found(&self.operations[subject], key).unwrap_or_default().first();
+        for other in &self.operations {
+            if let Some((at, _)) = answered(other)
+                && self.operations[write].called < at
+                && at <= since
+                && write_of(other, key).is_some_and(|write| write.value.as_ref() == stale)
+            {
+                let done = match stale {
+                    Some(value) => format!("{key}={value} had been saved"),
+                    None => format!("{key} had been deleted"),
+                };
+                return format!(". {done} before that read, so one of the two reads is stale");
+            }
+        }
+        String::new()
     }
 
     /// Returns the server that answered an operation, after a preposition. Empty if it is unknown.

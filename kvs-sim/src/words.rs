@@ -1,0 +1,298 @@
+//! Puts the events and inputs of a run into words: for the page's log, the command line, reports, captions and
+//! explanations.
+
+use alloc::string::{String, ToString};
+use alloc::vec::Vec;
+
+use kvs_core::disk::FileDamage;
+use kvs_core::environment::LinkOptions;
+use kvs_core::op::{KVSResponse, Outcome};
+use kvs_core::process::NodeId;
+use kvs_core::server::{ClerkMessage, Message, Node, PacketLoss, ProgramMessage, Timer};
+use kvs_core::time::{Span, Time};
+use kvs_core::zoo::{Names, OptionValue};
+
+use crate::world::{Loss, World};
+use crate::{Fate, Input, Links, Pattern, TraceEntry, TraceEvent};
+
+/// Summarizes the content of a message in a few words: `put k=x`, `k = {x, y}`.
+pub fn summarize(message: &Message) -> String {
+    match message {
+        Message::Invoke(call) => call.op.to_string(),
+        Message::Called(request) | Message::Request(request) | Message::Clerk(ClerkMessage::Ask { request, .. }) => {
+            request.op.to_string()
+        }
+        Message::Fill(fill) => format!("put {} keys", fill.keys),
+        Message::Traffic(Some(_)) => String::from("random traffic on"),
+        Message::Traffic(None) => String::from("random traffic off"),
+        Message::PacketLoss(loss) => packet_loss_words(*loss),
+        Message::Returned(returned) => returned.outcome.to_string(),
+        Message::Redirect { to: Some(_), .. } => String::from("not the leader: ask the leader"),
+        Message::Redirect { to: None, .. } => String::from("not the leader"),
+        Message::Response(response) | Message::Clerk(ClerkMessage::Answer { response, .. }) => {
+            response.result.to_string()
+        }
+        Message::Watch(watch) => String::from(if watch.is_on { "subscribe" } else { "unsubscribe" }),
+        Message::Noticed(noticed) => noticed.notice.to_string(),
+        Message::Subscription(message) => message.to_string(),
+        Message::Program(message) => message.to_string(),
+        // A protocol's message.
+        message => message.words(),
+    }
+}
+
+fn packet_loss_words(PacketLoss { requests, replies }: PacketLoss) -> String {
+    let percent = |loss| OptionValue::Percent(loss).to_string();
+    format!("clients drop {} of requests, servers drop {} of replies", percent(requests), percent(replies))
+}
+
+/// Describes an entry in a sentence. Returns None if other entries already say the same.
+pub fn describe(entry: &TraceEntry, names: &Names) -> Option<String> {
+    let name = |node: &NodeId| names.name(*node);
+    Some(match &entry.what {
+        TraceEvent::Sent { from, to, message, .. } => {
+            format!("{} sends {} to {}: {}", name(from), message.kind(), name(to), summarize(message))
+        }
+        TraceEvent::Delivered { from, to, message, .. } => {
+            format!("{} receives {} from {}: {}", name(to), message.kind(), name(from), summarize(message))
+        }
+        TraceEvent::Lost { from, to, message, why, .. } => {
+            let why = match why {
+                Loss::Random => "the network lost it",
+                Loss::Cut => "the link is cut",
+                Loss::Down => "the receiver is down",
+                Loss::Dropped => "it was dropped",
+                Loss::Overload => "the receiver's queue is full",
+            };
+            format!("{} from {} to {} is lost: {why}", message.kind(), name(from), name(to))
+        }
+        TraceEvent::Told { node, message: Message::Called(request) } => format!("{} calls {}", name(node), request.op),
+        TraceEvent::Told { node, message: Message::Noticed(noticed) } => {
+            format!("{} gets a notification from {}: {}", name(node), name(&noticed.server), noticed.notice)
+        }
+        TraceEvent::Told {
+            node,
+            message:
+                Message::Program(
+                    text @ (ProgramMessage::Printed(_) | ProgramMessage::NotSent(_) | ProgramMessage::Improper(_)),
+                ),
+        } => {
+            format!("{} prints: {text}", name(node))
+        }
+        TraceEvent::Told { node, message: Message::Program(ProgramMessage::Stopped(why)) } => {
+            format!("{}: the program has stopped: {why}", name(node))
+        }
+        TraceEvent::Told { node, message: Message::Returned(returned) } => match &returned.outcome {
+            Outcome::Ok(response) if response.refusal().is_some() => format!("{} is told: {response}", name(node)),
+            Outcome::Ok(response @ KVSResponse::Custom(_)) => format!("{} is told: {response}", name(node)),
+            Outcome::Ok(response) if !response.is_confirmation() => format!("{} reads {response}", name(node)),
+            outcome => format!("{} returns: {outcome}", name(node)),
+        },
+        TraceEvent::Fired { node, timer } => format!("{}: {}", name(node), timer_words(*timer)),
+        TraceEvent::Booted { .. } if entry.time == Time::ZERO => return None,
+        TraceEvent::Booted { node } => format!("{} restarts", name(node)),
+        TraceEvent::Crashed { node } => format!("{} crashes", name(node)),
+        TraceEvent::Synced { node } => format!("{}: writes are on disk", name(node)),
+        TraceEvent::Marked { node, mark, .. } => format!("{}: {}", name(node), mark.0),
+        // The entries for the call, the crash, the loss, the timer and the subscription follow their inputs.
+        TraceEvent::Asked { .. }
+        | TraceEvent::Told { .. }
+        | TraceEvent::Did(
+            Input::Call { .. }
+            | Input::Watch { .. }
+            | Input::Crash(_)
+            | Input::Restart(_)
+            | Input::Fire { .. }
+            | Input::Message { fate: Fate::Drop, .. }
+            | Input::DropNext(_),
+        ) => return None,
+        TraceEvent::Did(input) => Words::new(names, Tense::Present).input(input, None),
+    })
+}
+
+fn timer_words(timer: Timer) -> &'static str {
+    match timer {
+        Timer::Retry => "time to ask again",
+        Timer::NextRequest => "time for the next request",
+        Timer::Renew => "renews its subscription",
+        Timer::Batch => "takes a snapshot for reads",
+        Timer::Insert => "stores the value that it checked before",
+        Timer::Wake => "a timer of its program is due",
+        timer => timer.words(),
+    }
+}
+
+/// Describes any input in a sentence. `world` is the one before it, which has the message that it may be about.
+pub fn describe_input(input: &Input, world: &World<Node>, names: &Names) -> String {
+    let mut message = None;
+    if let Input::Message { id, .. } = input
+        && let Some((.., envelope)) = world.in_flight().into_iter().find(|(each, ..)| each == id)
+    {
+        let (from, to, content) = (names.name(envelope.from), names.name(envelope.to), summarize(&envelope.message));
+        message = Some(format!("{} from {from} to {to} ({content})", envelope.message.kind()));
+    }
+    Words::new(names, Tense::Present).input(input, message.as_deref())
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Tense {
+    Present,
+    Past,
+}
+
+/// Describes inputs, as they happen or in retrospect.
+pub(crate) struct Words<'a> {
+    names: &'a Names,
+    tense: Tense,
+}
+
+impl<'a> Words<'a> {
+    pub(crate) fn new(names: &'a Names, tense: Tense) -> Self {
+        Self { names, tense }
+    }
+
+    /// Describes an input in a clause. `message` names the single message that it is about.
+    pub(crate) fn input(&self, input: &Input, message: Option<&str>) -> String {
+        let name = |node: &NodeId| self.names.name(*node);
+        let (is, are) = (self.verb("is", "was"), self.verb("are", "were"));
+        match input {
+            Input::Call { client, call } => {
+                let to = call.to.map(|to| format!(" to {}", name(&to))).unwrap_or_default();
+                format!("{} {} {}{to}", name(client), self.verb("sends", "sent"), call.op)
+            }
+            Input::Watch { client, watch } => {
+                let change = if watch.is_on { "on" } else { "off" };
+                format!("the subscription of {} at {} {is} turned {change}", name(client), name(&watch.server))
+            }
+            Input::Traffic(Some(traffic)) => {
+                format!("random traffic {is} turned on: every client sends a request every {}", traffic.every)
+            }
+            Input::Traffic(None) => format!("random traffic {is} turned off"),
+            Input::OpenTraffic(Some(traffic)) => {
+                format!("clients {} to send {} requests a second", self.verb("begin", "began"), traffic.rate)
+            }
+            Input::OpenTraffic(None) => format!("open traffic {is} turned off"),
+            Input::Fill(keys) => format!("{keys} keys {are} put"),
+            Input::Cut(links) => format!("{} cut", self.links(links)),
+            Input::Heal(links) => format!("{} healed", self.links(links)),
+            Input::HealAll => format!("all links {are} healed"),
+            Input::LinksEverywhere(options) => format!("all links {are} set to {}", link_words(options)),
+            Input::LinksBetween(links, options) => format!("{} set to {}", self.links(links), link_words(options)),
+            Input::PacketLoss(loss) => format!("packet loss {is} set: {}", packet_loss_words(*loss)),
+            Input::Crash(node) => format!("{} {}", name(node), self.verb("crashes", "crashed")),
+            Input::Restart(node) => format!("{} {}", name(node), self.verb("restarts", "restarted")),
+            Input::Wipe(node) => format!("{} {} its disk", name(node), self.verb("loses", "lost")),
+            Input::Pause(node) => format!("{} {is} paused", name(node)),
+            Input::Resume(node) => format!("{} {is} resumed", name(node)),
+            Input::Slow { node, by: Span::ZERO } => format!("{} {is} as fast as before", name(node)),
+            Input::Slow { node, by } => format!("{} {is} slowed down by {} per message", name(node), span(*by)),
+            Input::Clock { node, offset_us: 0 } => format!("the clock of {} {is} set right", name(node)),
+            Input::Clock { node, offset_us } => {
+                let way = if *offset_us < 0 { "behind" } else { "ahead" };
+                format!("the clock of {} {is} set {} {way}", name(node), span(Span::from_us(offset_us.unsigned_abs())))
+            }
+            Input::ClockSpeed { node, percent } => format!("the clock of {} {is} set to {percent} % speed", name(node)),
+            Input::FlipBit { node, .. } => format!("a bit {is} flipped on the disk of {}", name(node)),
+            Input::DamageFile { node, how, .. } => match how {
+                FileDamage::Zeroed => format!("the end of a file of {} {is} overwritten with zeros", name(node)),
+                FileDamage::Cut => format!("a file of {} {is} cut short", name(node)),
+                FileDamage::Removed => format!("a file of {} {is} removed", name(node)),
+            },
+            Input::Fire { node, timer } => {
+                format!("the timer {} of {} {} early", timer.name(), name(node), self.verb("fires", "fired"))
+            }
+            Input::Hold(pattern) => format!("each {} {is} held back", self.pattern(pattern)),
+            Input::Release(pattern) => format!("each {} {is} released", self.pattern(pattern)),
+            Input::DropNext(pattern) => format!("the next {} {is} set to be dropped", self.pattern(pattern)),
+            Input::Message { fate, .. } => {
+                let fate = match fate {
+                    Fate::Drop => "dropped",
+                    Fate::Duplicate => "duplicated",
+                    Fate::Hold => "held back",
+                    Fate::Release => "released",
+                    Fate::Deliver => "delivered early",
+                };
+                format!("{} {is} {fate}", message.unwrap_or("a message"))
+            }
+            Input::View { view, to } => {
+                let map = format!("shard map {}, with {},", view.epoch, self.group(&Vec::from_iter(view.nodes())));
+                if to.is_empty() {
+                    format!("{map} {is} announced")
+                } else {
+                    format!("{map} {is} announced to {}", self.group(to))
+                }
+            }
+            Input::Lost(shard) => format!("shard {shard} {is} declared lost"),
+        }
+    }
+
+    /// Describes messages by their kind and link: `Rumor message from R1 to R2`.
+    pub(crate) fn pattern(&self, Pattern { kind, from, to }: &Pattern) -> String {
+        let mut text = match kind.and_then(|kind| Message::KINDS.get(usize::from(kind))) {
+            Some(kind) if *kind != "Message" => format!("{kind} message"),
+            _ => "message".into(),
+        };
+        if let Some(from) = from {
+            text += &format!(" from {}", self.names.name(*from));
+        }
+        if let Some(to) = to {
+            text += &format!(" to {}", self.names.name(*to));
+        }
+        text
+    }
+
+    fn verb(&self, present: &'static str, past: &'static str) -> &'static str {
+        if self.tense == Tense::Present { present } else { past }
+    }
+
+    /// Begins a clause about some links: `the link between S1 and S2 is`.
+    fn links(&self, links: &Links) -> String {
+        let (is, are) = (self.verb("is", "was"), self.verb("are", "were"));
+        match links {
+            Links::Between(groups) if let [one, other] = *groups.concat() => {
+                let [one, other] = [one.min(other), one.max(other)].map(|node| self.names.name(node));
+                format!("the link between {one} and {other} {is}")
+            }
+            Links::Between(groups) => {
+                let groups = groups.iter().map(|nodes| format!("{{{}}}", self.group(nodes)));
+                format!("the links between {} {are}", list(groups.collect()))
+            }
+            Links::OneWay { from, to } => {
+                let (links, are) = if from.len() == 1 && to.len() == 1 { ("link", is) } else { ("links", are) };
+                format!("the {links} from {} to {} (one way) {are}", self.group(from), self.group(to))
+            }
+        }
+    }
+
+    fn group(&self, nodes: &[NodeId]) -> String {
+        nodes.iter().map(|node| self.names.name(*node)).collect::<Vec<_>>().join(", ")
+    }
+}
+
+fn link_words(links: &LinkOptions) -> String {
+    let (loss, copies) = (OptionValue::Percent(links.loss), OptionValue::Percent(links.duplication));
+    format!(
+        "{loss} loss, {copies} duplication and delays of {} to {}",
+        span(links.latency_min),
+        span(links.latency_max)
+    )
+}
+
+/// Joins words as in "a, b and c".
+pub(crate) fn list(mut words: Vec<String>) -> String {
+    let last = words.pop().unwrap_or_default();
+    if words.is_empty() { last } else { format!("{} and {last}", words.join(", ")) }
+}
+
+/// Formats a duration in whole milliseconds: `35 ms`, `1.25 s`.
+pub(crate) fn span(span: Span) -> String {
+    match span.as_us() / 1_000 {
+        ms @ ..1_000 => format!("{ms} ms"),
+        ms => format!("{} s", ms as f64 / 1_000.0),
+    }
+}
+
+/// Formats an instant in whole milliseconds.
+pub(crate) fn time(time: Time) -> String {
+    span(time.since(Time::ZERO))
+}
