@@ -1,7 +1,7 @@
 //! Dynamo's quorums: with R + W > N, a read finds every confirmed write. The store is still not linearizable.
 
 // The catalog runs the same file, as the store `dynamo`.
-#[path = "../kvs-core/src/examples/dynamo.rs"]
+#[path = "../kvs-core/src/stores/dynamo/server.rs"]
 pub mod dynamo;
 
 use kvs_zoo::prelude::*;

@@ -1,7 +1,7 @@
 //! A leader with followers: a failover loses a confirmed write, unless the leader has waited for a follower.
 
 // The catalog runs the same file, as the store `followers`.
-#[path = "../kvs-core/src/examples/followers.rs"]
+#[path = "../kvs-core/src/stores/followers/server.rs"]
 pub mod followers;
 
 use kvs_zoo::prelude::*;

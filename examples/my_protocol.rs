@@ -11,17 +11,17 @@ const BACKUP: NodeId = NodeId(1);
 #[derive(Clone, Debug)]
 struct Server<const IS_MENDED: bool> {
     /// The version and the value of each key.
-    data: BTreeMap<String, (u64, String)>,
+    data: BTreeMap<Key, (u64, Value)>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 enum Message {
-    Forward { id: RequestId, op: KVSOperation },
-    Replicate { id: RequestId, key: String, version: u64, value: String },
+    Forward(Request),
+    Replicate { id: RequestId, key: Key, version: u64, value: Value },
 }
 
 impl<const IS_MENDED: bool> Server<IS_MENDED> {
-    fn version(&self, key: &str) -> u64 {
+    fn version(&self, key: &Key) -> u64 {
         self.data.get(key).map_or(0, |(version, _)| *version)
     }
 }
@@ -29,13 +29,15 @@ impl<const IS_MENDED: bool> Server<IS_MENDED> {
 impl<const IS_MENDED: bool> Process for Server<IS_MENDED> {
     type Message = Message;
     type Timer = ();
+    type Options = ();
 
     fn boot(cx: &mut Context<'_, Self>) -> Self {
         Self { data: cx.load().unwrap_or_default() }
     }
 
-    fn on_request(&mut self, id: RequestId, op: KVSOperation, cx: &mut Context<'_, Self>) {
-        match (cx.me(), op) {
+    fn on_request(&mut self, request: Request, cx: &mut Context<'_, Self>) {
+        let id = request.id;
+        match (cx.me(), request.op.clone()) {
             (PRIMARY, KVSOperation::Put(key, value)) => {
                 let version = self.version(&key) + 1;
                 self.data.insert(key.clone(), (version, value.clone()));
@@ -44,17 +46,17 @@ impl<const IS_MENDED: bool> Process for Server<IS_MENDED> {
             }
             (BACKUP, KVSOperation::Get(key)) => {
                 let value = self.data.get(&key).map(|(_, value)| value.clone());
-                cx.durably().reply(id, KVSResponse::GetResult(value));
+                cx.durably().reply(id, KVSResponse::found(value));
             }
-            (_, op @ KVSOperation::Get(_)) => cx.send(BACKUP, Message::Forward { id, op }),
+            (_, KVSOperation::Get(_)) => cx.send(BACKUP, Message::Forward(request)),
             // A forwarded write could arrive twice, and would then get two versions.
-            (_, KVSOperation::Put(..)) => cx.refuse(id),
+            _ => cx.refuse(id),
         }
     }
 
     fn on_message(&mut self, _from: NodeId, message: Message, cx: &mut Context<'_, Self>) {
         match message {
-            Message::Forward { id, op } => self.on_request(id, op, cx),
+            Message::Forward(request) => self.on_request(request, cx),
             Message::Replicate { id, key, version, value } => {
                 // The bug: without this comparison, a late message replaces a newer value.
                 if !IS_MENDED || version > self.version(&key) {

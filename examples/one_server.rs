@@ -7,24 +7,26 @@ use kvs_zoo::prelude::*;
 // ANCHOR: simple
 /// A server that keeps a map in memory.
 #[derive(Clone, Debug, Default)]
-struct Simple(BTreeMap<String, String>);
+struct Simple(BTreeMap<Key, Value>);
 
 impl Process for Simple {
     type Message = (); // There is no other server to talk to.
     type Timer = ();
+    type Options = ();
 
     /// Runs at the first start, and after each crash.
     fn boot(_cx: &mut Context<'_, Self>) -> Self {
         Self::default()
     }
 
-    fn on_request(&mut self, id: RequestId, op: KVSOperation, cx: &mut Context<'_, Self>) {
+    fn on_request(&mut self, Request { id, op, .. }: Request, cx: &mut Context<'_, Self>) {
         let reply = match op {
-            KVSOperation::Get(key) => KVSResponse::GetResult(self.0.get(&key).cloned()),
+            KVSOperation::Get(key) => KVSResponse::found(self.0.get(&key).cloned()),
             KVSOperation::Put(key, value) => {
                 self.0.insert(key, value);
                 KVSResponse::PutOk
             }
+            _ => KVSResponse::UNSUPPORTED,
         };
         cx.reply(id, reply);
     }
@@ -45,12 +47,12 @@ struct Careful {
 impl Careful {
     /// Executes a request, unless it is a duplicate. Returns the reply, if one is needed.
     fn execute_once(&mut self, id: RequestId, op: &KVSOperation) -> Option<KVSResponse> {
-        match self.latest.get(&id.client()) {
+        match self.latest.get(&id.client.node) {
             Some((latest, reply)) if id == *latest => Some(reply.clone()),
             Some((latest, _)) if id < *latest => None, // The client no longer waits.
             _ => {
                 let reply = self.data.apply_command(op);
-                self.latest.insert(id.client(), (id, reply.clone()));
+                self.latest.insert(id.client.node, (id, reply.clone()));
                 Some(reply)
             }
         }
@@ -61,13 +63,14 @@ impl Careful {
 impl Process for Careful {
     type Message = ();
     type Timer = ();
+    type Options = ();
 
     // ANCHOR: durable
     fn boot(cx: &mut Context<'_, Self>) -> Self {
         cx.load().unwrap_or_default()
     }
 
-    fn on_request(&mut self, id: RequestId, op: KVSOperation, cx: &mut Context<'_, Self>) {
+    fn on_request(&mut self, Request { id, op, .. }: Request, cx: &mut Context<'_, Self>) {
         if let Some(reply) = self.execute_once(id, &op) {
             cx.save(self); // Starts to write the data and the request IDs, as one.
             cx.durably().reply(id, reply); // Leaves only when the disk has them.
@@ -88,12 +91,13 @@ struct Thrifty {
 impl Process for Thrifty {
     type Message = ();
     type Timer = ();
+    type Options = ();
 
     fn boot(cx: &mut Context<'_, Self>) -> Self {
         Self { state: cx.load().unwrap_or_default(), is_save_planned: false }
     }
 
-    fn on_request(&mut self, id: RequestId, op: KVSOperation, cx: &mut Context<'_, Self>) {
+    fn on_request(&mut self, Request { id, op, .. }: Request, cx: &mut Context<'_, Self>) {
         if let Some(reply) = self.state.execute_once(id, &op) {
             cx.reply(id, reply);
         }
@@ -112,7 +116,7 @@ impl Process for Thrifty {
 }
 
 /// Runs one server with clients that retry, and checks every reply.
-fn try_out<P: Process>(name: &str, has_crashes: bool) -> Result<(), Error> {
+fn try_out<P: Process<Options = ()>>(name: &str, has_crashes: bool) -> Result<(), Error> {
     let store = KVSServer::<KeyValue, _, _>::new(Servers::<P>::new(), Sticky).replicas(1);
     let runs = hunt(&store.option("retries", 3).option("retry-after", "300ms")).runs(200);
     let runs = if has_crashes { runs } else { runs.without(Fault::Crash) };

@@ -9,8 +9,8 @@ fn main() -> Result<(), Error> {
     cluster.client("Bob").at("N2").subscribe("user:")?;
     cluster.settle()?;
 
-    let put = |key: &str, value: &str| KVSOperation::Put(key.into(), value.into());
-    let batch = [put("user:1", "alice"), put("motd", "hello"), KVSOperation::Get("user:1".into())];
+    let put = |key: &str, value: &str| KVSOperation::Put(Key::abridged(key), Value::abridged(value));
+    let batch = [put("user:1", "alice"), put("motd", "hello"), KVSOperation::Get(Key::new("user:1")?)];
     println!("A batch returns {:?}.", cluster.client("Alice").batch(batch)?);
 
     if let Err(error) = cluster.client("Alice").batch([put("user:1", "mallory"), put("", "no key")]) {

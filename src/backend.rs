@@ -1,7 +1,5 @@
 //! The built-in ways to store and replicate values.
 
-use kvs_core::zoo::StoreKind;
-
 use crate::blueprint::Blueprint;
 #[cfg(doc)]
 use crate::{Causal, LastWriteWins, Siblings};
@@ -37,7 +35,7 @@ pub struct Local;
 
 impl Backend<KeyValue> for Local {
     fn into_blueprint(self) -> Blueprint {
-        Blueprint::of(StoreKind::Local)
+        Blueprint::of("local")
     }
 }
 
@@ -60,7 +58,7 @@ impl Gossip {
     }
 
     fn blueprint(self) -> Blueprint {
-        Blueprint::of(StoreKind::Replicated).with("delivery", if self.is_causal { "causal" } else { "eventual" })
+        Blueprint::of("replicated").with("delivery", if self.is_causal { "causal" } else { "eventual" })
     }
 }
 
@@ -91,30 +89,30 @@ ordered! {
     /// Raft: an elected leader replicates its log.
     ///
     /// Ongaro and Ousterhout, *In Search of an Understandable Consensus Algorithm*, USENIX ATC 2014.
-    Raft = Blueprint::of(StoreKind::Raft);
+    Raft = Blueprint::of("raft");
     /// Multi-Paxos, with a proxy `P1`, proposers `L1`…, acceptors `A1`… and replicas `R1`….
     ///
     /// Van Renesse and Altinbuken, *Paxos Made Moderately Complex*, ACM Computing Surveys 2015.
-    MultiPaxos = Blueprint::of(StoreKind::Linearizable);
+    MultiPaxos = Blueprint::of("linearizable");
     /// Rabia: replicas agree on each slot with a common coin, without a leader.
     ///
     /// Pan et al., *Rabia: Simplifying State-Machine Replication Through Randomization*, SOSP 2021.
-    Rabia = Blueprint::of(StoreKind::Smr);
+    Rabia = Blueprint::of("smr");
     /// Viewstamped Replication, which needs no disk as long as a majority keeps its memory.
     ///
     /// Oki and Liskov, 1988; here as in Liskov and Cowling, *Viewstamped Replication Revisited*, 2012.
-    Viewstamped = Blueprint::of(StoreKind::Vr);
+    Viewstamped = Blueprint::of("vr");
     /// A primary and its backups. A view service `VS` replaces servers that fail.
-    PrimaryBackup = Blueprint::of(StoreKind::PrimaryBackup);
+    PrimaryBackup = Blueprint::of("primary-backup");
     /// Chain replication: writes enter at the head, and the tail replies.
     ///
     /// Van Renesse and Schneider, *Chain Replication for Supporting High Throughput and Availability*, OSDI 2004.
-    Chain = Blueprint::of(StoreKind::PrimaryBackup).with("form", "chain");
+    Chain = Blueprint::of("primary-backup").with("form", "chain");
 }
 
 impl Backend<KVStoreSMR> for Rabia {
     fn into_blueprint(self) -> Blueprint {
-        Blueprint::of(StoreKind::Smr)
+        Blueprint::of("smr")
     }
 }
 
@@ -126,7 +124,7 @@ pub struct Abd;
 
 impl Backend<KeyValue> for Abd {
     fn into_blueprint(self) -> Blueprint {
-        Blueprint::of(StoreKind::Abd)
+        Blueprint::of("abd")
     }
 }
 
@@ -139,7 +137,7 @@ macro_rules! engines {
 
         impl Backend<Versioned> for $Name {
             fn into_blueprint(self) -> Blueprint {
-                Blueprint::of(StoreKind::Versioned).with("engine", $option)
+                Blueprint::of("versioned").with("engine", $option)
             }
         }
     )*};
@@ -186,13 +184,13 @@ impl<V, S: Shardable<V>> Backend<V> for Sharded<S> {
     fn into_blueprint(self) -> Blueprint {
         let mut shard = self.backend.into_blueprint();
         let (kind, ordering) = match shard.kind {
-            StoreKind::Local => (StoreKind::Sharded, None),
-            StoreKind::Replicated => (StoreKind::ShardedReplicated, None),
-            StoreKind::Linearizable => (StoreKind::ShardedRaft, Some("multi-paxos")),
-            StoreKind::Smr => (StoreKind::ShardedRaft, Some("rabia")),
-            StoreKind::Vr => (StoreKind::ShardedRaft, Some("vr")),
-            StoreKind::PrimaryBackup => (StoreKind::ShardedRaft, Some("primary-backup")),
-            _ => (StoreKind::ShardedRaft, None),
+            "local" => ("sharded", None),
+            "replicated" => ("sharded-replicated", None),
+            "linearizable" => ("sharded-raft", Some("multi-paxos")),
+            "smr" => ("sharded-raft", Some("rabia")),
+            "vr" => ("sharded-raft", Some("vr")),
+            "primary-backup" => ("sharded-raft", Some("primary-backup")),
+            _ => ("sharded-raft", None),
         };
         // First, because the other options belong to the protocol.
         shard.presets.splice(..0, ordering.map(|protocol| ("ordering".into(), protocol.into())));

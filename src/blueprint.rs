@@ -3,15 +3,12 @@
 use std::fmt;
 use std::sync::Arc;
 
+use kvs_core::catalog;
 use kvs_core::custom::Part;
 use kvs_core::op::KVSOperation as Op;
 use kvs_core::routing::RoutingOptions;
-use kvs_core::server::CustomServer;
-use kvs_core::time::Span;
-use kvs_core::typed::Setting;
-use kvs_core::zoo::{
-    Architecture, CustomParts, DistinctOptions, Guarantee, StorageOptions, StoreKind, catalog, options,
-};
+use kvs_core::zoo::{AnyProtocol, OptionError};
+use kvs_core::zoo::{Architecture, CustomParts, DistinctOptions, Guarantee, StorageOptions};
 use kvs_sim::explore::CustomCheck;
 
 use crate::guard::CatchUnwind;
@@ -20,24 +17,20 @@ use crate::{Error, Random};
 /// Creates a check for one run.
 pub(crate) type NewCheck = fn() -> Box<dyn CustomCheck>;
 
-/// Creates a user's server, which has to know the size of its cluster.
-type NewServer = fn(&Architecture, &[(&'static str, Setting)]) -> Part<dyn CustomServer>;
-
 /// A store without its types.
 #[derive(Clone, Debug)]
 pub struct Blueprint {
     pub(crate) name: String,
     /// The store of the catalog that this one is a variant of.
-    pub(crate) kind: StoreKind,
+    pub(crate) kind: &'static str,
     /// The options that follow from the types of the parts.
     pub(crate) presets: Vec<(String, String)>,
     /// The options that the user has set.
     pub(crate) options: Vec<(String, String)>,
     pub(crate) routing: RoutingOptions,
     pub(crate) custom: CustomParts,
-    pub(crate) server: Option<NewServer>,
-    /// The options of a user's server, with their defaults.
-    pub(crate) settings: &'static [(&'static str, Setting)],
+    /// A user's protocol, in place of that of the catalog.
+    pub(crate) protocol: Option<AnyProtocol>,
     /// Draws a request for a user's type.
     pub(crate) request: Option<fn(&mut Random<'_>) -> Op>,
     /// The check of a user's laws and invariants.
@@ -47,7 +40,7 @@ pub struct Blueprint {
 }
 
 impl Blueprint {
-    pub(crate) fn of(kind: StoreKind) -> Self {
+    pub(crate) fn of(kind: &'static str) -> Self {
         Self {
             name: String::new(),
             kind,
@@ -55,8 +48,7 @@ impl Blueprint {
             options: Vec::new(),
             routing: RoutingOptions::Sticky,
             custom: CustomParts::default(),
-            server: None,
-            settings: &[],
+            protocol: None,
             request: None,
             invariants: None,
             guarantee: None,
@@ -70,74 +62,36 @@ impl Blueprint {
 
     /// Whether all parts are built in, so that the page can run the store.
     pub(crate) fn is_built_in(&self) -> bool {
-        self.custom == CustomParts::default() && self.server.is_none()
-    }
-
-    fn unknown_option(&self, name: &str, store: &Architecture) -> Error {
-        let built_in = store.options().map(|(option, _)| option.name);
-        let known: Vec<_> = self.settings.iter().map(|(name, _)| *name).chain(built_in).collect();
-        Error::Invalid(format!("there is no option `{name}`; this store has {}", known.join(", ")))
+        self.custom == CustomParts::default() && self.protocol.is_none()
     }
 
     /// Returns the store for the simulator, with this number of clients.
     pub(crate) fn architecture(&self, clients: u32) -> Result<Architecture, Error> {
-        let mut store = Architecture { clients, routing: self.routing, ..catalog::info(self.kind).architecture() };
+        let defaults = match &self.protocol {
+            Some(protocol) => Architecture { protocol: protocol.clone(), ..Architecture::without_retries(()) },
+            None => catalog::get(self.kind).architecture(),
+        };
+        let mut store = Architecture { clients, routing: self.routing, ..defaults };
         if self.custom.machine.is_some() {
             store.storage = StorageOptions::Core;
         }
-        if self.server.is_some() {
-            (store.servers, store.client.retries, store.client.retry_after) = (3, 0, Span::from_secs(1));
-        }
         self.presets.iter().try_for_each(|(name, value)| store.set(name, value)).map_err(Error::invalid)?;
-        let mut settings = self.settings.to_vec();
-        let (mut given, mut built_in) = (DistinctOptions::default(), DistinctOptions::default());
+        let mut given = DistinctOptions::default();
         for (name, value) in &self.options {
-            given.take(name, value).map_err(Error::invalid)?;
-            if let Some((_, own)) = settings.iter_mut().find(|(own, _)| own == name) {
-                set(own, name, value)?;
-            } else if options().all(|option| option.name != name) {
-                return Err(self.unknown_option(name, &store));
-            } else if self.server.is_some() && name == "replicas" {
-                store.servers = servers_of_process(value)?;
-            } else {
-                let before = store.server.clone();
-                built_in.take(name, value).and_then(|()| store.set(name, value)).map_err(Error::invalid)?;
-                // Only clients, links and disks have options if a user has written the servers.
-                if self.server.is_some() && store.server != before {
-                    return Err(Error::Invalid(format!(
-                        "the option `{name}` is for built-in servers: a `Process` does that itself"
-                    )));
+            match given.take(name, value).and_then(|()| store.set(name, value)) {
+                Err(OptionError::Unknown { .. }) => {
+                    let known: Vec<_> = store.options().map(|(option, _)| option.name).collect();
+                    let known = known.join(", ");
+                    return Err(Error::Invalid(format!("this store has no option `{name}`; it has {known}")));
                 }
+                result => result.map_err(Error::invalid)?,
             }
         }
-        built_in.check_effects(&store).map_err(Error::invalid)?;
-        // The options of disks have an effect on a user's server, as on a built-in one with a journal.
-        let mut checked = store.clone();
-        checked.server.journal |= self.server.is_some();
-        checked.validate().map_err(Error::invalid)?;
+        given.check_effects(&store).and_then(|()| store.validate()).map_err(Error::invalid)?;
         store.custom = self.custom.clone();
-        store.custom.server = self.server.map(|new| new(&store, &settings));
         if !self.is_built_in() {
             store.custom.guard = Some(Part(Arc::new(CatchUnwind)));
         }
         Ok(store)
     }
-}
-
-/// Sets one of the options that a user's server declares.
-fn set(setting: &mut Setting, name: &str, value: &str) -> Result<(), Error> {
-    let wrong = |expected| Error::Invalid(format!("`{name}` must be {expected}, not `{value}`"));
-    *setting = match (*setting, value) {
-        (Setting::Number(_), _) => Setting::Number(value.parse().map_err(|_| wrong("a whole number"))?),
-        (Setting::Switch(_), "on" | "off") => Setting::Switch(value == "on"),
-        (Setting::Switch(_), _) => return Err(wrong("on or off")),
-    };
-    Ok(())
-}
-
-/// Parses the number of servers that run a user's process.
-fn servers_of_process(value: &str) -> Result<u32, Error> {
-    const SERVERS_MAX: u32 = 25;
-    let servers = value.parse().ok().filter(|servers| (1..=SERVERS_MAX).contains(servers));
-    servers.ok_or_else(|| Error::Invalid(format!("`replicas` must be a number from 1 to {SERVERS_MAX}, not `{value}`")))
 }

@@ -1,8 +1,8 @@
 //! What the doors ask of a user's types, and how these are encoded.
 
 use kvs_core::custom::Encoded;
-pub use kvs_core::typed::{Data, Random};
-pub(crate) use kvs_core::typed::{decode, encode, span, to_bytes};
+pub use kvs_core::data::{Data, Random};
+pub(crate) use kvs_core::data::{decode, encode, to_bytes};
 
 use crate::guard::fail;
 

@@ -66,7 +66,6 @@ pub use kvs_core::storage::engine::{
     StorageFault,
 };
 use kvs_core::storage::engine::{CustomEngine, OpenEngine};
-use kvs_core::zoo::StoreKind;
 
 use crate::blueprint::Blueprint;
 use crate::{Backend, Error, Random, Version, Versioned};
@@ -104,7 +103,7 @@ impl<E> Default for OnDisk<E> {
 impl<E: Engine> Backend<Versioned> for OnDisk<E> {
     fn into_blueprint(self) -> Blueprint {
         // In place of an engine that keeps its values on the disk, so that the checks expect this.
-        let mut blueprint = Blueprint::of(StoreKind::Versioned).with("engine", "flat-file");
+        let mut blueprint = Blueprint::of("versioned").with("engine", "flat-file");
         blueprint.custom.engine = Some(Part(Arc::new(Opener::<E>(PhantomData))));
         blueprint
     }

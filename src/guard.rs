@@ -5,8 +5,8 @@ use std::panic::{self, AssertUnwindSafe};
 use std::sync::Once;
 
 use kvs_core::custom::Guard;
-use kvs_core::typed::BROKEN_CONTRACT;
-pub(crate) use kvs_core::typed::fail;
+use kvs_core::data::BROKEN_CONTRACT;
+pub(crate) use kvs_core::data::fail;
 
 thread_local! {
     /// Whether this thread is inside [`catch`].

@@ -65,7 +65,7 @@
 //! | a storage engine | [`engine`] | `KVSServer::<Versioned, _, _>::new(OnDisk::<Mine>::new(), Sticky)` | `Durability` |
 //!
 //! Your types need [`Data`], which is a line of derives. A panic in your code fails the run like a broken guarantee, so
-//! `assert!` is a way to state what must hold. With [`export!`], a protocol also runs on the [page](#further).
+//! `assert!` is a way to state what must hold.
 //!
 //! A value from start to end follows. [`lattice`] has ready-made parts for one.
 //!
@@ -158,8 +158,6 @@ pub use crate::failure::Failure;
 pub use crate::hunt::{Hunt, Summary, hunt};
 // Only a glob keeps the docs that these modules add to traits of `kvs-core`.
 pub use crate::machine::*;
-#[doc(hidden)]
-pub use crate::process::export::Module;
 pub use crate::process::*;
 pub use crate::routing::{Leader, RoundRobin, Route, Router, Routing, Sticky};
 pub use crate::server::KVSServer;
@@ -182,10 +180,11 @@ pub mod prelude {
     #[doc(no_inline)]
     pub use crate::{
         Abd, Backend, Causal, Chain, Client, Cluster, Context, Crdt, Data, Dot, EmbeddedDb, Error, Failure, Fault,
-        FlatFile, Gossip, Guarantee, Hunt, InMemory, KVSOperation, KVSResponse, KVSServer, KVStoreError, KVStoreSMR,
-        KeyValue, LastWriteWins, Leader, Local, Merge, MultiPaxos, NodeId, PrimaryBackup, Process, Rabia, Raft, Random,
-        Replica, ReplicaId, RequestId, RoundRobin, Route, Router, Routing, Seed, Servers, Setting, Shardable, Sharded,
-        Siblings, StateMachine, Sticky, Summary, VectorClock, Version, Versioned, Viewstamped, hunt::hunt,
+        FlatFile, Gossip, Guarantee, Hunt, InMemory, Instant, KVSOperation, KVSResponse, KVSServer, KVStoreError,
+        KVStoreSMR, Key, KeyValue, Label, LastWriteWins, Leader, Local, Merge, MultiPaxos, NodeId, PrimaryBackup,
+        Process, Rabia, Raft, Random, Replica, ReplicaId, Request, RequestId, RoundRobin, Route, Router, Routing, Seed,
+        ServerRole, ServerStatus, Servers, Shardable, Sharded, Siblings, Span, StateMachine, Sticky, Summary, Time,
+        Value, VectorClock, Version, Versioned, Viewstamped, hunt::hunt, option, options,
     };
 }
 

@@ -8,9 +8,9 @@ use kvs_check::linearizable::Linearizability;
 use kvs_check::model::Model;
 use kvs_check::{Budget, Undecided, Verdict};
 use kvs_core::custom::{CustomMachine, Encoded, Part};
+use kvs_core::machine::is_key_value;
+pub(crate) use kvs_core::machine::{from_answer, to_op};
 use kvs_core::op::{KVSOperation as Op, KVSResponse as Answer, Key, Outcome};
-use kvs_core::typed::is_key_value;
-pub(crate) use kvs_core::typed::{from_answer, to_op};
 use kvs_sim::check::invariants::Violation;
 use kvs_sim::explore::CustomCheck;
 use kvs_sim::{HistoryEvent, Runner};
@@ -73,7 +73,7 @@ use crate::{Guarantee, Random};
 /// # Ok::<(), Error>(())
 /// ```
 #[doc(inline)]
-pub use kvs_core::typed::StateMachine;
+pub use kvs_core::machine::StateMachine;
 
 /// Makes a store that orders requests execute them on this machine.
 pub(crate) fn add_to<M: StateMachine>(mut blueprint: Blueprint) -> Blueprint {
@@ -93,7 +93,7 @@ pub(crate) fn specify<M: StateMachine>(mut blueprint: Blueprint) -> Blueprint {
 }
 
 fn random_request<M: StateMachine>(random: &mut Random<'_>) -> Op {
-    to_op::<M>(&M::random_command(random)).unwrap_or_else(|why| fail(why.to_string()))
+    to_op::<M>(M::random_command(random)).unwrap_or_else(|why| fail(why.to_string()))
 }
 
 #[derive(Clone)]

@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use kvs_core::zoo::Architecture;
 
+use crate::Span;
 use crate::blueprint::Blueprint;
-use crate::data::span;
 use crate::{Backend, Error, Routing};
 
 /// A store, composed of values `V`, a backend `S` that stores and replicates them, and a router `R`.
@@ -69,7 +69,7 @@ impl<V, S, R> KVSServer<V, S, R> {
 
     /// Sets the shortest and the longest time that a message takes. The default is 20 to 60 ms.
     pub fn latency(self, min: Duration, max: Duration) -> Self {
-        self.option("latency-min", span(min)).option("latency-max", span(max))
+        self.option("latency-min", Span::from(min)).option("latency-max", Span::from(max))
     }
 
     /// Sets any other option by its name, such as `option("election-timeout", "150ms")` or

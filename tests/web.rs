@@ -7,9 +7,9 @@ mod recordings;
 
 use std::time::Duration;
 
+use kvs_core::catalog;
 use kvs_core::process::NodeId;
 use kvs_core::time::Time;
-use kvs_core::zoo::catalog::STORES;
 use kvs_draw::command::Command;
 use kvs_draw::picture::layout::Layout;
 use kvs_draw::picture::scene::{SceneState, scene};
@@ -41,7 +41,7 @@ fn each_store_makes_the_same_run_as_natively() {
 
 #[wasm_bindgen_test]
 fn the_painter_changes_only_what_differs() {
-    let mut player = Player::new(Recording::new(STORES[1].architecture(), 1));
+    let mut player = Player::new(Recording::new(catalog::composed()[1].architecture(), 1));
     let layout = Layout::new(player.architecture(), 800.0, 500.0);
     let place = place();
     let mut painter = Painter::new(place.clone());
@@ -63,7 +63,7 @@ fn the_painter_changes_only_what_differs() {
 
 #[wasm_bindgen_test]
 fn the_painted_picture_equals_the_printed_svg() {
-    let mut player = Player::new(Recording::new(STORES[0].architecture(), 1));
+    let mut player = Player::new(Recording::new(catalog::composed()[0].architecture(), 1));
     let _changes = player.apply(Command::Seek(Time::from_us(1))).expect("a seek");
     let layout = Layout::new(player.architecture(), 640.0, 400.0);
     let picture = scene(&player, &layout, SceneState::default());

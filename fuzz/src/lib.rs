@@ -5,8 +5,9 @@
 
 use kvs_check::Budget;
 use kvs_check::foreign::{CheckOptions, Reader};
+use kvs_core::catalog;
 use kvs_core::time::{Span, Time};
-use kvs_core::zoo::{Architecture, catalog};
+use kvs_core::zoo::Architecture;
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
 use kvs_sim::schedule::{Line, Schedule, Statement};

@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use kvs_core::disk::{Disk, DiskWrite, Honesty};
 use kvs_core::storage::engine::{self, Directory, EngineOptions, Files, StorageFault};
 use kvs_core::storage::records;
-use kvs_core::zoo::{Architecture, catalog};
+use kvs_core::zoo::Architecture;
 
 /// The file that says which node of which store wrote the others. Nodes don't see it.
 const STORE: &str = "written-by";
@@ -107,7 +107,7 @@ fn unreadable_bytes(file: &str, content: &[u8], architecture: &Architecture) -> 
 /// Describes a store as far as its files depend on it.
 fn store(architecture: &Architecture) -> String {
     let release = concat!(env!("CARGO_PKG_VERSION_MAJOR"), ".", env!("CARGO_PKG_VERSION_MINOR"));
-    let mut words = format!("kvs {release}: {}", catalog::info(architecture.kind).name);
+    let mut words = format!("kvs {release}: {}", architecture.name());
     for name in OPTIONS {
         if let Some(value) = architecture.option(name) {
             words += &format!(" {name}={value}");
@@ -204,6 +204,8 @@ impl Unsynced<'_> {
 
 #[cfg(test)]
 mod tests {
+    use kvs_core::catalog;
+
     use super::*;
 
     #[test]

@@ -1,6 +1,5 @@
 //! Runs one node: passes it events, and carries out its effects with a real clock and disk.
 
-use std::collections::BTreeMap;
 use std::mem;
 use std::path::Path;
 use std::sync::Arc;
@@ -8,11 +7,12 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::{Duration, Instant, SystemTime};
 
 use kvs_core::choice::{Purpose, Stream};
-use kvs_core::consensus::{paxos, primary_backup, rabia, raft};
 use kvs_core::disk::{Disk, Honesty};
-use kvs_core::process::{Clocks, Context, Effect, EffectOf, Event, EventOf, Leaves, Mark, NodeId, Process};
+use kvs_core::process;
+use kvs_core::process::{Clocks, Effect, Event, Leaves, Mark, NodeId, Process};
 use kvs_core::server::{Message, Node, Timer};
 use kvs_core::storage::engine::{Directory, StorageFault};
+use kvs_core::stores::{paxos, primary_backup, rabia, raft};
 use kvs_core::time;
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::{Architecture, Names};
@@ -54,12 +54,12 @@ pub struct Host {
     disk: Arc<Disk>,
     /// None: the node forgets everything when it ends. Clients do.
     directory: Option<Directory>,
-    timers: BTreeMap<Timer, Instant>,
+    timers: Vec<(Timer, Instant)>,
     /// Messages that wait until the node's writes are durable.
     parked: Vec<(NodeId, Message)>,
     /// When writes are written out even if no message waits for them.
     write_back: Option<Instant>,
-    effects: Vec<EffectOf<Node>>,
+    effects: Vec<Effect>,
     /// Why the node refuses to start.
     fault: Option<StorageFault>,
     transport: Arc<dyn Transport>,
@@ -100,7 +100,7 @@ impl Host {
             choices: Stream::new(random(), Purpose::Node { node: me.0, incarnation: 0 }),
             disk: Disk::new(Honesty::Honest).into(),
             directory: None,
-            timers: BTreeMap::new(),
+            timers: Vec::new(),
             parked: Vec::new(),
             write_back: None,
             effects: Vec::new(),
@@ -143,7 +143,7 @@ impl Host {
         self.boot()?;
         while !is_over() {
             self.work_disk()?;
-            let next = self.timers.values().copied().chain(self.write_back).min();
+            let next = self.timers.iter().map(|(_, due)| *due).chain(self.write_back).min();
             let envelope = match next {
                 Some(next) => inbox.recv_timeout(next.saturating_duration_since(Instant::now())),
                 None => inbox.recv().map_err(|_| RecvTimeoutError::Disconnected),
@@ -167,21 +167,24 @@ impl Host {
     fn fire_timers(&mut self) {
         let now = Instant::now();
         // One by one, because each may restart or cancel others.
-        while let Some((&timer, _)) = self.timers.iter().filter(|(_, due)| **due <= now).min_by_key(|(_, due)| **due) {
-            self.timers.remove(&timer);
+        while let Some(index) = (0..self.timers.len()).min_by_key(|index| self.timers[*index].1)
+            && self.timers[index].1 <= now
+        {
+            let (timer, _) = self.timers.swap_remove(index);
             self.step(Event::Timer(timer));
         }
     }
 
     /// Passes an event to the node and carries out the effects.
-    fn step(&mut self, event: EventOf<Node>) {
+    fn step(&mut self, event: Event) {
         let is_boot = matches!(event, Event::Boot);
         let clocks = Clocks {
-            now: time::Instant::START + span(self.booted.elapsed()),
-            wall: Time::ZERO + span(SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default()),
+            now: time::Instant::START + Span::from(self.booted.elapsed()),
+            wall: Time::ZERO + Span::from(SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default()),
         };
-        let (disk, choices) = (&mut self.disk, &mut self.choices);
-        self.node.step(event, &mut Context::new(self.me, self.incarnation, clocks, &mut self.effects, disk, choices));
+        let (effects, disk, choices) = (&mut self.effects, &mut self.disk, &mut self.choices);
+        let host = process::Host { me: self.me, incarnation: self.incarnation, clocks, effects, disk, choices };
+        self.node.step(event, host);
         let mut effects = mem::take(&mut self.effects);
         for effect in effects.drain(..) {
             match effect {
@@ -197,11 +200,10 @@ impl Host {
                     }
                 }
                 Effect::SetTimer { timer, after } => {
-                    self.timers.insert(timer, Instant::now() + Duration::from_micros(after.as_us()));
+                    self.timers.retain(|(running, _)| *running != timer);
+                    self.timers.push((timer, Instant::now() + Duration::from_micros(after.as_us())));
                 }
-                Effect::CancelTimer(timer) => {
-                    self.timers.remove(&timer);
-                }
+                Effect::CancelTimer(timer) => self.timers.retain(|(running, _)| *running != timer),
                 Effect::Halt(fault) => self.fault = Some(fault),
                 Effect::Changed(_) => {}
                 Effect::Mark { mark, subject, .. } => {
@@ -257,8 +259,4 @@ impl Host {
 fn is_alone(me: NodeId, architecture: &Architecture) -> bool {
     let mut group = architecture.groups().filter(|group| group.contains(&me.0)).flatten().map(NodeId);
     group.all(|node| node == me || architecture.role(node) != architecture.role(me))
-}
-
-fn span(duration: Duration) -> Span {
-    Span::from_us(u64::try_from(duration.as_micros()).unwrap_or(u64::MAX))
 }

@@ -288,7 +288,7 @@ impl Network {
     fn write_or_lose(&self, outgoing: &mut Outgoing, frame: &Frame) -> io::Result<()> {
         match (write_frame(outgoing, frame), frame) {
             (Err(why), Frame::Envelope { message, .. }) if why.kind() == io::ErrorKind::FileTooLarge => {
-                self.complaints.print(message.kind(), &why);
+                self.complaints.print(&message.kind(), &why);
                 Ok(())
             }
             (end, _) => end,

@@ -11,7 +11,7 @@ use std::time::Duration;
 use kvs_core::op::{KVSOperation, KVSResponse, Key, Outcome};
 use kvs_core::process::NodeId;
 use kvs_core::server::{Call, Client, Message, Node, Watch};
-use kvs_core::zoo::{Architecture, StorageOptions, catalog};
+use kvs_core::zoo::{Architecture, StorageOptions};
 use kvs_sim::{Input, Refusal, Sim};
 
 use crate::client::{find, new_id, new_session};
@@ -120,10 +120,7 @@ impl Session {
                 Refusal::NoCommand | Refusal::NoNotifications => "it doesn't support that; see kvs --help".into(),
                 other => other.to_string(),
             };
-            error(format!(
-                "{request}: the cluster runs {}, and {why}",
-                catalog::info(self.architecture.kind).common_name()
-            ))
+            error(format!("{request}: the cluster runs {}, and {why}", self.architecture.info().common_name()))
         })
     }
 

@@ -1,17 +1,21 @@
 use std::collections::BTreeMap;
 
+use kvs_core::catalog;
 use kvs_core::process::NodeId;
-use kvs_core::zoo::catalog::{self, StoreInfo};
-use kvs_core::zoo::{Architecture, DistinctOptions, OptionError, Sites, StoreKind};
+use kvs_core::zoo::Store;
+use kvs_core::zoo::{Architecture, DistinctOptions, OptionError, Sites};
 
 use crate::{Result, error};
 
 /// Returns the built-in store with this name. The error lists all names.
-pub fn find_store(name: &str) -> Result<&'static StoreInfo> {
+pub fn find_store(name: &str) -> Result<&'static Store> {
     // Not a user's own store: its program needs the page's engine.
-    catalog::find(name).filter(|store| store.kind != StoreKind::Own).ok_or_else(|| {
-        let hint = suggestion(name, catalog::built_in().flat_map(|store| store.other_names().chain([store.name])));
-        let names: Vec<_> = catalog::built_in().map(StoreInfo::common_name).collect();
+    catalog::find(name).filter(|store| store.name != "own").ok_or_else(|| {
+        let hint = suggestion(
+            name,
+            catalog::stores().iter().flat_map(|store| store.other_names.iter().copied().chain([store.name])),
+        );
+        let names: Vec<_> = catalog::stores().iter().map(|store| store.common_name()).collect();
         let hint = hint.unwrap_or_else(|| format!("choose one of {}", names.join(", ")));
         error(format!("there is no store `{name}`; {hint}"))
     })
@@ -26,17 +30,16 @@ pub fn suggestion<'a>(typed: &str, known: impl IntoIterator<Item = &'a str>) -> 
 
 /// Sets options that are written as `NAME=VALUE`, and checks that they fit together.
 pub fn set_options(mut architecture: Architecture, words: &[String]) -> Result<Architecture> {
-    let hint = format!("`kvs stores {}` lists the options", catalog::info(architecture.kind).common_name());
+    let hint = format!("`kvs stores {}` lists the options", architecture.info().common_name());
     let mut given = DistinctOptions::default();
     for word in words {
         let malformed = || error(format!("expected an option of the store as NAME=VALUE, not `{word}`; {hint}"));
         let (option, value) = word.split_once('=').ok_or_else(malformed)?;
         given.take(option, value).and_then(|()| architecture.set(option, value)).map_err(|why| match why {
-            OptionError::Unknown(_) => {
+            OptionError::Unknown { .. } => {
                 let close = suggestion(option, architecture.options().map(|(option, _)| option.name));
                 error(format!("{why}; {}", close.as_ref().unwrap_or(&hint)))
             }
-            OptionError::DoesNotApply { .. } => error(format!("{why}; {hint}")),
             _ => error(why.to_string()),
         })?;
     }

@@ -165,7 +165,7 @@ fn probes(architecture: &Architecture) -> Vec<Probe> {
 
 #[cfg(test)]
 mod tests {
-    use kvs_core::zoo::catalog;
+    use kvs_core::catalog;
 
     use super::*;
     use crate::{Result, assign, parse_store};
@@ -189,7 +189,7 @@ mod tests {
             let nodes: Vec<NodeId> = absent.iter().map(|name| names.node(name).expect(name)).collect();
             assert_eq!(without(&architecture, &nodes), left, "{store} without {absent:?}");
         }
-        for name in catalog::built_in().map(|store| store.name) {
+        for name in catalog::stores().iter().map(|store| store.name) {
             let left = if ["vr", "primary-backup"].contains(&name) { Stopped } else { All };
             assert_eq!(without(&parse_store(&[name.into()])?, &[]), left, "{name}");
         }

@@ -3,7 +3,7 @@
 use std::io::Write;
 use std::process::{Command, Output, Stdio};
 
-use kvs_core::zoo::catalog;
+use kvs_core::catalog;
 use serde_json::Value;
 
 use crate::KVS;
@@ -32,10 +32,10 @@ fn stories_run_as_they_say() {
 
 #[test]
 fn every_name_of_a_store_runs_a_story_of_that_store() {
-    for store in catalog::built_in() {
-        for name in store.other_names().chain([store.name]) {
+    for store in catalog::stores() {
+        for name in store.other_names.iter().copied().chain([store.name]) {
             let schedule = kvs_sim::schedule::Schedule::parse(&out(&kvs("run", &[name, "--source"]))).expect("a story");
-            assert_eq!(schedule.architecture.kind, store.kind, "{name}");
+            assert_eq!(schedule.architecture.name(), store.name, "{name}");
             assert!(!schedule.lines.is_empty() && kvs("stores", &[name]).status.success(), "{name}");
         }
     }

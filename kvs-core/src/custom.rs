@@ -1,6 +1,6 @@
 //! Parts of a store that a user has written in Rust, with their types erased.
 //!
-//! The crate `kvs-zoo` and [`typed`](crate::typed) adapt the traits that users implement to those of
+//! The crate `kvs-zoo` adapts the traits that users implement to those of
 //! [`CustomParts`](crate::zoo::CustomParts). Their data travels through messages and journals as [`Encoded`]. So
 //! servers, protocols and the simulator are compiled once, and run a user's parts and the built-in ones with the same
 //! code.

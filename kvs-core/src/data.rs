@@ -4,14 +4,12 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::any::type_name;
 use core::fmt::Debug;
-use core::time::Duration;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use crate::choice::Choose;
 use crate::custom::Encoded;
-use crate::time::Span;
 
 /// How the message of a panic in [`fail`] begins.
 pub const BROKEN_CONTRACT: &str = "broken contract: ";
@@ -50,11 +48,6 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> T {
 /// Encodes a value, together with its `Debug` text.
 pub fn encode<T: Data>(value: &T) -> Encoded {
     Encoded { bytes: to_bytes(value).into(), text: format!("{value:?}").into() }
-}
-
-/// Converts a duration to whole microseconds.
-pub fn span(duration: Duration) -> Span {
-    Span::from_us(u64::try_from(duration.as_micros()).unwrap_or(u64::MAX))
 }
 
 /// Random choices for the requests of a `hunt`. They follow from the run's seed.

@@ -4,7 +4,7 @@ use alloc::string::ToString;
 
 use crate::choice::Probability;
 use crate::disk::{CrashFate, Disk, Honesty};
-use crate::options::{Condition, DISKS, LINKS, LOAD, NamedOptions, Needs, OptionSpec, SAFETY, options};
+use crate::options::{Condition, DISKS, LINKS, LOAD, Needs, OptionSpec, Options, SAFETY, options};
 use crate::time::Span;
 
 /// A view service keeps its view on disk, and each shard with an ordering has a log or a view service.
@@ -45,7 +45,7 @@ impl LinkOptions {
         let is_in_range = |spec: &OptionSpec| {
             self.get(spec.name).is_some_and(|value| spec.kind.parse(&value.to_string()) == Some(value))
         };
-        self.latency_min <= self.latency_max && Self::OPTIONS.iter().all(is_in_range)
+        self.latency_min <= self.latency_max && self.specs().into_iter().all(is_in_range)
     }
 }
 

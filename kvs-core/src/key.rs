@@ -7,7 +7,7 @@ use core::fmt;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use crate::process::NodeId;
+use crate::node_id::NodeId;
 use crate::quotes::quoted;
 
 /// The error for a key or value that is too long.
@@ -25,8 +25,14 @@ pub struct TooLong {
 macro_rules! text {
     ($(#[$doc:meta])* $name:ident, $what:literal, $limit:literal) => {
         $(#[$doc])*
-        #[derive(Clone, Debug, PartialEq, Eq, Hash)]
+        #[derive(Clone, PartialEq, Eq, Hash)]
         pub struct $name(Arc<str>);
+
+        impl fmt::Debug for $name {
+            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                fmt::Debug::fmt(&self.0, f)
+            }
+        }
 
         impl Ord for $name {
             fn cmp(&self, other: &Self) -> Ordering {
@@ -52,6 +58,12 @@ macro_rules! text {
                     return Err(TooLong { what: $what, limit: $limit, length });
                 }
                 Ok(Self(text.into()))
+            }
+
+            #[doc = concat!("A ", $what, " with as much of this text as fits.")]
+            pub fn abridged(text: &str) -> Self {
+                let end = text.char_indices().nth($limit).map_or(text.len(), |(end, _)| end);
+                Self(text[..end].into())
             }
 
             /// Returns the text.
@@ -100,16 +112,8 @@ text! {
     Value, "value", 256
 }
 
-impl Value {
-    /// Returns a value with as much of this text as fits.
-    pub(crate) fn abridged(text: &str) -> Self {
-        let end = text.char_indices().nth(Self::CHARS_MAX as usize).map_or(text.len(), |(end, _)| end);
-        Self(text[..end].into())
-    }
-}
-
 /// Identifies a session of a client. A client starts a new session when the outcome of an operation stays unknown.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct ClientId {
     /// The client's node.
     pub node: NodeId,
@@ -134,13 +138,25 @@ impl ClientId {
 #[serde(transparent)]
 pub struct Sender(u64);
 
-/// Identifies an operation. A retry has the same request ID.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+/// Identifies a client's request, and says where the reply goes. A retry has the same ID.
+///
+/// A client sends one request at a time, and a later one has a greater ID.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct RequestId {
     /// The client's session.
     pub client: ClientId,
     /// The operation's number within the session, from 1.
     pub sequence: u32,
+}
+
+/// Prints the client and a number. A report shows it as `C1#2`, and as `C1#1.2` once a request has timed out.
+impl fmt::Debug for RequestId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.client {
+            ClientId { node, session: 0 } => write!(f, "{node}#{}", self.sequence),
+            ClientId { node, session } => write!(f, "{node}#{session}.{}", self.sequence),
+        }
+    }
 }
 
 impl fmt::Display for RequestId {

@@ -4,8 +4,8 @@
 //! time and, if there is one, the network. (With the feature `std`, the [storage engines](storage::engine) can also use
 //! a real directory.)
 //!
-//! A node is a [`process::Process`]: its state, and a `step` function that handles one event. `kvs-sim` runs such nodes
-//! in a simulated world, and `kvs serve` as real processes.
+//! A server is a [`process::Process`]: its state, and a method for each kind of event. `kvs-sim` runs such servers in a
+//! simulated world, and `kvs serve` as real processes.
 //!
 //! # Modules
 //!
@@ -14,11 +14,11 @@
 //! - The components of a store: [`lattice`] and [`crdt`] (values that merge), [`storage`] (how values are stored),
 //!   [`routing`] (which server gets a request), [`gossip`] (how replicas exchange writes without agreement),
 //!   [`consensus`] (how servers agree on an order of requests), [`sharding`] (how keys are divided among servers).
-//! - [`server`]: the programs of servers, which combine the components, and the client.
-//! - [`custom`]: parts that a user has written, in place of the built-in ones. [`typed`]: the traits for that.
-//! - [`examples`]: two stores that are written as a user would write them.
-//! - [`zoo`]: the catalog of stores, with the components, options and guarantees of each. [`fault`]: the kinds of
-//!   fault that can end a guarantee, or that a search injects.
+//! - [`server`]: the servers that several stores share, which combine the components, and the client.
+//! - [`machine`], [`data`], [`custom`]: the traits for a user's types.
+//! - [`zoo`]: a store as a value, with its components, [`options`](mod@options) and guarantees. [`fault`]: the
+//!   kinds of fault that can end a guarantee, or that a search injects.
+//! - [`stores`]: the built-in stores. [`catalog`]: their list.
 
 #![no_std]
 #![forbid(unsafe_code)]
@@ -27,9 +27,10 @@
 extern crate alloc;
 #[cfg(any(test, feature = "std"))]
 extern crate std;
-// The examples import `kvs_zoo::prelude`, so that the same files compile in a user's crate.
+// Followers and Dynamo import `kvs_zoo::prelude`, so that the same files compile in a user's crate.
 extern crate self as kvs_zoo;
 
+pub mod catalog;
 pub mod choice;
 pub mod command;
 pub mod consensus;
@@ -39,14 +40,17 @@ pub mod data;
 pub mod disk;
 pub mod environment;
 pub mod erased;
-pub mod examples;
 pub mod fault;
 pub mod gossip;
 pub mod key;
 pub mod lattice;
+mod log;
+pub mod machine;
 mod mark;
+mod message;
+mod node_id;
 pub mod op;
-pub(crate) mod options;
+pub mod options;
 pub mod process;
 pub mod quorum;
 pub mod quotes;
@@ -56,11 +60,26 @@ pub mod server;
 pub mod sharding;
 pub mod shared;
 pub mod sorted;
+pub mod status;
 pub mod storage;
+pub mod stores;
 pub mod time;
 pub mod transaction;
-pub mod typed;
 pub mod version;
 pub mod zoo;
 
-use examples::prelude;
+/// The part of the preludes of `std` and `kvs-zoo` that Followers and Dynamo use.
+mod prelude {
+    pub(crate) use alloc::collections::BTreeMap;
+    pub(crate) use alloc::string::String;
+    pub(crate) use alloc::vec::Vec;
+
+    pub(crate) use serde::{Deserialize, Serialize};
+
+    pub(crate) use crate::op::{KVSOperation, KVSResponse, Key, RequestId, Value};
+    pub(crate) use crate::options::{option, options};
+    pub(crate) use crate::process::{Context, Label, NodeId, Process};
+    pub(crate) use crate::request::Request;
+    pub(crate) use crate::status::{ServerRole, ServerStatus};
+    pub(crate) use crate::time::{Instant, Span, Time};
+}

@@ -384,6 +384,14 @@ pub enum KVSResponse {
 }
 
 impl KVSResponse {
+    /// The response to an operation that the store doesn't have.
+    pub const UNSUPPORTED: Self = Self::Refused(KVStoreError::Unsupported);
+
+    /// Returns the response to a read that found this value, or none.
+    pub fn found(value: Option<Value>) -> Self {
+        Self::GetResult { values: value.into_iter().collect(), context: VectorClock::default() }
+    }
+
     /// Returns the keys of a response about several keys; otherwise an empty slice.
     pub fn items(&self) -> &[Kept] {
         match self {

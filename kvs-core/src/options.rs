@@ -3,18 +3,8 @@
 //! An option is declared once, at its field: the doc comment is the help that users see, and the default follows the
 //! type. [`options!`] makes the struct, its default, and the table that forms, links and schedules read. [`choices!`]
 //! does the same for an enum whose variants are the values of an option.
-//!
-//! ```text
-//! options! {
-//!     /// Options of Raft.
-//!     pub struct RaftOptions {
-//!         /// How often the leader sends a heartbeat.
-//!         #[option(ORDER.named("heartbeat", "Heartbeat").between(5, 30_000))]
-//!         pub heartbeat: Span = Span::from_ms(75),
-//!     }
-//! }
-//! ```
 
+use alloc::vec::Vec;
 use core::fmt;
 
 use crate::choice::Probability;
@@ -108,6 +98,11 @@ pub(crate) const LINKS: OptionSpec = OptionSpec::below("Links");
 pub(crate) const DISKS: OptionSpec = OptionSpec::below("Disks");
 pub(crate) const LOAD: OptionSpec = OptionSpec::below("Load");
 
+/// Declares an option with its name in links and schedules, and its label on the page.
+pub const fn option(name: &'static str, label: &'static str) -> OptionSpec {
+    CLUSTER.named(name, label)
+}
+
 impl OptionSpec {
     const fn below(group: &'static str) -> Self {
         Self {
@@ -123,12 +118,14 @@ impl OptionSpec {
     }
 
     /// Sets the name in links and the label on the page.
-    pub(crate) const fn named(self, name: &'static str, label: &'static str) -> Self {
+    #[must_use]
+    pub const fn named(self, name: &'static str, label: &'static str) -> Self {
         Self { name, label, ..self }
     }
 
     /// Sets the range of a number, or of a duration in milliseconds.
-    pub(crate) const fn between(self, min: u32, max: u32) -> Self {
+    #[must_use]
+    pub const fn between(self, min: u32, max: u32) -> Self {
         Self { kind: Kind::Count { min, max }, ..self }
     }
 
@@ -138,12 +135,14 @@ impl OptionSpec {
     }
 
     /// Sets the conditions without which the option has no effect.
-    pub(crate) const fn only_with(self, only_with: &'static [Condition]) -> Self {
+    #[must_use]
+    pub const fn only_with(self, only_with: &'static [Condition]) -> Self {
         Self { only_with, ..self }
     }
 
     /// Sets the mark of a safety rule that is switched off.
-    pub(crate) const fn marked(self, mark: Mark) -> Self {
+    #[must_use]
+    pub const fn marked(self, mark: Mark) -> Self {
         Self { mark: Some(mark), ..self }
     }
 
@@ -153,7 +152,9 @@ impl OptionSpec {
     }
 
     /// Completes the option with the type and the doc comment of its field.
-    pub(crate) const fn of_field<T: Setting>(self, docs: &'static str) -> Self {
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn of_field<T: Setting>(self, docs: &'static str) -> Self {
         let kind = match (T::KIND, self.kind) {
             (Kind::Count { .. }, range) => range,
             (Kind::Span { .. }, Kind::Count { min, max }) => {
@@ -206,7 +207,7 @@ pub enum OptionValue {
 }
 
 /// A type that the field of an option can have.
-pub(crate) trait Setting: Copy {
+pub trait Setting: Copy {
     /// The type of the option, with its widest range.
     const KIND: Kind;
 
@@ -250,16 +251,43 @@ impl Setting for u64 {
     }
 }
 
-/// A component's options, by name.
-pub(crate) trait NamedOptions {
+/// Options by name. [`options!`](crate::options!) implements it. By default, there are none.
+pub trait Options {
+    /// Returns the declarations of the options.
+    fn specs(&self) -> Vec<&'static OptionSpec> {
+        Vec::new()
+    }
+
     /// Returns the value of an option; None if there is no such option.
-    fn get(&self, option: &str) -> Option<OptionValue>;
+    fn get(&self, _option: &str) -> Option<OptionValue> {
+        None
+    }
 
     /// Sets an option. Ignores unknown names and values of another type.
-    fn set(&mut self, option: &str, value: OptionValue);
+    fn set(&mut self, _option: &str, _value: OptionValue) {}
 }
 
-/// Declares a struct whose fields are options, except those without `#[option(…)]`.
+impl Options for () {}
+
+/// Declares a struct of options. Forms, links, schedules and `KVSServer::option` set them by name.
+///
+/// A field with `#[option(…)]` is an option: a `u32`, a `bool`, a [`Span`], or an enum of
+/// [`choices!`](crate::choices). Its doc comment is the help that users see. A field with `#[options(Type)]` is another
+/// such struct, whose options count as this one's.
+///
+/// ```
+/// use kvs_core::options::{option, options};
+///
+/// options! {
+///     /// Options of my store.
+///     pub struct Quorums {
+///         /// How many servers must store a write before it is confirmed.
+///         #[option(option("w", "Write quorum").between(1, 9))]
+///         pub w: u32 = 2,
+///     }
+/// }
+/// ```
+#[macro_export]
 macro_rules! options {
     (
         $(#[$meta:meta])*
@@ -267,6 +295,7 @@ macro_rules! options {
             $(
                 $(#[doc = $doc:literal])*
                 $(#[option($option:expr)])?
+                $(#[options($Nested:ty)])?
                 pub $field:ident: $Type:ty = $default:expr,
             )*
         }
@@ -283,35 +312,41 @@ macro_rules! options {
             }
         }
 
-        impl $Name {
-            /// The table of these options.
-            pub(crate) const OPTIONS: &[$crate::options::OptionSpec] =
-                $crate::options::options!(@table $([$($doc)*] $Type, $($option)?;)*);
-        }
+        impl $crate::options::Options for $Name {
+            fn specs(&self) -> $crate::options::Specs {
+                const OWN: &[$crate::options::OptionSpec] =
+                    $crate::options!(@table $([$($doc)*] $Type, $($option)?;)*);
+                OWN.iter()$($(.chain(<$Nested as $crate::options::Options>::specs(&self.$field)))?)*.collect()
+            }
 
-        impl $crate::options::NamedOptions for $Name {
             fn get(&self, option: &str) -> Option<$crate::options::OptionValue> {
                 $($(if option == const { $option.name } {
                     return Some($crate::options::Setting::to_value(self.$field));
                 })?)*
-                None
+                None$($(.or_else(|| <$Nested as $crate::options::Options>::get(&self.$field, option)))?)*
             }
 
             fn set(&mut self, option: &str, value: $crate::options::OptionValue) {
                 $($(if option == const { $option.name } {
                     self.$field = $crate::options::Setting::from_value(value).unwrap_or(self.$field);
                 })?)*
+                $($(<$Nested as $crate::options::Options>::set(&mut self.$field, option, value);)?)*
             }
         }
     };
     (@table $($docs:tt $Type:ty, $($option:expr)?;)*) => {
-        &[$($($option.of_field::<$Type>($crate::options::options!(@text $docs)),)?)*]
+        &[$($($option.of_field::<$Type>($crate::options!(@text $docs)),)?)*]
     };
     (@text [$($doc:literal)*]) => { concat!($($doc),*) };
 }
 
+/// Lets the macro name the type in crates without `std`.
+#[doc(hidden)]
+pub type Specs = Vec<&'static OptionSpec>;
+
 /// Declares an enum whose variants are the values of an option, each with its name in links and its label on the page.
 /// If a variant has options of its own, they start with the given value.
+#[macro_export]
 macro_rules! choices {
     (
         $(#[$meta:meta])*
@@ -342,8 +377,8 @@ macro_rules! choices {
     };
 }
 
-pub(crate) use choices;
-pub(crate) use options;
+#[doc(no_inline)]
+pub use {choices, options};
 
 choices! {
     /// How much fits into a journal or a message before a server has to compact or split it.

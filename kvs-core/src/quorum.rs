@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::node_id::NodeId;
 use crate::options::choices;
-use crate::process::NodeId;
 use crate::sorted::SortedSet;
 
 /// Returns the size of the smallest majority of `n` nodes. Any two majorities share a node.

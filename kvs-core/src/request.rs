@@ -8,13 +8,13 @@ use crate::lattice::{Dependencies, HybridTimestamp, VectorClock};
 use crate::op::{KVSOperation, KVSResponse, Key, RequestId, Value};
 use crate::time::Time;
 
-/// A request from a client to a server.
+/// A request from a client to a server. `C` is the command of a state machine.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Request {
+pub struct Request<C = KVSOperation> {
     /// The request ID. A retry has the same one.
     pub id: RequestId,
     /// The operation.
-    pub op: KVSOperation,
+    pub op: C,
     /// When the client started the operation, by the client's wall clock.
     pub called: Time,
     /// The causal context that the client has read for this key. A write replaces only the values that this context

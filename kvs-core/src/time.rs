@@ -6,6 +6,7 @@
 
 use core::fmt;
 use core::ops::{Add, AddAssign, Sub};
+use core::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
@@ -91,6 +92,13 @@ impl Span {
     /// Returns the span multiplied by `times`.
     pub const fn saturating_mul(self, times: u64) -> Self {
         Self(self.0.saturating_mul(times))
+    }
+}
+
+/// Rounds down to whole microseconds.
+impl From<Duration> for Span {
+    fn from(duration: Duration) -> Self {
+        Self(u64::try_from(duration.as_micros()).unwrap_or(u64::MAX))
     }
 }
 

@@ -2,7 +2,7 @@
 
 use kvs_core::server::Program;
 use kvs_core::time::{Span, Time};
-use kvs_core::zoo::{Architecture, StoreKind};
+use kvs_core::zoo::Architecture;
 use kvs_sim::{Input, Recording};
 
 /// A command to the player.
@@ -35,7 +35,7 @@ pub enum Command {
     /// Start again with the same architecture and another seed, without inputs.
     Reseed(u64),
     /// The same with the default options of a store.
-    Choose(StoreKind),
+    Choose(&'static str),
     /// Set one option from text, and repeat the requests and faults of the run with it.
     SetOption {
         /// The option's name.

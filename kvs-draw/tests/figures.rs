@@ -3,8 +3,8 @@
 use std::fs;
 use std::path::Path;
 
+use kvs_core::catalog;
 use kvs_core::time::Time;
-use kvs_core::zoo::catalog;
 use kvs_draw::command::Command;
 use kvs_draw::figure::{Drawing, Figure, View, draw, to_svg};
 use kvs_draw::picture::markup::Element;
@@ -122,7 +122,7 @@ fn no_text_overlaps_another_or_leaves_a_figure_in_any_lesson_or_scenario() {
 
 #[test]
 fn every_figure_fits_for_every_store_also_when_rewound() {
-    for store in catalog::built_in() {
+    for store in catalog::stores() {
         assert_fits(store.name, &run(&format!("zoo {}", store.name)));
         let mut player = run(&format!("zoo {}\ntraffic every 100ms\nrun 2s", store.name));
         assert_fits(store.name, &player);

@@ -1,9 +1,8 @@
 //! Each number in a figure is a claim about the run. These tests read it from the drawn text, and compare it with the
 //! protocols' own state, with the history, or with a value that follows from the schedule.
 
-use kvs_core::consensus::raft::Raft;
 use kvs_core::process::NodeId;
-use kvs_core::server::Node;
+use kvs_core::stores::raft::Raft;
 use kvs_core::time::Time;
 use kvs_draw::figure::{Drawing, Figure, View, draw};
 use kvs_draw::player::Player;
@@ -86,7 +85,7 @@ fn logs_count_only_copies_of_the_same_term_as_in_figure_8_of_the_raft_paper() {
     assert_eq!(share(&roomy(Figure::Logs, &player), "2"), Some((4, 5)));
 }
 
-fn raft(world: &World<Node>, node: NodeId) -> &Raft {
+fn raft(world: &World, node: NodeId) -> &Raft {
     world.node(node).as_server().unwrap().raft().unwrap()
 }
 

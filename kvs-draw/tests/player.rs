@@ -2,13 +2,12 @@
 
 use std::sync::Arc;
 
+use kvs_core::catalog;
 use kvs_core::op::{KVSOperation, Key, Value};
 use kvs_core::process::NodeId;
 use kvs_core::routing::map::moved;
 use kvs_core::server::{Call, Program, Traffic};
 use kvs_core::time::{Span, Time};
-use kvs_core::zoo::catalog;
-use kvs_core::zoo::catalog::STORES;
 use kvs_draw::command::{Command, Speed};
 use kvs_draw::keyspace::Keyspace;
 use kvs_draw::player::Player;
@@ -17,7 +16,7 @@ use kvs_sim::{Fate, History, Input, Links, Recording, Replay, Trace, TraceEntry,
 use proptest::prelude::*;
 
 fn player(kind: usize) -> Player {
-    Player::new(Recording::new(STORES[kind].architecture(), 7))
+    Player::new(Recording::new(catalog::composed()[kind].architecture(), 7))
 }
 
 fn put(client: u32, value: &str) -> Command {
@@ -47,7 +46,7 @@ fn check(player: &Player) {
     let mut replay = Replay::new(recording, &mut (&mut *history, &mut *trace));
     while replay.progress() < player.progress() && replay.step(recording, &mut (&mut *history, &mut *trace)) {}
     for node in replay.sim().world().node_ids() {
-        assert_eq!(replay.sim().world().node(node), player.world().node(node));
+        assert_eq!(format!("{:?}", replay.sim().world().node(node)), format!("{:?}", player.world().node(node)));
     }
     let told = player.trace().iter().filter(|entry| !matches!(entry.what, TraceEvent::Did(_)));
     assert!(told.eq(trace.entries()), "the trace is that of a fresh replay");
@@ -60,7 +59,7 @@ fn check(player: &Player) {
 
 #[test]
 fn a_step_back_reverts_an_event_and_a_step_forward_repeats_it() {
-    for (kind, store) in STORES.iter().enumerate() {
+    for (kind, store) in catalog::composed().into_iter().enumerate() {
         let mut player = player(kind);
         apply(&mut player, put(store.architecture().servers, "x"));
         let mut seen = vec![look(&player)];
@@ -240,7 +239,7 @@ fn replaced_runs_are_restored_one_by_one() {
 
 #[test]
 fn inputs_can_be_undone_after_an_edit_of_the_program() {
-    let mut player = Player::new(Recording::new(catalog::OWN.architecture(), 1));
+    let mut player = Player::new(Recording::new(catalog::get("own").architecture(), 1));
     apply(&mut player, put(3, "x"));
     apply(&mut player, put(3, "y"));
     apply(&mut player, Command::Undo);

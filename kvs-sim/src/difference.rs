@@ -1,4 +1,4 @@
-use kvs_core::server::{Message, Timer};
+use kvs_core::server::{ClientTimer, Message};
 use kvs_core::time::Time;
 
 use crate::{TraceEntry, TraceEvent};
@@ -40,7 +40,9 @@ fn orders_requests(what: &TraceEvent) -> bool {
         TraceEvent::Asked { message, .. } => {
             matches!(message, Message::Invoke(_) | Message::Traffic(_) | Message::Fill(_) | Message::OpenTraffic(_))
         }
-        TraceEvent::Fired { timer, .. } => matches!(timer, Timer::NextRequest | Timer::OpenTraffic(_)),
+        TraceEvent::Fired { timer, .. } => {
+            matches!(timer.get(), Some(ClientTimer::NextRequest | ClientTimer::Arrival | ClientTimer::OpenRetry))
+        }
         _ => false,
     }
 }

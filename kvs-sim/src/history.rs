@@ -3,7 +3,7 @@ use alloc::vec::Vec;
 
 use kvs_core::op::{KVSOperation, Outcome, RequestId};
 use kvs_core::process::NodeId;
-use kvs_core::server::{Message, Node, Request};
+use kvs_core::server::{Message, Request};
 use kvs_core::sorted::SortedMap;
 use kvs_core::time::Time;
 use kvs_core::transaction::TransactionOp;
@@ -176,14 +176,14 @@ impl RecentHistory {
     }
 }
 
-impl Observer<Node> for RecentHistory {
-    fn saw(&mut self, now: Time, event: WorldEvent<'_, Node>) {
+impl Observer for RecentHistory {
+    fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
         self.0.saw(now, event);
     }
 }
 
-impl Observer<Node> for History {
-    fn saw(&mut self, now: Time, event: WorldEvent<'_, Node>) {
+impl Observer for History {
+    fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
         let WorldEvent::Told { message, .. } = event else {
             return;
         };

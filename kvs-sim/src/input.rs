@@ -9,7 +9,7 @@ use kvs_core::environment::LinkOptions;
 use kvs_core::op::KVSOperation;
 use kvs_core::process::NodeId;
 use kvs_core::routing::view::{ShardName, View, ViewError};
-use kvs_core::server::{Call, Message, Node, OpenTraffic, PacketLoss, Timer, Traffic, Watch};
+use kvs_core::server::{Call, Message, OpenTraffic, PacketLoss, Traffic, Watch};
 use kvs_core::time::Span;
 use serde::{Deserialize, Serialize};
 
@@ -55,7 +55,7 @@ pub enum Input {
         /// The node.
         node: NodeId,
         /// The timer.
-        timer: Timer,
+        timer: Arc<str>,
     },
     /// Something happens to one message.
     Message {
@@ -200,8 +200,8 @@ pub enum Fate {
 /// A filter for messages. A field that is `None` matches anything.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Pattern {
-    /// The index of the message's kind in [`Message::KINDS`].
-    pub kind: Option<u8>,
+    /// The message's [kind](Message::kind).
+    pub kind: Option<Arc<str>>,
     /// The sender.
     pub from: Option<NodeId>,
     /// The receiver.
@@ -210,22 +210,20 @@ pub struct Pattern {
 
 impl Pattern {
     /// Returns the pattern of the messages that have the same kind, sender and receiver as this one.
-    pub fn of(envelope: &Envelope<Message>) -> Self {
-        let kind = Message::KINDS.iter().position(|kind| *kind == envelope.message.kind());
-        let kind = kind.and_then(|kind| u8::try_from(kind).ok());
+    pub fn of(envelope: &Envelope) -> Self {
+        let kind = Some(envelope.message.kind().into());
         Self { kind, from: Some(envelope.from), to: Some(envelope.to) }
     }
 
     /// Whether a message matches.
     pub fn matches(&self, from: NodeId, to: NodeId, message: &Message) -> bool {
-        let kind = self.kind.map(|kind| Message::KINDS.get(usize::from(kind)));
-        kind.is_none_or(|kind| kind == Some(&message.kind()))
-            && self.from.is_none_or(|wanted| wanted == from)
+        self.from.is_none_or(|wanted| wanted == from)
             && self.to.is_none_or(|wanted| wanted == to)
+            && self.kind.as_ref().is_none_or(|kind| kind.eq_ignore_ascii_case(&message.kind()))
     }
 
     /// Returns the matching messages that have not arrived, oldest first.
-    pub fn find(&self, world: &World<Node>) -> Vec<(Sequence, MessageStatus)> {
+    pub fn find(&self, world: &World) -> Vec<(Sequence, MessageStatus)> {
         let envelopes = world.in_flight().into_iter();
         let matching = envelopes.filter(|(_, _, envelope)| self.matches(envelope.from, envelope.to, &envelope.message));
         matching.map(|(id, status, _)| (id, status)).collect()

@@ -4,7 +4,7 @@
 //!
 //! ```
 //! use kvs_core::time::Time;
-//! use kvs_core::zoo::catalog;
+//! use kvs_core::catalog;
 //! use kvs_sim::{Recording, Sim};
 //!
 //! // A run is a value: an architecture, a seed, and the user's inputs with their times.
@@ -57,4 +57,4 @@ pub use recording::{Recording, Replay};
 pub use runner::Runner;
 pub use sim::Sim;
 pub use trace::{Trace, TraceEntry, TraceEvent, TraceHash};
-pub use words::{describe, describe_input, summarize};
+pub use words::{describe, describe_input};

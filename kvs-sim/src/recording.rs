@@ -1,6 +1,5 @@
 use alloc::vec::Vec;
 
-use kvs_core::server::Node;
 use kvs_core::time::Time;
 use kvs_core::zoo::Architecture;
 use serde::{Deserialize, Serialize};
@@ -63,7 +62,7 @@ pub struct Replay {
 
 impl Replay {
     /// Starts the run from its beginning.
-    pub fn new(recording: &Recording, observer: &mut dyn Observer<Node>) -> Self {
+    pub fn new(recording: &Recording, observer: &mut dyn Observer) -> Self {
         Self { sim: Sim::new(&recording.architecture, recording.seed, observer), inputs_done: 0 }
     }
 
@@ -87,12 +86,7 @@ impl Replay {
     }
 
     /// Applies an input now and records it. Removes all inputs recorded for later. On an error, nothing changes.
-    pub fn act(
-        &mut self,
-        recording: &mut Recording,
-        input: Input,
-        observer: &mut dyn Observer<Node>,
-    ) -> Result<(), Refusal> {
+    pub fn act(&mut self, recording: &mut Recording, input: Input, observer: &mut dyn Observer) -> Result<(), Refusal> {
         self.sim.apply(&input, observer)?;
         // Truncates by index, not by moment: other inputs at the same moment that this replay has not reached must also
         // go.
@@ -127,7 +121,7 @@ impl Replay {
     }
 
     /// Executes the next input or event, whichever comes first. Returns false if there is none.
-    pub fn step(&mut self, recording: &Recording, observer: &mut dyn Observer<Node>) -> bool {
+    pub fn step(&mut self, recording: &Recording, observer: &mut dyn Observer) -> bool {
         match self.next_input(recording) {
             Some((at, input)) => {
                 self.do_input(*at, input, observer);
@@ -138,7 +132,7 @@ impl Replay {
     }
 
     /// Executes all inputs and events up to and including a moment.
-    pub fn advance_to_moment(&mut self, until: Moment, recording: &Recording, observer: &mut dyn Observer<Node>) {
+    pub fn advance_to_moment(&mut self, until: Moment, recording: &Recording, observer: &mut dyn Observer) {
         while let Some((at, input)) = recording.inputs.get(self.inputs_done).filter(|(at, _)| *at <= until) {
             self.do_input(*at, input, observer);
         }
@@ -146,11 +140,11 @@ impl Replay {
     }
 
     /// Executes all inputs and events up to and including `until`.
-    pub fn advance_to(&mut self, until: Time, recording: &Recording, observer: &mut dyn Observer<Node>) {
+    pub fn advance_to(&mut self, until: Time, recording: &Recording, observer: &mut dyn Observer) {
         self.advance_to_moment(until.into(), recording, observer);
     }
 
-    fn do_input(&mut self, at: Moment, input: &Input, observer: &mut dyn Observer<Node>) {
+    fn do_input(&mut self, at: Moment, input: &Input, observer: &mut dyn Observer) {
         self.sim.advance_to_moment(at, observer);
         // Refused inputs are never recorded. A refusal during a replay means that the recording comes from another
         // build. Then the closest run is the one without this input.

@@ -1,6 +1,6 @@
 use kvs_core::op::{KVSOperation, Outcome};
 use kvs_core::process::NodeId;
-use kvs_core::server::{Call, Node};
+use kvs_core::server::Call;
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::Architecture;
 
@@ -21,7 +21,7 @@ pub struct Runner {
 
 impl Runner {
     /// Starts a run at its beginning. The recorded inputs are applied as their time comes.
-    pub fn new(recording: Recording, observer: &mut dyn Observer<Node>) -> Self {
+    pub fn new(recording: Recording, observer: &mut dyn Observer) -> Self {
         let mut history = History::default();
         let replay = Replay::new(&recording, &mut (observer, &mut history));
         Self { recording, replay, history }
@@ -65,12 +65,12 @@ impl Runner {
     }
 
     /// Returns the nodes, links and disks.
-    pub fn world(&self) -> &World<Node> {
+    pub fn world(&self) -> &World {
         self.sim().world()
     }
 
     /// Returns the world, for changes that the recording doesn't repeat.
-    pub(crate) fn world_mut(&mut self) -> &mut World<Node> {
+    pub(crate) fn world_mut(&mut self) -> &mut World {
         self.replay.sim_mut().world_mut()
     }
 
@@ -80,7 +80,7 @@ impl Runner {
     }
 
     /// Applies an input now and records it. Removes all inputs recorded for later. On an error, nothing changes.
-    pub fn act(&mut self, input: Input, observer: &mut dyn Observer<Node>) -> Result<(), Refusal> {
+    pub fn act(&mut self, input: Input, observer: &mut dyn Observer) -> Result<(), Refusal> {
         self.replay.act(&mut self.recording, input, &mut (observer, &mut self.history))
     }
 
@@ -100,12 +100,12 @@ impl Runner {
     }
 
     /// Executes the next input or event. Returns false if there is none.
-    pub fn step(&mut self, observer: &mut dyn Observer<Node>) -> bool {
+    pub fn step(&mut self, observer: &mut dyn Observer) -> bool {
         self.replay.step(&self.recording, &mut (observer, &mut self.history))
     }
 
     /// Executes all inputs and events up to and including a moment or an instant.
-    pub fn advance_to(&mut self, until: impl Into<Moment>, observer: &mut dyn Observer<Node>) {
+    pub fn advance_to(&mut self, until: impl Into<Moment>, observer: &mut dyn Observer) {
         self.replay.advance_to_moment(until.into(), &self.recording, &mut (observer, &mut self.history));
     }
 
@@ -116,7 +116,7 @@ impl Runner {
         client: NodeId,
         op: KVSOperation,
         timeout: Span,
-        observer: &mut dyn Observer<Node>,
+        observer: &mut dyn Observer,
     ) -> Option<Outcome> {
         let (index, until) = (self.history.operations().len(), self.now() + timeout);
         self.act(Input::Call { client, call: Call { op, to: None }.into() }, observer).ok()?;

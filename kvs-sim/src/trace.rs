@@ -3,7 +3,7 @@
 use alloc::vec::Vec;
 
 use kvs_core::process::{Mark, NodeId, SourceLine};
-use kvs_core::server::{Message, Node, Timer};
+use kvs_core::server::{Message, Timer};
 use kvs_core::time::Time;
 use strum::IntoStaticStr;
 use xxhash_rust::xxh64::Xxh64;
@@ -72,8 +72,8 @@ pub enum TraceEvent {
     Did(Input),
 }
 
-impl From<WorldEvent<'_, Node>> for TraceEvent {
-    fn from(event: WorldEvent<'_, Node>) -> Self {
+impl From<WorldEvent<'_>> for TraceEvent {
+    fn from(event: WorldEvent<'_>) -> Self {
         match event {
             WorldEvent::Sent { id, from, to, due, message } => {
                 Self::Sent { id, from, to, due, message: message.clone() }
@@ -86,7 +86,7 @@ impl From<WorldEvent<'_, Node>> for TraceEvent {
             }
             WorldEvent::Asked { node, message } => Self::Asked { node, message: message.clone() },
             WorldEvent::Told { node, message } => Self::Told { node, message: message.clone() },
-            WorldEvent::Fired { node, timer } => Self::Fired { node, timer },
+            WorldEvent::Fired { node, timer } => Self::Fired { node, timer: timer.clone() },
             WorldEvent::Booted { node } => Self::Booted { node },
             WorldEvent::Crashed { node } => Self::Crashed { node },
             WorldEvent::Synced { node } => Self::Synced { node },
@@ -123,8 +123,8 @@ impl Trace {
     }
 }
 
-impl Observer<Node> for Trace {
-    fn saw(&mut self, time: Time, event: WorldEvent<'_, Node>) {
+impl Observer for Trace {
+    fn saw(&mut self, time: Time, event: WorldEvent<'_>) {
         self.entries.push(TraceEntry::new(time, event.into()));
     }
 
@@ -157,8 +157,8 @@ impl TraceHash {
     }
 }
 
-impl Observer<Node> for TraceHash {
-    fn saw(&mut self, now: Time, event: WorldEvent<'_, Node>) {
+impl Observer for TraceHash {
+    fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
         self.add(&now);
         match event {
             WorldEvent::Sent { id, from, to, due, message } => self.add(&(0, id, from, to, due, message)),

@@ -8,53 +8,22 @@ use kvs_core::disk::FileDamage;
 use kvs_core::environment::LinkOptions;
 use kvs_core::op::{KVSResponse, Outcome};
 use kvs_core::process::NodeId;
-use kvs_core::server::{ClerkMessage, Message, Node, PacketLoss, ProgramMessage, Timer};
+use kvs_core::server::{Message, ProgramMessage};
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::{Names, OptionValue};
 
 use crate::world::{Loss, World};
 use crate::{Fate, Input, Links, Pattern, TraceEntry, TraceEvent};
 
-/// Summarizes the content of a message in a few words: `put k=x`, `k = {x, y}`.
-pub fn summarize(message: &Message) -> String {
-    match message {
-        Message::Invoke(call) => call.op.to_string(),
-        Message::Called(request) | Message::Request(request) | Message::Clerk(ClerkMessage::Ask { request, .. }) => {
-            request.op.to_string()
-        }
-        Message::Fill(fill) => format!("put {} keys", fill.keys),
-        Message::Traffic(Some(_)) => String::from("random traffic on"),
-        Message::Traffic(None) => String::from("random traffic off"),
-        Message::PacketLoss(loss) => packet_loss_words(*loss),
-        Message::Returned(returned) => returned.outcome.to_string(),
-        Message::Redirect { to: Some(_), .. } => String::from("not the leader: ask the leader"),
-        Message::Redirect { to: None, .. } => String::from("not the leader"),
-        Message::Response(response) | Message::Clerk(ClerkMessage::Answer { response, .. }) => {
-            response.result.to_string()
-        }
-        Message::Watch(watch) => String::from(if watch.is_on { "subscribe" } else { "unsubscribe" }),
-        Message::Noticed(noticed) => noticed.notice.to_string(),
-        Message::Subscription(message) => message.to_string(),
-        Message::Program(message) => message.to_string(),
-        // A protocol's message.
-        message => message.words(),
-    }
-}
-
-fn packet_loss_words(PacketLoss { requests, replies }: PacketLoss) -> String {
-    let percent = |loss| OptionValue::Percent(loss).to_string();
-    format!("clients drop {} of requests, servers drop {} of replies", percent(requests), percent(replies))
-}
-
 /// Describes an entry in a sentence. Returns None if other entries already say the same.
 pub fn describe(entry: &TraceEntry, names: &Names) -> Option<String> {
     let name = |node: &NodeId| names.name(*node);
     Some(match &entry.what {
         TraceEvent::Sent { from, to, message, .. } => {
-            format!("{} sends {} to {}: {}", name(from), message.kind(), name(to), summarize(message))
+            format!("{} sends {} to {}: {}", name(from), message.kind(), name(to), message)
         }
         TraceEvent::Delivered { from, to, message, .. } => {
-            format!("{} receives {} from {}: {}", name(to), message.kind(), name(from), summarize(message))
+            format!("{} receives {} from {}: {}", name(to), message.kind(), name(from), message)
         }
         TraceEvent::Lost { from, to, message, why, .. } => {
             let why = match why {
@@ -88,7 +57,7 @@ pub fn describe(entry: &TraceEntry, names: &Names) -> Option<String> {
             Outcome::Ok(response) if !response.is_confirmation() => format!("{} reads {response}", name(node)),
             outcome => format!("{} returns: {outcome}", name(node)),
         },
-        TraceEvent::Fired { node, timer } => format!("{}: {}", name(node), timer_words(*timer)),
+        TraceEvent::Fired { node, timer } => format!("{}: {}", name(node), timer.label()),
         TraceEvent::Booted { .. } if entry.time == Time::ZERO => return None,
         TraceEvent::Booted { node } => format!("{} restarts", name(node)),
         TraceEvent::Crashed { node } => format!("{} crashes", name(node)),
@@ -110,25 +79,13 @@ pub fn describe(entry: &TraceEntry, names: &Names) -> Option<String> {
     })
 }
 
-fn timer_words(timer: Timer) -> &'static str {
-    match timer {
-        Timer::Retry => "time to ask again",
-        Timer::NextRequest => "time for the next request",
-        Timer::Renew => "renews its subscription",
-        Timer::Batch => "takes a snapshot for reads",
-        Timer::Insert => "stores the value that it checked before",
-        Timer::Wake => "a timer of its program is due",
-        timer => timer.words(),
-    }
-}
-
 /// Describes any input in a sentence. `world` is the one before it, which has the message that it may be about.
-pub fn describe_input(input: &Input, world: &World<Node>, names: &Names) -> String {
+pub fn describe_input(input: &Input, world: &World, names: &Names) -> String {
     let mut message = None;
     if let Input::Message { id, .. } = input
         && let Some((.., envelope)) = world.in_flight().into_iter().find(|(each, ..)| each == id)
     {
-        let (from, to, content) = (names.name(envelope.from), names.name(envelope.to), summarize(&envelope.message));
+        let (from, to, content) = (names.name(envelope.from), names.name(envelope.to), envelope.message.to_string());
         message = Some(format!("{} from {from} to {to} ({content})", envelope.message.kind()));
     }
     Words::new(names, Tense::Present).input(input, message.as_deref())
@@ -178,7 +135,7 @@ impl<'a> Words<'a> {
             Input::HealAll => format!("all links {are} healed"),
             Input::LinksEverywhere(options) => format!("all links {are} set to {}", link_words(options)),
             Input::LinksBetween(links, options) => format!("{} set to {}", self.links(links), link_words(options)),
-            Input::PacketLoss(loss) => format!("packet loss {is} set: {}", packet_loss_words(*loss)),
+            Input::PacketLoss(loss) => format!("packet loss {is} set: {}", loss),
             Input::Crash(node) => format!("{} {}", name(node), self.verb("crashes", "crashed")),
             Input::Restart(node) => format!("{} {}", name(node), self.verb("restarts", "restarted")),
             Input::Wipe(node) => format!("{} {} its disk", name(node), self.verb("loses", "lost")),
@@ -199,7 +156,7 @@ impl<'a> Words<'a> {
                 FileDamage::Removed => format!("a file of {} {is} removed", name(node)),
             },
             Input::Fire { node, timer } => {
-                format!("the timer {} of {} {} early", timer.name(), name(node), self.verb("fires", "fired"))
+                format!("the timer {} of {} {} early", timer, name(node), self.verb("fires", "fired"))
             }
             Input::Hold(pattern) => format!("each {} {is} held back", self.pattern(pattern)),
             Input::Release(pattern) => format!("each {} {is} released", self.pattern(pattern)),
@@ -228,8 +185,8 @@ impl<'a> Words<'a> {
 
     /// Describes messages by their kind and link: `Rumor message from R1 to R2`.
     pub(crate) fn pattern(&self, Pattern { kind, from, to }: &Pattern) -> String {
-        let mut text = match kind.and_then(|kind| Message::KINDS.get(usize::from(kind))) {
-            Some(kind) if *kind != "Message" => format!("{kind} message"),
+        let mut text = match kind.as_deref() {
+            Some(kind) if kind != "Message" => format!("{kind} message"),
             _ => "message".into(),
         };
         if let Some(from) = from {

@@ -1,8 +1,9 @@
 //! Checks the answers to "Is a write safe if the server crashes right after its OK?", also against schedules in which
 //! exactly that happens.
 
+use kvs_core::catalog;
 use kvs_core::time::Span;
-use kvs_core::zoo::{Architecture, Names, catalog};
+use kvs_core::zoo::{Architecture, Names};
 use kvs_sim::TraceEvent;
 use kvs_sim::check::play;
 use kvs_sim::explore::after_ok::{AfterOk, CrashSafety};
@@ -63,7 +64,7 @@ fn failure(name: &str, seed: u64, after: Span, expected: &str) -> Option<String>
 
 #[test]
 fn schedules_give_the_same_answers() {
-    for store in &catalog::STORES {
+    for store in catalog::composed() {
         let (name, answer) = (store.name, safety(store.name, &[]));
         // This store sends the write to the other replicas before its OK. In a schedule, these messages arrive.
         if name != "sharded-causal" {

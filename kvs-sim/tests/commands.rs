@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use kvs_check::{Budget, Verdict};
+use kvs_core::catalog;
 use kvs_core::command::{BatchResult, KVStoreError};
 use kvs_core::lattice::VectorClock;
 use kvs_core::op::{BatchOperation, ClientId, KVSOperation, KVSResponse, Key, Outcome, RequestId, Value};
@@ -12,7 +13,7 @@ use kvs_core::server::{Message, Request, Return, Seen};
 use kvs_core::storage::smr::{Batches, Eviction, KVStoreConfig, KVStoreSMR, execute};
 use kvs_core::storage::{Machine, MachineState};
 use kvs_core::time::{Span, Time};
-use kvs_core::zoo::{Architecture, Guarantee, StorageOptions, catalog};
+use kvs_core::zoo::{Architecture, Guarantee, StorageOptions};
 use kvs_sim::check::{Judge, Run};
 use kvs_sim::schedule::Schedule;
 use kvs_sim::world::{Observer, WorldEvent};

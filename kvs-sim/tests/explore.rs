@@ -1,12 +1,13 @@
 //! Tests the searches: a finding must replay, and a shrunk one must be minimal.
 
 use kvs_check::{Budget, Verdict};
+use kvs_core::catalog;
 use kvs_core::fault::{Fault, Faults};
 use kvs_core::op::{KVSOperation, Key, Value};
 use kvs_core::process::NodeId;
 use kvs_core::server::Call;
 use kvs_core::time::Time;
-use kvs_core::zoo::{Architecture, Guarantee, catalog};
+use kvs_core::zoo::{Architecture, Guarantee};
 use kvs_sim::check::{Judge, Run};
 use kvs_sim::explore::exhaustive::{Bounds, SearchLimits, Space, State, Transition, explore, search, standing_still};
 use kvs_sim::explore::{Finding, Hunt, first_breach, shrink};

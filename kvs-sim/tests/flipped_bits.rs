@@ -3,13 +3,12 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use kvs_core::consensus::paxos::{LOST_SNAPSHOT, LOST_VOTES};
-use kvs_core::consensus::primary_backup::LOST_STATE;
-use kvs_core::consensus::rabia::SILENT;
-use kvs_core::consensus::raft::LOST_ENTRIES;
 use kvs_core::fault::{Fault, Faults};
 use kvs_core::process::{DAMAGED, Mark, NodeId};
-use kvs_core::server::Node;
+use kvs_core::stores::paxos::{LOST_SNAPSHOT, LOST_VOTES};
+use kvs_core::stores::primary_backup::LOST_STATE;
+use kvs_core::stores::rabia::SILENT;
+use kvs_core::stores::raft::LOST_ENTRIES;
 use kvs_core::time::Time;
 use kvs_core::zoo::Guarantee;
 use kvs_sim::check::play;
@@ -31,8 +30,8 @@ fn parse(text: &str) -> Schedule {
 #[derive(Default)]
 struct Marks(BTreeSet<Mark>);
 
-impl Observer<Node> for Marks {
-    fn saw(&mut self, _now: Time, event: WorldEvent<'_, Node>) {
+impl Observer for Marks {
+    fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
         if let WorldEvent::Marked { mark, .. } = event {
             self.0.insert(mark);
         }

@@ -2,7 +2,7 @@
 //! played it, and as it really was.
 
 use kvs_core::op::KVSOperation;
-use kvs_core::server::{Message, Node};
+use kvs_core::server::Message;
 use kvs_core::time::Time;
 use kvs_core::transaction::{Action, TransactionOp};
 use kvs_sim::Runner;
@@ -13,7 +13,7 @@ use kvs_sim::world::{Observer, WorldEvent};
 const ORDERINGS: [&str; 3] = ["raft", "primary-backup", "chain"];
 
 /// A run at its beginning, with its end.
-fn start(text: &str, observer: &mut dyn Observer<Node>) -> (Runner, Time) {
+fn start(text: &str, observer: &mut dyn Observer) -> (Runner, Time) {
     let run = parse(text).run(&mut ());
     assert_eq!(run.failure, None, "{text}");
     (Runner::new(run.recording, observer), run.end)
@@ -29,8 +29,8 @@ struct Watch {
     misses_commits: bool,
 }
 
-impl Observer<Node> for Watch {
-    fn saw(&mut self, now: Time, event: WorldEvent<'_, Node>) {
+impl Observer for Watch {
+    fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
         if let WorldEvent::Sent { message: Message::Request(request), .. } = &event
             && let KVSOperation::Transaction(TransactionOp::Command(command)) = &request.op
             && matches!(command.action, Action::Commit { .. })

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use kvs_core::catalog;
 use kvs_core::crdt::Stored;
 use kvs_core::lattice::{BrokenLaw, DomPair, LwwWrapper, Merge, ReplicaId, SetUnion, VectorClock, check_laws};
 use kvs_core::op::Key;
@@ -9,7 +10,6 @@ use kvs_core::process::NodeId;
 use kvs_core::server::Traffic;
 use kvs_core::storage::StorageRef;
 use kvs_core::time::{Span, Time};
-use kvs_core::zoo::catalog;
 use kvs_sim::{Input, Recording, Replay};
 
 /// Returns the distinct states of each key that replicas reach while clients write over slow links.

@@ -48,7 +48,7 @@ fn with_rule(level: &ChallengeSpec, recording: &Recording) -> Recording {
 #[test]
 fn most_stores_have_levels() {
     let levels = levels();
-    let stores: BTreeSet<_> = levels.iter().map(|solved| solved.run.recording.architecture.kind as u32).collect();
+    let stores: BTreeSet<_> = levels.iter().map(|solved| solved.run.recording.architecture.name()).collect();
     assert!(levels.len() >= 8 && stores.len() >= 8, "{} levels of {} stores", levels.len(), stores.len());
 }
 

@@ -7,10 +7,10 @@ use std::collections::BTreeMap;
 use kvs_check::Budget;
 use kvs_check::linearizable::Linearizability;
 use kvs_check::model::{Access, Modification, Observed, StoreModel, StoreOp};
+use kvs_core::catalog;
 use kvs_core::op::{KVSOperation, Key, Outcome, Value};
-use kvs_core::server::Node;
 use kvs_core::time::Time;
-use kvs_core::zoo::{Architecture, Guarantee, catalog};
+use kvs_core::zoo::{Architecture, Guarantee};
 use kvs_sim::check::{AnomalyKind, LiveCheck};
 use kvs_sim::explore::Hunt;
 use kvs_sim::schedule::Schedule;
@@ -87,8 +87,8 @@ impl Both {
     }
 }
 
-impl Observer<Node> for Both {
-    fn saw(&mut self, now: Time, event: WorldEvent<'_, Node>) {
+impl Observer for Both {
+    fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
         self.history.saw(now, event);
         self.live.saw(now, event);
         for place in self.fed..self.history.events().len() {

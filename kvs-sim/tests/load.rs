@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use kvs_core::catalog;
 use kvs_core::op::Key;
 use kvs_core::process::NodeId;
 use kvs_core::time::{Span, Time};
-use kvs_core::zoo::{Architecture, catalog};
+use kvs_core::zoo::Architecture;
 use kvs_sim::explore::load_curve::{Capacity, LoadPoint, capacity, measure, with_service_times};
 use kvs_sim::schedule::Schedule;
 use kvs_sim::{History, Operation, Replay};

@@ -3,10 +3,11 @@
 
 use std::collections::BTreeMap;
 
+use kvs_core::catalog;
 use kvs_core::server::Program;
 use kvs_core::server::program::{ProgramStep, set_engine};
 use kvs_core::time::Time;
-use kvs_core::zoo::{Architecture, Names, catalog};
+use kvs_core::zoo::{Architecture, Names};
 use kvs_sim::check::play;
 use kvs_sim::explore::{Finding, Hunt, first_breach, shrink};
 use kvs_sim::schedule::Schedule;
@@ -186,7 +187,7 @@ fn engine(step: &ProgramStep<'_>) -> String {
 
 fn store(program: &str) -> Architecture {
     set_engine(engine);
-    Architecture { program: Program::new(program), ..catalog::OWN.architecture() }
+    Architecture { program: Program::new(program), ..catalog::get("own").architecture() }
 }
 
 fn run(program: &str, schedule: &str) -> (Vec<String>, Recording) {

@@ -5,15 +5,16 @@
 //! independent simulation confirmed the paper's values. They depend on two details: a site counts consecutive contacts,
 //! and judges them by what was known when the cycle began.
 
+use kvs_core::catalog;
 use kvs_core::choice::Probability;
 use kvs_core::environment::LinkOptions;
 use kvs_core::gossip;
 use kvs_core::gossip::{Contacts, Cooling, GossipConfig, Ticks};
 use kvs_core::op::{KVSOperation, Key, Value};
 use kvs_core::process::NodeId;
-use kvs_core::server::{Call, Message, Node};
+use kvs_core::server::Call;
 use kvs_core::time::{Span, Time};
-use kvs_core::zoo::{Architecture, ReplicationOptions, StoreKind, catalog};
+use kvs_core::zoo::Architecture;
 use kvs_sim::world::{Observer, WorldEvent};
 use kvs_sim::{Input, Sim};
 
@@ -24,9 +25,11 @@ const CYCLE: Span = Span::from_ms(100);
 #[derive(Default)]
 struct Told(u64);
 
-impl Observer<Node> for Told {
-    fn saw(&mut self, _now: Time, event: WorldEvent<'_, Node>) {
-        if let WorldEvent::Sent { message: Message::Gossip(gossip::Message::Rumor { items, .. }), .. } = event {
+impl Observer for Told {
+    fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
+        if let WorldEvent::Sent { message, .. } = event
+            && let Some(gossip::Message::Rumor { items, .. }) = message.get()
+        {
             self.0 += items.len() as u64;
         }
     }
@@ -37,13 +40,13 @@ fn rumor(config: &GossipConfig, seed: u64) -> (f64, f64) {
     let architecture = Architecture {
         servers: SITES,
         clients: 1,
-        replication: ReplicationOptions::EpidemicGossip(config.clone()),
+        protocol: kvs_core::zoo::AnyProtocol::new(config.clone()),
         links: LinkOptions {
             latency_min: Span::from_ms(1),
             latency_max: Span::from_ms(40),
-            ..catalog::info(StoreKind::Replicated).architecture().links
+            ..catalog::get("replicated").architecture().links
         },
-        ..catalog::info(StoreKind::Replicated).architecture()
+        ..catalog::get("replicated").architecture()
     };
     let mut told = Told::default();
     let mut sim = Sim::new(&architecture, seed, &mut told);

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use kvs_core::server::{Message, Node};
 use kvs_core::time::Time;
 use kvs_sim::Replay;
 use kvs_sim::check::invariants::{Invariants, Violation};
@@ -14,10 +13,10 @@ use kvs_sim::world::{Observer, WorldEvent};
 #[derive(Default)]
 struct Sent(BTreeMap<&'static str, u32>);
 
-impl Observer<Node> for Sent {
-    fn saw(&mut self, _now: Time, event: WorldEvent<'_, Node>) {
+impl Observer for Sent {
+    fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
         if let WorldEvent::Sent { message, .. } = event {
-            *self.0.entry(message.kind()).or_default() += 1;
+            *self.0.entry(listed(&message.kind())).or_default() += 1;
         }
     }
 }
@@ -34,7 +33,7 @@ fn cost(head: &str, rest: &str) -> Vec<(&'static str, u32)> {
     let head = format!("{head}\nrun 600ms\nC1: put a=1 expect ok\nrun 600ms\n");
     let (before, after) = (sent(&head), sent(&format!("{head}{rest}\nrun 600ms\n")));
     let at_all_times = ["IAmLeader", "Applied", "Lease", "LeaseGrant", "Truncate"];
-    let kinds = Message::KINDS.into_iter().filter(|kind| !at_all_times.contains(kind));
+    let kinds = kvs_core::catalog::message_kinds().into_iter().filter(|kind| !at_all_times.contains(kind));
     let count = |sent: &BTreeMap<_, u32>, kind| sent.get(kind).copied().unwrap_or(0);
     let costs = kinds.map(|kind| (kind, count(&after, kind) - count(&before, kind)));
     costs.filter(|(_, count)| *count > 0).collect()
@@ -254,4 +253,8 @@ fn known_runs_with_all_rules_break_no_invariant() {
         let whole = schedule.halves().last().expect("one with the fix, or the only one");
         assert_eq!(first_violation_in(whole), None, "{name}");
     }
+}
+
+fn listed(kind: &str) -> &'static str {
+    kvs_core::catalog::message_kinds().into_iter().find(|listed| *listed == kind).expect("a listed kind")
 }

@@ -1,10 +1,10 @@
 //! Schedules for primary-backup replication, event by event.
 
 use kvs_check::{Budget, Verdict};
+use kvs_core::catalog;
 use kvs_core::fault::Fault;
 use kvs_core::process::NodeId;
-use kvs_core::server::Node;
-use kvs_core::zoo::{Guarantee, catalog};
+use kvs_core::zoo::Guarantee;
 use kvs_sim::check::{Judge, Judgement, Run, is_stuck, play};
 use kvs_sim::schedule::{Schedule, ScheduleOutcome};
 use kvs_sim::world::World;
@@ -19,15 +19,18 @@ fn run(text: &str) -> ScheduleOutcome {
 }
 
 /// Returns the state of the cluster at the end of a run.
-fn world_of(outcome: &ScheduleOutcome) -> World<Node> {
+fn world_of(outcome: &ScheduleOutcome) -> World {
     let mut replay = Replay::new(&outcome.recording, &mut ());
     replay.advance_to(outcome.end, &outcome.recording, &mut ());
     replay.sim().world().clone()
 }
 
 /// Returns the view service's view: number, primary, backups, and whether the primary has acknowledged it.
-fn view(world: &World<Node>) -> (u32, u32, Vec<u32>, bool) {
-    let service = world.node_ids().find_map(|node| world.node(node).as_view_service().cloned()).expect("there is one");
+fn view(world: &World) -> (u32, u32, Vec<u32>, bool) {
+    let service = world
+        .node_ids()
+        .find_map(|node| world.node(node).get::<kvs_core::stores::primary_backup::ViewService>().cloned())
+        .expect("there is one");
     let primary = service.view().primary.expect("there is one").node.0;
     let backups = service.view().backups.iter().map(|backup| backup.node.0).collect();
     (service.view().number, primary, backups, service.acked())

@@ -4,16 +4,17 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use kvs_core::choice::{Choose, Purpose, Stream};
-use kvs_core::consensus::rabia::agreement::{Parameters, Said, SlotAgreement, Turn};
-use kvs_core::consensus::rabia::{Message, Rabia, RabiaOptions, TOO_FAR, Timer};
-use kvs_core::consensus::{LogCommand, ReplicaContext};
+use kvs_core::consensus::Agreement;
+use kvs_core::consensus::LogCommand;
 use kvs_core::disk::{Disk, Honesty};
 use kvs_core::op::{ClientId, KVSOperation, Key, RequestId, Value};
-use kvs_core::process::{Clocks, Context, Effect, Event, NodeId};
+use kvs_core::process::{Clocks, Effect, Event, NodeId};
+use kvs_core::process::{Host, PeerMessage, Server};
 use kvs_core::request::Request;
-use kvs_core::server::Node;
-use kvs_core::storage::{KVSCore, Machine, MachineState};
+use kvs_core::stores::rabia::agreement::{Parameters, Said, SlotAgreement, Turn};
+use kvs_core::stores::rabia::{Message, Rabia, RabiaOptions, TOO_FAR};
 use kvs_core::time::Time;
+use kvs_core::zoo::Architecture;
 use kvs_sim::schedule::Schedule;
 use kvs_sim::world::{Observer, WorldEvent};
 
@@ -80,15 +81,15 @@ fn most_agreements_take_one_or_two_phases() {
 #[derive(Default)]
 struct Count(BTreeMap<&'static str, u32>);
 
-impl Observer<Node> for Count {
-    fn saw(&mut self, _now: Time, event: WorldEvent<'_, Node>) {
+impl Observer for Count {
+    fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
         if let WorldEvent::Sent { message, .. } = event {
-            *self.0.entry(message.kind()).or_default() += 1;
+            *self.0.entry(listed(&message.kind())).or_default() += 1;
         }
     }
 }
 
-fn run(text: &str, observer: &mut impl Observer<Node>) {
+fn run(text: &str, observer: &mut impl Observer) {
     let schedule = Schedule::parse(text).unwrap_or_else(|error| panic!("{error}\n{text}"));
     let outcome = schedule.run(observer);
     assert_eq!(outcome.failure, None, "{text}");
@@ -110,22 +111,32 @@ fn a_slot_takes_eighteen_messages_if_all_propose_the_same() {
 }
 
 /// A single replica with its machine.
-struct Alone(Rabia, Machine);
+struct Alone(Option<Server>, RabiaOptions);
 
 impl Alone {
     fn new(options: RabiaOptions) -> Self {
-        let replicas: Arc<[NodeId]> = [0, 1, 2].map(NodeId).into();
-        let machine = Machine::new(MachineState::Core(KVSCore::default()), true, None);
-        Self(Rabia::new(options.into(), replicas, NodeId(0)), machine)
+        Self(None, options)
     }
 
-    fn hear(&mut self, from: u32, message: Message, disk: &mut Arc<Disk>) -> Vec<Effect<Message, Timer>> {
-        let mut effects = Vec::new();
-        let mut luck = Stream::new(1, Purpose::Workload);
-        let cx = Context::new(NodeId(0), 0, Clocks::default(), &mut effects, disk, &mut luck);
-        let event = Event::Receive { from: NodeId(from), message };
-        ReplicaContext::run(cx, &mut self.1, |cx| self.0.step(event, cx));
+    fn hear(&mut self, from: u32, message: Message, disk: &mut Arc<Disk>) -> Vec<Effect> {
+        let (mut effects, mut luck) = (Vec::new(), Stream::new(1, Purpose::Workload));
+        let mut step = |server: &mut Server, event| {
+            let (effects, clocks) = (&mut effects, Clocks::default());
+            server.step(event, Host { me: NodeId(0), incarnation: 0, clocks, effects, disk, choices: &mut luck });
+        };
+        let server = self.0.get_or_insert_with(|| {
+            let store = Architecture { servers: 3, ..Architecture::new(self.1.clone()) };
+            let mut server = store.protocol.build(&store, &store.server_ids().collect()).remove(0);
+            step(&mut server, Event::Boot);
+            server
+        });
+        let message = kvs_core::server::Message::Peer(PeerMessage::new(message, Rabia::describe));
+        step(server, Event::Receive { from: NodeId(from), message });
         effects
+    }
+
+    fn rabia(&self) -> &Rabia {
+        self.0.as_ref().and_then(Server::rabia).expect("it has heard a message")
     }
 }
 
@@ -139,17 +150,17 @@ fn messages_too_far_ahead_are_ignored() {
         Message::Vote { slot: 0, phase: u32::MAX, vote: None },
         Message::Decision { slot: 1_000, command: LogCommand::Noop },
     ] {
-        let before = replica.0.clone();
+        let before = replica.rabia().clone();
         let effects = replica.hear(1, message, &mut disk);
         assert!(
             effects.iter().any(|effect| matches!(effect, Effect::Mark { mark, .. } if *mark == TOO_FAR)),
             "{effects:?}"
         );
-        assert_eq!((before.applied(), before.agreement()), (replica.0.applied(), replica.0.agreement()));
+        assert_eq!((before.applied(), before.agreement()), (replica.rabia().applied(), replica.rabia().agreement()));
     }
     let stranger = replica.hear(9, Message::Decision { slot: 0, command: LogCommand::Noop }, &mut disk);
     assert!(stranger.is_empty(), "{stranger:?}");
-    assert_eq!(replica.0.applied(), 0);
+    assert_eq!(replica.rabia().applied(), 0);
 }
 
 /// A vote depends on the first `n - f` states. Later ones don't change it.
@@ -166,8 +177,10 @@ fn later_states_do_not_change_a_vote() {
         ] {
             effects.extend(replica.hear(from, message, &mut disk));
         }
-        let votes = effects.into_iter().filter_map(|effect| match effect {
-            Effect::Send { to: NodeId(1), message: Message::Vote { vote, .. }, .. } => Some(vote),
+        let votes = effects.iter().filter_map(|effect| match effect {
+            Effect::Send { to: NodeId(1), message, .. } if let Some(Message::Vote { vote, .. }) = message.get() => {
+                Some(*vote)
+            }
             _ => None,
         });
         votes.collect::<Vec<_>>()
@@ -209,9 +222,6 @@ fn announced_request_survives_a_crash() {
     run(text, &mut ());
 }
 
-#[test]
-fn timers_have_names() {
-    for timer in [Timer::Resend, Timer::SendBatch] {
-        assert!(kvs_core::server::Timer::ALL.contains(&kvs_core::server::Timer::Rabia(timer)));
-    }
+fn listed(kind: &str) -> &'static str {
+    kvs_core::catalog::message_kinds().into_iter().find(|listed| *listed == kind).expect("a listed kind")
 }

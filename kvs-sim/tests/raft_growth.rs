@@ -2,8 +2,7 @@
 
 use std::fmt::Write;
 
-use kvs_core::consensus::raft::COMPACTED;
-use kvs_core::server::Node;
+use kvs_core::stores::raft::COMPACTED;
 use kvs_core::time::Time;
 use kvs_sim::schedule::Schedule;
 use kvs_sim::world::{Observer, WorldEvent};
@@ -15,8 +14,8 @@ struct Snapshots {
     sent: u32,
 }
 
-impl Observer<Node> for Snapshots {
-    fn saw(&mut self, _now: Time, event: WorldEvent<'_, Node>) {
+impl Observer for Snapshots {
+    fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
         match event {
             WorldEvent::Marked { mark, .. } if mark == COMPACTED => self.taken += 1,
             WorldEvent::Sent { message, .. } if message.kind() == "InstallSnapshot" => self.sent += 1,

@@ -35,7 +35,7 @@ fn code(text: &str) -> impl Iterator<Item = &str> {
 fn limits_of_protocols_can_be_made_small() {
     /// These don't limit anything that fills up during a run.
     const OTHERS: [&str; 2] = ["PARTS", "FANOUT_MAX"];
-    let folders = ["consensus", "gossip", "sharding", "server/abd", "server/store"];
+    let folders = ["consensus", "gossip", "sharding", "server/direct", "stores"];
     let mut limits = 0;
     for (path, text) in sources().iter().filter(|(path, _)| folders.iter().any(|folder| path.starts_with(folder))) {
         for line in code(text) {

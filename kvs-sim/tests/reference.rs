@@ -4,11 +4,12 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
-use kvs_core::zoo::{catalog, options};
+use kvs_core::catalog;
+use kvs_core::catalog::options;
 
 /// Returns the list of all options, in Markdown.
 fn list_of_options() -> String {
-    let stores: Vec<_> = catalog::built_in().chain([&catalog::OWN]).collect();
+    let stores: Vec<_> = catalog::stores().iter().chain([catalog::get("own")]).collect();
     let mut list = String::from(
         "# Options\n\nThese names work in links, in schedules and in the attribute `options`, such as `replicas=5 \
          loss=10%`. An option without a store applies only together with other options. An option that would have no effect is \

@@ -4,12 +4,11 @@
 use std::collections::BTreeSet;
 
 use kvs_check::Verdict;
+use kvs_core::catalog;
 use kvs_core::op::{KVSOperation, Outcome};
 use kvs_core::process::NodeId;
-use kvs_core::server::Node;
 use kvs_core::time::{Span, Time};
-use kvs_core::zoo::catalog::STORES;
-use kvs_core::zoo::{Architecture, Guarantee, Names, catalog};
+use kvs_core::zoo::{Architecture, Guarantee, Names};
 use kvs_sim::explore::{FaultScenario, Figures, Measure, PeriodFault, ScenarioRun};
 use kvs_sim::schedule::Schedule;
 use kvs_sim::world::{Observer, WorldEvent};
@@ -27,7 +26,7 @@ fn horizon() -> Time {
 }
 
 /// Replays a run up to an instant.
-fn replay_until(recording: &Recording, until: Time, observer: &mut impl Observer<Node>) -> Replay {
+fn replay_until(recording: &Recording, until: Time, observer: &mut impl Observer) -> Replay {
     let mut replay = Replay::new(recording, observer);
     replay.advance_to(until, recording, observer);
     replay
@@ -73,7 +72,7 @@ fn all_stores_get_the_same_requests_at_the_same_times() {
             expected.iter().map(|(_, client, _)| client).collect::<BTreeSet<_>>().len()
                 == ScenarioRun::CLIENTS as usize
         );
-        for store in &STORES {
+        for store in catalog::composed() {
             let recording = run.recording(&store.architecture());
             assert_eq!(asked(&recording), expected, "{} under {}", store.name, scenario.name());
             let mut history = History::default();
@@ -89,7 +88,7 @@ fn every_fault_can_be_applied_and_ends() {
     for seed in 0..6 {
         let run = ScenarioRun::new(FaultScenario::All, seed);
         assert!(run.periods().len() > 2 && run.periods().iter().all(|period| period.from < period.until));
-        for store in &STORES {
+        for store in catalog::composed() {
             let recording = run.recording(&store.architecture());
             assert_eq!(refusals(&recording), Vec::<String>::new(), "{} with seed {seed}", store.name);
             let replay = replay_until(&recording, horizon(), &mut ());
@@ -146,8 +145,8 @@ fn crash_at_a_site_without_servers_hits_another_server() {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(24))]
     #[test]
-    fn equal_seeds_give_equal_runs(seed: u64, scenario in 0..5_usize, kind in 0..STORES.len()) {
-        let (scenario, architecture) = (FaultScenario::ALL[scenario], STORES[kind].architecture());
+    fn equal_seeds_give_equal_runs(seed: u64, scenario in 0..5_usize, kind in 0..catalog::composed().len()) {
+        let (scenario, architecture) = (FaultScenario::ALL[scenario], catalog::composed()[kind].architecture());
         let recording = ScenarioRun::new(scenario, seed).recording(&architecture);
         prop_assert_eq!(&recording, &ScenarioRun::new(scenario, seed).recording(&architecture));
         prop_assert!(recording.inputs().is_sorted_by_key(|(at, _)| *at));
@@ -207,8 +206,8 @@ fn in_a_partition_raft_is_unavailable_and_gossip_is_stale() {
 #[derive(Default)]
 struct Sent(u64);
 
-impl Observer<Node> for Sent {
-    fn saw(&mut self, _now: Time, event: WorldEvent<'_, Node>) {
+impl Observer for Sent {
+    fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
         if let WorldEvent::Sent { .. } = event {
             self.0 += 1;
         }

@@ -7,13 +7,14 @@ mod statements;
 
 use std::sync::Arc;
 
+use kvs_core::catalog;
 use kvs_core::choice::Probability;
 use kvs_core::environment::LinkOptions;
 use kvs_core::op::{KVSOperation, Key, Value};
 use kvs_core::process::NodeId;
-use kvs_core::server::{Call, PacketLoss, Timer, Traffic};
+use kvs_core::server::{Call, PacketLoss, Traffic};
 use kvs_core::time::{Span, Time};
-use kvs_core::zoo::{Names, catalog};
+use kvs_core::zoo::Names;
 use kvs_sim::schedule::Schedule;
 use kvs_sim::{Fate, Input, Links, Pattern, Recording, Replay, Trace, TraceHash, describe};
 use proptest::prelude::*;
@@ -39,7 +40,7 @@ fn input_of((which, a, b, _): Move, replay: &Replay, servers: u32) -> Option<Inp
     let key = Key::new(&format!("k {}", a % 3)).expect("short");
     let call = |op, to| Input::Call { client, call: Arc::new(Call { op, to }) };
     let pattern = Pattern {
-        kind: (a % 3 > 0).then_some(u8::try_from(b % 8).expect("few")),
+        kind: (a % 3 > 0).then(|| catalog::message_kinds()[b as usize % 8].into()),
         from: (b % 3 > 0).then_some(NodeId(a % (servers + 2))),
         to: (a % 2 > 0).then_some(NodeId(b % (servers + 2))),
     };
@@ -67,7 +68,8 @@ fn input_of((which, a, b, _): Move, replay: &Replay, servers: u32) -> Option<Inp
         14 => Input::Traffic((b % 2 == 0).then_some(Traffic { every: Span::from_ms(50), keys: 3, reads_percent: 50 })),
         15 => {
             let node = NodeId(a % (servers + 2));
-            Input::Fire { node, timer: Timer::ALL[b as usize % Timer::ALL.len()] }
+            let timers = catalog::timer_names();
+            Input::Fire { node, timer: timers[b as usize % timers.len()].into() }
         }
         16 => Input::Hold(pattern),
         17 => Input::Release(pattern),
@@ -90,7 +92,7 @@ fn input_of((which, a, b, _): Move, replay: &Replay, servers: u32) -> Option<Inp
 
 /// Applies random inputs to a store. Returns the recording and its end.
 fn play(kind: usize, seed: u64, moves: &[Move]) -> (Recording, Time) {
-    let architecture = catalog::STORES[kind].architecture();
+    let architecture = catalog::composed()[kind].architecture();
     let servers = architecture.servers;
     let mut recording = Recording::new(architecture, seed);
     let mut replay = Replay::new(&recording, &mut ());

@@ -1,8 +1,9 @@
 //! Checks the survey of the stores: which side of a partition gets replies, what a crash loses, and the cost.
 
 use kvs_check::Budget;
+use kvs_core::catalog;
 use kvs_core::time::{Span, Time};
-use kvs_core::zoo::{Guarantee, catalog};
+use kvs_core::zoo::Guarantee;
 use kvs_sim::check::{Judge, Run};
 use kvs_sim::explore::FaultScenario;
 use kvs_sim::explore::survey::{ConsistencyLevel, Trial, cost, trial, worst};
@@ -42,7 +43,7 @@ fn single_server_is_linearizable_but_loses_data_in_a_crash() {
     assert_eq!((crashed.level, crashed.durable), (ConsistencyLevel::Nothing, Some(false)));
     assert!(served(&crashed)[0] < 100, "no server is up to reply");
     // With a journal, the server recovers everything.
-    let mut careful = catalog::STORES[0].architecture();
+    let mut careful = catalog::get("local").architecture();
     careful.set("journal", "on").expect("an option");
     let crashed = trial(&careful, FaultScenario::OneDown, 1);
     assert_eq!((crashed.level, crashed.durable), (ConsistencyLevel::Linearizable, Some(true)));
@@ -72,7 +73,7 @@ fn a_transaction_asks_for_a_timestamp_and_then_a_shard() {
 
 #[test]
 fn gossip_is_inconsistent_in_a_partition_but_loses_nothing() {
-    let replicated = catalog::STORES[1].architecture();
+    let replicated = catalog::get("replicated").architecture();
     let worst = worst(&replicated, FaultScenario::Cut, 1..4).expect("three runs");
     assert!(worst.level < ConsistencyLevel::Sequential, "{:?}", worst.level);
     assert_eq!(worst.durable, Some(true));

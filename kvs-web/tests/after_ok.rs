@@ -1,8 +1,8 @@
 //! The answers to "Is a write safe if the server crashes right after its OK?" that the page shows, and their runs.
 
+use kvs_core::catalog;
 use kvs_core::op::Outcome;
 use kvs_core::time::{Span, Time};
-use kvs_core::zoo::catalog::STORES;
 use kvs_sim::schedule::Schedule;
 use kvs_sim::{History, Input, Replay};
 use kvs_web::model::share;
@@ -14,8 +14,9 @@ const KNOWN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/model/work/after_o
 /// Compares new measurements with the stored ones. `KVS_BLESS=1 cargo test -p kvs-web after_ok` regenerates them.
 #[test]
 fn the_page_shows_what_is_measured() {
-    let measured: Vec<_> = STORES.iter().filter_map(|store| CrashAnswer::measure(&store.architecture())).collect();
-    assert!(measured.iter().map(|answer| &*answer.store).eq(STORES.iter().map(|store| store.name)));
+    let measured: Vec<_> =
+        catalog::composed().into_iter().filter_map(|store| CrashAnswer::measure(&store.architecture())).collect();
+    assert!(measured.iter().map(|answer| &*answer.store).eq(catalog::composed().into_iter().map(|store| store.name)));
     let text: String = measured.iter().map(|answer| format!("{answer}\n")).collect();
     if std::env::var_os("KVS_BLESS").is_some() {
         std::fs::write(KNOWN, &text).expect("it is written");
@@ -48,7 +49,7 @@ fn replay(link: &str) -> (Span, bool) {
 
 #[test]
 fn each_answer_is_what_its_runs_show() {
-    assert_eq!(all_known().count(), STORES.len());
+    assert_eq!(all_known().count(), catalog::composed().len());
     for answer in all_known() {
         let store = &answer.store;
         assert_eq!(replay(&answer.run), (Span::ZERO, answer.safe_after_ms == Some(0)), "{store}");

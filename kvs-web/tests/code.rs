@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 use std::fs;
 
+use kvs_core::catalog;
 use kvs_core::process::SourceLine;
 use kvs_core::server::Traffic;
 use kvs_core::time::{Span, Time};
-use kvs_core::zoo::catalog;
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
 use kvs_sim::{Input, Recording, TraceEvent};
@@ -34,8 +34,9 @@ fn function_of(run: &GuidedPlayer) -> String {
 
 #[test]
 fn every_message_of_every_store_has_a_line_that_sends_it() {
-    const SENDING: [&str; 11] = [
+    const SENDING: [&str; 12] = [
         ".send(",
+        ".send_common(",
         ".send_to_all(",
         ".send_durably(",
         ".broadcast(",
@@ -47,7 +48,7 @@ fn every_message_of_every_store_has_a_line_that_sends_it() {
         ".redirect(",
         ".refuse(",
     ];
-    for store in catalog::built_in() {
+    for store in catalog::stores() {
         let architecture = store.architecture();
         let first = architecture.server_ids().next().unwrap();
         let mut player = Player::new(Recording::new(architecture, 1));
@@ -63,16 +64,16 @@ fn every_message_of_every_store_has_a_line_that_sends_it() {
             let (kind, SourceLine::Compiled(place)) = (message.kind(), entry.line) else {
                 panic!("{}: {message:?} has no line", store.name)
             };
-            if !seen.insert((kind, place)) {
+            if !seen.insert((kind.clone(), place)) {
                 continue;
             }
             let (function, text) = read(entry.line);
             assert!(SENDING.iter().any(|call| text.contains(call)), "{place} doesn't send {kind}: {text}");
-            assert!(!place.file().contains("typed") && !place.file().contains("context"), "{place} only forwards");
+            assert!(!place.file().contains("context"), "{place} only forwards");
             assert!(!["send_to_all", "reply", "redirect"].contains(&&*function), "{place} only forwards");
             // The messages of clerks, and those of examples, have other names on the page.
             if let Some((_, named)) = text.split_once(" Message::").filter(|_| kind != "Message") {
-                assert!(named.starts_with(kind), "{place} doesn't send {kind}: {text}");
+                assert!(named.starts_with(&*kind), "{place} doesn't send {kind}: {text}");
             }
         }
         assert!(seen.len() >= 2, "{} has sent {seen:?}", store.name);

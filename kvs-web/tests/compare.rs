@@ -3,11 +3,12 @@
 
 use std::collections::BTreeMap;
 
+use kvs_core::catalog;
 use kvs_core::op::{KVSOperation, Key, Value};
 use kvs_core::process::NodeId;
-use kvs_core::server::{Call, Message, Program, Timer, Traffic};
+use kvs_core::server::{Call, Message, Program, Traffic};
 use kvs_core::time::{Span, Time};
-use kvs_core::zoo::{Architecture, catalog};
+use kvs_core::zoo::Architecture;
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
 use kvs_sim::explore::{FaultScenario, Figures, Measure, Sample, survey};
@@ -118,7 +119,7 @@ fn rows_show_the_figures_of_a_run() {
 fn a_comparison_and_the_front_page_agree_on_who_is_served() {
     let comparison = computed("compare?scenario=partition&seed=1&store=replicated&store=raft");
     for lane in comparison.lanes() {
-        let store = catalog::info(lane.player().architecture().kind).architecture();
+        let store = lane.player().architecture().with_defaults();
         let surveyed = survey::trial(&store, FaultScenario::Cut, 1).served;
         let compared = &lane.figures().expect("it is computed").served;
         assert_eq!((surveyed.len(), compared.len()), (2, 2), "a partition has two sides");
@@ -198,7 +199,7 @@ fn a_link_restores_the_comparison() {
     let vr = catalog::find("vr").expect("a store").architecture();
     assert_eq!(ComparisonLink::with(&vr).stores.len(), 3);
     assert_eq!(ComparisonLink::with(&vr).stores[0], vr);
-    let own = Architecture { program: Program::new("// é %"), ..catalog::OWN.architecture() };
+    let own = Architecture { program: Program::new("// é %"), ..catalog::get("own").architecture() };
     assert_eq!(ComparisonLink::decode(&ComparisonLink::with(&own).encode()), Ok(ComparisonLink::with(&own)));
 }
 
@@ -236,7 +237,7 @@ proptest! {
 
 /// Gossip replicas, right after a client has sent a put to the first of them.
 fn run_with_message() -> (Player, Sequence) {
-    let mut player = Player::new(Recording::new(catalog::STORES[1].architecture(), 1));
+    let mut player = Player::new(Recording::new(catalog::get("replicated").architecture(), 1));
     let op = KVSOperation::Put(Key::new("k").expect("short"), Value::new("v").expect("short"));
     let call = Call { op, to: Some(NodeId(0)) };
     let _done = player.apply(Command::Input(Input::Call { client: NodeId(3), call: call.into() })).expect("it may ask");
@@ -265,7 +266,7 @@ fn arrivals(comparison: &Comparison, lane: usize, message: &str) -> Vec<Time> {
 fn a_message_can_be_lost_late_or_duplicated() {
     let (player, id) = run_with_message();
     let (_, _, envelope) = player.world().in_flight()[0];
-    let kind = envelope.message.kind();
+    let kind = &*envelope.message.kind();
     for (fate, check) in [
         (AlternateFate::Lost, (|was, is| is > was) as fn(Time, Time) -> bool),
         (AlternateFate::Late, |was, is| is > was),
@@ -402,7 +403,7 @@ fn random_traffic_sends_the_same_requests_in_the_alternative_run() {
         .trace()
         .iter()
         .rev()
-        .find(|entry| matches!(entry.what, TraceEvent::Fired { timer: Timer::NextRequest, .. }));
+        .find(|entry| matches!(&entry.what, TraceEvent::Fired { timer, .. } if timer.name() == "NextRequest"));
     assert!(last.is_some_and(|entry| entry.time > what_if.horizon), "{last:?}");
 }
 
@@ -424,6 +425,7 @@ fn delivered(what: &TraceEvent) -> Option<Sequence> {
 fn the_fate_of_an_earlier_message_can_be_changed() {
     let (mut player, id) = run_with_message();
     let kind = player.world().in_flight()[0].2.message.kind();
+    let kind = &*kind;
     let _sought = player.apply(Command::Seek(player.now() + Span::from_secs(3))).expect("it may");
     assert!(player.world().in_flight().iter().all(|(each, _, _)| *each != id), "it has arrived");
     assert_eq!(WhatIf::new(&player, ChangedMessage::Now(id), AlternateFate::Lost), Err(Refusal::NoSuchMessage));

@@ -2,9 +2,8 @@
 
 use std::fmt::Write;
 
+use kvs_core::catalog;
 use kvs_core::time::Time;
-use kvs_core::zoo::catalog;
-use kvs_core::zoo::catalog::STORES;
 use kvs_sim::Recording;
 use kvs_sim::explore::load_curve::{Capacity, capacity, with_service_times};
 use kvs_web::model::share;
@@ -17,7 +16,7 @@ const KNOWN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/model/work/load.tx
 #[test]
 fn the_page_shows_the_measured_limits() {
     let mut text = String::new();
-    for store in &STORES {
+    for store in catalog::composed() {
         // Clients of the store for transactions send one request at a time, so they can't overload it.
         let found = capacity(&with_service_times(&store.architecture()));
         assert_eq!(found.is_some(), store.name != "transactions", "{}", store.name);

@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
+use kvs_core::catalog;
 use kvs_core::op::{KVSOperation, Key, Value};
 use kvs_core::process::NodeId;
 use kvs_core::server::{Call, Traffic};
 use kvs_core::time::{Span, Time};
-use kvs_core::zoo::catalog;
 use kvs_draw::command::{Command, Speed};
 use kvs_draw::player::Player;
 use kvs_sim::check::explain::HopRole;
@@ -44,7 +44,7 @@ fn check(player: &Player) {
     let mut replay = Replay::new(recording, &mut history);
     while replay.progress() < player.progress() && replay.step(recording, &mut history) {}
     for node in replay.sim().world().node_ids() {
-        assert_eq!(replay.sim().world().node(node), player.world().node(node));
+        assert_eq!(format!("{:?}", replay.sim().world().node(node)), format!("{:?}", player.world().node(node)));
     }
     for (number, operation) in player.history().numbered().filter(|(_, operation)| operation.called <= player.now()) {
         assert_eq!(history.operations()[number].id, operation.id);

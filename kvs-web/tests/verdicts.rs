@@ -1,7 +1,8 @@
 //! The page, a schedule and the search agree on the same run.
 
+use kvs_core::catalog;
 use kvs_core::time::Time;
-use kvs_core::zoo::{Guarantee, catalog};
+use kvs_core::zoo::Guarantee;
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
 use kvs_sim::Recording;

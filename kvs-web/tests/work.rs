@@ -1,8 +1,8 @@
 //! The worker's jobs.
 
 use kvs_check::Budget;
+use kvs_core::catalog;
 use kvs_core::time::Time;
-use kvs_core::zoo::catalog;
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
 use kvs_sim::Recording;
@@ -10,7 +10,7 @@ use kvs_sim::check::Judgement;
 use kvs_sim::explore::{FaultScenario, first_breach};
 use kvs_web::model::share;
 use kvs_web::model::work::search::search;
-use kvs_web::model::work::survey::{FIELDS, NoField, survey};
+use kvs_web::model::work::survey::{NoField, survey};
 use kvs_web::model::work::team::Merger;
 use kvs_web::model::work::{FoundRun, Measured, Report, Search};
 
@@ -112,17 +112,17 @@ fn a_search_rejects_an_invalid_run() {
 #[test]
 fn a_survey_reports_every_store_under_every_scenario_with_a_link() {
     let measured = survey();
-    assert_eq!(measured.len(), FIELDS);
+    assert_eq!(measured.len(), catalog::composed().len() * kvs_sim::explore::survey::SURVEYED.len());
     for field in &measured {
         let (recording, at) = share::decode(&field.run).expect("it is one of ours");
-        assert_eq!(Some(recording.architecture.kind), field.kind());
+        assert_eq!(Some(recording.architecture.name()), field.kind());
         assert_eq!(at, Time::from_us(5_000_000));
         assert_eq!(field.served.len(), if field.scenario() == Some(FaultScenario::Cut) { 2 } else { 1 });
     }
     let mut pairs: Vec<_> = measured.iter().map(|field| (&field.store, field.scenario)).collect();
     pairs.sort();
     pairs.dedup();
-    assert_eq!(pairs.len(), FIELDS);
+    assert_eq!(pairs.len(), catalog::composed().len() * kvs_sim::explore::survey::SURVEYED.len());
     is_what_the_page_shows(&measured);
 }
 

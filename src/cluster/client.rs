@@ -9,7 +9,8 @@ use kvs_core::op::{BatchOperation, KVSOperation as Op, KVSResponse as Answer, Ke
 use kvs_core::server::{Call, Watch};
 use kvs_sim::Input;
 
-use crate::data::{decode, span};
+use crate::Span;
+use crate::data::decode;
 use crate::machine::{from_answer, to_op};
 use crate::{
     Causal, Cluster, Crdt, Error, KVSOperation, KVSResponse, KVStoreSMR, KeyValue, LastWriteWins, NodeId, Siblings,
@@ -66,9 +67,8 @@ impl<'a, V> Client<'a, V> {
 
 impl<M: StateMachine> Client<'_, M> {
     /// Has the state machine execute a command, and returns its response.
-    #[expect(clippy::needless_pass_by_value, reason = "callers make a command for this call")]
     pub fn call(&mut self, command: M::Command) -> Result<M::Response, Error> {
-        self.send(to_op::<M>(&command)?, from_answer::<M>)
+        self.send(to_op::<M>(command)?, from_answer::<M>)
     }
 }
 
@@ -138,19 +138,20 @@ impl Client<'_, Siblings> {
 impl Client<'_, KVStoreSMR> {
     /// Stores a value that expires after this time.
     pub fn put_for(&mut self, key: &str, value: &str, ttl: Duration) -> Result<(), Error> {
-        self.write(Op::PutFor(Key::new(key)?, Value::new(value)?, span(ttl)))
+        self.write(Op::PutFor(Key::new(key)?, Value::new(value)?, Span::from(ttl)))
     }
 
     /// Executes 1 to 16 operations atomically: if the store refuses one, none takes effect.
     pub fn batch(&mut self, operations: impl IntoIterator<Item = KVSOperation>) -> Result<Vec<KVSResponse>, Error> {
         let command = |operation| match operation {
-            KVSOperation::Put(key, value) => Ok(BatchOperation::Put(Key::new(&key)?, Value::new(&value)?)),
-            KVSOperation::Get(key) => Ok(BatchOperation::Get(Key::new(&key)?)),
+            KVSOperation::Put(key, value) => Ok(BatchOperation::Put(key, value)),
+            KVSOperation::Get(key) => Ok(BatchOperation::Get(key)),
+            other => Err(Error::Invalid(format!("a batch takes puts and gets, not `{other}`"))),
         };
         let response = |result: &BatchResult| match result {
             BatchResult::Success(BatchData::Done) => Some(KVSResponse::PutOk),
-            BatchResult::Success(BatchData::Value(value)) => Some(KVSResponse::GetResult(Some(value.as_str().into()))),
-            BatchResult::NotFound => Some(KVSResponse::GetResult(None)),
+            BatchResult::Success(BatchData::Value(value)) => Some(KVSResponse::found(Some(value.clone()))),
+            BatchResult::NotFound => Some(KVSResponse::nothing()),
             _ => None,
         };
         let commands = operations.into_iter().map(command).collect::<Result<_, Error>>()?;

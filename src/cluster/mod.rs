@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kvs_core::op::{KVSResponse as Answer, Outcome};
-use kvs_core::server::{Call, Message, Node};
+use kvs_core::server::{Call, Message};
 use kvs_core::storage::StorageRef;
 use kvs_core::storage::smr::StateMachine as _;
 use kvs_core::time::{Span, Time};
@@ -19,7 +19,6 @@ use kvs_sim::{Input, Links, Recording, Runner};
 
 pub use self::client::Client;
 use crate::blueprint::Blueprint;
-use crate::data::span;
 use crate::hunt::calm::RECOVERY;
 use crate::hunt::{Search, contents};
 use crate::{Error, Failure, Guarantee, KVSServer, KVStoreSMR, NodeId, Seed};
@@ -129,7 +128,7 @@ impl<V> Cluster<V> {
 
     /// Lets simulated time pass.
     pub fn run_for(&mut self, duration: Duration) -> Result<(), Error> {
-        self.run_until(self.runner.now() + span(duration))
+        self.run_until(self.runner.now() + Span::from(duration))
     }
 
     /// Lets time pass until all replicas that are up have equal data. Fails with [`Error::Diverged`] if they don't.
@@ -137,7 +136,7 @@ impl<V> Cluster<V> {
     /// The states of a [`Process`](crate::Process) can't be compared, so it gets five seconds.
     pub fn settle(&mut self) -> Result<(), Error> {
         const PAUSE: Span = Span::from_ms(500);
-        if self.blueprint.server.is_some() {
+        if self.blueprint.protocol.is_some() {
             return self.run_until(self.runner.now() + RECOVERY);
         }
         let deadline = self.runner.now() + catching_up_time(self.runner.architecture());
@@ -262,8 +261,8 @@ impl Cluster<KVStoreSMR> {
 #[derive(Default)]
 struct Notices(Vec<(NodeId, String)>);
 
-impl Observer<Node> for Notices {
-    fn saw(&mut self, _now: Time, event: WorldEvent<'_, Node>) {
+impl Observer for Notices {
+    fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
         if let WorldEvent::Told { node, message: Message::Noticed(noticed) } = event {
             self.0.push((node, noticed.notice.to_string()));
         }

@@ -37,7 +37,7 @@ pub fn hunt<V, S, R>(store: &KVSServer<V, S, R>) -> Hunt {
     let store = store.blueprint.clone();
     let mut faults = Faults::INJECTABLE.without(&OFF_BY_DEFAULT);
     // A user's protocol may rely on a lease.
-    if store.server.is_some() {
+    if store.protocol.is_some() {
         faults = faults.without(&[Fault::EarlyTimer]);
     }
     Hunt { store, runs: 500, seed: Seed(1), moves: 40, faults, expects_progress: false }
@@ -154,7 +154,7 @@ impl Hunt {
 
     fn of_simulator(&self, mix: Mix, store: Architecture, search: &Arc<dyn CustomSearch>) -> explore::Hunt {
         let faults = self.possible_faults(&store).iter().filter(|fault| mix.faults.contains(*fault)).collect();
-        let is_process = self.store.server.is_some();
+        let is_process = self.store.protocol.is_some();
         let usual = RequestMix::default();
         let workload = RequestMix {
             moves: self.moves.saturating_mul(mix.length),
@@ -215,7 +215,7 @@ fn run(hunts: &Hunts, seed: u64, tally: &mut Tally) -> Result<Option<Finding>, E
     let mix = usize::from(seed.to_le_bytes()[0]) % hunts.len();
     let hunt = &hunts[mix];
     let has_opening =
-        Mix::ALL[mix].has_opening && hunt.faults.contains(Fault::Crash) && hunt.architecture.custom.server.is_some();
+        Mix::ALL[mix].has_opening && hunt.faults.contains(Fault::Crash) && hunt.architecture.runs_process();
     let simulate = || {
         let mut observer = ();
         let mut run = RandomRun::new(hunt, seed, &mut observer);

@@ -36,7 +36,7 @@ impl Search {
         guarantee: Option<Guarantee>,
         expects_progress: bool,
     ) -> Result<Self, Error> {
-        let is_process = blueprint.server.is_some();
+        let is_process = blueprint.protocol.is_some();
         if expects_progress && !is_process {
             return Err(Error::invalid("`expect_progress` is for a `Process` of your own"));
         }
@@ -64,7 +64,7 @@ impl Search {
 
 fn possible_guarantees(blueprint: &Blueprint, store: &Architecture) -> Vec<Guarantee> {
     let usual = explore::Hunt::goals(store);
-    match (blueprint.guarantee, blueprint.server) {
+    match (blueprint.guarantee, &blueprint.protocol) {
         (Some((only, _)), _) => vec![only],
         // What the state of a process means can't be seen from outside.
         (None, Some(_)) => usual.filter(|it| *it != Guarantee::Durability).chain([Guarantee::Convergence]).collect(),
@@ -134,7 +134,7 @@ impl CustomCheck for Checks {
 /// Stops a user's process that would keep the simulator busy for ever.
 pub(super) fn check_that_run_ends(runner: &Runner) -> Result<(), Violation> {
     const EVENTS_MAX: u32 = 2_000;
-    let (world, is_process) = (runner.world(), runner.architecture().custom.server.is_some());
+    let (world, is_process) = (runner.world(), runner.architecture().runs_process());
     let why = if is_process && world.waiting() > EVENTS_MAX as usize {
         format!("more than {EVENTS_MAX} messages are in flight: do servers forward what they already have?")
     } else if is_process && world.moment().events > EVENTS_MAX {

@@ -4,11 +4,12 @@ use std::collections::BTreeSet;
 
 use kvs_core::disk::WriteNumber;
 use kvs_core::op::RequestId;
-use kvs_core::server::{Message, Node, fields};
+use kvs_core::process::fields;
+use kvs_core::server::{Message, Node};
 use kvs_core::time::Time;
 use kvs_sim::explore::Finding;
 use kvs_sim::world::World;
-use kvs_sim::{Input, Runner, Trace, TraceEntry, TraceEvent, describe, describe_input, summarize};
+use kvs_sim::{Input, Runner, Trace, TraceEntry, TraceEvent, describe, describe_input};
 
 use super::naming::Naming;
 use super::search::check_that_run_ends;
@@ -25,6 +26,8 @@ pub(super) struct Story {
     pub(super) naming: Naming,
     /// Nodes before it are servers, which send requests of their own to move keys.
     first_client: NodeId,
+    /// Whether the servers run a user's process, whose messages and timers are no details.
+    is_process: bool,
     /// The servers to which each request was sent.
     asked: BTreeSet<(RequestId, NodeId)>,
     /// The last write of each step in which a server has written to its disk, except for steps in which it started.
@@ -47,6 +50,7 @@ impl Story {
             trace: Trace::default(),
             naming: Naming::of(&finding.recording),
             first_client: NodeId(store.servers),
+            is_process: store.runs_process(),
             asked: BTreeSet::new(),
             writes: Vec::new(),
             unsynced: None,
@@ -66,7 +70,7 @@ impl Story {
             for (node, data) in store.server_ids().zip(&now) {
                 if runner.world().is_up(node) && *data != before[node.index()] {
                     let line = format!("{node:?} has {}", listed(data));
-                    story.add(runner.now(), &line, store.custom.server.is_some());
+                    story.add(runner.now(), &line, story.is_process);
                 }
             }
             before = now;
@@ -122,10 +126,11 @@ impl Story {
         let Some(mut line) = describe(entry, &self.naming.names) else { return };
         let is_detail = match &entry.what {
             TraceEvent::Sent { to, message, .. } => !self.is_first_request(message, *to),
-            TraceEvent::Delivered { message, .. } => !matches!(message, Message::Program(_)),
+            TraceEvent::Delivered { message, .. } => !self.is_own(message),
+            TraceEvent::Fired { node, .. } => !self.is_process || *node >= self.first_client,
             TraceEvent::Lost { message, .. } => {
-                line = format!("{line} ({})", summarize(message));
-                !is_visible(message)
+                line = format!("{line} ({})", message);
+                !self.is_own(message) && message.as_request().is_none() && message.as_response().is_none()
             }
             // The request that the client sends says the same.
             TraceEvent::Told { message, .. } => matches!(message, Message::Called(_)),
@@ -143,6 +148,11 @@ impl Story {
         self.add(entry.time, &line, is_detail);
     }
 
+    /// Whether a message is one of a user's protocol.
+    fn is_own(&self, message: &Message) -> bool {
+        self.is_process && matches!(message, Message::Peer(_))
+    }
+
     /// Whether a message is the first copy of a client's request to a server.
     fn is_first_request(&mut self, message: &Message, to: NodeId) -> bool {
         let Some(request) = message.as_request() else { return false };
@@ -150,7 +160,7 @@ impl Story {
     }
 
     /// Tells an input, unless the events that follow do. `world` is the one before it.
-    fn add_input(&mut self, time: Time, input: &Input, world: &World<Node>) {
+    fn add_input(&mut self, time: Time, input: &Input, world: &World) {
         match input {
             Input::Crash(node) => {
                 let writes: Vec<_> = self.writes.extract_if(.., |(writer, ..)| writer == node).collect();
@@ -163,20 +173,15 @@ impl Story {
     }
 }
 
-/// Whether a message is one of a user's protocol, or one between a client and a server.
-fn is_visible(message: &Message) -> bool {
-    matches!(message, Message::Program(_)) || message.as_request().is_some() || message.as_response().is_some()
-}
-
 fn listed(data: &[String]) -> String {
     if data.is_empty() { "nothing".into() } else { data.join(", ") }
 }
 
 /// Returns the data of a server, one key or one field of a process in each string.
-pub(crate) fn contents(world: &World<Node>, node: NodeId) -> Vec<String> {
+pub(crate) fn contents(world: &World, node: NodeId) -> Vec<String> {
     match &**world.node(node) {
         _ if !world.is_up(node) => Vec::new(),
-        Node::Server(server) if let Some(process) = server.custom() => fields(&process),
+        Node::Server(server) if !server.has_storage() => fields(server),
         // A state machine without keys has the empty one.
         Node::Server(server) => server.held().iter().map(|line| line.trim_start_matches("\"\" = ").into()).collect(),
         _ => Vec::new(),

@@ -56,11 +56,22 @@ enum Step {
     Accepted,
 }
 
+options! {
+    struct Rules {
+        /// On: an acceptor saves its promise before it replies.
+        #[option(option("save-promises", "Save promises"))]
+        pub saves_promises: bool = true,
+        /// On: a proposer saves its last ballot.
+        #[option(option("save-ballots", "Save ballots"))]
+        pub saves_ballots: bool = true,
+    }
+}
+
 type Cx<'a> = Context<'a, Paxos, Owner>;
 
 impl Paxos {
     fn save(&self, cx: &mut Cx<'_>) {
-        cx.save(&(&self.slots, if cx.is_on("save-ballots") { self.counter } else { 0 }));
+        cx.save(&(&self.slots, if cx.options().saves_ballots { self.counter } else { 0 }));
     }
 
     fn on_vote(&mut self, from: NodeId, (name, ballot, step): (u32, Ballot, Step), cx: &mut Cx<'_>) {
@@ -83,7 +94,7 @@ impl Paxos {
             self.rounds.remove(&name);
         } else {
             (round.is_accepting, round.voters) = (true, Vec::new());
-            cx.servers().into_iter().for_each(|to| cx.send(to, (name, ballot, Step::Accept(round.value))));
+            cx.servers().iter().copied().for_each(|to| cx.send(to, (name, ballot, Step::Accept(round.value))));
         }
     }
 }
@@ -92,16 +103,14 @@ impl Process<Owner> for Paxos {
     type Message = (u32, Ballot, Step);
     /// The name whose round begins again.
     type Timer = u32;
-
-    const OPTIONS: &[(&str, Setting)] =
-        &[("save-promises", Setting::Switch(true)), ("save-ballots", Setting::Switch(true))];
+    type Options = Rules;
 
     fn boot(cx: &mut Cx<'_>) -> Self {
         let (slots, counter) = cx.load().unwrap_or_default();
         Self { slots, counter, rounds: BTreeMap::new(), chosen: BTreeMap::new() }
     }
 
-    fn on_request(&mut self, id: RequestId, (name, value): (u32, u32), cx: &mut Cx<'_>) {
+    fn on_request(&mut self, Request { id, op: (name, value), .. }: Request<(u32, u32)>, cx: &mut Cx<'_>) {
         if let Some(owner) = self.chosen.get(&name) {
             return cx.reply(id, *owner);
         }
@@ -119,7 +128,7 @@ impl Process<Owner> for Paxos {
         let ballot = (self.counter, cx.me());
         (round.ballot, round.newest, round.is_accepting, round.voters) = (ballot, None, false, Vec::new());
         self.save(cx);
-        cx.servers().into_iter().for_each(|to| cx.durably().send(to, (name, ballot, Step::Prepare)));
+        cx.servers().iter().copied().for_each(|to| cx.durably().send(to, (name, ballot, Step::Prepare)));
         let wait = 350 + cx.random_below(300);
         cx.set_timer(name, Duration::from_millis(wait.into()));
     }
@@ -138,14 +147,14 @@ impl Process<Owner> for Paxos {
                 Step::Accepted
             }
         };
-        if reply == Step::Accepted || cx.is_on("save-promises") {
+        if reply == Step::Accepted || cx.options().saves_promises {
             self.save(cx);
         }
         cx.durably().send(from, (name, ballot, reply));
     }
 }
 
-fn paxos() -> KVSServer<Owner, Servers<Paxos>, Sticky> {
+fn paxos() -> KVSServer<Owner, Servers<Paxos, Owner>, Sticky> {
     KVSServer::new(Servers::new(), Sticky)
 }
 

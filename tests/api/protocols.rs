@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use kvs_zoo::Module;
 use kvs_zoo::prelude::*;
 
 use crate::machines::{ONE, Queue};
@@ -29,8 +28,9 @@ struct Central<M, const BUG: u8> {
 }
 
 impl<M: StateMachine, const BUG: u8> Process<M> for Central<M, BUG> {
-    type Message = (RequestId, M::Command);
+    type Message = Request<M::Command>;
     type Timer = ();
+    type Options = ();
 
     fn boot(cx: &mut Context<'_, Self, M>) -> Self {
         let saved = cx.load();
@@ -43,26 +43,27 @@ impl<M: StateMachine, const BUG: u8> Process<M> for Central<M, BUG> {
         Self { machine, last: if BUG == FORGETS_IDS { BTreeMap::new() } else { last }, leads }
     }
 
-    fn on_request(&mut self, id: RequestId, command: M::Command, cx: &mut Context<'_, Self, M>) {
+    fn on_request(&mut self, request: Request<M::Command>, cx: &mut Context<'_, Self, M>) {
+        let (id, command) = (request.id, request.op.clone());
         self.leads |= BUG == TWO_LEADERS;
         if BUG == ECHOES {
-            return cx.broadcast((id, command));
+            return cx.broadcast(request);
         }
         if !self.leads {
-            return if cx.me() == NodeId(0) { cx.refuse(id) } else { cx.send(NodeId(0), (id, command)) };
+            return if cx.me() == NodeId(0) { cx.refuse(id) } else { cx.send(NodeId(0), request) };
         }
-        if BUG == SILENT || (BUG != NO_DEDUPE && self.last.get(&id.client()) >= Some(&id)) {
+        if BUG == SILENT || (BUG != NO_DEDUPE && self.last.get(&id.client.node) >= Some(&id)) {
             return;
         }
-        self.last.insert(id.client(), id);
+        self.last.insert(id.client.node, id);
         let response = self.machine.apply_command(&command);
         cx.save(&(&self.machine, &self.last));
         let is_early = BUG == NO_SYNC || (BUG == READS_EARLY && M::is_read(&command));
         if is_early { cx.reply(id, response) } else { cx.durably().reply(id, response) }
     }
 
-    fn on_message(&mut self, _from: NodeId, (id, command): Self::Message, cx: &mut Context<'_, Self, M>) {
-        self.on_request(id, command, cx);
+    fn on_message(&mut self, _from: NodeId, request: Self::Message, cx: &mut Context<'_, Self, M>) {
+        self.on_request(request, cx);
     }
 
     fn on_timer(&mut self, (): (), cx: &mut Context<'_, Self, M>) {
@@ -75,7 +76,7 @@ impl<M: StateMachine, const BUG: u8> Process<M> for Central<M, BUG> {
 }
 
 fn central<M: StateMachine, const BUG: u8>() -> Hunt {
-    hunt(&KVSServer::new(Servers::<Central<M, BUG>>::new(), Sticky))
+    hunt(&KVSServer::new(Servers::<Central<M, BUG>, M>::new(), Sticky))
 }
 
 fn check<const BUG: u8>() -> Result<Summary, Error> {
@@ -93,7 +94,7 @@ fn right_protocol_passes() {
 
 #[test]
 fn request_reaches_a_server_at_most_once_even_across_crashes() {
-    let alone = KVSServer::new(Servers::<Central<Queue<ONE>, NO_DEDUPE>>::new(), Sticky).replicas(1);
+    let alone = KVSServer::new(Servers::<Central<Queue<ONE>, NO_DEDUPE>, _>::new(), Sticky).replicas(1);
     passes(hunt(&alone).runs(200).check(Guarantee::Linearizability));
     fails(hunt(&alone.option("retries", 3)).check(Guarantee::Linearizability), "not linearizable", 5);
 }
@@ -129,13 +130,13 @@ fn silent_and_endless_protocols_do_not_pass() {
 /// The write with the latest timestamp wins. Servers send a write once, or all their data again and again.
 #[derive(Clone, Debug)]
 struct Spreading<const REPEATS: bool> {
-    data: BTreeMap<String, (Duration, String)>,
+    data: BTreeMap<Key, (Time, Value)>,
     rounds: u32,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 enum Spread {
-    Data { entries: BTreeMap<String, (Duration, String)> },
+    Data { entries: BTreeMap<Key, (Time, Value)> },
     Round(u32),
     Hello,
 }
@@ -143,25 +144,27 @@ enum Spread {
 impl<const REPEATS: bool> Process for Spreading<REPEATS> {
     type Message = Spread;
     type Timer = &'static str;
+    type Options = ();
 
     fn boot(cx: &mut Context<'_, Self>) -> Self {
         if REPEATS {
             cx.set_timer("round", Duration::from_millis(500));
             cx.set_timer("never", Duration::from_millis(100));
-            cx.cancel_timer(&"never");
+            cx.cancel_timer("never");
         }
         Self { data: BTreeMap::new(), rounds: 0 }
     }
 
-    fn on_request(&mut self, id: RequestId, op: KVSOperation, cx: &mut Context<'_, Self>) {
+    fn on_request(&mut self, Request { id, op, .. }: Request, cx: &mut Context<'_, Self>) {
         match op {
-            KVSOperation::Get(key) => cx.reply(id, KVSResponse::GetResult(self.data.get(&key).map(|it| it.1.clone()))),
+            KVSOperation::Get(key) => cx.reply(id, KVSResponse::found(self.data.get(&key).map(|it| it.1.clone()))),
             KVSOperation::Put(key, value) => {
                 let message = Spread::Data { entries: [(key, (cx.wall_clock(), value))].into() };
                 self.on_message(cx.me(), message.clone(), cx);
                 cx.broadcast(message);
                 cx.reply(id, KVSResponse::PutOk);
             }
+            _ => cx.refuse(id),
         }
     }
 
@@ -190,43 +193,4 @@ fn convergence_of_a_protocol_is_checked_by_reads() {
     }
     passes(check::<true>());
     fails(check::<false>(), "no convergence", 5);
-}
-
-/// Returns the lines that a module prints for an input at this time, in ms. The line of code that has sent a message
-/// follows the others, in place of its number.
-fn step(module: &mut Module<Spreading<true>>, now: u64, message: &str) -> Vec<String> {
-    let input = format!("{} 7000000 1 {message}", now * 1_000);
-    module.buffer[..input.len()].copy_from_slice(input.as_bytes());
-    let length = module.step(input.len());
-    let lines = std::str::from_utf8(&module.buffer[..length]).unwrap().lines();
-    let (places, others): (Vec<&str>, Vec<&str>) = lines.partition(|line| line.starts_with("at "));
-    let code = places.into_iter().map(|place| {
-        let number: usize = place.strip_prefix("at 1 ").unwrap().parse().unwrap();
-        include_str!("protocols.rs").lines().nth(number - 1).unwrap().trim()
-    });
-    others.into_iter().chain(code).map(String::from).collect()
-}
-
-#[test]
-fn exported_protocol_speaks_with_the_page_in_its_own_names() {
-    let [mut first, mut second] = [(); 2].map(|()| Box::new(Module::new(file!(), &["lib.rs", "protocols.rs"])));
-    let mut lines = Vec::new();
-    for (module, me) in [(&mut first, "n0"), (&mut second, "n1")] {
-        let body = format!(r#"{{"type":"init","msg_id":1,"node_id":"{me}","node_ids":["n0","n1"]}}"#);
-        lines.extend(step(Box::as_mut(module), 0, &format!(r#"{{"src":"c0","dest":"{me}","body":{body}}}"#)));
-    }
-    let write = r#"{"src":"c2","dest":"n0","body":{"type":"write","key":"a, \"b","value":5,"msg_id":3}}"#;
-    lines.extend(step(&mut first, 20, write));
-    let round = step(&mut first, 500, "");
-    lines.extend(step(&mut second, 520, &round[0]));
-    lines.extend(step(&mut second, 520, &round[1]));
-    let round = step(&mut second, 530, "");
-    lines.extend(round[..2].iter().cloned().chain(step(&mut first, 550, &round[1])));
-    lines.extend(step(
-        &mut second,
-        560,
-        r#"{"src":"c1","dest":"n1","body":{"type":"read","key":"a, \"b","msg_id":9}}"#,
-    ));
-    lines.extend(step(&mut second, 570, r#"{"src":"c1","dest":"n1","body":{"type":"echo","msg_id":10}}"#));
-    insta::assert_snapshot!(lines.join("\n"));
 }

@@ -12,12 +12,13 @@ struct Eager(KeyValue);
 impl Process for Eager {
     type Message = KVSOperation;
     type Timer = ();
+    type Options = ();
 
     fn boot(_: &mut Context<'_, Self>) -> Self {
         Self::default()
     }
 
-    fn on_request(&mut self, id: RequestId, op: KVSOperation, cx: &mut Context<'_, Self>) {
+    fn on_request(&mut self, Request { id, op, .. }: Request, cx: &mut Context<'_, Self>) {
         cx.reply(id, self.0.apply_command(&op));
         cx.broadcast(op);
     }
@@ -38,12 +39,13 @@ struct Ordered {
 impl Process for Ordered {
     type Message = u32;
     type Timer = ();
+    type Options = ();
 
     fn boot(_: &mut Context<'_, Self>) -> Self {
         Self::default()
     }
 
-    fn on_request(&mut self, id: RequestId, op: KVSOperation, cx: &mut Context<'_, Self>) {
+    fn on_request(&mut self, Request { id, op, .. }: Request, cx: &mut Context<'_, Self>) {
         self.sent += 1;
         cx.broadcast(self.sent);
         if cx.me() == NodeId(0) { cx.reply(id, self.data.apply_command(&op)) } else { cx.refuse(id) }

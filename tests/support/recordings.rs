@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
+use kvs_core::catalog;
 use kvs_core::op::{KVSOperation, Key, Value};
 use kvs_core::process::NodeId;
 use kvs_core::server::{Call, Traffic};
 use kvs_core::time::{Span, Time};
-use kvs_core::zoo::{Architecture, catalog};
+use kvs_core::zoo::Architecture;
 use kvs_sim::schedule::Schedule;
 use kvs_sim::world::{Moment, Sequence};
 use kvs_sim::{Fate, Input, Links, Pattern, Recording, Replay, TraceHash};
@@ -45,8 +46,8 @@ pub(crate) struct Fixed {
 /// Returns the fixed runs. Each store has at least one.
 pub(crate) fn all() -> Vec<Fixed> {
     let runs = RUNS.map(|(name, seed, hash)| Fixed { name, recording: recording(name, seed), hash });
-    for store in catalog::built_in() {
-        assert!(runs.iter().any(|run| run.recording.architecture.kind == store.kind), "{} has no run", store.name);
+    for store in catalog::stores() {
+        assert!(runs.iter().any(|run| run.recording.architecture.name() == store.name), "{} has no run", store.name);
     }
     runs.into()
 }
@@ -75,9 +76,9 @@ fn recording(store: &str, seed: u64) -> Recording {
         (700, Input::Cut(Links::OneWay { from: vec![first], to: vec![last, client] })),
         (900, Input::Message { id: Sequence(40), fate: Fate::Hold }),
         (1_500, Input::Crash(last)),
-        (1_900, Input::Hold(Pattern { kind: Some(1), from: None, to: None })),
+        (1_900, Input::Hold(Pattern { kind: Some("Response".into()), from: None, to: None })),
         (2_400, Input::Restart(last)),
-        (2_600, Input::Release(Pattern { kind: Some(1), from: None, to: None })),
+        (2_600, Input::Release(Pattern { kind: Some("Response".into()), from: None, to: None })),
         (3_000, Input::Clock { node: first, offset_us: -400_000 }),
         (3_300, Input::Pause(first)),
         (3_900, Input::Resume(first)),

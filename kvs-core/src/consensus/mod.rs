@@ -2,24 +2,17 @@
 //!
 //! The servers agree on one sequence of [`LogCommand`]s. Each server applies it, slot by slot, to its
 //! [`Machine`](crate::storage::Machine) through its [`ReplicaContext`], which also collects the [`Reply`]s for clients.
-//! The server sends them.
+//! The server sends them. The protocols are in [`stores`](crate::stores).
 
-mod command;
-mod members;
-pub mod paxos;
-pub mod primary_backup;
-pub mod rabia;
-pub mod raft;
+mod agreement;
 mod reads;
 mod replica_context;
-mod status;
 #[cfg(test)]
-mod test_host;
-pub mod vr;
+pub(crate) mod test_host;
 
-pub use command::{LogCommand, Reply};
-pub use members::Members;
-pub(crate) use reads::READS;
+pub use agreement::{Agreement, Progress, Unasked};
 pub use reads::ReadMode;
-pub use replica_context::ReplicaContext;
-pub use status::{EntryState, LogEntry, ServerRole, ServerStatus, Term};
+pub(crate) use reads::{READ_ALONE, READS};
+pub use replica_context::{ReplicaContext, Reply};
+
+pub use crate::log::{LogCommand, Members};

@@ -2,7 +2,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::ops::{Deref, DerefMut};
 
-use super::{LogCommand, Reply};
+use crate::log::LogCommand;
 use crate::op::RequestId;
 use crate::process::{Context, NodeId, Protocol, SourceLine};
 use crate::request::{Request, Response};
@@ -67,4 +67,20 @@ impl<'a, R: Protocol> ReplicaContext<'a, R> {
     pub fn redirect(&mut self, id: RequestId, to: Option<NodeId>) {
         self.replies.push(Reply::Redirect { id, to, line: SourceLine::caller() });
     }
+}
+
+/// A protocol's answer to a client, sent by the host process.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Reply {
+    /// The response to an executed request, and the line that answers.
+    Answer(Arc<Response>, SourceLine),
+    /// This server does not take requests now; another one may.
+    Redirect {
+        /// The request.
+        id: RequestId,
+        /// The server to try next, if known.
+        to: Option<NodeId>,
+        /// The line that redirects.
+        line: SourceLine,
+    },
 }

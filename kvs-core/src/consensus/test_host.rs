@@ -2,13 +2,13 @@
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
-use core::fmt;
 
-use super::{ReplicaContext, Reply};
+use super::{Agreement, ReplicaContext, Reply};
 use crate::choice::Choose;
 use crate::disk::{Disk, Honesty};
+use crate::message::Message;
 use crate::op::{ClientId, KVSOperation, Key, RequestId, Value};
-use crate::process::{Clocks, Context, Effect, Leaves, NodeId, Protocol};
+use crate::process::{Clocks, Detached, Effect, Host, Leaves, NodeId, PeerMessage, Timer};
 use crate::request::Request;
 use crate::storage::{KVSCore, Machine, MachineState};
 use crate::time::Instant;
@@ -22,19 +22,19 @@ impl Choose for Least {
     }
 }
 
-pub(super) const ME: NodeId = NodeId(0);
-pub(super) const YOU: NodeId = NodeId(1);
-pub(super) const SHE: NodeId = NodeId(2);
+pub(crate) const ME: NodeId = NodeId(0);
+pub(crate) const YOU: NodeId = NodeId(1);
+pub(crate) const SHE: NodeId = NodeId(2);
 
 /// The server's state outside the protocol.
-pub(super) struct TestHost {
-    pub(super) machine: Machine,
-    pub(super) disk: Arc<Disk>,
-    pub(super) now: Instant,
+pub(crate) struct TestHost {
+    pub(crate) machine: Machine,
+    pub(crate) disk: Arc<Disk>,
+    pub(crate) now: Instant,
     /// The number of crashes so far.
-    pub(super) incarnation: u32,
+    pub(crate) incarnation: u32,
     /// The replies to clients from the last step.
-    pub(super) replies: Vec<Reply>,
+    pub(crate) replies: Vec<Reply>,
 }
 
 impl Default for TestHost {
@@ -51,18 +51,23 @@ impl Default for TestHost {
 
 impl TestHost {
     /// Runs a step and returns the messages it sends. Panics if a message does not wait for the disk.
-    pub(super) fn step<R: Protocol<Message: fmt::Display>>(
+    pub(crate) fn step<A: Agreement>(
         &mut self,
-        act: impl FnOnce(&mut ReplicaContext<'_, R>),
-    ) -> Vec<(NodeId, R::Message)> {
+        act: impl FnOnce(&mut ReplicaContext<'_, A>),
+    ) -> Vec<(NodeId, A::Message)> {
         let (mut effects, mut least) = (Vec::new(), Least);
         let clocks = Clocks { now: self.now, ..Clocks::default() };
-        let cx = Context::new(ME, self.incarnation, clocks, &mut effects, &mut self.disk, &mut least);
+        let (incarnation, disk, mut detached) = (self.incarnation, &mut self.disk, Detached::default());
+        let cx = detached.context(
+            Host { me: ME, incarnation, clocks, effects: &mut effects, disk, choices: &mut least },
+            |message| Message::Peer(PeerMessage::new(message, A::describe)),
+            |timer| Timer::new(timer, A::describe_timer),
+        );
         self.replies = ReplicaContext::run(cx, &mut self.machine, act);
         let sent = effects.into_iter().filter_map(|effect| match effect {
             Effect::Send { to, message, leaves, .. } => {
                 assert_ne!(leaves, Leaves::AtOnce, "{message} would leave before the disk has what it rests on");
-                Some((to, message))
+                Some((to, message.get::<A::Message>().unwrap().clone()))
             }
             _ => None,
         });
@@ -70,22 +75,22 @@ impl TestHost {
     }
 
     /// Crashes the server: only the disk and the clock survive.
-    pub(super) fn crash(&mut self) {
+    pub(crate) fn crash(&mut self) {
         *self = Self { disk: self.disk.clone(), incarnation: self.incarnation + 1, now: self.now, ..Self::default() };
     }
 }
 
 /// Creates a request from the only client.
-pub(super) fn request(sequence: u32, op: KVSOperation) -> Arc<Request> {
+pub(crate) fn request(sequence: u32, op: KVSOperation) -> Arc<Request> {
     let id = RequestId { client: ClientId { node: NodeId(3), session: 0 }, sequence };
     let (called, context, seen) = Default::default();
     Arc::new(Request { id, op, called, context, seen, epoch: 1 })
 }
 
-pub(super) fn put() -> KVSOperation {
+pub(crate) fn put() -> KVSOperation {
     KVSOperation::Put(Key::new("k").unwrap(), Value::new("x").unwrap())
 }
 
-pub(super) fn get() -> KVSOperation {
+pub(crate) fn get() -> KVSOperation {
     KVSOperation::Get(Key::new("k").unwrap())
 }

@@ -14,9 +14,9 @@ use crate::lattice::{
     CausalVersion, CausalWrapper, Dependencies, DomPair, HybridTimestamp, JoinedClock, Lww, LwwWrapper, Merge,
     MvRegister, ReplicaId, SetUnion, UpDownCounter, VectorClock,
 };
+use crate::node_id::NodeId;
 use crate::op::{KVSOperation, Key, Keyless, Value};
 use crate::options::{Setting, choices};
-use crate::process::NodeId;
 use crate::sorted::SortedSet;
 use crate::time::Time;
 

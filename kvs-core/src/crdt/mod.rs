@@ -12,11 +12,12 @@ pub use built_in::{Causal, DeathCertificate, LastWriteWins, LwwContent, Siblings
 pub use stored::{AnyCrdt, Change, Stored};
 
 use crate::command::KVStoreError;
-use crate::data::{Data, Random, span};
+use crate::data::{Data, Random};
 use crate::lattice::{CausalVersion, Dependencies, HybridTimestamp, Max, Merge, ReplicaId, VectorClock};
+use crate::node_id::NodeId;
 use crate::op::{KVSOperation, RequestId, Value};
-use crate::process::NodeId;
 use crate::request::Seen;
+use crate::time::Span;
 use crate::time::Time;
 
 /// One value of this type is the state of one key at one replica.
@@ -134,6 +135,6 @@ impl Replica<'_> {
     }
 
     fn now(&self) -> Time {
-        Time::ZERO + span(self.wall_clock)
+        Time::ZERO + Span::from(self.wall_clock)
     }
 }

@@ -47,7 +47,7 @@ impl EpidemicGossip {
         if peers == 0 {
             return;
         }
-        let peer = self.peers.at(cx.choose(peers));
+        let peer = self.peers.at(cx.random_below(peers));
         let digest = match &self.updates {
             Some(updates) => Digest::Updates(updates.applied().clone()),
             None => Digest::Keys(store.digests().map(|(key, digest)| (key.clone(), digest)).collect()),

@@ -105,7 +105,7 @@ impl EpidemicGossip {
         let mut sites: Vec<NodeId> = [cx.me()].into_iter().take(count).collect();
         while sites.len() < count && !others.is_empty() {
             let left = u32::try_from(others.len()).unwrap_or(u32::MAX);
-            sites.push(others.swap_remove(cx.choose(left) as usize));
+            sites.push(others.swap_remove(cx.random_below(left) as usize));
         }
         sites.sort_unstable();
         Some(sites)

@@ -23,7 +23,7 @@ pub use causal::{Delivery, Updates};
 pub use certificates::{AWAKENED, Certificates, DROPPED, Dormant};
 pub use rumor::{Rumor, RumorId, Rumors};
 use serde::{Deserialize, Serialize};
-use strum::{IntoStaticStr, VariantArray, VariantNames};
+use strum::{IntoStaticStr, VariantNames};
 
 use self::peers::Peers;
 use self::rumor::Subject;
@@ -32,6 +32,8 @@ use crate::crdt::Stored;
 use crate::lattice::{ReplicaId, VectorClock};
 use crate::op::{Key, ShownValues};
 use crate::options::{Condition, GOSSIP, SAFETY, choices, options};
+use crate::process::Label;
+use crate::process::Payload;
 use crate::process::{Context, Event, Mark, NodeId, Protocol};
 use crate::request::Write;
 use crate::sorted::SortedSet;
@@ -100,6 +102,7 @@ options! {
         #[option(SAFETY.named("rumor-identity", "Rumor identity").only_with(RUMORS_OF_KEYS))]
         pub rumor_identity: RumorIdentity = RumorIdentity::KeyAndVersion,
         /// How long the death certificates (tombstones) of deleted keys are kept.
+        #[options(Certificates)]
         pub certificates: Certificates = Certificates::default(),
     }
 }
@@ -214,11 +217,6 @@ impl Item {
 }
 
 impl Message {
-    /// Whether the message contains this write.
-    pub fn carries(&self, write: &Write) -> bool {
-        self.items().iter().any(|item| item.id.key == write.key && write.is_in(&item.value.values()))
-    }
-
     /// Returns the same message with other items.
     pub fn with_items(self, others: Arc<[Item]>) -> Self {
         match self {
@@ -239,6 +237,12 @@ impl Message {
             | Self::MissingData { items } => items,
             Self::RumorAck { .. } | Self::Digest { .. } => &[],
         }
+    }
+}
+
+impl Payload for Message {
+    fn carries(&self, write: &Write) -> bool {
+        self.items().iter().any(|item| item.id.key == write.key && write.is_in(&item.value.values()))
     }
 }
 
@@ -282,7 +286,7 @@ fn write_items(f: &mut fmt::Formatter<'_>, items: &[Item]) -> fmt::Result {
 }
 
 /// A replica's timers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, IntoStaticStr, VariantArray)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, IntoStaticStr, VariantNames)]
 pub enum Timer {
     /// Time to spread rumors.
     GossipTick,
@@ -293,13 +297,14 @@ pub enum Timer {
 }
 
 impl Timer {
-    /// Describes in a few words what happens when the timer fires.
-    pub fn words(self) -> &'static str {
-        match self {
+    /// Describes what happens when the timer fires.
+    pub fn label(&self) -> Label<'_> {
+        let words = match self {
             Self::GossipTick => "time to gossip",
             Self::AntiEntropyTick => "time for anti-entropy",
             Self::DcSweep => "time to drop expired tombstones",
-        }
+        };
+        Label::new(self.into(), words)
     }
 }
 
@@ -399,7 +404,7 @@ impl EpidemicGossip {
     fn on_boot(&mut self, cx: &mut Cx<'_>) {
         let mut start = |timer: Timer, interval: Span| {
             let interval_us = u32::try_from(interval.as_us()).unwrap_or(u32::MAX);
-            let phase = Span::from_us(u64::from(cx.choose(interval_us)));
+            let phase = Span::from_us(u64::from(cx.random_below(interval_us)));
             cx.set_timer(timer, phase);
         };
         if self.config.rumor_mongering && self.config.ticks == Ticks::Apart {

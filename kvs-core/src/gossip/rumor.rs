@@ -194,7 +194,7 @@ impl EpidemicGossip {
         let GossipConfig { cooling, counter_limit, tombstone_prob, .. } = *self.config;
         let went_cold = self.update(id, |misses| match cooling {
             Cooling::Counter => Some(misses + 1).filter(|&misses| misses < counter_limit),
-            Cooling::Coin => (cx.choose(1_000_000) >= tombstone_prob.as_ppm()).then_some(misses),
+            Cooling::Coin => (cx.random_below(1_000_000) >= tombstone_prob.as_ppm()).then_some(misses),
         });
         if went_cold {
             cx.mark(COOLED, u64::from(id.version));
@@ -214,7 +214,7 @@ impl EpidemicGossip {
         let fanout = self.config.gossip_fanout.min(peers).min(FANOUT_MAX);
         let mut chosen = [u32::MAX; FANOUT_MAX as usize];
         for (index, last) in (peers - fanout..peers).enumerate() {
-            let draw = cx.choose(last + 1);
+            let draw = cx.random_below(last + 1);
             chosen[index] = if chosen[..index].contains(&draw) { last } else { draw };
             send(self.peers.at(chosen[index]), cx);
         }

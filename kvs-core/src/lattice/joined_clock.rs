@@ -38,7 +38,7 @@ impl<T: Clone> Merge for JoinedClock<T> {
 mod tests {
     use super::super::ReplicaId;
     use super::*;
-    use crate::process::NodeId;
+    use crate::node_id::NodeId;
 
     fn with_clock(counts: &[u64], value: &'static str) -> JoinedClock<&'static str> {
         let mut clock = VectorClock::default();

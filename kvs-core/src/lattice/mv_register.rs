@@ -107,7 +107,7 @@ impl<T: Clone + PartialEq> Merge for MvRegister<T> {
 mod tests {
     use super::*;
     use crate::key::ClientId;
-    use crate::process::NodeId;
+    use crate::node_id::NodeId;
 
     fn values<T: Clone>(register: &MvRegister<T>) -> Vec<T> {
         register.versions().map(|(_, value)| value.clone()).collect()

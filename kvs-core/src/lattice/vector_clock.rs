@@ -4,7 +4,7 @@ use core::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::Merge;
-use crate::process::NodeId;
+use crate::node_id::NodeId;
 use crate::sorted::{SortedMap, SortedSet};
 
 /// Identifies a replica as the author of writes.

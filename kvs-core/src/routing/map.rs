@@ -7,9 +7,9 @@ use serde::Serialize;
 use super::hash::{HashOf, position_of};
 use super::ring::{RingOptions, RingRouter};
 use super::view::{Shard, ShardName, View};
+use crate::node_id::NodeId;
 use crate::op::Key;
 use crate::options::choices;
-use crate::process::NodeId;
 use crate::sorted::SortedSet;
 
 choices! {

@@ -17,9 +17,9 @@ use self::hash::HashOf;
 use self::map::ShardMap;
 use self::view::{Shard, ShardName, View};
 use crate::custom::Part;
+use crate::node_id::NodeId;
 use crate::op::{KVSOperation, Key, RequestId};
 use crate::options::choices;
-use crate::process::NodeId;
 use crate::request::Request;
 use crate::sorted::SortedMap;
 

@@ -4,10 +4,9 @@ use alloc::vec::Vec;
 
 use serde::Serialize;
 
-use super::Node;
 use super::subscriptions::{Message, Notice, NoticeNumber};
 use crate::op::Key;
-use crate::process::{Context, NodeId};
+use crate::process::{Context, NodeId, Protocol};
 use crate::storage::smr::{ChangePosition, KVStoreSMR, Queued, SubscriptionId};
 
 /// Notifies the subscribers of one replica.
@@ -48,7 +47,7 @@ impl Notifier {
         from: NodeId,
         message: Message,
         store: &mut KVStoreSMR,
-        cx: &mut Context<'_, Node>,
+        cx: &mut Context<'_, impl Protocol>,
     ) {
         let named = |id: u32| move |one: &Subscriber| one.client == from && one.id == id;
         match message {
@@ -94,7 +93,7 @@ impl Notifier {
     }
 
     /// Sends the next notice to each subscriber that has acknowledged the last one.
-    pub(super) fn notify(&mut self, store: &mut KVStoreSMR, cx: &mut Context<'_, Node>) {
+    pub(super) fn notify(&mut self, store: &mut KVStoreSMR, cx: &mut Context<'_, impl Protocol>) {
         for one in self.0.iter_mut().filter(|one| one.unheard.is_none()) {
             if let Some(delivery) = store.take_notification(one.subscription) {
                 one.send(Notice::Queued(delivery), cx);
@@ -105,18 +104,18 @@ impl Notifier {
 
 impl Subscriber {
     /// Handles an acknowledgment: allows the next notice, or resends the last one if the client has not received it.
-    fn handle_ack(&mut self, heard: NoticeNumber, cx: &mut Context<'_, Node>) {
+    fn handle_ack(&mut self, heard: NoticeNumber, cx: &mut Context<'_, impl Protocol>) {
         if self.number <= heard {
             self.unheard = None;
         } else if let Some(notice) = self.unheard.clone() {
-            cx.durably().send(self.client, Message::Notify { id: self.id, number: self.number, notice });
+            cx.durably().send_common(self.client, Message::Notify { id: self.id, number: self.number, notice });
         }
     }
 
-    fn send(&mut self, notice: Notice, cx: &mut Context<'_, Node>) {
+    fn send(&mut self, notice: Notice, cx: &mut Context<'_, impl Protocol>) {
         self.number.index = self.number.index.saturating_add(1);
         self.unheard = Some(notice.clone());
         // Wait for the disk: a crash must not undo the change that the notice reports.
-        cx.durably().send(self.client, Message::Notify { id: self.id, number: self.number, notice });
+        cx.durably().send_common(self.client, Message::Notify { id: self.id, number: self.number, notice });
     }
 }

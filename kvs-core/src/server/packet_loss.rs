@@ -1,19 +1,8 @@
 //! Message loss at the endpoints: a client drops its request before sending it, or a server drops its response after
 //! executing the request.
 
-use serde::{Deserialize, Serialize};
-
 use crate::choice::Probability;
 use crate::process::{Context, Protocol};
-
-/// The loss rates at both endpoints.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct PacketLoss {
-    /// The probability that a client drops a request before sending it.
-    pub requests: Probability,
-    /// The probability that a server drops its response after executing the request.
-    pub replies: Probability,
-}
 
 /// Drops messages before they reach the network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,7 +23,7 @@ impl PacketLossWrapper {
         match self.rate.as_ppm() {
             0 => false,
             WHOLE => true,
-            ppm => cx.choose(WHOLE) < ppm,
+            ppm => cx.random_below(WHOLE) < ppm,
         }
     }
 }

@@ -7,7 +7,7 @@ use alloc::vec::Vec;
 use serde::Serialize;
 
 use super::subscriptions::{Message, Notice, NoticeNumber, Noticed, Watch};
-use super::{Client, Node, Timer};
+use super::{Client, ClientTimer};
 use crate::op::Key;
 use crate::process::{Context, NodeId};
 use crate::storage::smr::{ChangePosition, Queued};
@@ -62,7 +62,7 @@ impl Client {
         &self.subscriptions
     }
 
-    pub(super) fn on_watch(&mut self, watch: &Watch, cx: &mut Context<'_, Node>) {
+    pub(super) fn on_watch(&mut self, watch: &Watch, cx: &mut Context<'_, Client>) {
         let is_it = |one: &Subscription| one.server == watch.server && one.prefix == watch.prefix;
         let known = self.subscriptions.iter().any(is_it);
         if watch.is_on && !known {
@@ -71,21 +71,21 @@ impl Client {
             let id = self.subscriptions_made;
             let new =
                 Subscription { id, server, prefix, after: None, heard: NoticeNumber::NONE, latest: VecDeque::new() };
-            cx.send(server, new.ask());
-            cx.set_timer(Timer::Renew, self.options.retry_after);
+            cx.send_common(server, new.ask());
+            cx.set_timer(ClientTimer::Renew, self.options.retry_after);
             self.subscriptions.push(new);
         } else if !watch.is_on {
             for one in self.subscriptions.iter().filter(|one| is_it(one)) {
-                cx.send(one.server, Message::Unsubscribe { id: one.id });
+                cx.send_common(one.server, Message::Unsubscribe { id: one.id });
             }
             self.subscriptions.retain(|one| !is_it(one));
         }
     }
 
-    pub(super) fn on_subscription(&mut self, from: NodeId, message: &Message, cx: &mut Context<'_, Node>) {
+    pub(super) fn on_subscription(&mut self, from: NodeId, message: &Message, cx: &mut Context<'_, Client>) {
         let Message::Notify { id, number, notice } = message else { return };
         let Some(one) = self.subscriptions.iter_mut().find(|one| one.id == *id && one.server == from) else {
-            cx.send(from, Message::Unsubscribe { id: *id });
+            cx.send_common(from, Message::Unsubscribe { id: *id });
             return;
         };
         if *number <= one.heard {
@@ -95,20 +95,20 @@ impl Client {
         if one.learn(notice) {
             let (prefix, notice) = (one.prefix.clone(), notice.clone());
             let noticed = Noticed { id: *id, server: from, prefix, notice };
-            cx.send(NodeId::OUTSIDE, super::Message::Noticed(Arc::new(noticed)));
+            cx.send_common(NodeId::OUTSIDE, super::Message::Noticed(Arc::new(noticed)));
         }
-        cx.send(from, one.ask());
+        cx.send_common(from, one.ask());
     }
 
     /// Repeats all subscriptions, with the last notice received: a message may have been lost, or a replica may have
     /// lost them in a crash.
-    pub(super) fn on_renew(&mut self, cx: &mut Context<'_, Node>) {
+    pub(super) fn on_renew(&mut self, cx: &mut Context<'_, Client>) {
         let asks: Vec<(NodeId, Message)> = self.subscriptions.iter().map(|one| (one.server, one.ask())).collect();
         if !asks.is_empty() {
-            cx.set_timer(Timer::Renew, self.options.retry_after);
+            cx.set_timer(ClientTimer::Renew, self.options.retry_after);
         }
         for (server, ask) in asks {
-            cx.send(server, ask);
+            cx.send_common(server, ask);
         }
     }
 }

@@ -2,11 +2,13 @@
 
 use serde::Serialize;
 
-use crate::consensus::{ServerRole, ServerStatus};
-use crate::process::{Context, Mark, Protocol};
+use crate::op::{KVSOperation, KVSResponse};
+use crate::process::{Context, Inspect, Mark, NodeId, Process};
+use crate::request::Request;
+use crate::status::{ServerRole, ServerStatus};
 use crate::storage::journal::Journal;
 use crate::storage::transactions::{COUNTED_ANEW, TransactionOptions};
-use crate::transaction::Timestamp;
+use crate::transaction::{Answer, Timestamp, TransactionOp};
 
 /// The timestamp server has written a higher bound to disk.
 pub const RESERVED: Mark = Mark("reserves the next timestamps on disk");
@@ -17,47 +19,51 @@ const AT_ONCE: Timestamp = 100;
 /// The timestamp server.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct TimestampServer {
-    #[serde(skip)]
-    keeps_bound: bool,
     last: Timestamp,
     /// On disk: no timestamp so far is greater. After a crash, the server continues above it.
     bound: Timestamp,
     journal: Journal<Timestamp, ()>,
 }
 
-impl TimestampServer {
-    /// Creates a server that has not started.
-    pub fn new(options: TransactionOptions) -> Self {
-        Self { keeps_bound: options.keeps_bound, last: 0, bound: 0, journal: Journal::default() }
-    }
+impl Process for TimestampServer {
+    type Message = ();
+    type Timer = ();
+    type Options = TransactionOptions;
 
-    /// Returns the status for figures and explanations.
-    pub fn status(&self) -> ServerStatus {
-        ServerStatus { activity: format!("last {}", self.last), ..ServerStatus::new(ServerRole::TimestampServer) }
-    }
-
-    /// Starts the server.
-    pub(super) fn boot<R: Protocol>(&mut self, cx: &mut Context<'_, R>) {
-        match self.journal.recover(cx.disk()) {
-            Ok(recovered) if self.keeps_bound => {
-                self.bound = recovered.map_or(0, |(bound, _)| bound);
-                self.last = self.bound;
-            }
-            Ok(_) if cx.incarnation() > 0 => cx.mark(COUNTED_ANEW, 0),
+    fn boot(cx: &mut Context<'_, Self>) -> Self {
+        let mut journal = Journal::default();
+        let mut bound = 0;
+        match journal.recover(cx.disk()) {
+            Ok(Some((saved, _))) if cx.options().keeps_bound => bound = saved,
+            Ok(_) if !cx.options().keeps_bound && cx.incarnation() > 0 => cx.mark(COUNTED_ANEW, 0),
             Ok(_) => {}
             Err(damaged) => cx.refuse_to_start(damaged.fault),
         }
+        Self { last: bound, bound, journal }
     }
 
-    /// Returns the next timestamp. The reply must wait for the disk.
-    pub(super) fn next<R: Protocol>(&mut self, cx: &mut Context<'_, R>) -> Timestamp {
+    fn on_request(&mut self, request: Request, cx: &mut Context<'_, Self>) {
+        if request.op != KVSOperation::Transaction(TransactionOp::Timestamp) {
+            return;
+        }
         self.last += 1;
         if self.last > self.bound {
             self.bound = self.last + AT_ONCE - 1;
             self.journal.checkpoint(cx.disk(), &self.bound);
             cx.mark(RESERVED, self.bound);
         }
-        self.last
+        cx.durably().reply(request.id, KVSResponse::Transaction(Answer::Timestamp(self.last)));
+    }
+
+    fn on_message(&mut self, _from: NodeId, (): (), _cx: &mut Context<'_, Self>) {}
+
+    fn status(&self) -> Option<ServerStatus> {
+        let activity = format!("last {}", self.last);
+        Some(ServerStatus { activity, ..ServerStatus::new(ServerRole::TimestampServer) })
+    }
+
+    fn inspect(&self) -> Option<&dyn Inspect> {
+        Some(self)
     }
 }
 
@@ -68,9 +74,10 @@ mod tests {
 
     use super::*;
     use crate::choice::{Purpose, Stream};
+    use crate::consensus::test_host::request;
     use crate::disk::{CrashFate, Disk, Honesty};
-    use crate::process::{Clocks, NodeId};
-    use crate::server::Node;
+    use crate::process::{Clocks, Event, Host, Server};
+    use crate::server::Message;
     use crate::time::{Instant, Time};
 
     /// Random runs are too short to use up what one write reserves.
@@ -81,17 +88,21 @@ mod tests {
         let clocks = Clocks { now: Instant::START, wall: Time::ZERO };
         let mut last = 0;
         for between_crashes in 0..=2 * AT_ONCE + 1 {
-            let mut server = TimestampServer::new(TransactionOptions::default());
-            let mut effects = Vec::new();
-            let mut cx = Context::<Node>::new(NodeId(0), 0, clocks, &mut effects, &mut disk, &mut random);
-            server.boot(&mut cx);
+            let mut server = Server::new::<TimestampServer, _>(Arc::default(), [NodeId(0)].into());
+            let mut step = |event| {
+                let (effects, disk, choices) = (&mut Vec::new(), &mut disk, &mut random);
+                server.step(event, Host { me: NodeId(0), incarnation: 0, clocks, effects, disk, choices });
+                // The reply waits for the disk.
+                let write = disk.last_write();
+                Arc::make_mut(disk).reach_medium(write);
+                server.get::<TimestampServer>().unwrap().last
+            };
+            step(Event::Boot);
             for _ in 0..between_crashes {
-                let next = server.next(&mut cx);
+                let request = request(1, KVSOperation::Transaction(TransactionOp::Timestamp));
+                let next = step(Event::Receive { from: request.id.client.node, message: Message::Request(request) });
                 assert!(next > last, "{next} after {last}, {between_crashes} timestamps after a crash");
                 last = next;
-                // The reply waits for the disk.
-                let write = cx.disk().last_write();
-                cx.disk().reach_medium(write);
             }
             Arc::make_mut(&mut disk).crash(CrashFate::Dropped, &mut random);
         }

@@ -71,7 +71,7 @@ impl Sharding {
 
     fn on_view_request(&self, from: NodeId, epoch: u32, cx: &mut Cx<'_>) {
         let views = self.known.iter().map(|map| map.view()).filter(|view| view.epoch > epoch).cloned().collect();
-        cx.send(from, Message::View { views });
+        cx.send_common(from, Message::View { views });
         self.ask_if_newer(from, epoch, cx);
     }
 
@@ -102,12 +102,12 @@ impl Sharding {
                 continue;
             }
             // Wait for the disk: after a crash, this server must not serve the keys that it has handed over.
-            cx.durably().send(node, self.handoff_to(node));
+            cx.durably().send_common(node, self.handoff_to(node));
         }
         let givers = self.before().into_iter().flat_map(|before| before.view().shards.iter());
         let givers = givers.filter(|shard| is_late && self.waiting_for.contains(&shard.name));
         for node in givers.flat_map(|shard| shard.nodes.iter()).filter(|node| **node != self.me) {
-            cx.send(*node, Message::HandoffRequest { epoch });
+            cx.send_common(*node, Message::HandoffRequest { epoch });
         }
         let is_done = self.waiting_for.is_empty() && self.unacknowledged.keys().all(|node| self.is_gone(*node));
         if !is_done {
@@ -145,7 +145,7 @@ impl Sharding {
             self.waiting_for.remove(shard);
         }
         host.is_changed |= is_awaited || !parcels.is_empty();
-        cx.durably().send(from, Message::HandoffAck { epoch, digest: digest(parcels) });
+        cx.durably().send_common(from, Message::HandoffAck { epoch, digest: digest(parcels) });
     }
 
     /// Stores the received keys that this server owns, and forwards the others to their owners.
@@ -203,13 +203,13 @@ impl Sharding {
             return;
         }
         if epoch == mine {
-            cx.durably().send(from, self.handoff_to(from));
+            cx.durably().send_common(from, self.handoff_to(from));
         } else if epoch < mine {
             // This server has left that view, so the receiving shard has the keys. An empty handoff lets `from`
             // continue.
             let before = self.map_of(epoch.saturating_sub(1));
             let shard = before.and_then(|map| map.view().shard_of(self.me)).map(|shard| shard.name.clone());
-            cx.durably().send(from, Message::Handoff { epoch, shard, parcels: Arc::default() });
+            cx.durably().send_common(from, Message::Handoff { epoch, shard, parcels: Arc::default() });
         }
     }
 
@@ -254,7 +254,7 @@ impl Sharding {
     pub(super) fn ask_if_newer(&self, node: NodeId, epoch: u32, cx: &mut Cx<'_>) {
         let newest = self.newest().view().epoch;
         if epoch > newest && node != NodeId::OUTSIDE {
-            cx.send(node, Message::ViewRequest { epoch: newest });
+            cx.send_common(node, Message::ViewRequest { epoch: newest });
         }
     }
 }

@@ -51,7 +51,7 @@ impl Sharding {
                 let (epoch, hint) = (self.refused_until(request), self.newest().view().clone());
                 // Wait for the disk: after a crash, this server must not be back in a view in which it would execute
                 // the request.
-                cx.durably().send(from, Message::WrongShard { id: request.id, epoch, hint });
+                cx.durably().send_common(from, Message::WrongShard { id: request.id, epoch, hint });
                 Admission::Settled
             }
             Ownership::Elsewhere => self.forward(from, request, has_journal && request.op.is_write(), cx),
@@ -65,7 +65,7 @@ impl Sharding {
         let is_new = known.is_none();
         let Some(forwarded) = known.or_else(|| self.choose_owner(from, request)) else { return Admission::Settled };
         cx.mark(FORWARDED, u64::from(request.id.sequence));
-        cx.durably_if(is_kept).send(forwarded.to, Message::Proxy(forwarded.request.clone()));
+        cx.durably_if(is_kept).send_common(forwarded.to, Message::Proxy(forwarded.request.clone()));
         if is_new {
             self.forwarded.insert(request.id.client, forwarded.clone());
         }

@@ -4,9 +4,9 @@ use alloc::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use crate::node_id::NodeId;
 use crate::op::{KVSOperation, Key};
 use crate::options::{Needs, SAFETY, options};
-use crate::process::NodeId;
 use crate::routing::map::ShardMap;
 use crate::routing::view::{Shard, ShardName, View};
 use crate::sorted::SortedSet;

@@ -6,9 +6,9 @@
 use serde::{Deserialize, Serialize};
 
 use super::chunked::ChunkedMap;
+use crate::mark::Mark;
 use crate::op::{KVSResponse, Key, Value};
 use crate::options::{CLIENTS, Condition, SAFETY, STORE, choices, options};
-use crate::process::Mark;
 use crate::sorted::{SortedMap, SortedSet};
 use crate::time::Span;
 use crate::transaction::{Action, Answer, Lock, Mutation, ShardCommand, Timestamp};

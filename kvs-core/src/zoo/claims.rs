@@ -5,12 +5,11 @@ use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Architecture, StorageOptions, catalog};
-use crate::crdt::Values;
+use super::{Architecture, StorageOptions};
 use crate::fault::Fault;
-use crate::gossip::Delivery;
 use crate::sorted::SortedSet;
-use crate::storage::Timestamps;
+use crate::storage::smr::Eviction;
+use crate::storage::transactions::Isolation;
 
 /// A consistency or durability guarantee of a store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -225,7 +224,7 @@ pub struct Claim {
 
 impl Claim {
     /// Claims a guarantee until one of these faults happens.
-    pub(super) fn new(guarantee: Guarantee, ended_by: &[Fault]) -> Self {
+    pub fn new(guarantee: Guarantee, ended_by: &[Fault]) -> Self {
         Self { guarantee, ended_by: ended_by.iter().copied().collect() }
     }
 
@@ -241,15 +240,36 @@ impl Architecture {
     ///
     /// Switching off a safety option does not remove a guarantee, so that a run can show how it breaks.
     pub fn claims(&self) -> Vec<Claim> {
-        with_implied(catalog::info(self.kind).claims(self))
+        with_implied(self.stated_claims())
+    }
+
+    /// Returns the guarantees without those that follow from them.
+    pub(super) fn stated_claims(&self) -> Vec<Claim> {
+        let mut claims = self.protocol.claims(self);
+        if let Some(options) = self.transactions() {
+            // Transactions are isolated as long as the shards are linearizable. A stale read may miss a lock.
+            claims.retain(|claim| claim.guarantee == Guarantee::Linearizability);
+            for claim in &mut claims {
+                claim.guarantee = match options.isolation {
+                    Isolation::ReadCommitted => Guarantee::ReadCommitted,
+                    Isolation::Snapshot => Guarantee::SnapshotIsolation,
+                    Isolation::Serializable => Guarantee::StrictSerializability,
+                };
+            }
+        }
+        // A store that evicts entries loses writes.
+        if self.smr().is_some_and(|config| config.eviction != Eviction::None) {
+            claims.retain(|claim| claim.guarantee != Guarantee::Durability);
+        }
+        claims
     }
 
     /// Says what the store guarantees: the catalog's text, or if options have changed the guarantees, a list of them
     /// with their conditions.
     pub fn promise(&self) -> String {
-        let store = catalog::info(self.kind);
+        let store = self.info();
         let claims = self.own_claims();
-        if claims == store.architecture().own_claims() && self.has_usual_ordering() {
+        if claims == self.with_defaults().own_claims() && self.has_usual_ordering() && !store.promise.is_empty() {
             return store.promise.into();
         }
         let mut by_faults: Vec<(SortedSet<Fault>, Vec<&str>)> = Vec::new();
@@ -274,36 +294,17 @@ impl Architecture {
     /// Says what the store is, and suggests a first experiment. With another protocol in its shards, the experiment
     /// could end differently.
     pub fn introduction(&self) -> (String, Option<&'static str>) {
-        let store = catalog::info(self.kind);
+        let store = self.info();
         if self.has_usual_ordering() {
             return (store.summary.into(), Some(store.try_this));
         }
-        (format!("{} Here, the shards use “{}” instead of Raft.", store.summary, self.protocol_part().label), None)
+        let (own, usual) = (self.protocol.part().label, self.with_defaults().protocol.part().label);
+        (format!("{} Here, the shards use “{own}” instead of {usual}.", store.summary), None)
     }
 
     /// Whether servers order requests as the catalog's texts assume.
     fn has_usual_ordering(&self) -> bool {
-        !self.has_groups() || self.raft().is_some()
-    }
-
-    /// Whether wall clocks alone decide which of two values is newer.
-    pub fn trusts_clocks(&self) -> bool {
-        // With causal delivery, a replica has seen everything that its client has seen, and assigns a later timestamp.
-        let is_delivered_so = self.gossip().is_some_and(|config| config.delivery == Delivery::Causal);
-        self.storage == StorageOptions::Lattice(Values::Lww)
-            && self.server.timestamps == Timestamps::WallClock
-            && !is_delivered_so
-    }
-
-    /// Whether clients never see a write without the writes that it depends on.
-    pub(super) fn is_causal(&self) -> bool {
-        if self.storage == StorageOptions::Lattice(Values::CausalWrapper) {
-            return true;
-        }
-        // Updates of other shards are not delivered, so causal delivery works only without shards.
-        let is_delivered_so = self.gossip().is_some_and(|config| config.delivery == Delivery::Causal);
-        let is_whole = self.sharding.is_none();
-        is_delivered_so && is_whole && matches!(self.storage, StorageOptions::Lattice(Values::MvRegister | Values::Lww))
+        self.info().protocols.is_none() || self.protocol.part() == self.with_defaults().protocol.part()
     }
 }
 
@@ -320,14 +321,14 @@ fn with_implied(mut claims: Vec<Claim>) -> Vec<Claim> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
-    use crate::zoo::catalog::STORES;
+
+    use crate::catalog;
 
     /// A lease is safe only if clocks run at nearly the same speed, so each store that offers leases must say so.
     #[test]
     fn promise_of_a_store_with_leases_is_about_clocks() {
         let mut with_leases = 0;
-        for info in &STORES {
+        for info in catalog::stores() {
             for option in ["reads", "primary-reads"] {
                 let mut store = info.architecture();
                 if store.set(option, "lease").is_err() || store.validate().is_err() {
@@ -356,7 +357,7 @@ mod tests {
 
     #[test]
     fn promise_is_the_catalogs_only_if_options_change_no_guarantee() {
-        for info in &STORES {
+        for info in catalog::stores() {
             assert_eq!(info.architecture().promise(), info.promise);
         }
         let of = |name, option, value| {

@@ -3,7 +3,6 @@
 use crate::crdt::Stored;
 use crate::custom::{CustomMachine, Guard, Part};
 use crate::routing::CustomRouter;
-use crate::server::CustomServer;
 use crate::storage::engine::CustomEngine;
 
 /// The parts of a store that a user has written. Each replaces the built-in part that the store's options name.
@@ -17,8 +16,6 @@ pub struct CustomParts {
     pub engine: Option<Part<dyn CustomEngine>>,
     /// How clients choose a server.
     pub router: Option<Part<dyn CustomRouter>>,
-    /// The whole program of the servers, before it has started.
-    pub server: Option<Part<dyn CustomServer>>,
     /// Catches the panics of these parts.
     pub guard: Option<Part<dyn Guard>>,
 }

@@ -88,7 +88,7 @@ impl Architecture {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::zoo::catalog;
+    use crate::catalog;
 
     fn of(name: &str) -> Architecture {
         catalog::find(name).expect("it is in the catalog").architecture()
@@ -96,7 +96,7 @@ mod tests {
 
     #[test]
     fn equal_architectures_have_no_differences() {
-        for store in &catalog::STORES {
+        for store in catalog::stores() {
             assert_eq!(store.architecture().changes_of_claims(&store.architecture()), []);
         }
     }

@@ -4,7 +4,7 @@
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
-use super::architecture::Component;
+use super::options::Component;
 use super::{Architecture, OptionError};
 use crate::options::{Condition, OptionSpec, OptionValue};
 
@@ -53,10 +53,6 @@ impl Architecture {
 
     /// Returns the first condition of an option that is not met.
     pub(super) fn unmet(&self, option: &OptionSpec) -> Option<Condition> {
-        // The options don't say what a user's server does, for example with its disk.
-        if self.custom.server.is_some() {
-            return None;
-        }
         option.only_with.iter().copied().find(|condition| self.meets(*condition) == Some(false))
     }
 
@@ -85,7 +81,8 @@ impl Architecture {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::zoo::{DistinctOptions, catalog, options};
+    use crate::catalog::{self, options};
+    use crate::zoo::DistinctOptions;
 
     /// Builds a store from a text such as `raft reads=lease`.
     fn store(text: &str) -> Result<Architecture, String> {

@@ -3,14 +3,11 @@ use alloc::string::String;
 /// Why an option was refused.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum OptionError {
-    /// There is no option with this name.
-    #[error("there is no option `{0}`")]
-    Unknown(String),
-    /// The option exists, but not for this store.
-    #[error("the option `{name}` does not apply to the {store} store")]
-    DoesNotApply {
-        /// The option.
-        name: &'static str,
+    /// The store has no option with this name.
+    #[error("the {store} store has no option `{name}`")]
+    Unknown {
+        /// The given name.
+        name: String,
         /// The store.
         store: &'static str,
     },
@@ -58,6 +55,6 @@ pub enum OptionError {
 }
 
 /// Returns an error with this sentence unless the condition holds.
-pub(super) fn check(holds: bool, otherwise: impl FnOnce() -> String) -> Result<(), OptionError> {
+pub(crate) fn check(holds: bool, otherwise: impl FnOnce() -> String) -> Result<(), OptionError> {
     if holds { Ok(()) } else { Err(OptionError::Contradiction(otherwise())) }
 }

@@ -1,10 +1,7 @@
-//! The stores of the zoo. Each is a named choice of components, with its guarantees and the options that a user can
-//! change.
+//! A store as a value: a [`Store`] has a name, and an [`Architecture`] has its protocol, components and options.
 
 mod architecture;
-pub mod catalog;
 mod claims;
-mod components;
 mod custom;
 mod difference;
 mod effects;
@@ -13,23 +10,29 @@ mod names;
 mod nodes;
 mod options;
 mod part;
+mod protocol;
 mod role;
+mod servers;
 mod shards;
 mod sites;
+mod store;
 mod validate;
 
-pub use architecture::{Architecture, OrderingOptions, ReplicationOptions, StorageOptions};
-pub use catalog::StoreKind;
+pub use architecture::{Architecture, StorageOptions};
 pub use claims::{Claim, Guarantee};
-pub use components::StoreComponent;
 pub use custom::CustomParts;
 pub use difference::ClaimChange;
 pub use error::OptionError;
+pub(crate) use error::check;
 pub use names::{GivenNames, Names};
-pub use options::{DistinctOptions, options};
+pub use options::DistinctOptions;
 pub use part::Part;
+pub(crate) use part::part;
+pub use protocol::{AnyProtocol, ErasedOptions, Properties, ProtocolChoice, StoreProtocol};
 pub use role::Role;
+pub use servers::{ProcessOptions, Servers};
 pub use shards::Shards;
 pub use sites::Sites;
+pub use store::{Store, StoreInfo};
 
 pub use crate::options::{Condition, Kind, OptionSpec, OptionValue, parse_span};

@@ -6,7 +6,7 @@ use core::str::FromStr;
 use serde::{Deserialize, Serialize};
 
 use super::shards::shard_letter;
-use super::{Architecture, OptionError, Role, catalog};
+use super::{Architecture, OptionError, Role};
 use crate::process::NodeId;
 use crate::sorted::SortedMap;
 
@@ -81,7 +81,7 @@ pub struct Names {
 impl Names {
     /// The names of an architecture's nodes.
     pub fn new(architecture: &Architecture) -> Self {
-        let letter = catalog::info(architecture.kind).letter;
+        let letter = architecture.info().letter;
         // Maelstrom counts the servers of a user's program from 0.
         let first = u32::from(architecture.program.is_none());
         let mut counts: SortedMap<(Role, Option<char>), u32> = SortedMap::new();
@@ -153,7 +153,7 @@ mod tests {
 
     #[test]
     fn ids_are_replaced_only_where_they_name_a_node() {
-        let store = catalog::info(catalog::StoreKind::Replicated).architecture();
+        let store = crate::catalog::get("replicated").architecture();
         let names = Names::new(&store);
         let text = "n0 has request 1 of n3, session 2, but n2 lacks it: n9, in3, n, no “n1”";
         assert_eq!(names.replace_ids(text), "R1 has request 1 of C1, session 2, but R3 lacks it: n9, in3, n, no “R2”");

@@ -3,71 +3,47 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use super::architecture::StoreProtocol;
 use super::{Architecture, StorageOptions};
-use crate::consensus::primary_backup;
-use crate::custom::Part;
-use crate::gossip::EpidemicGossip;
-use crate::process::NodeId;
+use crate::consensus::Agreement;
+use crate::gossip::{EpidemicGossip, GossipConfig};
+use crate::process::{NodeId, Server};
+use crate::routing::Router;
 use crate::routing::hash::HashOf;
 use crate::routing::map::{Placement, ShardMap};
 use crate::routing::view::{Shard, ShardName, View};
-use crate::routing::{Retries, Router};
 use crate::server::program::{ProgramCluster, Task};
-use crate::server::{
-    Agreement, Client, CustomProgram, CustomServer, Node, Program, ProgramServer, ReplicatedLog, Server, Store,
-    TimestampServer, VersionedServer,
-};
+use crate::server::{Client, DirectServer, Node, Program, ProgramServer, ReplicatedLog, TimestampServer};
 use crate::sharding::Sharding;
 use crate::sorted::SortedMap;
 use crate::storage::smr::KVStoreSMR;
 use crate::storage::transactions::Records;
 use crate::storage::{Entries, Group, KVSCore, LatticeKVSCore, Machine, MachineState};
-use crate::typed::{Process, Setting, Setup, StateMachine, new_server};
 
 impl Architecture {
     /// Creates the nodes: servers first, then clients.
     pub fn build(&self) -> Vec<Node> {
-        let mut nodes = match (self.protocol(), &self.storage) {
-            _ if self.program.is_some() => self.program_servers(),
-            _ if let Some(server) = &self.custom.server => self.custom_servers(server.clone()),
-            (Some(protocol), _) => {
-                self.groups().flat_map(|group| protocol.build(self, &group.map(NodeId).collect())).collect()
-            }
-            (None, StorageOptions::Versioned(options)) => {
-                let server = VersionedServer::new(*options, self.custom.engine.clone());
-                vec![Node::Server(Server::Versioned(server)); self.servers as usize]
-            }
-            (None, _) => self.stores(),
+        let mut servers = match &self.program {
+            Some(program) => self.program_servers(program),
+            None => self.groups().flat_map(|group| self.protocol.build(self, &group.map(NodeId).collect())).collect(),
         };
-        nodes.extend(self.transactions().map(|options| Node::Timestamps(TimestampServer::new(*options))));
+        if let (Some(options), Some(me)) = (self.transactions(), self.timestamp_server()) {
+            servers.push(Server::new::<TimestampServer, _>(Arc::new(*options), [me].into()).without_values());
+        }
         let map = Arc::new(self.first_map());
-        nodes.extend((0..self.clients).map(|index| Node::Client(self.client(index, &map))));
-        nodes
-    }
-
-    /// Creates a server that runs `P`. `settings` has a value for each of its [`OPTIONS`](Process::OPTIONS).
-    pub fn process_server<P: Process<M>, M: StateMachine>(
-        &self,
-        settings: &[(&'static str, Setting)],
-    ) -> Part<dyn CustomServer> {
-        let (clients_retry, prints_timers) = (self.client.retries > 0, !self.is_example());
-        new_server::<P, M>(&Setup { servers: self.servers, settings, clients_retry, prints_timers })
-    }
-
-    /// Creates the servers, if all are copies of this one.
-    pub(super) fn custom_servers(&self, server: Part<dyn CustomServer>) -> Vec<Node> {
-        vec![Node::Server(Server::Custom(CustomProgram::new(server))); self.servers as usize]
+        let clients = (0..self.clients).map(|index| Node::Client(self.client(index, &map)));
+        servers.into_iter().map(Node::Server).chain(clients).collect()
     }
 
     /// Creates the servers that run a program from outside.
-    fn program_servers(&self) -> Vec<Node> {
+    pub(crate) fn program_servers(&self, program: &Program) -> Vec<Server> {
         let service_program = self.service().map(|_| Program::of_services());
         let programs = self.servers - u32::from(service_program.is_some());
         let Task { workload, service, .. } = self.task;
         let cluster = ProgramCluster { servers: programs, workload, service };
-        let own = self.program.iter().flat_map(|program| (0..programs).map(move |_| program.clone()));
-        own.chain(service_program).map(|program| Node::Program(ProgramServer::new(program, cluster))).collect()
+        let servers: Arc<[NodeId]> = self.server_ids().collect();
+        let server = |program| Server::new::<ProgramServer, _>(Arc::new((program, cluster)), servers.clone());
+        let all = (0..programs).map(|_| program.clone()).chain(service_program);
+        all.map(|program| server(program).without_values()).collect()
     }
 
     /// Creates one more client. Its first request goes to the server with index `index`, modulo the number of servers.
@@ -78,13 +54,13 @@ impl Architecture {
     fn client(&self, index: u32, map: &Arc<ShardMap>) -> Client {
         let options = self.own_clients.get(index as usize).unwrap_or(&self.client);
         let hashed = self.sharding.as_ref().map_or(HashOf::Bytes, |shards| shards.hashed);
-        // Clients of Raft know all servers: a spare may become a member later.
-        let known =
-            if self.raft().is_some() && !self.has_groups() { Arc::new(whole(self.asked_ids())) } else { map.clone() };
-        let retries = self.protocol().map_or(Retries::SameServer, StoreProtocol::retries);
-        let router = Router::new(self.routing, hashed, known, index, retries).with_custom(self.custom.router.clone());
-        let is_passed_on = self.primary_backup().is_some_and(primary_backup::Options::passes_reads_on);
-        let router = if is_passed_on { router.answered_by_others() } else { router };
+        let properties = self.properties();
+        // A spare may become a member later, so clients know all servers.
+        let knows_all = properties.spares.is_some() && !self.has_groups();
+        let known = if knows_all { Arc::new(whole(self.asked_ids())) } else { map.clone() };
+        let router = Router::new(self.routing, hashed, known, index, properties.retries);
+        let router = router.with_custom(self.custom.router.clone());
+        let router = if properties.has_replies_from_others { router.answered_by_others() } else { router };
         let client = Client::new(Arc::new(options.clone()), router).asking_for(self.workload());
         match (self.transactions(), self.timestamp_server()) {
             (Some(options), Some(server)) => client.with_transactions(*options, server),
@@ -94,7 +70,7 @@ impl Architecture {
     }
 
     /// Creates servers that execute requests as they arrive.
-    pub(super) fn stores(&self) -> Vec<Node> {
+    pub(crate) fn direct_servers(&self, gossip: Option<&GossipConfig>) -> Vec<Server> {
         let map = Arc::new(self.first_map());
         let entries = match self.storage {
             StorageOptions::Lattice(values) => {
@@ -103,19 +79,20 @@ impl Architecture {
             _ => Entries::Core(KVSCore::default()),
         };
         let (servers, options): (Arc<[NodeId]>, _) = (self.server_ids().collect(), Arc::new(self.server.clone()));
-        let gossip = self.gossip().map(|config| Arc::new(config.clone()));
+        let gossip = gossip.map(|config| Arc::new(config.clone()));
         let sharding = self.sharding.as_ref().map(|shards| Arc::new(shards.options.clone()));
         let server = |me: NodeId| {
             let gossip = gossip.as_ref().map(|config| EpidemicGossip::new(config.clone(), servers.clone(), me));
             let sharding =
                 sharding.as_ref().map(|options| Sharding::new(options.clone(), map.clone(), me, entries.clone()));
-            Node::Server(Server::Store(Store::new(options.clone(), entries.clone(), gossip, sharding)))
+            let server = DirectServer::new(options.clone(), entries.clone(), gossip, sharding);
+            Server::new::<DirectServer, _>(Arc::new(server), servers.clone())
         };
         self.server_ids().map(server).collect()
     }
 
     /// Creates a server that executes requests in the order on which a protocol agrees.
-    pub(super) fn replicated_log(&self, me: NodeId, agreement: Agreement) -> Node {
+    pub fn replicated_log<A: Agreement>(&self, me: NodeId, servers: &Arc<[NodeId]>, agreement: A) -> Server {
         let state = match self.storage {
             _ if let Some(machine) = &self.custom.machine => MachineState::Custom(SortedMap::new(), machine.clone()),
             StorageOptions::Smr(config) => MachineState::Smr(Arc::new(KVStoreSMR::new(Arc::new(config)))),
@@ -123,7 +100,7 @@ impl Architecture {
             _ => MachineState::Core(KVSCore::default()),
         };
         let machine = Machine::new(state, self.server.dedupe, self.first_group(me));
-        Node::Server(Server::ReplicatedLog(ReplicatedLog::new(machine, agreement)))
+        Server::new::<ReplicatedLog<A>, _>(Arc::new(ReplicatedLog::new(machine, agreement)), servers.clone())
     }
 
     /// Returns the keys that a server's group owns at the start. None if all servers store all keys.
@@ -136,7 +113,7 @@ impl Architecture {
     /// Returns the first shard map. Without shards, all servers but the spares form a single shard.
     pub fn first_map(&self) -> ShardMap {
         let Some(shards) = &self.sharding else {
-            let others = self.raft().map_or(0, |options| options.spares) + u32::from(self.timestamp_server().is_some());
+            let others = self.properties().spares.unwrap_or(0) + u32::from(self.timestamp_server().is_some());
             let members = self.servers.saturating_sub(others);
             return whole(self.asked_ids().filter(|server| server.0 < members));
         };

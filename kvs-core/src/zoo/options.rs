@@ -6,75 +6,66 @@
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
-use super::architecture::{Component, StoreProtocol, component};
-use super::{Architecture, OptionError, OrderingOptions, ReplicationOptions, Shards, StorageOptions, catalog};
-use crate::consensus::paxos::PaxosConfig;
-use crate::consensus::primary_backup::Form;
-use crate::consensus::rabia::RabiaOptions;
-use crate::consensus::raft::RaftOptions;
-use crate::consensus::vr::VrOptions;
-use crate::consensus::{paxos, primary_backup, raft, vr};
+use super::{Architecture, OptionError, Shards, StorageOptions};
 use crate::crdt::Values;
-use crate::environment::{DiskOptions, LinkOptions, LoadOptions};
-use crate::gossip::{Certificates, GossipConfig};
-use crate::options::{CLUSTER, NamedOptions, Needs, OptionSpec, OptionValue, Setting, choices};
+use crate::options::{CLUSTER, Needs, OptionSpec, OptionValue, Options, Setting};
 use crate::process::Mark;
 use crate::routing::RoutingOptions;
 use crate::routing::map::Placement;
-use crate::routing::ring::RingOptions;
-use crate::server::program::Task;
-use crate::server::{CausalReads, ClerkOptions, ClientOptions, ServerOptions};
+use crate::server::{ClientOptions, ServerOptions};
 use crate::sharding::ShardingOptions;
 use crate::sorted::SortedMap;
-use crate::storage::MoveRules;
-use crate::storage::engine::{EmbeddedDbOptions, EngineOptions, FlatFileOptions};
-use crate::storage::smr::KVStoreConfig;
-use crate::storage::transactions::TransactionOptions;
+use crate::storage::engine::EngineOptions;
 use crate::storage::versioned::VersionedOptions;
 
-/// All components, in the order of the form.
-const COMPONENTS: [&[Component]; 4] = [CLUSTERS, ReplicationOptions::COMPONENTS, OrderingOptions::COMPONENTS, OTHERS];
-
-/// The options of clusters.
-const CLUSTERS: &[Component] = &[
-    Component { options: Architecture::OPTIONS, get: |store| Some(store), get_mut: |store| Some(store) },
-    component!(Shards, sharding: Some(it) => it),
-    Component {
-        options: Task::OPTIONS,
-        get: |store| store.program.as_ref().map(|_| &store.task as &dyn NamedOptions),
-        get_mut: |store| store.program.as_ref().map(|_| &mut store.task as &mut dyn NamedOptions),
-    },
-    component!(ShardingOptions, sharding: Some(Shards { options, .. }) => options),
-    component!(MoveRules, sharding: Some(Shards { moves, .. }) => moves),
-    component!(RingOptions, sharding: Some(Shards { options: ShardingOptions { placement: Placement::Ring(it), .. }, .. }) => it),
-];
-
-/// The options of components within protocols, and of all other components.
-#[expect(unreachable_patterns, reason = "each store has servers, clients, links, disks and processors")]
-const OTHERS: &[Component] = &[
-    component!(Certificates, replication: ReplicationOptions::EpidemicGossip(GossipConfig { certificates, .. }) => certificates),
-    component!(raft::Rules, ordering: OrderingOptions::Raft(RaftOptions { rules, .. }) => rules),
-    component!(paxos::Rules, ordering: OrderingOptions::MultiPaxos(PaxosConfig { safety, .. }) => safety),
-    component!(vr::Rules, ordering: OrderingOptions::Vr(VrOptions { rules, .. }) => rules),
-    component!(KVStoreConfig, storage: StorageOptions::Smr(it) => it),
-    component!(TransactionOptions, storage: StorageOptions::Transactions(it) => it),
-    component!(VersionedOptions, storage: StorageOptions::Versioned(it) => it),
-    component!(FlatFileOptions, storage: StorageOptions::Versioned(VersionedOptions { engine: EngineOptions::FlatFile(it), .. }) => it),
-    component!(EmbeddedDbOptions, storage: StorageOptions::Versioned(VersionedOptions { engine: EngineOptions::Embedded(it), .. }) => it),
-    component!(ServerOptions, server: it => it),
-    component!(CausalReads, server: ServerOptions { causal_reads, .. } => causal_reads),
-    component!(ClerkOptions, client: ClientOptions { clerk: Some(it), .. } => it),
-    component!(ClientOptions, client: it => it),
-    component!(LinkOptions, links: it => it),
-    component!(DiskOptions, disks: it => it),
-    component!(LoadOptions, load: it => it),
-];
-
-/// Returns all options of all stores. Different components can have options with the same name; a store has at most one
-/// of them.
-pub fn options() -> impl Iterator<Item = &'static OptionSpec> {
-    COMPONENTS.into_iter().flatten().flat_map(|component| component.options)
+/// The place of a component's options in an architecture. None: the store does not have the component.
+pub(super) struct Component {
+    pub(super) get: fn(&Architecture) -> Option<&dyn Options>,
+    pub(super) get_mut: fn(&mut Architecture) -> Option<&mut dyn Options>,
 }
+
+/// Makes a [`Component`] from the field and the pattern that find its options.
+macro_rules! component {
+    ($field:ident: $pattern:pat => $found:expr) => {
+        Component {
+            get: |store| match &store.$field {
+                $pattern => Some($found),
+                _ => None,
+            },
+            get_mut: |store| match &mut store.$field {
+                $pattern => Some($found),
+                _ => None,
+            },
+        }
+    };
+}
+
+/// All components, in the order of the form.
+#[expect(unreachable_patterns, reason = "each store has servers, clients, links, disks and processors")]
+const COMPONENTS: &[Component] = &[
+    Component { get: |store| Some(store), get_mut: |store| Some(store) },
+    component!(sharding: Some(it) => it),
+    Component {
+        get: |store| store.program.as_ref().map(|_| &store.task as &dyn Options),
+        get_mut: |store| store.program.as_ref().map(|_| &mut store.task as &mut dyn Options),
+    },
+    component!(sharding: Some(Shards { options, .. }) => options),
+    component!(sharding: Some(Shards { moves, .. }) => moves),
+    component!(sharding: Some(Shards { options: ShardingOptions { placement: Placement::Ring(it), .. }, .. }) => it),
+    Component { get: |store| Some(&*store.protocol), get_mut: |store| Some(&mut *store.protocol) },
+    component!(storage: StorageOptions::Smr(it) => it),
+    component!(storage: StorageOptions::Transactions(it) => it),
+    component!(storage: StorageOptions::Versioned(it) => it),
+    component!(storage: StorageOptions::Versioned(VersionedOptions { engine: EngineOptions::FlatFile(it), .. }) => it),
+    component!(storage: StorageOptions::Versioned(VersionedOptions { engine: EngineOptions::Embedded(it), .. }) => it),
+    component!(server: it => it),
+    component!(server: ServerOptions { causal_reads, .. } => causal_reads),
+    component!(client: ClientOptions { clerk: Some(it), .. } => it),
+    component!(client: it => it),
+    component!(links: it => it),
+    component!(disks: it => it),
+    component!(load: it => it),
+];
 
 impl Architecture {
     /// The options that don't belong to a component.
@@ -92,9 +83,6 @@ impl Architecture {
             .named("routing", "Routing")
             .needs(Needs::SeveralCopies)
             .of_field::<RoutingOptions>("Which replica a client contacts by default."),
-        CLUSTER
-            .named("ordering", "Ordering")
-            .of_field::<GroupOrdering>("How the servers of each shard agree on an order."),
     ];
 
     /// Returns the options that the store has, with their values.
@@ -103,16 +91,24 @@ impl Architecture {
     }
 
     pub(super) fn settings(&self) -> impl Iterator<Item = (&'static Component, &'static OptionSpec, OptionValue)> {
-        COMPONENTS.into_iter().flatten().flat_map(move |component| {
+        COMPONENTS.iter().flat_map(move |component| {
             let values = (component.get)(self);
-            let options = component.options.iter().filter(move |option| self.has(option.needs));
+            let options = values.into_iter().flat_map(Options::specs).filter(move |option| self.has(option.needs));
             options.filter_map(move |option| Some((component, option, values?.get(option.name)?)))
         })
     }
 
+    /// Returns the options of all its components, also those that don't apply to this store.
+    pub(crate) fn declared_options(&self) -> impl Iterator<Item = &'static OptionSpec> {
+        COMPONENTS.iter().filter_map(|component| (component.get)(self)).flat_map(Options::specs)
+    }
+
     /// Returns the value of an option; None if the store does not have it.
     pub fn option(&self, name: &str) -> Option<OptionValue> {
-        self.options().find(|(option, _)| option.name == name).map(|(_, value)| value)
+        COMPONENTS.iter().filter_map(|component| (component.get)(self)).find_map(|options| {
+            let value = options.get(name)?;
+            options.specs().iter().any(|option| option.name == name && self.has(option.needs)).then_some(value)
+        })
     }
 
     /// Returns the option whose safety rule is switched off where a node leaves this mark. None for other marks.
@@ -144,14 +140,11 @@ impl Architecture {
             if let Some(options) = (component.get_mut)(self) {
                 options.set(option.name, value);
             }
-            if let (Some(shards), OrderingOptions::MultiPaxos(config)) = (&self.sharding, &mut self.ordering) {
-                config.replicas = shards.replicas;
+            if let Some(shards) = &self.sharding {
+                self.protocol.set_replicas(shards.replicas);
             }
-            self.servers = match (self.servers_of_shards(), self.paxos()) {
-                (Some(servers), _) => servers,
-                (None, Some(config)) => config.nodes(),
-                (None, None) => (self.servers + self.servers_without_copies()).saturating_sub(others),
-            };
+            let replicas_and_others = (self.servers + self.servers_without_copies()).saturating_sub(others);
+            self.servers = self.servers_of_shards().or(self.properties().nodes).unwrap_or(replicas_and_others);
             self.reset_hidden_options(&shown);
             self.reset_without_effect(&effective);
         }
@@ -161,7 +154,7 @@ impl Architecture {
     /// Resets those of the options shown before that no longer apply, because the page would not show their values and
     /// no link would keep them.
     fn reset_hidden_options(&mut self, shown: &[(&Component, &OptionSpec)]) {
-        let defaults = catalog::info(self.kind).architecture();
+        let defaults = self.with_defaults();
         for (component, option) in shown {
             if self.has(option.needs) {
                 continue;
@@ -175,19 +168,15 @@ impl Architecture {
 
     /// Returns the store of the catalog, with the protocol that the shards of this one use.
     pub(super) fn defaults(&self) -> Self {
-        let mut defaults = catalog::info(self.kind).architecture();
-        if let Some(ordering) = GroupOrdering::of(self).filter(|_| self.has_groups() && self.raft().is_none()) {
-            (defaults.ordering, defaults.replication) = ordering.options();
+        let mut defaults = self.with_defaults();
+        if let Some(protocol) = self.info().protocols.and_then(|choice| (choice.protocol)(self.protocol.part().name)) {
+            defaults.protocol = protocol;
         }
         defaults
     }
 
-    /// Returns why the store does not have an option.
     fn missing_option(&self, name: &str) -> OptionError {
-        let Some(option) = options().find(|option| option.name.eq_ignore_ascii_case(name)) else {
-            return OptionError::Unknown(name.to_string());
-        };
-        OptionError::DoesNotApply { name: option.name, store: catalog::info(self.kind).common_name() }
+        OptionError::Unknown { name: name.to_string(), store: self.info().common_name() }
     }
 
     /// Whether the store has what an option needs.
@@ -195,7 +184,7 @@ impl Architecture {
         if needs == Needs::Component || self.program.is_some() {
             return matches!(needs, Needs::Component | Needs::SeveralCopies);
         }
-        if self.is_example() {
+        if self.runs_process() {
             return matches!(needs, Needs::SeveralCopies | Needs::Disk);
         }
         let is_single = self.storage == StorageOptions::Core && !self.is_one_copy();
@@ -217,20 +206,15 @@ impl Architecture {
         }
     }
 
-    /// Whether servers keep their values in a journal, unless the store has an option for that.
-    pub(super) fn has_own_journal(&self) -> bool {
-        self.protocol().is_some_and(StoreProtocol::has_own_journal)
-    }
-
-    /// Returns how many servers store no copy at first: the services, the timestamp server and Raft's spares.
+    /// Returns how many servers store no copy at first: the services, the timestamp server and the spares.
     fn servers_without_copies(&self) -> u32 {
         u32::from(self.has_view_service() || self.service().or(self.timestamp_server()).is_some())
-            + self.raft().map_or(0, |options| options.spares)
+            + self.properties().spares.unwrap_or(0)
     }
 
     /// Returns the options that differ from the store's defaults, with their values.
     pub fn changes(&self) -> impl Iterator<Item = (&'static OptionSpec, OptionValue)> {
-        self.changes_since(&catalog::info(self.kind).architecture())
+        self.changes_since(&self.with_defaults())
     }
 
     /// Returns the options that have other values than in another architecture.
@@ -243,10 +227,14 @@ impl Architecture {
     }
 }
 
-impl NamedOptions for Architecture {
+impl Options for Architecture {
+    fn specs(&self) -> Vec<&'static OptionSpec> {
+        Self::OPTIONS.iter().chain(self.info().protocols.map(|choice| &choice.option)).collect()
+    }
+
     fn get(&self, option: &str) -> Option<OptionValue> {
         match option {
-            "replicas" if self.sharding.is_none() && self.paxos().is_none() => {
+            "replicas" if self.sharding.is_none() && self.properties().nodes.is_none() => {
                 Some(self.servers.saturating_sub(self.servers_without_copies()).to_value())
             }
             "clients" => Some(self.clients.to_value()),
@@ -255,8 +243,10 @@ impl NamedOptions for Architecture {
                 _ => None,
             },
             "routing" => Some(self.routing.to_value()),
-            "ordering" if self.has_groups() => GroupOrdering::of(self).map(GroupOrdering::to_value),
-            _ => None,
+            _ => {
+                let choice = self.info().protocols.filter(|choice| choice.option.name == option);
+                choice.map(|_| OptionValue::Choice(self.protocol.part().name))
+            }
         }
     }
 
@@ -266,65 +256,13 @@ impl NamedOptions for Architecture {
             ("clients", OptionValue::Count(clients)) => self.clients = clients,
             ("values", value) => self.storage = Values::from_value(value).map_or(self.storage, StorageOptions::Lattice),
             ("routing", value) => self.routing = RoutingOptions::from_value(value).unwrap_or(self.routing),
-            ("ordering", value) => {
-                if let Some(ordering) = GroupOrdering::from_value(value) {
-                    (self.ordering, self.replication) = ordering.options();
+            (_, OptionValue::Choice(name)) => {
+                let choice = self.info().protocols.filter(|choice| choice.option.name == option);
+                if let Some(protocol) = choice.and_then(|choice| (choice.protocol)(name)) {
+                    self.protocol = protocol;
                 }
             }
             _ => {}
-        }
-    }
-}
-
-choices! {
-    /// The protocols that the servers of a shard can use to agree on an order.
-    enum GroupOrdering {
-        /// Raft.
-        Raft = ("raft", "Raft"),
-        /// Viewstamped Replication.
-        Vr = ("vr", "Viewstamped Replication"),
-        /// Multi-Paxos.
-        MultiPaxos = ("multi-paxos", "Multi-Paxos"),
-        /// Rabia.
-        Rabia = ("rabia", "Rabia"),
-        /// A primary and its backups, with a view service.
-        PrimaryBackup = ("primary-backup", "Primary and backups"),
-        /// A chain, with a view service.
-        Chain = ("chain", "Chain"),
-    }
-}
-
-impl GroupOrdering {
-    fn of(store: &Architecture) -> Option<Self> {
-        match store.ordering {
-            OrderingOptions::Raft(_) => Some(Self::Raft),
-            OrderingOptions::Vr(_) => Some(Self::Vr),
-            OrderingOptions::MultiPaxos(_) => Some(Self::MultiPaxos),
-            OrderingOptions::Rabia(_) => Some(Self::Rabia),
-            OrderingOptions::Arrival => store.primary_backup().map(|options| match options.form {
-                Form::PrimaryBackup => Self::PrimaryBackup,
-                Form::Chain => Self::Chain,
-            }),
-        }
-    }
-
-    /// Returns the default options of the protocol.
-    fn options(self) -> (OrderingOptions, ReplicationOptions) {
-        let with_log = |ordering| (ordering, ReplicationOptions::NoReplication);
-        let with_primary = |form| {
-            let options = primary_backup::Options { form, ..Default::default() };
-            (OrderingOptions::Arrival, ReplicationOptions::PrimaryBackup(options))
-        };
-        match self {
-            Self::Raft => with_log(OrderingOptions::Raft(RaftOptions::default())),
-            Self::Vr => with_log(OrderingOptions::Vr(VrOptions::default())),
-            // Two proposers are enough, and leave room in the picture.
-            Self::MultiPaxos => {
-                with_log(OrderingOptions::MultiPaxos(PaxosConfig { proposers: 2, ..Default::default() }))
-            }
-            Self::Rabia => with_log(OrderingOptions::Rabia(RabiaOptions::default())),
-            Self::PrimaryBackup => with_primary(Form::PrimaryBackup),
-            Self::Chain => with_primary(Form::Chain),
         }
     }
 }
@@ -363,11 +301,12 @@ impl DistinctOptions {
 mod tests {
 
     use super::*;
+    use crate::catalog;
     use crate::options::Kind;
 
     #[test]
     fn option_values_round_trip() {
-        for store in &catalog::STORES {
+        for store in catalog::stores() {
             let mut architecture = store.architecture();
             // Other stores can have another option with the same name.
             for (option, _) in store.architecture().options() {
@@ -401,7 +340,7 @@ mod tests {
 
     #[test]
     fn any_two_changes_round_trip_as_text() {
-        for store in &catalog::STORES {
+        for store in catalog::stores() {
             let first = store.architecture();
             for (option, value) in first
                 .options()
@@ -434,7 +373,7 @@ mod tests {
             let of = |option| some_values(option).into_iter().map(move |value| (option, value));
             store.options().flat_map(|(option, _)| of(option)).collect()
         };
-        for info in catalog::built_in().chain([&catalog::OWN]) {
+        for info in catalog::stores().iter().chain([catalog::get("own")]) {
             let build = |settings: [(&str, &str); 2]| {
                 let (mut store, mut given) = (info.architecture(), DistinctOptions::default());
                 for (name, value) in settings {
@@ -458,7 +397,7 @@ mod tests {
 
     #[test]
     fn invalid_values_get_clear_errors() {
-        let mut architecture = catalog::STORES[1].architecture();
+        let mut architecture = catalog::get("replicated").architecture();
         let before = architecture.clone();
         let refusals = [
             ("replicas", "0", "`replicas` must be a number from 1 to 1000, not `0`"),
@@ -469,8 +408,8 @@ mod tests {
                 "`values` must be mv-register, lww, lww-wrapper, dom-pair, causal, joined-clock, set or counter, not \
                  `crdt`",
             ),
-            ("heartbeat", "1s", "the option `heartbeat` does not apply to the gossip store"),
-            ("colour", "red", "there is no option `colour`"),
+            ("heartbeat", "1s", "the gossip store has no option `heartbeat`"),
+            ("colour", "red", "the gossip store has no option `colour`"),
         ];
         for (name, value, sentence) in refusals {
             assert_eq!(architecture.set(name, value).map_err(|error| error.to_string()), Err(sentence.into()));

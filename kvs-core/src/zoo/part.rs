@@ -7,6 +7,6 @@ pub struct Part {
     pub label: &'static str,
 }
 
-pub(super) const fn part(name: &'static str, label: &'static str) -> Part {
+pub(crate) const fn part(name: &'static str, label: &'static str) -> Part {
     Part { name, label }
 }

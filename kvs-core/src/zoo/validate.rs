@@ -16,7 +16,7 @@ impl Architecture {
         check(self.sharding.is_none() || self.workload().has_keys(), || {
             "values=set and values=counter need all data on every server: these requests name no keys".into()
         })?;
-        self.protocol().map_or(Ok(()), |protocol| protocol.validate(self))
+        self.protocol.validate(self)
     }
 
     fn validate_program(&self) -> Result<(), OptionError> {

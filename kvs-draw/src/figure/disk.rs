@@ -3,7 +3,6 @@
 
 use kvs_core::disk::Disk;
 use kvs_core::process::NodeId;
-use kvs_core::server::Node;
 use kvs_sim::TraceEvent;
 use kvs_sim::world::World;
 
@@ -22,7 +21,7 @@ const FILE_LINES: usize = 2;
 const FILE_WIDTH: f64 = 160.0;
 
 /// Returns what a server has in its memory, each with its color: its log if it has one, else its values.
-fn contents(run: Run<'_>, world: &World<Node>, node: NodeId) -> Vec<(&'static str, String)> {
+fn contents(run: Run<'_>, world: &World, node: NodeId) -> Vec<(&'static str, String)> {
     match world.node(node).status() {
         _ if !world.is_up(node) => Vec::new(),
         Some(status) if !status.log.is_empty() => {

@@ -1,7 +1,7 @@
 //! The replicated logs: a row for each server, aligned by index, in the color of the term that wrote the entry.
 
-use kvs_core::consensus::{EntryState, LogEntry, ServerRole, ServerStatus};
 use kvs_core::process::NodeId;
+use kvs_core::status::{EntryState, LogEntry, ServerRole, ServerStatus};
 use kvs_core::zoo::Role;
 use kvs_sim::Links;
 

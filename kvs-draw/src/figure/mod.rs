@@ -19,7 +19,6 @@ use canvas::Canvas;
 use kvs_core::consensus::LogCommand;
 use kvs_core::op::{KVSOperation, Outcome};
 use kvs_core::process::NodeId;
-use kvs_core::server::Node;
 use kvs_core::zoo::Architecture;
 use kvs_sim::Operation;
 pub use kvs_sim::schedule::Figure;
@@ -110,7 +109,7 @@ struct Run<'a> {
     player: &'a Player,
     view: &'a View<'a>,
     store: &'a Architecture,
-    world: &'a World<Node>,
+    world: &'a World,
 }
 
 impl<'a> Run<'a> {
@@ -168,7 +167,7 @@ fn outcome_words(operation: &Operation, outcome: Option<&Outcome>) -> (&'static 
 }
 
 /// Returns the world after a server has crashed and read its disk again.
-fn restarted(world: &World<Node>, node: NodeId) -> World<Node> {
+fn restarted(world: &World, node: NodeId) -> World {
     let mut later = world.clone();
     later.crash(node, &mut ());
     later.restart(node, &mut ());

@@ -1,10 +1,11 @@
 //! The votes of Paxos and ABD: a row for each voter, a column for each round, and the majority outlined. Two outlines
 //! that share a row are two quorums that overlap.
 
-use kvs_core::consensus::Term;
-use kvs_core::consensus::paxos::{self, Ballot, P2a};
 use kvs_core::process::NodeId;
-use kvs_core::server::{Message, abd};
+use kvs_core::server::Message;
+use kvs_core::status::Term;
+use kvs_core::stores::abd;
+use kvs_core::stores::paxos::{self, Ballot, P2a};
 use kvs_core::zoo::Role;
 use kvs_sim::TraceEvent;
 use kvs_sim::world::Loss;
@@ -64,16 +65,16 @@ impl Round {
 /// Returns the round that a message opens, with its question and value.
 fn question(message: &Message) -> Option<(RoundId, String, String)> {
     Some(match message {
-        Message::Paxos(paxos::Message::P1a { ballot, .. }) => {
+        _ if let Some(paxos::Message::P1a { ballot, .. }) = message.get() => {
             (RoundId::Prepare(*ballot), "promise?".into(), String::new())
         }
-        Message::Paxos(paxos::Message::P2a(P2a { ballot, slot, command })) => {
+        _ if let Some(paxos::Message::P2a(P2a { ballot, slot, command })) = message.get() => {
             (RoundId::Accept(*ballot, *slot), format!("slot {slot}: {}?", short(command)), short(command))
         }
-        Message::Abd(query @ abd::Message::Query { round, .. }) => {
+        _ if let Some(query @ abd::Message::Query { round, .. }) = message.get() => {
             (RoundId::Abd(*round), query.to_string(), String::new())
         }
-        Message::Abd(update @ abd::Message::Update { round, .. }) => {
+        _ if let Some(update @ abd::Message::Update { round, .. }) = message.get() => {
             (RoundId::Abd(*round), "store".into(), update.to_string())
         }
         _ => return None,
@@ -84,20 +85,22 @@ fn question(message: &Message) -> Option<(RoundId, String, String)> {
 fn reply(message: &Message) -> Option<(RoundId, Vote)> {
     let vote = |promised: &Ballot, ballot, has| if promised > ballot { Vote::No(*promised) } else { Vote::Yes(has) };
     Some(match message {
-        Message::Paxos(paxos::Message::P1b { promised, ballot, accepted, .. }) => {
+        _ if let Some(paxos::Message::P1b { promised, ballot, accepted, .. }) = message.get() => {
             let has = accepted
                 .iter()
                 .rfind(|(_, accepted)| !accepted.value.requests().is_empty())
                 .map(|(_, accepted)| short(&accepted.value));
             (RoundId::Prepare(*ballot), vote(promised, ballot, has.unwrap_or_default()))
         }
-        Message::Paxos(paxos::Message::P2b { promised, ballot, slot, .. }) => {
+        _ if let Some(paxos::Message::P2b { promised, ballot, slot, .. }) = message.get() => {
             (RoundId::Accept(*ballot, *slot), vote(promised, ballot, String::new()))
         }
-        Message::Abd(has @ abd::Message::QueryReply { round, .. }) => {
+        _ if let Some(has @ abd::Message::QueryReply { round, .. }) = message.get() => {
             (RoundId::Abd(*round), Vote::Yes(has.to_string()))
         }
-        Message::Abd(abd::Message::UpdateAck { round }) => (RoundId::Abd(*round), Vote::Yes(String::new())),
+        _ if let Some(abd::Message::UpdateAck { round }) = message.get() => {
+            (RoundId::Abd(*round), Vote::Yes(String::new()))
+        }
         _ => return None,
     })
 }
@@ -105,7 +108,7 @@ fn reply(message: &Message) -> Option<(RoundId, Vote)> {
 /// Whether a message is a promise that lacks a slot which the acceptor has accepted in one of these rounds. A promise
 /// need not report slots before `first_slot`, or those that were deleted because they are chosen.
 fn omits_a_vote(rounds: &[Round], first_slot: u64, acceptor: NodeId, message: &Message) -> bool {
-    let Message::Paxos(paxos::Message::P1b { accepted, truncated, .. }) = message else { return false };
+    let Some(paxos::Message::P1b { accepted, truncated, .. }) = message.get() else { return false };
     rounds.iter().any(|round| {
         let RoundId::Accept(_, slot) = round.id else { return false };
         let is_reported = accepted.iter().any(|(reported, _)| *reported == slot);
@@ -142,7 +145,7 @@ fn rounds(run: Run<'_>, most: usize) -> Vec<Round> {
         let (leader, voter, id, vote) = if let Some((id, question, value)) = question(message) {
             if !rounds.iter().any(|round| (round.leader, round.id) == (from, id)) {
                 rounds.drain(..(rounds.len() + 1).saturating_sub(most));
-                let first_slot = if let Message::Paxos(paxos::Message::P1a { from, .. }) = message { *from } else { 0 };
+                let first_slot = if let Some(paxos::Message::P1a { from, .. }) = message.get() { *from } else { 0 };
                 let (votes, forgetful) = (Vec::new(), Vec::new());
                 rounds.push(Round { leader: from, id, question, value, votes, first_slot, forgetful });
             }

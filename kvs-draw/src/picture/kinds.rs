@@ -1,6 +1,5 @@
 //! The look of each kind of message: its color and its purpose.
 
-use kvs_core::consensus::raft;
 use kvs_core::server::Message;
 
 /// The look of a kind of message.
@@ -22,6 +21,9 @@ impl Look {
 
 /// The page's name for an `AppendEntries` without entries.
 const HEARTBEAT: &str = "Heartbeat";
+
+/// The look of all kinds that have none of their own.
+const OTHER: Look = Look::new("Message", "mail", "a message between the servers of an example, or of your program");
 
 /// All looks, in the order of the help.
 pub const LOOKS: &[Look] = &[
@@ -103,41 +105,16 @@ pub const LOOKS: &[Look] = &[
     Look::new("Subscribe", "request", "a client subscribes to changes"),
     Look::new("Unsubscribe", "request", "a client unsubscribes"),
     Look::new("Notify", "response", "a notification of a change"),
-    Look::new("Message", "mail", "a message between the servers of an example, or of your program"),
+    OTHER,
 ];
-
-/// Fails to compile if a kind of message has no look.
-const _: () = {
-    let mut kind = 0;
-    while kind < Message::KINDS.len() {
-        let mut look = 0;
-        while !is_same(LOOKS[look].kind, Message::KINDS[kind]) {
-            look += 1;
-            assert!(look < LOOKS.len(), "a kind of message has no look");
-        }
-        kind += 1;
-    }
-};
-
-const fn is_same(one: &str, other: &str) -> bool {
-    let (one, other) = (one.as_bytes(), other.as_bytes());
-    let mut index = 0;
-    while index < one.len() && index < other.len() && one[index] == other[index] {
-        index += 1;
-    }
-    index == one.len() && index == other.len()
-}
 
 /// Returns the look of a kind of message.
 pub fn look(kind: &str) -> Look {
-    LOOKS.iter().copied().find(|look| look.kind == kind).unwrap_or(LOOKS[0])
+    LOOKS.iter().copied().find(|look| look.kind == kind).unwrap_or(OTHER)
 }
 
-/// Returns the look of a message. Heartbeats have a look of their own, although they are `AppendEntries` messages.
+/// Returns the look of a message. Heartbeats have a look of their own, whatever their kind.
 pub fn look_of(message: &Message) -> Look {
-    look(match message {
-        Message::Raft(raft::Message::AppendEntries { entries, .. }) if entries.is_empty() => HEARTBEAT,
-        Message::Program(message) if message.is_heartbeat() => HEARTBEAT,
-        message => message.kind(),
-    })
+    let label = message.label();
+    look(if label.is_idle { HEARTBEAT } else { &label.kind })
 }

@@ -5,7 +5,7 @@ pub mod layout;
 pub mod markup;
 pub mod scene;
 
-use kvs_core::consensus::{ServerStatus, Term};
+use kvs_core::status::{ServerStatus, Term};
 use layout::Layout;
 use scene::SceneState;
 

@@ -1,7 +1,7 @@
 //! The state of a run at one moment, and the copies of it (keyframes) from which the player seeks.
 
 use kvs_core::process::SourceLine;
-use kvs_core::server::{Message, Node};
+use kvs_core::server::Message;
 use kvs_core::time::Time;
 use kvs_sim::check::LiveCheck;
 use kvs_sim::world::{Moment, Observer, WorldEvent};
@@ -47,8 +47,8 @@ struct KeyframeObserver<'a> {
     story: Option<&'a mut Story>,
 }
 
-impl Observer<Node> for KeyframeObserver<'_> {
-    fn saw(&mut self, now: Time, event: WorldEvent<'_, Node>) {
+impl Observer for KeyframeObserver<'_> {
+    fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
         self.seen.entries += 1;
         if let WorldEvent::Told { message: Message::Called(_), .. } = event {
             self.seen.operations += 1;

@@ -15,10 +15,11 @@ mod timeline;
 
 use std::cell::Ref;
 
+use kvs_core::catalog;
 use kvs_core::process::NodeId;
 use kvs_core::server::{Message, Node, Program};
 use kvs_core::time::{Span, Time};
-use kvs_core::zoo::{Architecture, Names, OptionError, catalog};
+use kvs_core::zoo::{Architecture, Names, OptionError};
 use kvs_sim::check::{Anomaly, AnomalyKind, Run};
 use kvs_sim::world::{Moment, World};
 use kvs_sim::{Input, Operation, RecentHistory, Recording, Refusal, Sim, TraceEntry};
@@ -185,7 +186,7 @@ impl Player {
     }
 
     /// The world at the present.
-    pub fn world(&self) -> &World<Node> {
+    pub fn world(&self) -> &World {
         self.timeline.sim().world()
     }
 
@@ -361,7 +362,7 @@ impl Player {
     }
 
     /// Returns the world right before a node's last crash.
-    pub(crate) fn before_last_crash(&self, node: NodeId) -> Option<World<Node>> {
+    pub(crate) fn before_last_crash(&self, node: NodeId) -> Option<World> {
         let done = &self.recording().inputs()[..self.inputs_done()];
         let is_crash = |input: &Input| matches!(input, Input::Crash(crashed) if *crashed == node);
         let index = done.iter().rposition(|(_, input)| is_crash(input))?;
@@ -427,7 +428,7 @@ impl Player {
             }
             Command::Reseed(seed) => self.replace(Recording::new(self.architecture().clone(), seed)),
             Command::Choose(kind) => {
-                let mut architecture = catalog::info(kind).architecture();
+                let mut architecture = catalog::get(kind).architecture();
                 if let (Some(default), Some(own)) = (&mut architecture.program, &self.architecture().program) {
                     *default = own.clone();
                 }
@@ -646,7 +647,7 @@ impl Player {
     /// Repeats the run in the same store with other options. Another store, or a program, starts a new run with the
     /// same seed.
     fn compose(&mut self, architecture: Architecture) -> Changes {
-        if architecture.kind != self.architecture().kind || architecture.program.is_some() {
+        if architecture.name() != self.architecture().name() || architecture.program.is_some() {
             return self.replace(Recording::new(architecture, self.recording().seed));
         }
         let (recording, at) = kvs_sim::edit::with_options(self.recording(), self.now(), &architecture);
@@ -697,5 +698,5 @@ impl Player {
 
 /// Whether a message travels on a link. Those between a client and the user don't.
 pub fn is_on_a_link(message: &Message) -> bool {
-    Message::KINDS.contains(&message.kind())
+    message.is_between_nodes()
 }

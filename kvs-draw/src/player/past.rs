@@ -2,11 +2,11 @@
 
 use std::cell::{Ref, RefCell};
 
-use kvs_core::consensus::ServerStatus;
 use kvs_core::crdt::Stored;
 use kvs_core::lattice::VectorClock;
 use kvs_core::process::NodeId;
 use kvs_core::server::{Message, Node, RETRIED};
+use kvs_core::status::ServerStatus;
 use kvs_core::storage::StorageRef;
 use kvs_core::time::{Span, Time};
 use kvs_sim::check::Anomaly;
@@ -38,8 +38,8 @@ pub(crate) struct RequestCounts {
     pub(crate) handled: [u64; SERVERS_MAX],
 }
 
-impl Observer<Node> for RequestCounts {
-    fn saw(&mut self, _now: Time, event: WorldEvent<'_, Node>) {
+impl Observer for RequestCounts {
+    fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
         match event {
             WorldEvent::Told { message: Message::Called(_), .. } => self.called += 1,
             WorldEvent::Told { message: Message::Returned(returned), .. } => {
@@ -121,8 +121,8 @@ struct States {
 #[derive(Default)]
 struct Stepping(Option<(NodeId, Option<NodeId>)>);
 
-impl Observer<Node> for Stepping {
-    fn saw(&mut self, _now: Time, event: WorldEvent<'_, Node>) {
+impl Observer for Stepping {
+    fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
         match event {
             WorldEvent::Delivered { from, to, .. } => self.0 = Some((to, Some(from))),
             WorldEvent::Sent { .. } | WorldEvent::Lost { .. } | WorldEvent::Synced { .. } => {}

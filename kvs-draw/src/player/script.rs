@@ -115,12 +115,12 @@ pub fn lit(player: &Player, text: &str) -> Result<Lit, String> {
 
 #[cfg(test)]
 mod tests {
-    use kvs_core::zoo::catalog::STORES;
+    use kvs_core::catalog;
 
     use super::*;
 
     fn player() -> Player {
-        Player::new(Recording::new(STORES[1].architecture(), 7))
+        Player::new(Recording::new(catalog::composed()[1].architecture(), 7))
     }
 
     fn run(player: &mut Player, text: &str) {

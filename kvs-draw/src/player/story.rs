@@ -1,7 +1,6 @@
 //! The part of a run's trace and history that is kept. It ends at or after the present.
 
 use kvs_core::process::SourceLine;
-use kvs_core::server::Node;
 use kvs_core::time::Time;
 use kvs_sim::world::{Observer, WorldEvent};
 use kvs_sim::{Input, RecentHistory, Trace, TraceEntry};
@@ -116,8 +115,8 @@ impl Story {
     }
 }
 
-impl Observer<Node> for Story {
-    fn saw(&mut self, now: Time, event: WorldEvent<'_, Node>) {
+impl Observer for Story {
+    fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
         self.trace.saw(now, event);
         self.history.saw(now, event);
     }

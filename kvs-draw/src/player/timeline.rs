@@ -6,7 +6,6 @@
 
 use std::cell::Ref;
 
-use kvs_core::server::Node;
 use kvs_core::time::{Span, Time};
 use kvs_sim::check::Anomaly;
 use kvs_sim::world::{Moment, World};
@@ -140,14 +139,14 @@ impl Timeline {
     // ---- looking at other moments
 
     /// Returns the world before the last event or input.
-    pub(super) fn before_last_step(&self) -> Option<World<Node>> {
+    pub(super) fn before_last_step(&self) -> Option<World> {
         let present = self.at(self.progress().checked_sub(1)?)?;
         Some(present.replay.sim().world().clone())
     }
 
     /// Returns the world right before a past input. None if it is more than [`LOOK_MAX`] steps after the nearest
     /// keyframe.
-    pub(super) fn before_input(&self, index: usize) -> Option<World<Node>> {
+    pub(super) fn before_input(&self, index: usize) -> Option<World> {
         let (at, _) = self.recording.inputs().get(index)?;
         let is_before = |keyframe: &Present| keyframe.replay.inputs_done() <= index && keyframe.moment() <= *at;
         let mut replay = self.keyframes.last_of(is_before).replay.clone();

@@ -3,7 +3,6 @@
 use alloc::string::{String, ToString};
 
 use kvs_check::{Budget, Verdict};
-use kvs_core::server::Node;
 
 use super::{Judge, Run};
 use crate::schedule::{ExpectedVerdict, Failure, Interpreter, Problem, RunLimits, Schedule, ScheduleOutcome};
@@ -11,12 +10,12 @@ use crate::world::Observer;
 
 /// Runs a schedule to its end, and judges the run at each line that expects a verdict. The first line whose verdict is
 /// wrong becomes the failure.
-pub fn play(schedule: &Schedule, observer: &mut dyn Observer<Node>) -> ScheduleOutcome {
+pub fn play(schedule: &Schedule, observer: &mut dyn Observer) -> ScheduleOutcome {
     play_within(RunLimits::TOOL, schedule, observer)
 }
 
 /// Runs and judges a schedule within these limits.
-pub fn play_within(limits: RunLimits, schedule: &Schedule, observer: &mut dyn Observer<Node>) -> ScheduleOutcome {
+pub fn play_within(limits: RunLimits, schedule: &Schedule, observer: &mut dyn Observer) -> ScheduleOutcome {
     let mut interpreter = Interpreter::new(schedule, observer).within(limits);
     let mut judge = Judge::new(&schedule.architecture);
     let (mut judged, mut wrong) = (0, None);

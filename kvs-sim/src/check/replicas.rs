@@ -7,8 +7,10 @@ use kvs_check::{Undecided, Verdict};
 use kvs_core::choice::Odometer;
 use kvs_core::crdt::{Stored, Values};
 use kvs_core::disk::Disk;
+use kvs_core::gossip;
 use kvs_core::op::{KVSOperation, Key, Outcome, Value};
-use kvs_core::process::{Clocks, Context, Event, NodeId, Process as _};
+use kvs_core::process::Host;
+use kvs_core::process::{Clocks, Event, NodeId, Process as _};
 use kvs_core::request::Write;
 use kvs_core::routing::view::Shard;
 use kvs_core::server::{Message, Node, ReplicatedLog, Server};
@@ -92,7 +94,7 @@ pub fn have_caught_up(run: &Run<'_>) -> bool {
 }
 
 /// Whether a server has keys left to hand over or to receive after a change of the shard map.
-fn is_resharding(world: &World<Node>, node: NodeId) -> bool {
+fn is_resharding(world: &World, node: NodeId) -> bool {
     let log = server(world, node).and_then(Server::as_replicated_log);
     let sharding = server(world, node).and_then(Server::sharding);
     let is_moving = log.is_some_and(ReplicatedLog::is_moving_keys);
@@ -103,7 +105,7 @@ fn is_resharding(world: &World<Node>, node: NodeId) -> bool {
 
 /// Returns the groups of servers that should have equal data: those of each shard, or all. Leaves out servers that are
 /// down.
-pub(super) fn groups(world: &World<Node>) -> Vec<Vec<NodeId>> {
+pub(super) fn groups(world: &World) -> Vec<Vec<NodeId>> {
     let servers = || world.node_ids().filter(|node| world.is_up(*node) && world.node(*node).as_server().is_some());
     let views = servers().filter_map(|node| Some(world.node(node).as_server()?.shard_map()?.view().clone()));
     match views.max_by_key(|view| view.epoch) {
@@ -122,7 +124,7 @@ pub(super) fn groups(world: &World<Node>) -> Vec<Vec<NodeId>> {
 
 /// Counts the different states among servers that should have equal data. With several shards, returns the count of the
 /// shard with the most. Ignores servers that are down and, with a primary and backups, servers that are neither.
-pub fn states(world: &World<Node>) -> usize {
+pub fn states(world: &World) -> usize {
     let contents = |node: &NodeId| -> Vec<(Key, Vec<Value>)> {
         let all = server(world, *node).map(|server| server.storage().all());
         all.iter().flat_map(|all| all.iter()).map(|kept| (kept.key.clone(), kept.values.clone())).collect()
@@ -135,11 +137,11 @@ pub fn states(world: &World<Node>) -> usize {
     groups.map(|group| group.iter().filter(serves).map(contents).collect::<SortedSet<_>>().len()).max().unwrap_or(0)
 }
 
-fn difference(world: &World<Node>, servers: &[NodeId]) -> Option<(NodeId, NodeId, Key)> {
+fn difference(world: &World, servers: &[NodeId]) -> Option<(NodeId, NodeId, Key)> {
     let (first, rest) = servers.split_first()?;
     rest.iter().find_map(|other| {
         let key = match (server(world, *first)?, server(world, *other)?) {
-            (one @ Server::Custom(_), other) => first_other_value(one.storage(), other.storage())?,
+            (one, other) if !one.has_storage() => first_other_value(one.storage(), other.storage())?,
             _ => first_difference(lattice(world, *first)?, lattice(world, *other)?)?,
         };
         Some((*first, *other, key))
@@ -157,11 +159,11 @@ fn first_difference(one: &LatticeKVSCore, other: &LatticeKVSCore) -> Option<Key>
     differs(one, other).or_else(|| differs(other, one))
 }
 
-fn server(world: &World<Node>, node: NodeId) -> Option<&Server> {
+fn server(world: &World, node: NodeId) -> Option<&Server> {
     world.node(node).as_server()
 }
 
-fn lattice(world: &World<Node>, node: NodeId) -> Option<&LatticeKVSCore> {
+fn lattice(world: &World, node: NodeId) -> Option<&LatticeKVSCore> {
     match server(world, node)?.storage() {
         StorageRef::Lattice(store) => Some(store),
         _ => None,
@@ -211,7 +213,7 @@ pub fn settling_time(architecture: &Architecture) -> Span {
         // A user's program should recover about as quickly as the stores that elect a leader.
         return Span::from_secs(10);
     }
-    let has_copies = architecture.gossip().is_some() || architecture.is_one_copy() || architecture.is_example();
+    let has_copies = architecture.gossip().is_some() || architecture.is_one_copy() || architecture.runs_process();
     if !has_copies && architecture.sharding.is_none() {
         return Span::ZERO;
     }
@@ -384,7 +386,7 @@ fn is_known_as_replaced(run: &Run<'_>, key: &Key, value: &Value) -> bool {
     };
     let is_on_its_way = || {
         world.unhandled().any(|envelope| match &envelope.message {
-            Message::Gossip(gossip) => {
+            Message::Peer(message) if let Some(gossip) = message.get::<gossip::Message>() => {
                 gossip.items().iter().any(|item| item.id.key == *key && is_replaced(&item.value))
             }
             Message::Sharding(sharding::Message::Handoff { parcels, .. }) => {
@@ -404,10 +406,10 @@ fn recovers(server: &Server, disk: &Disk, key: &Key, value: &Value) -> bool {
 }
 
 /// Returns a server that is down as it would be right after a restart.
-fn restarted(world: &World<Node>, server: NodeId) -> Node {
+fn restarted(world: &World, server: NodeId) -> Node {
     let (mut node, mut disk) = (Node::clone(world.node(server)), Disk::clone(world.disk(server)).into());
-    let (mut effects, mut choices) = (Vec::new(), Odometer::default());
-    node.step(Event::Boot, &mut Context::new(server, 0, Clocks::default(), &mut effects, &mut disk, &mut choices));
+    let (effects, disk, choices) = (&mut Vec::new(), &mut disk, &mut Odometer::default());
+    node.step(Event::Boot, Host { me: server, incarnation: 0, clocks: Clocks::default(), effects, disk, choices });
     node
 }
 
@@ -445,20 +447,22 @@ pub(super) fn is_kept(run: &Run<'_>, key: &Key, value: &Value) -> bool {
             store.is_some_and(|store| store.shown(key).is_some_and(|versioned| versioned.value == *value))
         }
         Some(server) if architecture.server.journal => recovers(server, world.disk(node), key, value),
-        Some(_) if architecture.is_example() => {
+        Some(_) if architecture.runs_process() => {
             restarted(world, node).as_server().is_some_and(|server| server.storage().kept(key).values.contains(value))
         }
         _ => false,
     };
     let is_on_its_way = || {
         world.unhandled().any(|envelope| match &envelope.message {
-            Message::Gossip(gossip) => {
+            Message::Peer(message) if let Some(gossip) = message.get::<gossip::Message>() => {
                 gossip.items().iter().any(|item| item.id.key == *key && item.value.values().contains(value))
             }
             Message::Sharding(sharding::Message::Handoff { parcels, .. }) => {
                 parcels.iter().any(|(k, parcel)| k == key && parcel.values().contains(value))
             }
-            Message::Program(message) => message.carries(&Write { key: key.clone(), value: Some(value.clone()) }),
+            Message::Peer(message) if architecture.runs_process() => {
+                message.label().carries(&Write { key: key.clone(), value: Some(value.clone()) })
+            }
             // A copy of the request itself may still arrive.
             Message::Sharding(sharding::Message::Proxy(request)) => request.op.puts().contains(&(key, value)),
             message => message.as_request().is_some_and(|request| request.op.puts().contains(&(key, value))),

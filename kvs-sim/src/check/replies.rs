@@ -3,7 +3,6 @@
 use alloc::vec::Vec;
 
 use kvs_core::op::{KVSOperation, Keyless, Outcome, Value};
-use kvs_core::server::Node;
 use kvs_core::server::program::Workload;
 use kvs_core::sorted::SortedSet;
 use kvs_core::time::Time;
@@ -122,7 +121,7 @@ fn wrong_sum(read: usize, values: &[Value], sent: &[Sent<'_>]) -> Option<Mistake
 pub(super) fn was_undisturbed(
     mistake: &Mistake,
     operations: &[Operation],
-    world: &World<Node>,
+    world: &World,
     inputs: &[(Moment, Input)],
 ) -> bool {
     let is_away = |node| !world.is_up(node) || world.is_paused(node);

@@ -6,7 +6,6 @@ use kvs_core::fault::Fault;
 use kvs_core::op::Key;
 use kvs_core::process::NodeId;
 use kvs_core::routing::map::ShardMap;
-use kvs_core::server::Node;
 use kvs_core::sorted::{SortedMap, SortedSet};
 use kvs_core::time::{Span, Time, go_alike};
 use kvs_core::zoo::{Architecture, Role};
@@ -22,7 +21,7 @@ pub struct Run<'a> {
     /// The store and its options.
     pub architecture: &'a Architecture,
     /// The world as it is now.
-    pub world: &'a World<Node>,
+    pub world: &'a World,
     /// Calls and returns. May include events after the present.
     pub history: &'a History,
     /// The number of history events that have happened.
@@ -37,7 +36,7 @@ impl<'a> Run<'a> {
     /// Creates a run whose present is after the first `events` events of the history.
     pub fn new(
         architecture: &'a Architecture,
-        world: &'a World<Node>,
+        world: &'a World,
         history: &'a History,
         events: usize,
         inputs: &'a [(Moment, Input)],

@@ -4,7 +4,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_core::process::NodeId;
-use kvs_core::server::{Call, Message, Node, Request, Timer, Traffic};
+use kvs_core::server::{Call, ClientTimer, Message, Request, Traffic};
 use kvs_core::time::Time;
 
 use super::is_open;
@@ -84,10 +84,12 @@ struct TrafficRequest {
     requests: Vec<Arc<Request>>,
 }
 
-impl Observer<Node> for TrafficRequest {
-    fn saw(&mut self, _: Time, event: WorldEvent<'_, Node>) {
+impl Observer for TrafficRequest {
+    fn saw(&mut self, _: Time, event: WorldEvent<'_>) {
         match event {
-            WorldEvent::Fired { node, timer: Timer::NextRequest } => self.fired = Some(node),
+            WorldEvent::Fired { node, timer } if timer.get() == Some(&ClientTimer::NextRequest) => {
+                self.fired = Some(node)
+            }
             WorldEvent::Told { node, message: Message::Called(request) } if self.fired == Some(node) => {
                 self.requests.push(request.clone());
             }

@@ -3,18 +3,17 @@
 //! An input waits for the replies that came before it. If one takes longer, all later inputs are delayed, so that a
 //! slower store isn't mistaken for a safer one.
 
-use alloc::string::String;
+use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
 use kvs_core::op::{ClientId, Outcome};
 use kvs_core::process::NodeId;
 use kvs_core::routing::view::View;
-use kvs_core::server::Node;
 use kvs_core::sorted::SortedMap;
 use kvs_core::time::{Span, Time};
 
 use crate::world::{MessageStatus, Moment, Observer, Sequence, World};
-use crate::{Fate, HistoryEvent, Input, Operation, Pattern, Recording, Runner, summarize};
+use crate::{Fate, HistoryEvent, Input, Operation, Pattern, Recording, Runner};
 
 /// An input, with what is needed to repeat it in a run that has diverged.
 #[derive(Clone, Debug)]
@@ -38,18 +37,18 @@ pub(crate) struct MessageRef {
 }
 
 impl MessageRef {
-    fn new(id: Sequence, world: &World<Node>) -> Option<Self> {
+    fn new(id: Sequence, world: &World) -> Option<Self> {
         let (.., envelope) = world.in_flight().into_iter().find(|(each, ..)| *each == id)?;
         let pattern = Pattern::of(envelope);
         let index = pattern.find(world).iter().position(|(each, _)| *each == id)?;
-        Some(Self { pattern, index, summary: summarize(&envelope.message) })
+        Some(Self { pattern, index, summary: envelope.message.to_string() })
     }
 
     /// Returns the message in flight that is most like this one, which had this ID, and whether it is similar at all.
     ///
-    /// Similar messages begin with the same word: all messages of a user's protocol have one kind, and that word is the
-    /// name of their variant. Any other message must have the same ID or index.
-    fn find(&self, id: Sequence, fate: Fate, world: &World<Node>) -> Option<(Sequence, bool)> {
+    /// Similar messages begin with the same word: all messages of a user's program have one kind, and that word is
+    /// their type. Any other message must have the same ID or index.
+    fn find(&self, id: Sequence, fate: Fate, world: &World) -> Option<(Sequence, bool)> {
         let mut alike = world.in_flight();
         alike.retain(|(_, _, it)| self.pattern.matches(it.from, it.to, &it.message));
         let mut best = None;
@@ -59,7 +58,7 @@ impl MessageRef {
                 MessageStatus::Held => fate != Fate::Hold,
                 MessageStatus::Parked => false,
             };
-            let summary = summarize(&envelope.message);
+            let summary = envelope.message.to_string();
             let mut matches = summary.split([' ', '(']).zip(self.summary.split([' ', '('])).map(|(a, b)| a == b);
             let is_similar = matches.next() == Some(true);
             if can_meet_fate && (is_similar || other == id || index == self.index) {
@@ -112,7 +111,7 @@ impl Rerun {
 
     /// Executes the next recorded input or event. Returns the input as a step, and adds the operations that end to
     /// `ended`.
-    pub(crate) fn transcribe(&mut self, ended: &mut Vec<OperationRef>, seen: &mut dyn Observer<Node>) -> Option<Step> {
+    pub(crate) fn transcribe(&mut self, ended: &mut Vec<OperationRef>, seen: &mut dyn Observer) -> Option<Step> {
         let step = self.runner.next_input().map(|(at, input)| {
             let message = if let Input::Message { id, .. } = input { MessageRef::new(id, self.world()) } else { None };
             Step { at, input, after: core::mem::take(ended), message }
@@ -172,7 +171,7 @@ impl Rerun {
     pub(super) fn wait_for_message(&mut self, step: &Step) -> bool {
         const PATIENCE: Span = Span::from_ms(300);
         let (Input::Message { id, fate }, Some(message)) = (&step.input, &step.message) else { return true };
-        let is_there = |world: &World<Node>| message.find(*id, *fate, world).is_some_and(|(_, is_similar)| is_similar);
+        let is_there = |world: &World| message.find(*id, *fate, world).is_some_and(|(_, is_similar)| is_similar);
         let start = self.world().now();
         while !is_there(self.world()) && self.step((start + PATIENCE).into()) {}
         self.delay = self.delay + self.world().now().since(start);
@@ -202,7 +201,7 @@ impl Rerun {
             || world.waiting() > self.burst_max as usize
     }
 
-    pub(crate) fn world(&self) -> &World<Node> {
+    pub(crate) fn world(&self) -> &World {
         self.runner.world()
     }
 

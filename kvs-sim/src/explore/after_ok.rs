@@ -9,7 +9,6 @@ use core::fmt;
 
 use kvs_core::op::{KVSOperation, KVSResponse, Key, Outcome, Value};
 use kvs_core::process::NodeId;
-use kvs_core::server::Node;
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::{Architecture, Role};
 
@@ -87,8 +86,8 @@ struct LastResponse {
     responder: Option<NodeId>,
 }
 
-impl Observer<Node> for LastResponse {
-    fn saw(&mut self, _now: Time, event: WorldEvent<'_, Node>) {
+impl Observer for LastResponse {
+    fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
         if let WorldEvent::Delivered { from, message, .. } = event
             && message.as_response().is_some()
         {

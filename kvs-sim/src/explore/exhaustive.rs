@@ -12,6 +12,7 @@
 
 use alloc::collections::VecDeque;
 use alloc::rc::Rc;
+use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};
@@ -21,7 +22,7 @@ use kvs_check::Budget;
 use kvs_check::linearizable::memo::{Memo, fingerprint};
 use kvs_core::choice::Probability;
 use kvs_core::process::NodeId;
-use kvs_core::server::{Call, Node, Timer};
+use kvs_core::server::Call;
 use kvs_core::time::Span;
 use kvs_core::zoo::Architecture;
 use serde::Serialize;
@@ -325,7 +326,9 @@ impl Space for State {
                 add(node, false, Input::Restart(node));
             }
             if self.left.timers > 0 {
-                world.timers(node).into_iter().for_each(|(timer, _)| add(node, true, Input::Fire { node, timer }));
+                for (timer, _) in world.timers(node) {
+                    add(node, true, Input::Fire { node, timer: timer.name().into() });
+                }
             }
         }
     }
@@ -356,7 +359,7 @@ impl Space for State {
 }
 
 /// Returns the fingerprint of each message on its way. The known ones are sorted by the messages' numbers.
-fn fingerprints_of_envelopes(world: &World<Node>, known: &[(Sequence, u128)]) -> Vec<(Sequence, u128)> {
+fn fingerprints_of_envelopes(world: &World, known: &[(Sequence, u128)]) -> Vec<(Sequence, u128)> {
     let envelopes = world.in_flight().into_iter().map(|(id, _, envelope)| {
         let (from, to) = (envelope.from, envelope.to);
         // On such a link, the order of the messages is a part of the state.
@@ -370,8 +373,8 @@ fn fingerprints_of_envelopes(world: &World<Node>, known: &[(Sequence, u128)]) ->
     envelopes.collect()
 }
 
-fn fingerprint_of_node(world: &World<Node>, node: NodeId) -> u128 {
-    let mut timers: Vec<Timer> = world.timers(node).into_iter().map(|(timer, _)| timer).collect();
+fn fingerprint_of_node(world: &World, node: NodeId) -> u128 {
+    let mut timers: Vec<String> = world.timers(node).iter().map(|(timer, _)| format!("{timer:?}")).collect();
     timers.sort_unstable();
     let disk = world.disk(node);
     let files: Vec<_> = disk.files().map(|file| (file, disk.read(file))).collect();

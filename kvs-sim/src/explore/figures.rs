@@ -6,7 +6,6 @@ use alloc::vec::Vec;
 use kvs_check::Budget;
 use kvs_core::op::{KVSOperation, Key, Outcome, Value};
 use kvs_core::process::NodeId;
-use kvs_core::server::Node;
 use kvs_core::sorted::SortedMap;
 use kvs_core::time::{Span, Time};
 
@@ -170,8 +169,8 @@ struct MessageCounter {
     messages: u64,
 }
 
-impl Observer<Node> for MessageCounter {
-    fn saw(&mut self, _now: Time, event: WorldEvent<'_, Node>) {
+impl Observer for MessageCounter {
+    fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
         self.messages += u64::from(matches!(event, WorldEvent::Sent { .. }));
     }
 }

@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 
 use kvs_core::op::RequestId;
 use kvs_core::process::NodeId;
-use kvs_core::server::{Message, Node};
+use kvs_core::server::Message;
 use kvs_core::time::Time;
 use kvs_core::zoo::{Guarantee, Names};
 
@@ -86,8 +86,8 @@ impl Losses {
     }
 }
 
-impl Observer<Node> for Losses {
-    fn saw(&mut self, now: Time, event: WorldEvent<'_, Node>) {
+impl Observer for Losses {
+    fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
         match event {
             WorldEvent::Crashed { node } => self.faults.push((now, Cause::Crash(node))),
             WorldEvent::Lost { from, to, message: Message::Program(message), why, .. } => {

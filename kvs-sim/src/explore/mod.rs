@@ -31,7 +31,7 @@ pub use custom::{CustomCheck, CustomSearch};
 pub use figures::{Figures, Measure, Percentiles, Sample};
 use kvs_check::{Budget, Verdict};
 use kvs_core::process::NodeId;
-use kvs_core::server::{Message, Node, ProgramMessage};
+use kvs_core::server::{Message, ProgramMessage};
 use kvs_core::time::Time;
 use kvs_core::zoo::{Architecture, Guarantee, Names};
 pub use lost_value::LostValue;
@@ -358,8 +358,8 @@ impl RunCheck {
     }
 }
 
-impl Observer<Node> for RunCheck {
-    fn saw(&mut self, now: Time, event: WorldEvent<'_, Node>) {
+impl Observer for RunCheck {
+    fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
         if self.watches_inside {
             self.invariants.saw(now, event);
         }
@@ -375,7 +375,7 @@ impl Observer<Node> for RunCheck {
                 ProgramMessage::NotSent(why) => (NOT_SENT, why.to_string()),
                 ProgramMessage::Improper(_) => (IMPROPER, message.to_string()),
                 ProgramMessage::Printed(text) => return self.printed = Some(text.clone()),
-                ProgramMessage::Body(..) | ProgramMessage::Typed(_) | ProgramMessage::Begin => return,
+                ProgramMessage::Begin => return,
             };
             self.failed.get_or_insert(Violation { id, time: now, node, what });
         }

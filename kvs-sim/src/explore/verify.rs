@@ -2,8 +2,6 @@
 
 use alloc::string::ToString;
 
-use kvs_core::server::Node;
-
 use super::{Breach, Finding, RunCheck, first_breach, first_found};
 use crate::check::play;
 use crate::schedule::{Failure, Problem, Schedule, ScheduleOutcome, Statement};
@@ -14,7 +12,7 @@ use crate::world::Observer;
 /// The first violated invariant must be named by a line such as `expect invariant F4 broken`. A guarantee may break
 /// only in a schedule that expects something to be broken, because one mistake often breaks several. Otherwise the last
 /// line fails. This takes some times longer than [`play`].
-pub fn verify(schedule: &Schedule, observer: &mut dyn Observer<Node>) -> ScheduleOutcome {
+pub fn verify(schedule: &Schedule, observer: &mut dyn Observer) -> ScheduleOutcome {
     let mut outcome = play(schedule, observer);
     if outcome.failure.is_none() {
         outcome.failure = check_invariants(schedule, &outcome).or_else(|| check_guarantees(schedule, &outcome));

@@ -1,13 +1,14 @@
-use alloc::string::String;
+use alloc::borrow::Cow;
+use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 use core::fmt;
 
 use kvs_core::server::Message;
-use kvs_core::zoo::{Names, catalog};
+use kvs_core::zoo::Names;
 use serde::Serialize;
 
 use super::{message, node};
-use crate::{Input, Recording, Trace, TraceEntry, TraceEvent, describe, summarize};
+use crate::{Input, Recording, Trace, TraceEntry, TraceEvent, describe};
 
 /// The name of the format in the header.
 pub const FORMAT: &str = "kvs-zoo-trace";
@@ -45,11 +46,11 @@ struct EventLine<'a> {
     why: Option<&'static str>,
     /// The kind of message; `says` is a summary of its content.
     #[serde(skip_serializing_if = "Option::is_none")]
-    kind: Option<&'static str>,
+    kind: Option<Cow<'static, str>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     says: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    timer: Option<&'static str>,
+    timer: Option<Cow<'static, str>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     mark: Option<&'static str>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -70,7 +71,7 @@ impl<'a> EventLine<'a> {
             what: (&entry.what).into(),
             node: node(&entry.what).map(|node| names.name(node)),
             kind: message.map(Message::kind),
-            says: message.map(summarize),
+            says: message.map(ToString::to_string),
             text: describe(entry, names),
             ..Self::default()
         };
@@ -110,7 +111,7 @@ pub fn json_lines(out: &mut impl fmt::Write, recording: &Recording, trace: &Trac
     let header = Header {
         format: FORMAT,
         version: VERSION,
-        store: catalog::info(recording.architecture.kind).name,
+        store: recording.architecture.name(),
         seed: recording.seed,
         nodes: names.iter().collect(),
     };

@@ -2,11 +2,11 @@ use alloc::string::String;
 use core::fmt;
 
 use kvs_core::process::NodeId;
-use kvs_core::server::{Message, ProgramMessage};
+use kvs_core::server::Message;
 use kvs_core::time::Time;
 use kvs_core::zoo::{Architecture, Names};
 
-use crate::{Trace, TraceEntry, TraceEvent, describe, summarize};
+use crate::{Trace, TraceEntry, TraceEvent, describe};
 
 /// Writes a trace as a [Mermaid](https://mermaid.js.org/) sequence diagram, with clients first and then servers.
 ///
@@ -56,10 +56,7 @@ enum Drawing {
 
 /// Returns the element for an entry; None if the entry is not drawn.
 fn draw(entry: &TraceEntry, names: &Names) -> Option<Drawing> {
-    let says = |message: &Message| match message {
-        Message::Program(ProgramMessage::Typed(_)) => summarize(message),
-        _ => format!("{} {}", message.kind(), summarize(message)),
-    };
+    let says = |message: &Message| format!("{} {message}", message.kind());
     Some(match &entry.what {
         TraceEvent::Delivered { from, to, message, .. } => Drawing::Arrow { from: *from, to: *to, text: says(message) },
         TraceEvent::Lost { from, to, message, why, .. } => {

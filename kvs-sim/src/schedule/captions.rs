@@ -3,7 +3,6 @@
 
 use alloc::string::String;
 
-use kvs_core::server::Node;
 use kvs_core::zoo::Names;
 
 use super::from_recording::from_recording;
@@ -15,7 +14,7 @@ use crate::{Input, Recording, describe_input};
 /// Returns the schedule of a recording, with a caption before each input.
 pub(super) fn with_captions(recording: &Recording, title: &str) -> Schedule {
     let names = Names::new(&recording.architecture);
-    let caption = |input: &Input, world: &World<Node>| {
+    let caption = |input: &Input, world: &World| {
         Some(Statement::Say(short(capital(&describe_input(input, world, &names)) + ".")))
     };
     let mut schedule = from_recording(recording, caption);

@@ -1,6 +1,6 @@
 //! The figures in which a run can be shown. `kvs-draw` draws them.
 
-use kvs_core::zoo::{Architecture, StoreKind};
+use kvs_core::zoo::Architecture;
 use strum::IntoStaticStr;
 
 /// A way to draw a run.
@@ -58,7 +58,7 @@ impl Figure {
     pub fn of(store: &Architecture) -> Self {
         if store.transactions().is_some() {
             Self::Lanes
-        } else if store.kind == StoreKind::ShardedCausal {
+        } else if store.name() == "sharded-causal" {
             Self::Versions
         } else if store.sharding.is_some() {
             Self::Ring
@@ -66,7 +66,7 @@ impl Figure {
             Self::Votes
         } else if store.is_ordered() {
             Self::Logs
-        } else if store.kind == StoreKind::Local {
+        } else if store.name() == "local" {
             Self::Disk
         } else {
             Self::Versions

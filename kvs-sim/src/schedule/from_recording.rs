@@ -4,7 +4,7 @@ use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
 use kvs_core::environment::LinkOptions;
-use kvs_core::server::{Node, PacketLoss};
+use kvs_core::server::PacketLoss;
 use kvs_core::zoo::OptionValue;
 
 use super::run::movable;
@@ -13,10 +13,7 @@ use crate::world::{Moment, World};
 use crate::{Fate, Input, Pattern, Recording, Replay};
 
 /// Returns a schedule that repeats the recording exactly. `caption` can add a statement before each input.
-pub(super) fn from_recording(
-    recording: &Recording,
-    caption: impl Fn(&Input, &World<Node>) -> Option<Statement>,
-) -> Schedule {
+pub(super) fn from_recording(recording: &Recording, caption: impl Fn(&Input, &World) -> Option<Statement>) -> Schedule {
     let mut replay = Replay::new(recording, &mut ());
     let mut statements = Vec::new();
     for (moment, input) in recording.inputs() {
@@ -49,7 +46,7 @@ fn advance_statement(replay: &Replay, moment: Moment) -> Option<Statement> {
 }
 
 /// Converts an input to a statement. Returns None if the input refers to a message that does not exist.
-pub(super) fn statement(input: &Input, world: &World<Node>) -> Option<Statement> {
+pub(super) fn statement(input: &Input, world: &World) -> Option<Statement> {
     Some(match input.clone() {
         Input::Call { client, call } => Statement::Call { client, call, expect: None },
         Input::View { view, to } => Statement::View { epoch: Some(view.epoch), shards: view.shards.to_vec(), to },

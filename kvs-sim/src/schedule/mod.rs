@@ -163,16 +163,12 @@ impl Schedule {
     }
 
     /// Runs the schedule to its end, or to the first line that fails.
-    pub fn run(&self, observer: &mut dyn crate::world::Observer<kvs_core::server::Node>) -> ScheduleOutcome {
+    pub fn run(&self, observer: &mut dyn crate::world::Observer) -> ScheduleOutcome {
         self.run_within(RunLimits::TOOL, observer)
     }
 
     /// Like [`run`](Self::run), but fails when it exceeds these limits.
-    pub fn run_within(
-        &self,
-        limits: RunLimits,
-        observer: &mut dyn crate::world::Observer<kvs_core::server::Node>,
-    ) -> ScheduleOutcome {
+    pub fn run_within(&self, limits: RunLimits, observer: &mut dyn crate::world::Observer) -> ScheduleOutcome {
         let mut interpreter = Interpreter::new(self, observer).within(limits);
         while interpreter.next_line(observer) {}
         interpreter.finish()

@@ -7,9 +7,9 @@ use core::fmt;
 use kvs_core::op::ShownValues;
 use kvs_core::process::NodeId;
 use kvs_core::quotes::{in_quotes, quoted};
-use kvs_core::server::{Message, OpenTraffic};
+use kvs_core::server::OpenTraffic;
 use kvs_core::time::Span;
-use kvs_core::zoo::{Names, OptionValue, catalog};
+use kvs_core::zoo::{Names, OptionValue};
 
 use super::tokens::fate_word;
 use super::{Expected, Schedule, Statement};
@@ -17,7 +17,7 @@ use crate::{Input, Links, Pattern};
 
 impl fmt::Display for Schedule {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}zoo {}", self.front, catalog::info(self.architecture.kind).name)?;
+        write!(f, "{}zoo {}", self.front, self.architecture.name())?;
         for (option, value) in self.architecture.changes() {
             write!(f, " {}={value}", option.name)?;
         }
@@ -144,7 +144,7 @@ impl fmt::Display for NamedStatement<'_> {
                     .filter_map(|(what, loss)| Some((what, (*loss)?)))
                     .try_for_each(|(what, loss)| write!(f, " {what}={}", OptionValue::Percent(loss)))
             }
-            Statement::Act(Input::Fire { timer, node }) => write!(f, "fire {} {}", timer.name(), name(node)),
+            Statement::Act(Input::Fire { timer, node }) => write!(f, "fire {} {}", timer, name(node)),
             Statement::Message { fate, pattern, index } => {
                 write!(f, "{}{}", fate_word(*fate), self.pattern(pattern))?;
                 index.map_or(Ok(()), |index| write!(f, " #{index}"))
@@ -197,7 +197,7 @@ impl NamedStatement<'_> {
     }
 
     fn pattern(&self, pattern: &Pattern) -> String {
-        let kind = pattern.kind.and_then(|kind| Message::KINDS.get(usize::from(kind)));
+        let kind = pattern.kind.as_deref();
         let kind = kind.map_or_else(String::new, |kind| format!(" {kind}"));
         if !kind.is_empty() && pattern.from.is_none() && pattern.to.is_none() {
             return kind;

@@ -8,7 +8,7 @@ use kvs_core::op::KVSOperation;
 use kvs_core::process::NodeId;
 use kvs_core::request::Request;
 use kvs_core::routing::view::{View, ViewError};
-use kvs_core::server::{Call, Fill, Message, Node, OpenTraffic, Server, Traffic, open_traffic};
+use kvs_core::server::{Call, Fill, Message, OpenTraffic, Traffic, open_traffic};
 use kvs_core::sharding;
 use kvs_core::time::Span;
 
@@ -45,14 +45,14 @@ impl Sim {
     }
 
     /// Checks an input and applies it.
-    pub fn apply(&mut self, input: &Input, observer: &mut dyn Observer<Node>) -> Result<(), Refusal> {
+    pub fn apply(&mut self, input: &Input, observer: &mut dyn Observer) -> Result<(), Refusal> {
         self.check(input)?;
         self.apply_checked(input, observer)?;
         self.begin_programs(observer);
         Ok(())
     }
 
-    fn apply_checked(&mut self, input: &Input, observer: &mut dyn Observer<Node>) -> Result<(), Refusal> {
+    fn apply_checked(&mut self, input: &Input, observer: &mut dyn Observer) -> Result<(), Refusal> {
         match input {
             Input::Hold(pattern) => {
                 self.orders.push(MessageRule { pattern: pattern.clone(), what: Hit::Hold });
@@ -83,9 +83,7 @@ impl Sim {
             }
             // A request reaches a user's server at most once. The server drops the copies that the network makes, but
             // forgets in a crash which requests it has seen. So the crash ends its connections with clients.
-            Input::Crash(node) | Input::Wipe(node)
-                if matches!(**self.world.node(*node), Node::Server(Server::Custom(_))) =>
-            {
+            Input::Crash(node) | Input::Wipe(node) if self.runs_process && node.0 < self.servers => {
                 act(&mut self.world, input, observer)?;
                 let in_flight = self.world.in_flight().into_iter();
                 let requests = in_flight.filter(|(_, _, it)| it.to == *node && it.message.as_request().is_some());
@@ -130,7 +128,7 @@ impl Sim {
         }
     }
 
-    fn send_to(&mut self, nodes: &[NodeId], message: &sharding::Message, observer: &mut dyn Observer<Node>) {
+    fn send_to(&mut self, nodes: &[NodeId], message: &sharding::Message, observer: &mut dyn Observer) {
         self.apply_with_rules(observer, |world, watch| {
             for node in nodes {
                 world.ask(*node, Message::Sharding(message.clone()), watch);
@@ -305,7 +303,7 @@ impl Sim {
 }
 
 /// Sends a message to each client. The message can depend on the client's index among the clients, and on their number.
-fn ask_clients(world: &mut World<Node>, observer: &mut dyn Observer<Node>, message: impl Fn(u32, u32) -> Message) {
+fn ask_clients(world: &mut World, observer: &mut dyn Observer, message: impl Fn(u32, u32) -> Message) {
     let clients = world.node_ids().filter(|node| world.node(*node).as_client().is_some());
     let clients: Vec<NodeId> = clients.collect();
     let count = u32::try_from(clients.len()).unwrap_or(u32::MAX);
@@ -315,7 +313,7 @@ fn ask_clients(world: &mut World<Node>, observer: &mut dyn Observer<Node>, messa
 }
 
 /// Applies a checked input to the world.
-fn act(world: &mut World<Node>, input: &Input, observer: &mut dyn Observer<Node>) -> Result<(), Refusal> {
+fn act(world: &mut World, input: &Input, observer: &mut dyn Observer) -> Result<(), Refusal> {
     let or = |done: bool, refusal: Refusal| if done { Ok(()) } else { Err(refusal) };
     match input {
         Input::Call { client, call } => {
@@ -357,7 +355,7 @@ fn act(world: &mut World<Node>, input: &Input, observer: &mut dyn Observer<Node>
         Input::ClockSpeed { node, percent } => world.set_clock_speed(*node, *percent),
         Input::Slow { node, by } => world.set_delay(*node, *by),
         Input::Fire { node, timer } => {
-            return or(world.fire(*node, *timer, observer), Refusal::NoSuchTimer);
+            return or(world.fire(*node, timer, observer), Refusal::NoSuchTimer);
         }
         Input::Message { id, fate } => {
             let is_there = match fate {

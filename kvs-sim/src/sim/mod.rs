@@ -8,11 +8,12 @@ use alloc::vec::Vec;
 use kvs_core::gossip::Delivery;
 use kvs_core::process::{NodeId, SourceLine};
 use kvs_core::routing::view::{ShardName, View, ViewError};
-use kvs_core::server::program::{ProgramMessage, Workload};
-use kvs_core::server::{Message, Node, PacketLoss};
+use kvs_core::server::ProgramMessage;
+use kvs_core::server::program::Workload;
+use kvs_core::server::{Message, PacketLoss};
 use kvs_core::sharding;
 use kvs_core::time::Time;
-use kvs_core::zoo::{Architecture, StorageOptions, StoreKind};
+use kvs_core::zoo::{Architecture, StorageOptions};
 
 use crate::world::{Moment, Observer, Sequence, World, WorldEvent};
 use crate::{Input, Pattern, Refusal};
@@ -27,7 +28,7 @@ struct MessageRule {
 /// A world of server and client nodes, with the user's rules for messages.
 #[derive(Clone)]
 pub struct Sim {
-    world: World<Node>,
+    world: World,
     servers: u32,
     /// All announced views, oldest first. Empty unless the store has shards or takes its views from outside.
     views: Arc<[Arc<View>]>,
@@ -62,13 +63,15 @@ pub struct Sim {
     lost: Vec<sharding::Message>,
     /// Whether servers run a user's program.
     has_programs: bool,
+    /// Whether servers bring their own client table, if they have one.
+    runs_process: bool,
     /// Whether a user has written the values, the state machine or the servers in Rust.
     has_custom_types: bool,
 }
 
 impl Sim {
     /// Creates a simulation of this architecture and boots all nodes.
-    pub fn new(architecture: &Architecture, seed: u64, observer: &mut dyn Observer<Node>) -> Self {
+    pub fn new(architecture: &Architecture, seed: u64, observer: &mut dyn Observer) -> Self {
         let custom = &architecture.custom;
         let (guard, nodes) = (custom.guard.clone(), architecture.build());
         let world = World::guarded(guard, nodes, seed, architecture.links, architecture.disks, observer);
@@ -76,7 +79,7 @@ impl Sim {
             world: world.with_load(architecture.load),
             servers: architecture.servers,
             views: architecture.has_views().then(|| architecture.first_map().view().clone()).into_iter().collect(),
-            view_refusal: match (architecture.raft(), architecture.has_view_service()) {
+            view_refusal: match (architecture.properties().spares, architecture.has_view_service()) {
                 (Some(_), _) => Refusal::NoSpares,
                 (None, true) => Refusal::ViewService,
                 (None, false) => Refusal::NotSharded,
@@ -92,15 +95,18 @@ impl Sim {
             takes_commands: matches!(architecture.storage, StorageOptions::Smr(_)),
             has_transactions: architecture.transactions().is_some(),
             notifies: architecture.smr().is_some_and(|config| config.enable_notifications),
-            has_versions: architecture.kind == StoreKind::Versioned,
+            has_versions: architecture.versioned().is_some(),
             task: Some(architecture.workload()).filter(|task| architecture.program.is_some() || !task.has_keys()),
             service: architecture.service(),
             first_loss: architecture.packet_loss(),
             told_loss: None,
             orders: Vec::new(),
             lost: Vec::new(),
+            runs_process: architecture.runs_process(),
             has_programs: architecture.program.is_some(),
-            has_custom_types: custom.values.is_some() || custom.machine.is_some() || custom.server.is_some(),
+            has_custom_types: custom.values.is_some()
+                || custom.machine.is_some()
+                || (architecture.runs_process() && custom.guard.is_some()),
         };
         new.begin_programs(observer);
         new
@@ -122,11 +128,11 @@ impl Sim {
     }
 
     /// Returns the world.
-    pub fn world(&self) -> &World<Node> {
+    pub fn world(&self) -> &World {
         &self.world
     }
 
-    pub(crate) fn world_mut(&mut self) -> &mut World<Node> {
+    pub(crate) fn world_mut(&mut self) -> &mut World {
         &mut self.world
     }
 
@@ -163,14 +169,14 @@ impl Sim {
     }
 
     /// Executes the next event. Returns false if there is none.
-    pub fn step(&mut self, observer: &mut dyn Observer<Node>) -> bool {
+    pub fn step(&mut self, observer: &mut dyn Observer) -> bool {
         let is_step = self.apply_with_rules(observer, |world, watch| world.step(watch));
         self.begin_programs(observer);
         is_step
     }
 
     /// Lets users' programs get requests once all of them have answered `init`, as Maelstrom does.
-    fn begin_programs(&mut self, observer: &mut dyn Observer<Node>) {
+    fn begin_programs(&mut self, observer: &mut dyn Observer) {
         if !self.has_programs {
             return;
         }
@@ -189,7 +195,7 @@ impl Sim {
     }
 
     /// Executes all events up to a moment.
-    pub fn advance_to_moment(&mut self, until: Moment, observer: &mut dyn Observer<Node>) {
+    pub fn advance_to_moment(&mut self, until: Moment, observer: &mut dyn Observer) {
         while self.next_moment().is_some_and(|next| next <= until) {
             self.step(observer);
         }
@@ -197,15 +203,15 @@ impl Sim {
     }
 
     /// Executes all events up to and including `until`.
-    pub fn advance_to(&mut self, until: Time, observer: &mut dyn Observer<Node>) {
+    pub fn advance_to(&mut self, until: Time, observer: &mut dyn Observer) {
         self.advance_to_moment(Moment { time: until, events: u32::MAX }, observer);
     }
 
     /// Runs `act` on the world, then applies the rules for messages to those that were sent.
     fn apply_with_rules<T>(
         &mut self,
-        observer: &mut dyn Observer<Node>,
-        act: impl FnOnce(&mut World<Node>, &mut dyn Observer<Node>) -> T,
+        observer: &mut dyn Observer,
+        act: impl FnOnce(&mut World, &mut dyn Observer) -> T,
     ) -> T {
         if self.orders.is_empty() {
             return act(&mut self.world, observer);
@@ -231,13 +237,13 @@ enum Hit {
 
 /// An observer that forwards all events and collects the messages that match a rule.
 struct RuleObserver<'a> {
-    observer: &'a mut dyn Observer<Node>,
+    observer: &'a mut dyn Observer,
     orders: &'a mut Vec<MessageRule>,
     hits: Vec<(Sequence, Hit)>,
 }
 
-impl Observer<Node> for RuleObserver<'_> {
-    fn saw(&mut self, now: Time, event: WorldEvent<'_, Node>) {
+impl Observer for RuleObserver<'_> {
+    fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
         self.observer.saw(now, event);
         if let WorldEvent::Sent { id, from, to, message, .. } = event
             && let Some(index) = self.orders.iter().position(|order| order.pattern.matches(from, to, message))

@@ -4,14 +4,16 @@
 //! as well, but take no time. Without [`LoadOptions`], nothing ever waits.
 
 use kvs_core::environment::LoadOptions;
-use kvs_core::process::{Event, NodeId, Process, Work};
+use kvs_core::process::{Event, NodeId};
+use kvs_core::server::Message;
+use kvs_core::server::Work;
 use kvs_core::time::Span;
 
 use super::{Due, Envelope, Loss, NodeSlot, Observer, Sequence, World, WorldEvent};
 
-impl<P: Process> NodeSlot<P> {
+impl NodeSlot {
     /// Returns how long the node works on a message.
-    fn time_for(&self, message: &P::Message, load: &LoadOptions) -> Span {
+    fn time_for(&self, message: &Message, load: &LoadOptions) -> Span {
         match self.process.work(message) {
             Work::None => Span::ZERO,
             Work::Request => load.request_time + self.delay,
@@ -20,7 +22,7 @@ impl<P: Process> NodeSlot<P> {
     }
 }
 
-impl<P: Process> World<P> {
+impl World {
     /// Makes nodes need time from now on.
     #[must_use]
     pub fn with_load(self, load: LoadOptions) -> Self {
@@ -49,7 +51,7 @@ impl<P: Process> World<P> {
     }
 
     /// Handles a message that has arrived at a running node: at once if that takes no time and nothing waits.
-    pub(super) fn accept(&mut self, id: Sequence, envelope: Envelope<P::Message>, observer: &mut dyn Observer<P>) {
+    pub(super) fn accept(&mut self, id: Sequence, envelope: Envelope, observer: &mut dyn Observer) {
         let slot = &self.nodes[envelope.to.index()];
         let (queue, is_request) = (&slot.queue, slot.process.work(&envelope.message) == Work::Request);
         if queue.is_empty() && slot.time_for(&envelope.message, &self.load) == Span::ZERO {
@@ -64,7 +66,7 @@ impl<P: Process> World<P> {
     }
 
     /// Adds an event to a node's queue.
-    pub(super) fn enqueue(&mut self, node: NodeId, id: Sequence, due: Due<P>) {
+    pub(super) fn enqueue(&mut self, node: NodeId, id: Sequence, due: Due) {
         let queue = &mut self.nodes[node.index()].queue;
         queue.push_back((id, due));
         if queue.len() == 1 {
@@ -86,7 +88,7 @@ impl<P: Process> World<P> {
     }
 
     /// Lets the event take effect on which a node has worked, and starts with the next one.
-    pub(super) fn finish_work(&mut self, node: NodeId, observer: &mut dyn Observer<P>) {
+    pub(super) fn finish_work(&mut self, node: NodeId, observer: &mut dyn Observer) {
         match self.nodes[node.index()].queue.pop_front() {
             Some((id, Due::Arrival(envelope))) => self.deliver(id, envelope, observer),
             Some((id, Due::Timer { timer, .. })) => {
@@ -94,7 +96,7 @@ impl<P: Process> World<P> {
                 // It doesn't fire if it was reset or canceled while it waited.
                 if let Some(index) = timers.iter().position(|(set, ticket)| *set == timer && ticket.sequence == id) {
                     timers.swap_remove(index);
-                    observer.saw(self.now.time, WorldEvent::Fired { node, timer });
+                    observer.saw(self.now.time, WorldEvent::Fired { node, timer: &timer });
                     self.run(node, Event::Timer(timer), observer);
                 }
             }
@@ -106,14 +108,17 @@ impl<P: Process> World<P> {
 
 #[cfg(test)]
 mod tests {
+    use alloc::string::String;
     use alloc::vec::Vec;
 
     use kvs_core::choice::{Probability, Purpose, Stream};
     use kvs_core::environment::{DiskOptions, LinkOptions};
-    use kvs_core::process::{Context, EventOf, Protocol};
+    use kvs_core::process::{Context, Process};
+    use kvs_core::server::Request;
     use kvs_core::time::Time;
 
     use super::*;
+    use crate::world::tests::servers;
 
     const NO_LATENCY: LinkOptions = LinkOptions {
         latency_min: Span::ZERO,
@@ -125,46 +130,50 @@ mod tests {
     const SECOND: Span = Span::from_secs(1);
 
     /// The first half of the nodes send requests at random moments, each to a server of its own in the second half.
-    #[derive(Clone)]
-    enum Node {
-        Client { random: Stream, requests: u32, rate: u32, server: NodeId },
-        Server,
+    #[derive(Clone, Debug)]
+    struct Sender {
+        random: Stream,
+        requests: u32,
+        /// Requests a second; 0 in the second half.
+        rate: u32,
     }
 
-    impl Protocol for Node {
-        type Message = ();
-        type Timer = ();
-    }
-
-    impl Process for Node {
-        fn step(&mut self, event: EventOf<Self>, cx: &mut Context<'_, Self>) {
-            let Self::Client { random, requests, rate, server } = self else { return };
-            if event == Event::Timer(()) {
-                cx.send(*server, ());
-            }
-            if !matches!(event, Event::Receive { .. }) && *requests > 0 {
-                *requests -= 1;
-                cx.set_timer((), random.gap(SECOND, *rate));
+    impl Sender {
+        fn await_next(&mut self, cx: &mut Context<'_, Self>) {
+            if self.requests > 0 && self.rate > 0 {
+                self.requests -= 1;
+                cx.set_timer((), self.random.gap(SECOND, self.rate));
             }
         }
+    }
 
-        fn work(&self, _message: &()) -> Work {
-            match self {
-                Self::Client { .. } => Work::None,
-                Self::Server => Work::Request,
-            }
+    impl Process for Sender {
+        type Message = ();
+        type Timer = ();
+        type Options = (Vec<u32>, u32);
+
+        fn boot(cx: &mut Context<'_, Self>) -> Self {
+            let (rates, requests) = cx.options();
+            let rate = rates.get(cx.me().index()).copied().unwrap_or(0);
+            let mut sender =
+                Self { random: Stream::new(u64::from(rate), Purpose::Workload), requests: *requests, rate };
+            sender.await_next(cx);
+            sender
+        }
+
+        fn on_request(&mut self, _request: Request, _cx: &mut Context<'_, Self>) {}
+
+        fn on_message(&mut self, _from: NodeId, _message: (), _cx: &mut Context<'_, Self>) {}
+
+        fn on_timer(&mut self, _timer: (), cx: &mut Context<'_, Self>) {
+            cx.send(cx.servers()[cx.me().index() + cx.options().0.len()], ());
+            self.await_next(cx);
         }
     }
 
     /// Creates a client for each rate, in requests a second, and a server for each client.
-    fn world(rates: &[u32], requests: u32, load: LoadOptions, observer: &mut dyn Observer<Node>) -> World<Node> {
-        let servers = (0..).skip(rates.len()).map(NodeId);
-        let client = |(rate, server): (&u32, NodeId)| {
-            let random = Stream::new(u64::from(*rate), Purpose::Workload);
-            Node::Client { random, requests, rate: *rate, server }
-        };
-        let clients = rates.iter().zip(servers).map(client);
-        let nodes = clients.chain(rates.iter().map(|_| Node::Server));
+    fn world(rates: &[u32], requests: u32, load: LoadOptions, observer: &mut dyn Observer) -> World {
+        let nodes = servers::<Sender>((rates.into(), requests), 2 * u32::try_from(rates.len()).unwrap());
         World::new(nodes, 1, NO_LATENCY, DiskOptions::default(), observer).with_load(load)
     }
 
@@ -183,8 +192,8 @@ mod tests {
         total: Span,
     }
 
-    impl Observer<Node> for Lindley {
-        fn saw(&mut self, now: Time, event: WorldEvent<'_, Node>) {
+    impl Observer for Lindley {
+        fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
             match event {
                 WorldEvent::Sent { to, .. } => {
                     let waits = &mut self.servers[to.index()];
@@ -210,7 +219,7 @@ mod tests {
     fn waits_match_the_formulas_for_random_arrivals_and_a_fixed_service_time() {
         const REQUESTS: u32 = 1_000_000;
         let (service, busy) = (Span::from_ms(1), [500, 800, 950]);
-        let load = LoadOptions { request_time: service, ..LoadOptions::default() };
+        let load = LoadOptions { message_time: service, ..LoadOptions::default() };
         let mut seen = Lindley { service, servers: vec![Waits::default(); 2 * busy.len()] };
         let mut world = world(&busy, REQUESTS, load, &mut seen);
         let servers = [3, 4, 5].map(NodeId);
@@ -241,49 +250,51 @@ mod tests {
     }
 
     /// Node 0 sends three requests to node 1, which has set a timer. Each node notes what happens to it.
-    #[derive(Clone, Default)]
+    #[derive(Clone, Debug, Default)]
     struct Worker {
-        requests: [&'static str; 3],
-        noted: Vec<&'static str>,
-    }
-
-    impl Protocol for Worker {
-        type Message = &'static str;
-        type Timer = ();
+        noted: Vec<String>,
     }
 
     impl Process for Worker {
-        fn step(&mut self, event: EventOf<Self>, cx: &mut Context<'_, Self>) {
-            match event {
-                Event::Boot if cx.me() == NodeId(0) => {
-                    self.requests.into_iter().for_each(|request| cx.send(NodeId(1), request));
+        type Message = String;
+        type Timer = ();
+        type Options = [&'static str; 3];
+
+        fn boot(cx: &mut Context<'_, Self>) -> Self {
+            if cx.me() == NodeId(0) {
+                for request in cx.options() {
+                    cx.send(NodeId(1), (*request).into());
                 }
-                Event::Boot => cx.set_timer((), Span::from_ms(15)),
-                Event::Receive { message, .. } => {
-                    self.noted.push(message);
-                    if message == "reset" {
-                        cx.set_timer((), Span::from_ms(100));
-                    }
-                }
-                Event::Timer(()) => self.noted.push("timer"),
+            } else {
+                cx.set_timer((), Span::from_ms(15));
             }
+            Self::default()
         }
 
-        fn work(&self, _message: &&'static str) -> Work {
-            Work::Request
+        fn on_request(&mut self, _request: Request, _cx: &mut Context<'_, Self>) {}
+
+        fn on_message(&mut self, _from: NodeId, message: String, cx: &mut Context<'_, Self>) {
+            if message == "reset" {
+                cx.set_timer((), Span::from_ms(100));
+            }
+            self.noted.push(message);
+        }
+
+        fn on_timer(&mut self, _timer: (), _cx: &mut Context<'_, Self>) {
+            self.noted.push("timer".into());
         }
     }
 
-    fn worker(requests: [&'static str; 3], load: LoadOptions) -> World<Worker> {
-        let load = LoadOptions { request_time: Span::from_ms(10), ..load };
-        let nodes = vec![Worker { requests, noted: Vec::new() }; 2];
+    fn worker(requests: [&'static str; 3], load: LoadOptions) -> World {
+        let load = LoadOptions { message_time: Span::from_ms(10), ..load };
+        let nodes = servers::<Worker>(requests, 2);
         World::new(nodes, 1, NO_LATENCY, DiskOptions::default(), &mut ()).with_load(load)
     }
 
     /// Advances to a time in milliseconds, and returns what the node has noted.
-    fn noted(world: &mut World<Worker>, node: u32, ms: u64) -> Vec<&'static str> {
+    fn noted(world: &mut World, node: u32, ms: u64) -> Vec<String> {
         world.advance_to(Time::from_us(ms * 1_000), &mut ());
-        world.node(NodeId(node)).noted.clone()
+        world.node(NodeId(node)).get::<Worker>().unwrap().noted.clone()
     }
 
     #[test]
@@ -320,7 +331,7 @@ mod tests {
         let mut world = worker(["a", "b", "c"], LoadOptions::default());
         assert_eq!(noted(&mut world, 1, 17), ["a"]);
         assert!(world.crash(NodeId(1), &mut ()) && world.restart(NodeId(1), &mut ()));
-        assert_eq!((world.queue_length(NodeId(1)), noted(&mut world, 1, 40)), (0, vec!["timer"]));
+        assert_eq!((world.queue_length(NodeId(1)), noted(&mut world, 1, 40)), (0, vec!["timer".into()]));
     }
 
     #[test]

@@ -1,8 +1,7 @@
 //! The simulation engine: nodes, links, disks and a clock in one value, advanced one event at a time.
 //!
-//! A world is generic over the process, so that a single component of a protocol can run alone. Cloning a world is
-//! cheap: nodes and disks are behind [`Arc`] and copied on write. Two worlds created with the same arguments and given
-//! the same calls stay equal.
+//! Cloning a world is cheap: nodes and disks are behind [`Arc`] and copied on write. Two worlds created with the same
+//! arguments and given the same calls stay equal.
 
 mod clock;
 mod load;
@@ -25,7 +24,8 @@ use kvs_core::choice::{Purpose, Stream};
 use kvs_core::custom::{Guard, Part};
 use kvs_core::disk::{Disk, WriteNumber};
 use kvs_core::environment::{DiskOptions, LinkOptions, LoadOptions};
-use kvs_core::process::{EffectOf, Event, NodeId, Process, SourceLine};
+use kvs_core::process::{Effect, Event, NodeId, SourceLine, Timer};
+use kvs_core::server::{Message, Node};
 use kvs_core::sorted::SortedSet;
 use kvs_core::time::{Instant, Span, Time};
 use network::Network;
@@ -61,7 +61,7 @@ impl Moment {
 
 /// A message in flight.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Envelope<M> {
+pub struct Envelope {
     /// Its sender.
     pub from: NodeId,
     /// Its receiver.
@@ -69,7 +69,7 @@ pub struct Envelope<M> {
     /// When it was sent.
     pub sent: Time,
     /// The content.
-    pub message: M,
+    pub message: Message,
     /// The line that has sent it.
     pub line: SourceLine,
 }
@@ -86,11 +86,11 @@ pub enum MessageStatus {
 }
 
 #[derive(Clone)]
-enum Due<P: Process> {
-    Arrival(Envelope<P::Message>),
+enum Due {
+    Arrival(Envelope),
     Timer {
         node: NodeId,
-        timer: P::Timer,
+        timer: Timer,
     },
     /// A sync or write-back of this incarnation completes: everything up to `write` is on the medium.
     Synced {
@@ -106,13 +106,13 @@ enum Due<P: Process> {
 }
 
 #[derive(Clone, Debug)]
-struct ParkedMessage<M> {
+struct ParkedMessage {
     id: Sequence,
     needs: WriteNumber,
     /// Whether the message waits for all earlier writes, synced or not; see
     /// [`Leaves::WhenWritten`](kvs_core::process::Leaves::WhenWritten).
     takes_all: bool,
-    envelope: Envelope<M>,
+    envelope: Envelope,
 }
 
 /// The current work of a node's disk.
@@ -124,21 +124,21 @@ enum DiskWork {
 }
 
 #[derive(Clone)]
-struct NodeSlot<P: Process> {
-    process: Arc<P>,
+struct NodeSlot {
+    process: Arc<Node>,
     disk: Arc<Disk>,
     is_up: bool,
     is_paused: bool,
     incarnation: u32,
     clock: Clock,
     choices: Stream,
-    timers: Vec<(P::Timer, Ticket)>,
-    parked: VecDeque<ParkedMessage<P::Message>>,
+    timers: Vec<(Timer, Ticket)>,
+    parked: VecDeque<ParkedMessage>,
     disk_work: DiskWork,
     /// Events that came due while the node was paused.
-    backlog: Vec<(Sequence, Due<P>)>,
+    backlog: Vec<(Sequence, Due)>,
     /// The message or timer that the node works on, and those that wait for it.
-    queue: VecDeque<(Sequence, Due<P>)>,
+    queue: VecDeque<(Sequence, Due)>,
     worked: Span,
     /// How much longer than usual the node works on each message.
     delay: Span,
@@ -146,36 +146,36 @@ struct NodeSlot<P: Process> {
 
 /// The complete state of a simulation: nodes, links, disks and a clock.
 #[derive(Clone)]
-pub struct World<P: Process> {
+pub struct World {
     now: Moment,
     seed: u64,
     events: u64,
     delivered: u64,
-    queue: Queue<Due<P>>,
+    queue: Queue<Due>,
     network: Network,
-    nodes: Vec<NodeSlot<P>>,
+    nodes: Vec<NodeSlot>,
     /// The initial state of each node's process, for its first boot and for restarts after a crash.
-    fresh: Arc<[P]>,
+    fresh: Arc<[Node]>,
     disk_options: DiskOptions,
     disk_random: Stream,
     load: LoadOptions,
-    held: Vec<(Sequence, Envelope<P::Message>)>,
+    held: Vec<(Sequence, Envelope)>,
     /// Those of them that only wait for an earlier message on their FIFO link.
     blocked: SortedSet<Sequence>,
-    effects: Vec<EffectOf<P>>,
+    effects: Vec<Effect>,
     guard: Option<Part<dyn Guard>>,
     first_panic: Option<(NodeId, String)>,
     pins: Option<Pins>,
 }
 
-impl<P: Process> World<P> {
+impl World {
     /// Creates a world and boots its nodes, at time zero.
     pub fn new(
-        nodes: impl IntoIterator<Item = P>,
+        nodes: impl IntoIterator<Item = Node>,
         seed: u64,
         links: LinkOptions,
         disk_options: DiskOptions,
-        observer: &mut dyn Observer<P>,
+        observer: &mut dyn Observer,
     ) -> Self {
         Self::guarded(None, nodes, seed, links, disk_options, observer)
     }
@@ -184,13 +184,13 @@ impl<P: Process> World<P> {
     #[expect(clippy::cast_possible_truncation, reason = "nodes are numbered by u32")]
     pub fn guarded(
         guard: Option<Part<dyn Guard>>,
-        nodes: impl IntoIterator<Item = P>,
+        nodes: impl IntoIterator<Item = Node>,
         seed: u64,
         links: LinkOptions,
         disk_options: DiskOptions,
-        observer: &mut dyn Observer<P>,
+        observer: &mut dyn Observer,
     ) -> Self {
-        let fresh: Arc<[P]> = nodes.into_iter().collect();
+        let fresh: Arc<[Node]> = nodes.into_iter().collect();
         let slots = fresh.iter().enumerate().map(|(node, process)| NodeSlot {
             process: Arc::new(process.clone()),
             disk: Arc::new(disk_options.new_disk()),
@@ -267,12 +267,12 @@ impl<P: Process> World<P> {
 
     /// Returns the IDs of all nodes, in order.
     #[expect(clippy::cast_possible_truncation, reason = "nodes are numbered by u32")]
-    pub fn node_ids(&self) -> impl DoubleEndedIterator<Item = NodeId> + ExactSizeIterator + use<P> {
+    pub fn node_ids(&self) -> impl DoubleEndedIterator<Item = NodeId> + ExactSizeIterator + use<> {
         (0..self.nodes.len() as u32).map(NodeId)
     }
 
     /// Returns the state of a node. Cloned worlds share it until one of them changes it.
-    pub fn node(&self, node: NodeId) -> &Arc<P> {
+    pub fn node(&self, node: NodeId) -> &Arc<Node> {
         &self.nodes[node.index()].process
     }
 
@@ -331,16 +331,13 @@ impl<P: Process> World<P> {
         self.network.options((from, to))
     }
 
-    /// Returns the timers that are set on a node, with the times at which they fire.
-    pub fn timers(&self, node: NodeId) -> Vec<(P::Timer, Time)> {
+    /// Returns the timers that are set on a node, with the times at which they fire, the next one first.
+    pub fn timers(&self, node: NodeId) -> Vec<(Timer, Time)> {
         let timers = &self.nodes[node.index()].timers;
-        let mut due: Vec<_> = (self.queue.iter())
-            .filter_map(|(at, sequence, _)| {
-                timers.iter().find(|(_, ticket)| ticket.sequence == sequence).map(|(timer, _)| (*timer, at))
-            })
-            .collect();
-        due.sort();
-        due
+        let due = |(timer, ticket): &(Timer, Ticket)| Some((timer.clone(), self.queue.due(*ticket)?));
+        let mut timers: Vec<_> = timers.iter().filter_map(due).collect();
+        timers.sort_by_key(|(_, due)| *due);
+        timers
     }
 
     /// Returns the number of messages, timers and syncs that are due later or wait at nodes. Cloning a world copies all
@@ -350,7 +347,7 @@ impl<P: Process> World<P> {
     }
 
     /// Returns all messages that may still be handled: those in flight, and those that wait at paused or busy nodes.
-    pub fn unhandled(&self) -> impl Iterator<Item = &Envelope<P::Message>> {
+    pub fn unhandled(&self) -> impl Iterator<Item = &Envelope> {
         let waiting = self.nodes.iter().flat_map(|slot| slot.backlog.iter().chain(&slot.queue));
         let waiting = waiting.filter_map(|(_, due)| match due {
             Due::Arrival(envelope) => Some(envelope),
@@ -362,12 +359,12 @@ impl<P: Process> World<P> {
     /// Returns how many messages on a FIFO link must take effect before this one. 0 on other links.
     pub fn messages_before(&self, id: Sequence, from: NodeId, to: NodeId) -> usize {
         let Some(on_link) = self.network.place((from, to), id) else { return 0 };
-        let is_of_link = |due: &Due<P>| matches!(due, Due::Arrival(envelope) if envelope.from == from);
+        let is_of_link = |due: &Due| matches!(due, Due::Arrival(envelope) if envelope.from == from);
         on_link + self.nodes[to.index()].queue.iter().filter(|(_, due)| is_of_link(due)).count()
     }
 
     /// Returns all messages that were sent and have not arrived, oldest first.
-    pub fn in_flight(&self) -> Vec<(Sequence, MessageStatus, &Envelope<P::Message>)> {
+    pub fn in_flight(&self) -> Vec<(Sequence, MessageStatus, &Envelope)> {
         let travelling = self.queue.iter().filter_map(|(due, id, what)| match what {
             Due::Arrival(envelope) => Some((id, MessageStatus::Travelling(due), envelope)),
             Due::Timer { .. } | Due::Synced { .. } | Due::Worked { .. } => None,

@@ -1,6 +1,7 @@
 //! The events of a world, and the trait for observing them.
 
-use kvs_core::process::{Mark, NodeId, Process, SourceLine};
+use kvs_core::process::{Mark, NodeId, SourceLine, Timer};
+use kvs_core::server::Message;
 use kvs_core::time::Time;
 use serde::{Deserialize, Serialize};
 use strum::IntoStaticStr;
@@ -8,8 +9,8 @@ use strum::IntoStaticStr;
 use super::Sequence;
 
 /// An event in a world, as reported to an [`Observer`].
-#[derive(Debug)]
-pub enum WorldEvent<'a, P: Process> {
+#[derive(Clone, Copy, Debug)]
+pub enum WorldEvent<'a> {
     /// A message is sent. A duplicate counts as another message, with its own ID.
     Sent {
         /// The message's ID.
@@ -21,7 +22,7 @@ pub enum WorldEvent<'a, P: Process> {
         /// When it will arrive.
         due: Time,
         /// The content.
-        message: &'a P::Message,
+        message: &'a Message,
     },
     /// A message is lost.
     Lost {
@@ -32,7 +33,7 @@ pub enum WorldEvent<'a, P: Process> {
         /// The receiver.
         to: NodeId,
         /// The content.
-        message: &'a P::Message,
+        message: &'a Message,
         /// Why it is lost.
         why: Loss,
     },
@@ -45,28 +46,28 @@ pub enum WorldEvent<'a, P: Process> {
         /// The receiver.
         to: NodeId,
         /// The content.
-        message: &'a P::Message,
+        message: &'a Message,
     },
     /// A node receives a message from outside the world. Its step follows.
     Asked {
         /// The receiver.
         node: NodeId,
         /// The content.
-        message: &'a P::Message,
+        message: &'a Message,
     },
     /// A node sends a message to the outside of the world.
     Told {
         /// The sender.
         node: NodeId,
         /// The content.
-        message: &'a P::Message,
+        message: &'a Message,
     },
     /// A timer fires. The node's step follows.
     Fired {
         /// The timer's node.
         node: NodeId,
         /// The timer.
-        timer: P::Timer,
+        timer: &'a Timer,
     },
     /// A node boots. Its step follows.
     Booted {
@@ -94,16 +95,7 @@ pub enum WorldEvent<'a, P: Process> {
     },
 }
 
-// Written by hand, because a derive would require `P: Copy`.
-impl<P: Process> Clone for WorldEvent<'_, P> {
-    fn clone(&self) -> Self {
-        *self
-    }
-}
-
-impl<P: Process> Copy for WorldEvent<'_, P> {}
-
-impl<P: Process> WorldEvent<'_, P> {
+impl WorldEvent<'_> {
     /// Returns the node at which the event happens. For a message that is sent or lost, that is its sender.
     pub fn node(&self) -> NodeId {
         match *self {
@@ -139,22 +131,22 @@ pub enum Loss {
 /// Receives the events of a world. `()` ignores them.
 ///
 /// Functions take it as `dyn`, so that the simulator is compiled once and not for each type of observer.
-pub trait Observer<P: Process> {
+pub trait Observer {
     /// Called for each event.
-    fn saw(&mut self, now: Time, event: WorldEvent<'_, P>);
+    fn saw(&mut self, now: Time, event: WorldEvent<'_>);
 
     /// Called right after an event that has a line in the source code: a message that is sent or lost at once, a mark,
     /// or an event whose step changes data.
     fn saw_line(&mut self, _line: SourceLine) {}
 }
 
-impl<P: Process> Observer<P> for () {
-    fn saw(&mut self, _now: Time, _event: WorldEvent<'_, P>) {}
+impl Observer for () {
+    fn saw(&mut self, _now: Time, _event: WorldEvent<'_>) {}
 }
 
 /// Passes each event to both observers.
-impl<P: Process, A: Observer<P> + ?Sized, B: Observer<P> + ?Sized> Observer<P> for (&mut A, &mut B) {
-    fn saw(&mut self, now: Time, event: WorldEvent<'_, P>) {
+impl<A: Observer + ?Sized, B: Observer + ?Sized> Observer for (&mut A, &mut B) {
+    fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
         self.0.saw(now, event);
         self.1.saw(now, event);
     }

@@ -5,13 +5,14 @@ use alloc::sync::Arc;
 use kvs_core::choice::{Purpose, Stream};
 use kvs_core::disk::FileDamage;
 use kvs_core::environment::LinkOptions;
-use kvs_core::process::{Event, NodeId, Process};
+use kvs_core::process::{Event, NodeId};
+use kvs_core::server::Message;
 
 use super::{DiskWork, Due, Envelope, Loss, Observer, Sequence, World, WorldEvent};
 
-impl<P: Process> World<P> {
+impl World {
     /// Delivers a message from outside to a node, immediately. Returns false if the node is down.
-    pub fn ask(&mut self, node: NodeId, message: P::Message, observer: &mut dyn Observer<P>) -> bool {
+    pub fn ask(&mut self, node: NodeId, message: Message, observer: &mut dyn Observer) -> bool {
         if !self.is_up(node) {
             return false;
         }
@@ -47,7 +48,7 @@ impl<P: Process> World<P> {
 
     /// Crashes a node. It loses its memory and its timers; [`CrashFate`](kvs_core::disk::CrashFate) decides about
     /// unsynced writes. Returns false if it was already down.
-    pub fn crash(&mut self, node: NodeId, observer: &mut dyn Observer<P>) -> bool {
+    pub fn crash(&mut self, node: NodeId, observer: &mut dyn Observer) -> bool {
         let slot = &mut self.nodes[node.index()];
         if !core::mem::replace(&mut slot.is_up, false) {
             return false;
@@ -74,7 +75,7 @@ impl<P: Process> World<P> {
     }
 
     /// Restarts a node that is down. It boots with the files on its disk. Returns false if it was up.
-    pub fn restart(&mut self, node: NodeId, observer: &mut dyn Observer<P>) -> bool {
+    pub fn restart(&mut self, node: NodeId, observer: &mut dyn Observer) -> bool {
         let slot = &mut self.nodes[node.index()];
         if core::mem::replace(&mut slot.is_up, true) {
             return false;
@@ -87,7 +88,7 @@ impl<P: Process> World<P> {
     }
 
     /// Crashes a node and erases its disk.
-    pub fn wipe(&mut self, node: NodeId, observer: &mut dyn Observer<P>) {
+    pub fn wipe(&mut self, node: NodeId, observer: &mut dyn Observer) {
         self.crash(node, observer);
         Arc::make_mut(&mut self.nodes[node.index()].disk).wipe();
     }
@@ -118,10 +119,10 @@ impl<P: Process> World<P> {
             return false;
         }
         for (id, due) in core::mem::take(&mut slot.backlog) {
-            if let Due::Timer { timer, .. } = due {
+            if let Due::Timer { timer, .. } = &due {
                 // A message delivered by hand makes even a paused node take a step, which may have reset or canceled
                 // the timer.
-                let set = slot.timers.iter_mut().find(|(set, ticket)| *set == timer && ticket.sequence == id);
+                let set = slot.timers.iter_mut().find(|(set, ticket)| set == timer && ticket.sequence == id);
                 if let Some((_, ticket)) = set {
                     *ticket = self.queue.push_as(id, self.now.time, due);
                 }
@@ -148,26 +149,27 @@ impl<P: Process> World<P> {
             let Some(due) = self.queue.due(*ticket) else { continue };
             let left = before.counted_in(due.since(now));
             self.queue.cancel(*ticket);
-            let timer = Due::Timer { node, timer: *timer };
+            let timer = Due::Timer { node, timer: timer.clone() };
             *ticket = self.queue.push_as(ticket.sequence, now + slot.clock.until(left), timer);
         }
     }
 
     /// Fires a timer now. Returns false if it is not set.
-    pub fn fire(&mut self, node: NodeId, timer: P::Timer, observer: &mut dyn Observer<P>) -> bool {
+    pub fn fire(&mut self, node: NodeId, name: &str, observer: &mut dyn Observer) -> bool {
         let timers = &mut self.nodes[node.index()].timers;
-        let Some(index) = timers.iter().position(|(set, _)| *set == timer) else {
+        let named = timers.iter().enumerate().filter(|(_, (timer, _))| timer.name().eq_ignore_ascii_case(name));
+        let Some((index, _)) = named.min_by_key(|(_, (_, ticket))| self.queue.due(*ticket)) else {
             return false;
         };
-        let (_, ticket) = timers.swap_remove(index);
+        let (timer, ticket) = timers.swap_remove(index);
         self.queue.cancel(ticket);
-        observer.saw(self.now.time, WorldEvent::Fired { node, timer });
+        observer.saw(self.now.time, WorldEvent::Fired { node, timer: &timer });
         self.run(node, Event::Timer(timer), observer);
         true
     }
 
     /// Drops a message that is in flight or held. Returns false if there is no such message.
-    pub fn drop_message(&mut self, id: Sequence, observer: &mut dyn Observer<P>) -> bool {
+    pub fn drop_message(&mut self, id: Sequence, observer: &mut dyn Observer) -> bool {
         let Some(Envelope { from, to, message, .. }) = self.take(id) else {
             return false;
         };
@@ -176,7 +178,7 @@ impl<P: Process> World<P> {
     }
 
     /// Duplicates a message that is in flight or held. Returns false if there is no such message.
-    pub fn duplicate_message(&mut self, id: Sequence, observer: &mut dyn Observer<P>) -> bool {
+    pub fn duplicate_message(&mut self, id: Sequence, observer: &mut dyn Observer) -> bool {
         let envelope = match self.queue.ticket(id) {
             Some(ticket) => match self.queue.get_mut(ticket) {
                 Some(Due::Arrival(envelope)) => Some(envelope.clone()),
@@ -210,7 +212,7 @@ impl<P: Process> World<P> {
     }
 
     /// Releases a held message: sends it over its link again, with a new latency. Returns false if it is not held.
-    pub fn release_message(&mut self, id: Sequence, observer: &mut dyn Observer<P>) -> bool {
+    pub fn release_message(&mut self, id: Sequence, observer: &mut dyn Observer) -> bool {
         let Some(envelope) = self.take_held(id) else {
             return false;
         };
@@ -220,7 +222,7 @@ impl<P: Process> World<P> {
 
     /// Delivers a message now, even if it is held or its link is cut. If the receiver is down, the message is lost.
     /// Returns false if there is no such message, or if it [would overtake](Self::would_overtake) another one.
-    pub fn deliver_message(&mut self, id: Sequence, observer: &mut dyn Observer<P>) -> bool {
+    pub fn deliver_message(&mut self, id: Sequence, observer: &mut dyn Observer) -> bool {
         if self.would_overtake(id) {
             return false;
         }
@@ -242,13 +244,13 @@ impl<P: Process> World<P> {
     }
 
     /// Removes a message that is in flight or held from its link.
-    fn take(&mut self, id: Sequence) -> Option<Envelope<P::Message>> {
+    fn take(&mut self, id: Sequence) -> Option<Envelope> {
         let envelope = self.take_held(id).or_else(|| self.take_travelling(id))?;
         self.leave_link(id, envelope.from, envelope.to);
         Some(envelope)
     }
 
-    fn take_travelling(&mut self, id: Sequence) -> Option<Envelope<P::Message>> {
+    fn take_travelling(&mut self, id: Sequence) -> Option<Envelope> {
         let ticket = self.queue.ticket(id)?;
         if !matches!(self.queue.get_mut(ticket), Some(Due::Arrival(_))) {
             return None;

@@ -2,14 +2,14 @@
 
 use alloc::sync::Arc;
 
-use kvs_core::process::{Context, Effect, Event, EventOf, Leaves, NodeId, Process};
+use kvs_core::process::{Effect, Event, Host, Leaves, NodeId};
 use kvs_core::time::Time;
 
 use super::{DiskWork, Due, Envelope, Loss, Moment, NodeSlot, Observer, ParkedMessage, Sequence, World, WorldEvent};
 
-impl<P: Process> World<P> {
+impl World {
     /// Executes the next event. Returns false if there is none.
-    pub fn step(&mut self, observer: &mut dyn Observer<P>) -> bool {
+    pub fn step(&mut self, observer: &mut dyn Observer) -> bool {
         let Some((at, id, due)) = self.queue.pop() else {
             return false;
         };
@@ -20,12 +20,12 @@ impl<P: Process> World<P> {
     }
 
     /// Executes all events up to and including `until`, and sets the clock to it.
-    pub fn advance_to(&mut self, until: Time, observer: &mut dyn Observer<P>) {
+    pub fn advance_to(&mut self, until: Time, observer: &mut dyn Observer) {
         self.advance_to_moment(Moment { time: until, events: u32::MAX }, observer);
     }
 
     /// Executes all events before the time of `until`, and at that time as many as `until.events` says.
-    pub fn advance_to_moment(&mut self, until: Moment, observer: &mut dyn Observer<P>) {
+    pub fn advance_to_moment(&mut self, until: Moment, observer: &mut dyn Observer) {
         while self.next_moment().is_some_and(|next| next <= until) {
             self.step(observer);
         }
@@ -39,7 +39,7 @@ impl<P: Process> World<P> {
         self.queue.next_at().map(|next| self.now.after_event(next))
     }
 
-    fn handle_due(&mut self, id: Sequence, due: Due<P>, observer: &mut dyn Observer<P>) {
+    fn handle_due(&mut self, id: Sequence, due: Due, observer: &mut dyn Observer) {
         let node = match &due {
             Due::Arrival(envelope) => envelope.to,
             Due::Timer { node, .. } | Due::Synced { node, .. } | Due::Worked { node, .. } => *node,
@@ -54,7 +54,7 @@ impl<P: Process> World<P> {
             Due::Timer { .. } if !slot.queue.is_empty() => self.enqueue(node, id, due),
             Due::Timer { timer, .. } => {
                 slot.timers.retain(|(set, _)| *set != timer);
-                observer.saw(self.now.time, WorldEvent::Fired { node, timer });
+                observer.saw(self.now.time, WorldEvent::Fired { node, timer: &timer });
                 self.run(node, Event::Timer(timer), observer);
             }
             Due::Synced { incarnation, write, .. } => {
@@ -73,7 +73,7 @@ impl<P: Process> World<P> {
         }
     }
 
-    fn arrive(&mut self, id: Sequence, envelope: Envelope<P::Message>, observer: &mut dyn Observer<P>) {
+    fn arrive(&mut self, id: Sequence, envelope: Envelope, observer: &mut dyn Observer) {
         let Envelope { from, to, ref message, .. } = envelope;
         if self.network.place((from, to), id).is_some_and(|place| place > 0) {
             self.blocked.insert(id);
@@ -102,14 +102,14 @@ impl<P: Process> World<P> {
     }
 
     /// Removes a message from those that are held.
-    pub(super) fn take_held(&mut self, id: Sequence) -> Option<Envelope<P::Message>> {
+    pub(super) fn take_held(&mut self, id: Sequence) -> Option<Envelope> {
         let index = self.held.iter().position(|(held, _)| *held == id)?;
         self.blocked.remove(&id);
         Some(self.held.remove(index).1)
     }
 
     /// Lets a message take effect at a running node.
-    pub(super) fn deliver(&mut self, id: Sequence, envelope: Envelope<P::Message>, observer: &mut dyn Observer<P>) {
+    pub(super) fn deliver(&mut self, id: Sequence, envelope: Envelope, observer: &mut dyn Observer) {
         let Envelope { from, to, message, .. } = envelope;
         observer.saw(self.now.time, WorldEvent::Delivered { id, from, to, message: &message });
         self.delivered += 1;
@@ -117,7 +117,7 @@ impl<P: Process> World<P> {
     }
 
     /// Executes one step of a node, with its effects.
-    pub(super) fn run(&mut self, node: NodeId, event: EventOf<P>, observer: &mut dyn Observer<P>) {
+    pub(super) fn run(&mut self, node: NodeId, event: Event, observer: &mut dyn Observer) {
         let slot = &mut self.nodes[node.index()];
         if let Some(pins) = &mut self.pins {
             pins.before_draws(self.now.time, (node, node), &mut slot.choices);
@@ -125,13 +125,14 @@ impl<P: Process> World<P> {
         let process = Arc::make_mut(&mut slot.process);
         let clocks = slot.clock.read(self.now.time);
         let before = slot.disk.last_write();
-        let mut cx = Context::new(node, slot.incarnation, clocks, &mut self.effects, &mut slot.disk, &mut slot.choices);
+        let (effects, disk, choices) = (&mut self.effects, &mut slot.disk, &mut slot.choices);
+        let host = Host { me: node, incarnation: slot.incarnation, clocks, effects, disk, choices };
         let mut has_panicked = false;
         match &self.guard {
-            None => process.step(event, &mut cx),
+            None => process.step(event, host),
             Some(guard) => {
-                let mut event = Some(event);
-                let mut step = || event.take().map_or((), |event| process.step(event, &mut cx));
+                let mut event = Some((event, host));
+                let mut step = || event.take().map_or((), |(event, host)| process.step(event, host));
                 if let Err(message) = guard.catch(&mut step) {
                     self.first_panic.get_or_insert((node, message));
                     has_panicked = true;
@@ -174,7 +175,8 @@ impl<P: Process> World<P> {
                 }
                 Effect::SetTimer { timer, after } => {
                     let NodeSlot { clock, timers, .. } = &mut self.nodes[node.index()];
-                    let ticket = self.queue.push(self.now.time + clock.until(after), Due::Timer { node, timer });
+                    let ticket =
+                        self.queue.push(self.now.time + clock.until(after), Due::Timer { node, timer: timer.clone() });
                     match timers.iter_mut().find(|(set, _)| *set == timer) {
                         Some((_, old)) => {
                             let old = core::mem::replace(old, ticket);
@@ -208,7 +210,7 @@ impl<P: Process> World<P> {
     }
 
     /// Sends the messages whose writes are durable, and starts the disk's next sync or write-back.
-    pub(super) fn advance_disk(&mut self, node: NodeId, observer: &mut dyn Observer<P>) {
+    pub(super) fn advance_disk(&mut self, node: NodeId, observer: &mut dyn Observer) {
         loop {
             let slot = &mut self.nodes[node.index()];
             let disk = &slot.disk;
@@ -241,12 +243,7 @@ impl<P: Process> World<P> {
     }
 
     /// Sends a message over its link, or reports it to the observer if it goes to the outside.
-    pub(super) fn dispatch(
-        &mut self,
-        id: Option<Sequence>,
-        envelope: Envelope<P::Message>,
-        observer: &mut dyn Observer<P>,
-    ) {
+    pub(super) fn dispatch(&mut self, id: Option<Sequence>, envelope: Envelope, observer: &mut dyn Observer) {
         let Envelope { from, to, ref message, .. } = envelope;
         if to.index() >= self.nodes.len() {
             observer.saw(self.now.time, WorldEvent::Told { node: from, message });
@@ -273,7 +270,7 @@ impl<P: Process> World<P> {
         self.put_on_link(id, envelope, observer);
     }
 
-    pub(super) fn put_on_link(&mut self, id: Sequence, envelope: Envelope<P::Message>, observer: &mut dyn Observer<P>) {
+    pub(super) fn put_on_link(&mut self, id: Sequence, envelope: Envelope, observer: &mut dyn Observer) {
         let Envelope { from, to, ref message, .. } = envelope;
         let due = self.network.due((from, to), self.now.time);
         observer.saw(self.now.time, WorldEvent::Sent { id, from, to, due, message });

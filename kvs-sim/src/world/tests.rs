@@ -1,60 +1,80 @@
-use kvs_core::process::{Context, EventOf, Protocol};
+use kvs_core::process::{Context, Process, Server};
+use kvs_core::server::{Fill, Request};
 
 use super::*;
 
+/// Creates this many servers that run `P`.
+pub(super) fn servers<P: Process>(options: P::Options, count: u32) -> Vec<Node> {
+    let server = Server::new::<P, _>(Arc::new(options), (0..count).map(NodeId).collect());
+    vec![server.into(); count as usize]
+}
+
 /// Sets a timer at the start, and a longer one after each message.
-#[derive(Clone, Default)]
+#[derive(Clone, Debug, Default)]
 struct Sleeper {
     fired: u32,
 }
 
-impl Protocol for Sleeper {
+impl Process for Sleeper {
     type Message = ();
     type Timer = u8;
-}
+    type Options = ();
 
-impl Process for Sleeper {
-    fn step(&mut self, event: EventOf<Self>, cx: &mut Context<'_, Self>) {
-        match event {
-            Event::Boot if cx.me() == NodeId(0) => cx.send(NodeId(1), ()),
-            Event::Boot => cx.set_timer(1, Span::from_ms(100)),
-            Event::Receive { .. } => cx.set_timer(1, Span::from_secs(10)),
-            Event::Timer(_) => self.fired += 1,
+    fn boot(cx: &mut Context<'_, Self>) -> Self {
+        if cx.me() == NodeId(0) {
+            cx.send(NodeId(1), ())
+        } else {
+            cx.set_timer(1, Span::from_ms(100))
         }
+        Self::default()
+    }
+
+    fn on_request(&mut self, _request: Request, _cx: &mut Context<'_, Self>) {}
+
+    fn on_message(&mut self, _from: NodeId, _message: (), cx: &mut Context<'_, Self>) {
+        cx.set_timer(1, Span::from_secs(10));
+    }
+
+    fn on_timer(&mut self, _timer: u8, _cx: &mut Context<'_, Self>) {
+        self.fired += 1;
     }
 }
 
 /// Writes two files, syncs one of them, and sends a message for each when it is synced.
-#[derive(Clone, Default)]
+#[derive(Clone, Debug, Default)]
 struct Writer;
 
-impl Protocol for Writer {
-    type Message = &'static str;
-    type Timer = ();
-}
-
 impl Process for Writer {
-    fn step(&mut self, event: EventOf<Self>, cx: &mut Context<'_, Self>) {
-        if event == Event::Boot && cx.me() == NodeId(0) && cx.incarnation() == 0 {
+    type Message = String;
+    type Timer = ();
+    type Options = ();
+
+    fn boot(cx: &mut Context<'_, Self>) -> Self {
+        if cx.me() == NodeId(0) && cx.incarnation() == 0 {
             cx.disk().append("forgotten", b"it was never synced");
-            cx.when_synced().send(NodeId(1), "forgotten");
+            cx.when_synced().send(NodeId(1), "forgotten".into());
             cx.disk().append("synced", b"it was");
             cx.disk().sync("synced");
             cx.disk().append("later", b"nor was this");
-            cx.when_synced().send(NodeId(1), "synced");
+            cx.when_synced().send(NodeId(1), "synced".into());
         }
+        Self
     }
+
+    fn on_request(&mut self, _request: Request, _cx: &mut Context<'_, Self>) {}
+
+    fn on_message(&mut self, _from: NodeId, _message: String, _cx: &mut Context<'_, Self>) {}
 }
 
 #[test]
 fn messages_wait_only_for_synced_writes() {
     let disks =
         DiskOptions { sync_latency: Span::from_ms(5), write_back: Span::from_secs(1), ..DiskOptions::default() };
-    let mut world = World::new(vec![Writer; 2], 1, LinkOptions::default(), disks, &mut ());
-    let waiting = |world: &World<Writer>| {
+    let mut world = World::new(servers::<Writer>((), 2), 1, LinkOptions::default(), disks, &mut ());
+    let waiting = |world: &World| {
         let envelopes = world.in_flight();
         let parked = envelopes.iter().filter(|(_, status, _)| *status == MessageStatus::Parked);
-        parked.map(|(_, _, envelope)| envelope.message).collect::<Vec<_>>()
+        parked.map(|(_, _, envelope)| envelope.message.get::<String>().unwrap().clone()).collect::<Vec<_>>()
     };
     assert_eq!(waiting(&world), ["synced"]);
     world.advance_to(Time::from_us(5_000), &mut ());
@@ -65,8 +85,8 @@ fn messages_wait_only_for_synced_writes() {
 }
 
 /// A world in which node 1 is paused while its timer fires, and then gets a message injected by hand.
-fn paused_with_a_reset_timer() -> World<Sleeper> {
-    let mut world = World::new(vec![Sleeper::default(); 2], 1, LinkOptions::default(), DiskOptions::default(), &mut ());
+fn paused_with_a_reset_timer() -> World {
+    let mut world = World::new(servers::<Sleeper>((), 2), 1, LinkOptions::default(), DiskOptions::default(), &mut ());
     let (envelope, ..) = world.in_flight()[0];
     assert!(world.pause(NodeId(1)) && world.hold_message(envelope));
     world.advance_to(Time::from_us(200_000), &mut ());
@@ -79,9 +99,9 @@ fn timer_reset_during_a_pause_fires_once() {
     let mut world = paused_with_a_reset_timer();
     assert!(world.resume(NodeId(1)));
     world.advance_to(Time::from_us(1_000_000), &mut ());
-    assert_eq!(world.node(NodeId(1)).fired, 0);
+    assert_eq!(world.node(NodeId(1)).get::<Sleeper>().map_or(0, |it| it.fired), 0);
     world.advance_to(Time::from_us(20_000_000), &mut ());
-    assert_eq!(world.node(NodeId(1)).fired, 1);
+    assert_eq!(world.node(NodeId(1)).get::<Sleeper>().map_or(0, |it| it.fired), 1);
 }
 
 #[test]
@@ -90,14 +110,14 @@ fn crash_cancels_all_timers() {
     assert!(world.resume(NodeId(1)) && world.crash(NodeId(1), &mut ()));
     assert!(world.timers(NodeId(1)).is_empty());
     world.advance_to(Time::from_us(20_000_000), &mut ());
-    assert_eq!(world.node(NodeId(1)).fired, 0);
+    assert_eq!(world.node(NodeId(1)).get::<Sleeper>().map_or(0, |it| it.fired), 0);
 }
 
 #[test]
 fn timers_depend_on_clock_speed_and_not_on_the_wall_clock() {
     let (links, disks) = (LinkOptions::default(), DiskOptions::default());
-    let mut world = World::new(vec![Sleeper::default(); 3], 1, links, disks, &mut ());
-    let due = |world: &World<Sleeper>| world.timers(NodeId(2))[0].1;
+    let mut world = World::new(servers::<Sleeper>((), 3), 1, links, disks, &mut ());
+    let due = |world: &World| world.timers(NodeId(2))[0].1;
     assert_eq!(due(&world), Time::from_us(100_000));
     world.set_clock(NodeId(2), -3_600_000_000);
     assert_eq!(due(&world), Time::from_us(100_000));
@@ -105,24 +125,31 @@ fn timers_depend_on_clock_speed_and_not_on_the_wall_clock() {
     world.set_clock_speed(NodeId(2), 400);
     assert_eq!(due(&world), Time::from_us(70_001));
     world.advance_to(Time::from_us(70_001), &mut ());
-    assert_eq!(world.node(NodeId(2)).fired, 1);
+    assert_eq!(world.node(NodeId(2)).get::<Sleeper>().map_or(0, |it| it.fired), 1);
 }
 
 /// Node 0 sends each number that it is given to node 1, which notes them.
-#[derive(Clone, Default)]
+#[derive(Clone, Debug, Default)]
 struct Relay(Vec<u32>);
 
-impl Protocol for Relay {
+impl Process for Relay {
     type Message = u32;
     type Timer = ();
-}
+    type Options = ();
 
-impl Process for Relay {
-    fn step(&mut self, event: EventOf<Self>, cx: &mut Context<'_, Self>) {
-        match event {
-            Event::Receive { message, .. } if cx.me() == NodeId(0) => cx.send(NodeId(1), message),
-            Event::Receive { message, .. } => self.0.push(message),
-            Event::Boot | Event::Timer(()) => {}
+    fn boot(_cx: &mut Context<'_, Self>) -> Self {
+        Self::default()
+    }
+
+    fn on_request(&mut self, _request: Request, _cx: &mut Context<'_, Self>) {}
+
+    fn on_message(&mut self, _from: NodeId, message: u32, _cx: &mut Context<'_, Self>) {
+        self.0.push(message);
+    }
+
+    fn on_common_message(&mut self, _from: NodeId, message: Message, cx: &mut Context<'_, Self>) {
+        if let Message::Fill(fill) = message {
+            cx.send(NodeId(1), fill.keys);
         }
     }
 }
@@ -134,11 +161,13 @@ fn fifo_link_keeps_the_order_whatever_is_done_to_it() {
     let (sender, receiver) = (NodeId(0), NodeId(1));
     let links = LinkOptions { fifo: true, ..LinkOptions::default() };
     for seed in 0..300 {
-        let mut world = World::new(vec![Relay::default(); 2], seed, links, DiskOptions::default(), &mut ());
+        let mut world = World::new(servers::<Relay>((), 2), seed, links, DiskOptions::default(), &mut ());
         let mut random = Stream::new(seed, Purpose::Workload);
-        let is_sorted = |world: &World<Relay>| world.node(receiver).0.is_sorted();
+        let noted = |world: &World| world.node(receiver).get::<Relay>().unwrap().0.clone();
+        let give = |keys| Message::Fill(Fill { keys, clients: 1, index: 0 });
+        let is_sorted = |world: &World| noted(world).is_sorted();
         for number in 0..100 {
-            world.ask(sender, number, &mut ());
+            world.ask(sender, give(number), &mut ());
             let ids: Vec<_> = world.in_flight().iter().map(|(id, ..)| *id).collect();
             let id = ids.get(random.choose(8) as usize).copied().unwrap_or(Sequence(0));
             let span = Span::from_ms(random.choose(80).into());
@@ -158,15 +187,15 @@ fn fifo_link_keeps_the_order_whatever_is_done_to_it() {
                 }
                 _ => world.advance_to(world.now() + span, &mut ()),
             }
-            assert!(is_sorted(&world), "seed {seed}: {:?}", world.node(receiver).0);
+            assert!(is_sorted(&world), "seed {seed}: {:?}", noted(&world));
         }
         // Nothing stays stuck.
         world.resume(receiver);
-        world.ask(sender, 100, &mut ());
+        world.ask(sender, give(100), &mut ());
         for id in world.in_flight().iter().map(|(id, ..)| *id).collect::<Vec<_>>() {
             world.release_message(id, &mut ());
         }
         world.advance_to(world.now() + Span::from_secs(60), &mut ());
-        assert!(is_sorted(&world) && world.node(receiver).0.last() == Some(&100), "seed {seed}");
+        assert!(is_sorted(&world) && noted(&world).last() == Some(&100), "seed {seed}");
     }
 }

@@ -8,7 +8,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_core::choice::Stream;
-use kvs_core::process::{NodeId, Process};
+use kvs_core::process::NodeId;
 use kvs_core::time::Time;
 
 use super::World;
@@ -48,7 +48,7 @@ impl Pins {
     }
 }
 
-impl<P: Process> World<P> {
+impl World {
     /// Follows a timing from now on, and records its own. An empty one changes nothing.
     pub(crate) fn follow_timing(&mut self, followed: Arc<Timing>) {
         self.pins = Some(Pins { followed, own: Timing::default() });

@@ -1,8 +1,8 @@
 //! Checks the facts of an explanation against the trace, and replays their experiments as any recording is replayed.
 
-use kvs_core::consensus::{LogEntry, ServerStatus};
 use kvs_core::op::{KVSResponse, Key, Outcome, RequestId};
 use kvs_core::process::NodeId;
+use kvs_core::status::{LogEntry, ServerStatus};
 use kvs_core::time::Time;
 use kvs_sim::check::AnomalyKind;
 use kvs_sim::check::explain::{

@@ -13,10 +13,11 @@ mod runs;
 use std::fmt::Write;
 use std::sync::Arc;
 
+use kvs_core::catalog;
+use kvs_core::catalog::options;
 use kvs_core::op::{KVSOperation, Value};
 use kvs_core::process::NodeId;
 use kvs_core::time::Time;
-use kvs_core::zoo::{catalog, options};
 use kvs_sim::check::Anomaly;
 use kvs_sim::check::explain::{Explanation, Fact, Statement, is_small};
 use kvs_sim::explore::shrink_anomaly;
@@ -68,7 +69,7 @@ fn random_runs(count: usize) -> impl Iterator<Item = (u64, Found)> {
     let count = effort::effort(count / 6, count, count * 20);
     let mut seeds = first..;
     let next_of = move |store| seeds.find_map(|seed| Some((seed, runs::run(store, seed)?))).expect("seeds don't end");
-    Vec::from_iter(catalog::built_in()).into_iter().cycle().take(count).map(next_of)
+    Vec::from_iter(catalog::stores().iter()).into_iter().cycle().take(count).map(next_of)
 }
 
 /// Returns the facts without their values and times.
@@ -108,7 +109,7 @@ fn sentences_of_the_cases() {
 #[test]
 fn sentences_of_what_each_store_tells_readers_to_try() {
     let mut text = String::new();
-    for store in catalog::built_in() {
+    for store in catalog::stores() {
         writeln!(text, "# {}: {}\n", store.name, store.try_this).unwrap();
         let is_own = |(name, _): &(&str, &str)| name.split(' ').next() == Some(store.name);
         let own = Vec::from_iter(named(include_str!("try_it.txt")).filter(is_own));
@@ -302,7 +303,7 @@ fn a_rule_leaves_its_mark_only_if_it_is_off() {
         let has_mark = |seed| {
             let (recording, until) = runs::run_of(architecture.clone(), seed);
             let rules = rules_missed(recording.clone(), until);
-            let safe = catalog::info(architecture.kind).architecture();
+            let safe = architecture.with_defaults();
             let mut same = Recording::new(safe, seed);
             same.swap_tail(0, recording.inputs().into());
             assert_eq!(rules_missed(same, until), [""; 0], "{store}, seed {seed}");

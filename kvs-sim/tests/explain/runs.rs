@@ -7,10 +7,10 @@ use kvs_core::choice::{Choose, Probability, Purpose, Stream};
 use kvs_core::environment::LinkOptions;
 use kvs_core::op::{BatchOperation, KVSOperation, Key, Value};
 use kvs_core::process::NodeId;
-use kvs_core::server::{Call, Message, OpenTraffic, Traffic};
+use kvs_core::server::{Call, OpenTraffic, Traffic};
 use kvs_core::time::{Span, Time};
 use kvs_core::transaction::TransactionOp;
-use kvs_core::zoo::catalog::StoreInfo;
+use kvs_core::zoo::Store;
 use kvs_core::zoo::{Architecture, Kind};
 use kvs_sim::check::{Anomaly, LiveCheck};
 use kvs_sim::{Fate, Input, Links, Pattern, Recording, Replay};
@@ -49,7 +49,7 @@ impl Luck {
 
 /// Draws the options of a store: mostly the usual ones, with a few changes. A store that orders its requests needs some
 /// to have anomalies.
-fn architecture(store: &StoreInfo, luck: &mut Luck) -> Architecture {
+fn architecture(store: &Store, luck: &mut Luck) -> Architecture {
     let mut architecture = store.architecture();
     architecture.clients = luck.pick(&[2, 2, 3, 4]);
     let changes = if architecture.is_one_copy() { [1, 2, 2, 3, 4] } else { [0, 0, 1, 2, 3] };
@@ -134,7 +134,7 @@ pub(crate) fn first_anomaly(recording: &Recording, until: Time) -> Option<Anomal
 }
 
 /// Simulates the run of a store and a seed up to its first anomaly. None if it has none.
-pub(crate) fn run(store: &StoreInfo, seed: u64) -> Option<Found> {
+pub(crate) fn run(store: &Store, seed: u64) -> Option<Found> {
     let mut luck = Luck(Stream::new(seed, Purpose::Workload));
 
     let run = play(architecture(store, &mut luck), seed, luck);
@@ -275,9 +275,7 @@ fn fault(run: &Run, luck: &mut Luck) -> Option<Input> {
         }
         23 if !in_flight.is_empty() => {
             let (_, _, envelope) = &in_flight[luck.below(in_flight.len())];
-            let kind = Message::KINDS.iter().position(|kind| *kind == envelope.message.kind());
-            let kind = kind.and_then(|kind| u8::try_from(kind).ok());
-            let pattern = Pattern { kind, from: Some(envelope.from), to: Some(envelope.to) };
+            let pattern = Pattern::of(envelope);
             if luck.one_in(2) { Input::Hold(pattern) } else { Input::DropNext(pattern) }
         }
         24..26 => run.replay.sim().change_of_members(&[server], luck.one_in(2)).ok()?,
@@ -285,7 +283,7 @@ fn fault(run: &Run, luck: &mut Luck) -> Option<Input> {
         27 => Input::Cut(Links::OneWay { from: [server].into(), to: [other].into() }),
         28 => {
             let timers = run.replay.sim().world().timers(server);
-            Input::Fire { node: server, timer: timers.get(luck.below(timers.len().max(1)))?.0 }
+            Input::Fire { node: server, timer: timers.get(luck.below(timers.len().max(1)))?.0.name().into() }
         }
         29..31 => {
             let mut inputs = run.recording.inputs().iter().rev();

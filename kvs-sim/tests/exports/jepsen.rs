@@ -4,14 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use kvs_check::{Budget, Verdict, foreign};
+use kvs_core::catalog;
 use kvs_core::command::{BatchData, BatchResult, KVStoreError};
 use kvs_core::lattice::VectorClock;
 use kvs_core::op::{BatchOperation, ClientId, KVSOperation, KVSResponse, Key, Outcome, RequestId, Value};
 use kvs_core::process::NodeId;
-use kvs_core::server::{Message, Node, Request, Return};
+use kvs_core::server::{Message, Request, Return};
 use kvs_core::time::Time;
 use kvs_core::version::{Generation, Version};
-use kvs_core::zoo::{Architecture, Guarantee, catalog};
+use kvs_core::zoo::{Architecture, Guarantee};
 use kvs_sim::explore::{Hunt, RandomRun};
 use kvs_sim::schedule::Schedule;
 use kvs_sim::world::{Moment, Observer, World, WorldEvent};
@@ -343,7 +344,7 @@ fn jepsen_export_contains_every_call_and_return() {
 /// Returns the linearizability verdicts of the run itself and of its export.
 fn verdicts(
     architecture: &Architecture,
-    world: &World<Node>,
+    world: &World,
     history: &History,
     inputs: &[(Moment, Input)],
 ) -> [&'static str; 2] {
@@ -451,7 +452,7 @@ fn the_export_of_every_store_is_read_back() {
     let kinds = ["mv-register", "lww", "lww-wrapper", "dom-pair", "causal", "joined-clock", "set", "counter"];
     let kinds = kinds.map(|kind| format!("values={kind}"));
     let mut seen = BTreeSet::new();
-    for store in catalog::built_in() {
+    for store in catalog::stores() {
         for values in kinds.iter().map(String::as_str).chain(["", "eviction=lru max-entries=1"]) {
             let zoo = format!("zoo {} {values}\nrun 1s\n", store.name);
             if Schedule::parse(&zoo).is_err() {

@@ -3,7 +3,7 @@
 use kvs_core::process::NodeId;
 use kvs_core::time::Time;
 use kvs_sim::schedule::Schedule;
-use kvs_sim::{Input, Recording, Trace, TraceEvent, describe, export, summarize};
+use kvs_sim::{Input, Recording, Trace, TraceEvent, describe, export};
 use serde_json::json;
 
 use crate::{lines, runs, said, written};
@@ -29,8 +29,8 @@ fn json_lines_contain_every_entry() {
                 "nodes": names.iter().collect::<Vec<_>>(),
             })
         );
-        let kind = kvs_core::zoo::catalog::find(store).expect("it is in the catalog").kind;
-        assert_eq!(kind, run.recording.architecture.kind);
+        let kind = kvs_core::catalog::find(store).expect("it is in the catalog").name;
+        assert_eq!(kind, run.recording.architecture.name());
         assert_eq!(read.len(), run.trace.entries().len(), "{}", run.name);
         for (read, entry) in read.iter().zip(run.trace.entries()) {
             let mut expected = match &entry.what {
@@ -65,7 +65,7 @@ fn json_lines_contain_every_entry() {
             expected["time_us"] = json!(entry.time.as_us());
             if let Some(message) = said(&entry.what) {
                 expected["kind"] = json!(message.kind());
-                expected["says"] = json!(summarize(message));
+                expected["says"] = json!(message.to_string());
             }
             if let Some(text) = describe(entry, &names) {
                 expected["text"] = json!(text);

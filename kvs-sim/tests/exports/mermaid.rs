@@ -2,10 +2,10 @@
 
 use kvs_core::op::Outcome;
 use kvs_core::process::NodeId;
-use kvs_core::server::{Message, ProgramMessage};
+use kvs_core::server::Message;
 use kvs_core::time::Time;
 use kvs_core::zoo::Names;
-use kvs_sim::{TraceEvent, describe, export, summarize};
+use kvs_sim::{TraceEvent, describe, export};
 
 use crate::{Run, lines, runs, written};
 
@@ -71,11 +71,7 @@ fn expected_in_mermaid(run: &Run) -> Vec<Drawn> {
         let (servers, clients) = servers_and_clients(run, &names);
         vec![clients[0].to_owned(), servers[servers.len() - 1].to_owned()]
     };
-    // The words of a user's message begin with its own name.
-    let label = |message: &Message| match message {
-        Message::Program(ProgramMessage::Typed(typed)) => typed.text.to_string(),
-        _ => format!("{} {}", message.kind(), summarize(message)),
-    };
+    let label = |message: &Message| format!("{} {message}", message.kind());
     let mut drawn = Vec::new();
     for entry in run.trace.entries() {
         let (shape, ends, text) = match &entry.what {

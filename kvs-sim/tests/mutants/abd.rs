@@ -1,14 +1,12 @@
 //! ABD registers.
 
-use kvs_core::zoo::StoreKind;
-
 use crate::Mutant;
 use crate::rig::Mix;
 
 pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {
         id: "ABD: a read returns a value that only one replica has",
-        kind: StoreKind::Abd,
+        kind: "abd",
         // A lost Update is not resent, so a write can stay with one replica.
         under: &[
             ("replicas", "3"),
@@ -24,7 +22,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "ABD: a write doesn't ask for the newest tag",
-        kind: StoreKind::Abd,
+        kind: "abd",
         under: LOSSY,
         mix: Mix::Everything,
         off: ("write-asks-first", "off"),
@@ -33,7 +31,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "ABD: a replica replies alone",
-        kind: StoreKind::Abd,
+        kind: "abd",
         under: LOSSY,
         mix: Mix::Everything,
         off: ("ask-majority", "off"),
@@ -42,7 +40,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "ABD: two replicas execute one write",
-        kind: StoreKind::Abd,
+        kind: "abd",
         under: LOSSY,
         mix: Mix::Everything,
         off: ("one-coordinator", "off"),
@@ -51,7 +49,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M24, ABD: a repeated write gets a new tag",
-        kind: StoreKind::Abd,
+        kind: "abd",
         under: &[("duplication", "25%"), ("replicas", "3")],
         mix: Mix::Everything,
         off: ("dedupe", "off"),

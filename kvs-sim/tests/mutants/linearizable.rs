@@ -1,7 +1,5 @@
 //! Multi-Paxos.
 
-use kvs_core::zoo::StoreKind;
-
 use crate::Mutant;
 use crate::rig::Mix;
 
@@ -10,7 +8,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     // `model_checked.rs` finds them.
     Mutant {
         id: "M16: an acceptor loses its state in a crash",
-        kind: StoreKind::Linearizable,
+        kind: "linearizable",
         under: &[("crash-fate", "dropped"), ("retries", "20")],
         mix: Mix::Everything,
         off: ("acceptor-journal", "off"),
@@ -19,7 +17,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M16: the disks of acceptors ignore fsync",
-        kind: StoreKind::Linearizable,
+        kind: "linearizable",
         under: &[("crash-fate", "dropped"), ("retries", "20"), ("sync-latency", "30ms")],
         mix: Mix::Everything,
         off: ("disk", "lying"),
@@ -28,7 +26,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M18: duplicate votes count twice",
-        kind: StoreKind::Linearizable,
+        kind: "linearizable",
         under: &[("duplication", "25%"), ("retries", "20")],
         mix: Mix::NoCrashes,
         off: ("votes-counted", "messages"),
@@ -37,7 +35,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M20: gaps are not filled",
-        kind: StoreKind::Linearizable,
+        kind: "linearizable",
         under: &[
             ("f", "1"),
             ("loss", "25%"),
@@ -57,7 +55,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M21: a new leader skips slots that look chosen",
-        kind: StoreKind::Linearizable,
+        kind: "linearizable",
         under: &[("loss", "25%"), ("f", "1"), ("retries", "20"), ("reads", "log")],
         mix: Mix::Everything,
         off: ("proposed-again", "what-looks-open"),
@@ -66,7 +64,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M22: replicas execute slots in order of arrival",
-        kind: StoreKind::Linearizable,
+        kind: "linearizable",
         under: &[("fifo", "off"), ("retries", "20"), ("window", "16")],
         mix: Mix::Everything,
         off: ("gap-buffer", "none"),
@@ -75,7 +73,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M23: the gap buffer restarts at slot 0",
-        kind: StoreKind::Linearizable,
+        kind: "linearizable",
         under: &[("fifo", "off"), ("retries", "20"), ("window", "16")],
         mix: Mix::Everything,
         off: ("gap-buffer", "restarts"),
@@ -84,7 +82,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M24: replicas don't deduplicate requests",
-        kind: StoreKind::Linearizable,
+        kind: "linearizable",
         under: &[("loss", "25%"), ("retries", "20")],
         mix: Mix::Everything,
         off: ("dedupe", "off"),
@@ -93,7 +91,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M24: snapshots omit the client table",
-        kind: StoreKind::Linearizable,
+        kind: "linearizable",
         under: &[("checkpoint-frequency", "1"), ("retries", "20")],
         mix: Mix::Everything,
         off: ("table-in-snapshot", "off"),
@@ -102,7 +100,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M27: acceptors truncate after a single snapshot",
-        kind: StoreKind::Linearizable,
+        kind: "linearizable",
         under: &[("checkpoint-frequency", "1"), ("retries", "20")],
         mix: Mix::Everything,
         off: ("truncated-at", "one"),

@@ -1,14 +1,12 @@
 //! The single server.
 
-use kvs_core::zoo::StoreKind;
-
 use crate::Mutant;
 use crate::rig::Mix;
 
 pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {
         id: "M1: reads from a snapshot",
-        kind: StoreKind::Local,
+        kind: "local",
         under: &[("journal", "off")],
         mix: Mix::Everything,
         off: ("pipeline", "split"),
@@ -17,7 +15,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M2: requests are not deduplicated",
-        kind: StoreKind::Local,
+        kind: "local",
         under: &[("duplication", "25%"), ("journal", "off")],
         mix: Mix::Everything,
         off: ("dedupe", "off"),
@@ -26,7 +24,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M3: the reply is sent before the sync",
-        kind: StoreKind::Local,
+        kind: "local",
         under: &[("journal", "on"), ("crash-fate", "dropped")],
         mix: Mix::Everything,
         off: ("sync-before-reply", "off"),
@@ -35,7 +33,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M3: the disk ignores fsync",
-        kind: StoreKind::Local,
+        kind: "local",
         under: &[("journal", "on"), ("crash-fate", "dropped")],
         mix: Mix::Everything,
         off: ("disk", "lying"),

@@ -25,7 +25,6 @@ mod versioned;
 mod vr;
 
 use kvs_core::fault::{Fault, Faults};
-use kvs_core::zoo::StoreKind;
 use kvs_sim::check::play;
 use kvs_sim::explore::{Hunt, first_breach};
 use kvs_sim::schedule::Schedule;
@@ -34,7 +33,7 @@ use rig::{Mix, Sights, Variety, report, simulate};
 /// A safety option that is switched off.
 struct Mutant {
     id: &'static str,
-    kind: StoreKind,
+    kind: &'static str,
     /// The options in runs with and without the safety option; they cause the faults that it protects against.
     under: &'static [(&'static str, &'static str)],
     /// The mix of random faults.

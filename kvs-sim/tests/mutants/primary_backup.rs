@@ -1,14 +1,12 @@
 //! Primary-backup replication and chain replication.
 
-use kvs_core::zoo::StoreKind;
-
 use crate::Mutant;
 use crate::rig::Mix;
 
 pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {
         id: "M40: a primary answers reads alone",
-        kind: StoreKind::PrimaryBackup,
+        kind: "primary-backup",
         under: &[("views", "service"), ("replicas", "3")],
         mix: Mix::Everything,
         off: ("primary-reads", "local"),
@@ -17,7 +15,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M40: forwarded requests have no view number",
-        kind: StoreKind::PrimaryBackup,
+        kind: "primary-backup",
         under: &[("replicas", "3"), ("clients", "3"), ("views", "service"), ("duplication", "25%")],
         mix: Mix::Races,
         off: ("view-fencing", "off"),
@@ -26,7 +24,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M40: a new primary starts without the state",
-        kind: StoreKind::PrimaryBackup,
+        kind: "primary-backup",
         under: &[("views", "external"), ("replicas", "3")],
         mix: Mix::NoCrashes,
         off: ("state-transfer", "off"),
@@ -35,7 +33,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M40: gaps in the sequence numbers",
-        kind: StoreKind::PrimaryBackup,
+        kind: "primary-backup",
         under: &[("views", "service"), ("backups", "2"), ("replicas", "3"), ("loss", "25%")],
         mix: Mix::NoCrashes,
         off: ("resend", "once"),
@@ -44,7 +42,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "primary-backup: requests are not deduplicated",
-        kind: StoreKind::PrimaryBackup,
+        kind: "primary-backup",
         under: &[("loss", "25%")],
         mix: Mix::NoCrashes,
         off: ("dedupe", "off"),
@@ -53,7 +51,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "primary-backup: the disks ignore fsync",
-        kind: StoreKind::PrimaryBackup,
+        kind: "primary-backup",
         under: &[("journal", "on"), ("crash-fate", "dropped"), ("sync-latency", "30ms"), ("replicas", "3")],
         mix: Mix::Everything,
         off: ("disk", "lying"),
@@ -62,7 +60,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "chain: the head acknowledges writes",
-        kind: StoreKind::PrimaryBackup,
+        kind: "primary-backup",
         under: CHAIN,
         mix: Mix::Everything,
         off: ("answered-by", "head"),
@@ -71,7 +69,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "chain: every server answers reads",
-        kind: StoreKind::PrimaryBackup,
+        kind: "primary-backup",
         under: CHAIN,
         mix: Mix::NoCrashes,
         off: ("primary-reads", "anywhere"),
@@ -80,7 +78,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "primary-backup: the view service ignores leases",
-        kind: StoreKind::PrimaryBackup,
+        kind: "primary-backup",
         under: &[("views", "service"), ("primary-reads", "lease"), ("lease", "5s")],
         mix: Mix::NoCrashes,
         off: ("leases-bind", "off"),
@@ -89,7 +87,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "chain: the view service ignores leases",
-        kind: StoreKind::PrimaryBackup,
+        kind: "primary-backup",
         under: &[("form", "chain"), ("views", "service"), ("primary-reads", "lease"), ("lease", "5s")],
         mix: Mix::NoCrashes,
         off: ("leases-bind", "off"),

@@ -1,14 +1,12 @@
 //! Raft.
 
-use kvs_core::zoo::StoreKind;
-
 use crate::Mutant;
 use crate::rig::Mix;
 
 pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {
         id: "Raft: two votes in one term",
-        kind: StoreKind::Raft,
+        kind: "raft",
         under: ELECTIONS,
         mix: Mix::Everything,
         off: ("vote-once", "off"),
@@ -17,7 +15,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "Raft: a vote is lost in a crash",
-        kind: StoreKind::Raft,
+        kind: "raft",
         under: ELECTIONS,
         mix: Mix::Everything,
         off: ("keep-vote", "off"),
@@ -26,7 +24,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "Raft: outdated candidates get votes",
-        kind: StoreKind::Raft,
+        kind: "raft",
         under: ELECTIONS,
         mix: Mix::Everything,
         off: ("vote-for-whole-logs", "off"),
@@ -35,7 +33,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "Raft: a late message deletes newer entries",
-        kind: StoreKind::Raft,
+        kind: "raft",
         under: LATE_MESSAGES,
         mix: Mix::Races,
         off: ("truncate-on-conflict", "off"),
@@ -44,7 +42,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M25, Raft: followers ignore leases",
-        kind: StoreKind::Raft,
+        kind: "raft",
         under: &[
             ("reads", "lease"),
             ("replicas", "3"),
@@ -60,7 +58,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M24, Raft: requests are not deduplicated",
-        kind: StoreKind::Raft,
+        kind: "raft",
         under: &[("duplication", "25%"), ("replicas", "3"), ("reads", "log")],
         mix: Mix::Everything,
         off: ("dedupe", "off"),
@@ -69,7 +67,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M3, Raft: the disk ignores fsync",
-        kind: StoreKind::Raft,
+        kind: "raft",
         under: &[("replicas", "3"), ("crash-fate", "dropped")],
         mix: Mix::Everything,
         off: ("disk", "lying"),
@@ -78,7 +76,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "Raft: a damaged log is taken for a short one",
-        kind: StoreKind::Raft,
+        kind: "raft",
         under: &[("replicas", "3"), ("spares", "0")],
         mix: Mix::Everything,
         off: ("find-damage", "off"),
@@ -87,7 +85,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "Raft: several members change at once",
-        kind: StoreKind::Raft,
+        kind: "raft",
         under: &[("replicas", "3"), ("spares", "2"), ("latency-max", "60ms"), ("election-timeout", "300ms")],
         mix: Mix::Everything,
         off: ("one-change-at-a-time", "off"),
@@ -96,7 +94,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "Raft: a lease counts from the reply",
-        kind: StoreKind::Raft,
+        kind: "raft",
         under: &[
             ("reads", "lease"),
             ("replicas", "3"),

@@ -1,14 +1,12 @@
 //! Gossip replication.
 
-use kvs_core::zoo::StoreKind;
-
 use crate::Mutant;
 use crate::rig::Mix;
 
 pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {
         id: "M4: the last arrival wins",
-        kind: StoreKind::Replicated,
+        kind: "replicated",
         under: &[],
         mix: Mix::Everything,
         off: ("values", "lww-wrapper"),
@@ -17,7 +15,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M5: a broken merge function",
-        kind: StoreKind::Replicated,
+        kind: "replicated",
         under: &[("replicas", "4"), ("anti-entropy", "on")],
         mix: Mix::Everything,
         off: ("values", "dom-pair"),
@@ -26,7 +24,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M6: new rumors about a cold key are not spread",
-        kind: StoreKind::Replicated,
+        kind: "replicated",
         under: QUIET_RUMORS,
         mix: Mix::NoCrashes,
         off: ("rumor-identity", "key"),
@@ -35,7 +33,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M7: no anti-entropy",
-        kind: StoreKind::Replicated,
+        kind: "replicated",
         under: &[("rumors", "on"), ("counter-limit", "1"), ("direct-mail", "off")],
         mix: Mix::Everything,
         off: ("anti-entropy", "off"),
@@ -44,7 +42,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M8: no replica keeps dormant death certificates",
-        kind: StoreKind::Replicated,
+        kind: "replicated",
         under: &[
             ("values", "lww"),
             ("certificates", "limited"),
@@ -65,7 +63,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M9: IDs of writes are reused after a crash",
-        kind: StoreKind::Replicated,
+        kind: "replicated",
         under: &[("values", "mv-register")],
         mix: Mix::Everything,
         off: ("new-incarnation", "off"),
@@ -74,7 +72,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "a write doesn't replace earlier writes of its client",
-        kind: StoreKind::Replicated,
+        kind: "replicated",
         under: &[("values", "mv-register")],
         mix: Mix::NoCrashes,
         off: ("own-writes", "off"),
@@ -83,7 +81,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M10: updates are applied before their dependencies",
-        kind: StoreKind::Replicated,
+        kind: "replicated",
         under: &[("delivery", "causal"), ("replicas", "3"), ("anti-entropy", "on"), ("certificates", "kept")],
         mix: Mix::Everything,
         off: ("heed-causes", "off"),
@@ -92,7 +90,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M11: gossip goes into a second store",
-        kind: StoreKind::Replicated,
+        kind: "replicated",
         under: &[],
         mix: Mix::Everything,
         off: ("replicated-into", "second-store"),

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::fs;
 
-use kvs_core::zoo::catalog::STORES;
-use kvs_core::zoo::options;
+use kvs_core::catalog;
+use kvs_core::catalog::options;
 use kvs_sim::explore::Hunt;
 use kvs_sim::schedule::Schedule;
 
@@ -100,7 +100,9 @@ fn every_safety_option_is_in_the_list() {
     let safety = safety.filter(|name| *name != "journal");
     let missing: BTreeSet<&str> = safety.filter(|name| !listed.contains(name) && !HARMLESS.contains(name)).collect();
     assert!(missing.is_empty(), "add a line to searches.txt for each of {missing:?}");
-    assert!(searches.iter().all(|search| STORES.iter().any(|store| search.store.starts_with(store.name))));
+    assert!(
+        searches.iter().all(|search| catalog::composed().into_iter().any(|store| search.store.starts_with(store.name)))
+    );
 }
 
 /// The list also has options that the search never finds. Another test must catch these.

@@ -1,14 +1,12 @@
 //! Shards with one server each.
 
-use kvs_core::zoo::StoreKind;
-
 use crate::Mutant;
 use crate::rig::Mix;
 
 pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {
         id: "M12: clients and servers hash keys differently",
-        kind: StoreKind::Sharded,
+        kind: "sharded",
         under: &[("shards", "3")],
         mix: Mix::Everything,
         off: ("client-hash", "text"),
@@ -17,7 +15,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M13: old shard maps are not fenced off",
-        kind: StoreKind::Sharded,
+        kind: "sharded",
         under: &[("shards", "3")],
         mix: Mix::Everything,
         off: ("fencing", "off"),
@@ -26,7 +24,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M13: old shard maps are not fenced off, in a large store",
-        kind: StoreKind::Sharded,
+        kind: "sharded",
         under: &[("journal", "on")],
         mix: Mix::Large,
         off: ("fencing", "off"),
@@ -35,7 +33,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M15: shards are placed on the ring by index",
-        kind: StoreKind::Sharded,
+        kind: "sharded",
         under: &[("shards", "4"), ("router", "ring")],
         mix: Mix::Everything,
         off: ("placed-by", "ordinal"),
@@ -44,7 +42,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M44: keys are dropped before their handoff is acknowledged",
-        kind: StoreKind::Sharded,
+        kind: "sharded",
         under: &[("shards", "3"), ("spares", "1"), ("loss", "25%")],
         mix: Mix::NoCrashes,
         off: ("handoff", "a-few-tries"),

@@ -1,14 +1,12 @@
 //! Replicated shards with causal consistency.
 
-use kvs_core::zoo::StoreKind;
-
 use crate::Mutant;
 use crate::rig::Mix;
 
 pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {
         id: "M41: a joined clock over one of the values",
-        kind: StoreKind::ShardedCausal,
+        kind: "sharded-causal",
         under: &[("replicas", "3"), ("values", "causal")],
         mix: Mix::Everything,
         off: ("values", "joined-clock"),
@@ -17,7 +15,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M42: the nearest dependencies are not enough",
-        kind: StoreKind::ShardedCausal,
+        kind: "sharded-causal",
         under: &[("replicas", "3"), ("rumors", "off"), ("direct-mail", "off"), ("journal", "off")],
         mix: Mix::NoCrashes,
         off: ("read-context", "nearest"),
@@ -26,7 +24,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "reads don't wait for their client's dependencies",
-        kind: StoreKind::ShardedCausal,
+        kind: "sharded-causal",
         under: &[("replicas", "3"), ("rumors", "off"), ("direct-mail", "off"), ("journal", "off")],
         mix: Mix::NoCrashes,
         off: ("wait-for-causes", "off"),
@@ -35,7 +33,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M43: a read of all keys misses dependencies",
-        kind: StoreKind::ShardedCausal,
+        kind: "sharded-causal",
         // Updates overtake each other on their way to the replica that is read.
         under: &[
             ("replicas", "3"),
@@ -55,7 +53,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M3, causal: the reply is sent before the sync",
-        kind: StoreKind::ShardedCausal,
+        kind: "sharded-causal",
         under: &[("journal", "on"), ("crash-fate", "dropped")],
         mix: Mix::Everything,
         off: ("sync-before-reply", "off"),
@@ -64,7 +62,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M45: a deletion without its version",
-        kind: StoreKind::ShardedCausal,
+        kind: "sharded-causal",
         under: &[("replicas", "3"), ("rumors", "off"), ("direct-mail", "off"), ("journal", "off")],
         mix: Mix::NoCrashes,
         off: ("name-deletions", "off"),

@@ -1,8 +1,6 @@
 //! Shards whose servers agree on an order. The schedule `responses_move_with_keys` shows that keys must move with the
 //! last responses.
 
-use kvs_core::zoo::StoreKind;
-
 use crate::Mutant;
 use crate::rig::Mix;
 
@@ -13,7 +11,7 @@ const MOVES: &[(&str, &str)] =
 pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {
         id: "Groups: the old owner answers until the new one has the keys",
-        kind: StoreKind::ShardedRaft,
+        kind: "sharded-raft",
         under: MOVES,
         mix: Mix::Everything,
         off: ("fencing", "off"),
@@ -22,7 +20,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "Groups: each server enters the shard map when it hears of it",
-        kind: StoreKind::ShardedRaft,
+        kind: "sharded-raft",
         under: MOVES,
         mix: Mix::Everything,
         off: ("map-in-log", "off"),

@@ -1,14 +1,12 @@
 //! The replicated state machine on Rabia.
 
-use kvs_core::zoo::StoreKind;
-
 use crate::Mutant;
 use crate::rig::Mix;
 
 pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {
         id: "M28: replicas have private coins",
-        kind: StoreKind::Smr,
+        kind: "smr",
         under: &[("replicas", "3"), ("batch", "1")],
         mix: Mix::Everything,
         off: ("coin", "private"),
@@ -17,7 +15,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M29: votes without a majority are random",
-        kind: StoreKind::Smr,
+        kind: "smr",
         under: &[("replicas", "3"), ("batch", "1")],
         mix: Mix::Everything,
         off: ("without-majority", "random"),
@@ -26,7 +24,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M30: a vote changes with later messages",
-        kind: StoreKind::Smr,
+        kind: "smr",
         under: &[("replicas", "3"), ("batch", "1")],
         mix: Mix::Everything,
         off: ("frozen-votes", "off"),
@@ -35,7 +33,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M31: replicas agree on a bit instead of a request",
-        kind: StoreKind::Smr,
+        kind: "smr",
         under: &[("replicas", "3"), ("batch", "1")],
         mix: Mix::Everything,
         off: ("agree-on", "bit"),
@@ -44,7 +42,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M32: votes are not persisted",
-        kind: StoreKind::Smr,
+        kind: "smr",
         under: &[("replicas", "3"), ("batch", "1")],
         mix: Mix::Everything,
         off: ("persist-votes", "off"),
@@ -53,7 +51,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M34: values expire by the local clock",
-        kind: StoreKind::Smr,
+        kind: "smr",
         under: &[("replicas", "3"), ("latency-max", "500ms"), ("eviction", "none"), ("max-entries", "10000")],
         mix: Mix::Everything,
         off: ("expiry", "local"),
@@ -62,7 +60,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M34: the wall clock in the state",
-        kind: StoreKind::Smr,
+        kind: "smr",
         under: &[("replicas", "3"), ("batch", "1")],
         mix: Mix::Everything,
         off: ("dates", "local"),
@@ -71,7 +69,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M34: local reads count as uses",
-        kind: StoreKind::Smr,
+        kind: "smr",
         under: &[("replicas", "3"), ("eviction", "lru"), ("max-entries", "2"), ("reads", "local")],
         mix: Mix::Everything,
         off: ("touches", "local"),
@@ -80,7 +78,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M35: a batch stops at its first error",
-        kind: StoreKind::Smr,
+        kind: "smr",
         under: &[("replicas", "3"), ("batch", "1")],
         mix: Mix::Everything,
         off: ("batches", "stop-at-error"),
@@ -89,7 +87,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M33: stragglers don't learn decisions",
-        kind: StoreKind::Smr,
+        kind: "smr",
         under: &[("replicas", "3"), ("loss", "25%")],
         mix: Mix::Everything,
         off: ("answer-stragglers", "off"),

@@ -1,14 +1,12 @@
 //! Transactions.
 
-use kvs_core::zoo::StoreKind;
-
 use crate::Mutant;
 use crate::rig::Mix;
 
 pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {
         id: "Transactions: no check for conflicts",
-        kind: StoreKind::Transactions,
+        kind: "transactions",
         under: USUAL,
         mix: Mix::Everything,
         off: ("check-conflicts", "off"),
@@ -17,7 +15,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "Transactions: readers ignore locks",
-        kind: StoreKind::Transactions,
+        kind: "transactions",
         under: &[("isolation", "snapshot"), ("clients", "5"), ("latency-max", "60ms"), ("retry-after", "2s")],
         mix: Mix::Races,
         off: ("heed-locks", "off"),
@@ -26,7 +24,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "Transactions: the primary key is not committed first",
-        kind: StoreKind::Transactions,
+        kind: "transactions",
         under: USUAL,
         mix: Mix::Everything,
         off: ("primary-first", "off"),
@@ -35,7 +33,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "Transactions: shards forget rollbacks",
-        kind: StoreKind::Transactions,
+        kind: "transactions",
         under: &[("isolation", "snapshot"), ("clients", "3"), ("lock-timeout", "10ms"), ("latency-max", "60ms")],
         mix: Mix::Everything,
         off: ("note-rollbacks", "off"),
@@ -44,7 +42,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "Transactions: timestamps start from 1 after a crash",
-        kind: StoreKind::Transactions,
+        kind: "transactions",
         under: USUAL,
         mix: Mix::Everything,
         off: ("keep-timestamps", "off"),
@@ -53,7 +51,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "Transactions: timestamps from the clients' clocks",
-        kind: StoreKind::Transactions,
+        kind: "transactions",
         under: USUAL,
         mix: Mix::Everything,
         off: ("timestamps-from", "clock"),

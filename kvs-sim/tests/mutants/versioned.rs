@@ -1,14 +1,12 @@
 //! The server of versioned values.
 
-use kvs_core::zoo::StoreKind;
-
 use crate::Mutant;
 use crate::rig::Mix;
 
 pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {
         id: "M36: finding the value after a retry counts as success",
-        kind: StoreKind::Versioned,
+        kind: "versioned",
         under: &[("clients", "3"), ("reply-loss", "25%"), ("engine", "memory")],
         mix: Mix::NoCrashes,
         off: ("recovery", "false-recovery"),
@@ -17,7 +15,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M37: creating a key overwrites an existing one",
-        kind: StoreKind::Versioned,
+        kind: "versioned",
         under: &[("clients", "3"), ("engine", "memory")],
         mix: Mix::NoCrashes,
         off: ("create", "overwrites"),
@@ -26,7 +24,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M37: a retry puts the same value again",
-        kind: StoreKind::Versioned,
+        kind: "versioned",
         under: &[("clients", "3"), ("engine", "memory")],
         mix: Mix::NoCrashes,
         off: ("retry", "blind"),
@@ -35,7 +33,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M38: check and insert are separate steps",
-        kind: StoreKind::Versioned,
+        kind: "versioned",
         under: &[("clients", "3"), ("latency-max", "5ms"), ("engine", "memory")],
         mix: Mix::NoCrashes,
         off: ("insert", "after-check"),
@@ -44,7 +42,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "the server executes duplicates that clients rule out",
-        kind: StoreKind::Versioned,
+        kind: "versioned",
         under: &[("duplication", "25%"), ("drop-copies", "on"), ("assume-no-dup", "on"), ("engine", "memory")],
         mix: Mix::NoCrashes,
         off: ("drop-copies", "off"),
@@ -53,7 +51,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "clients wrongly rule out duplicates",
-        kind: StoreKind::Versioned,
+        kind: "versioned",
         under: &[("duplication", "25%"), ("drop-copies", "off"), ("assume-no-dup", "off"), ("engine", "memory")],
         mix: Mix::NoCrashes,
         off: ("assume-no-dup", "on"),
@@ -62,7 +60,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M39: the file is rewritten in place",
-        kind: StoreKind::Versioned,
+        kind: "versioned",
         under: &[("engine", "flat-file"), ("flat-file", "atomic-replace"), ("crash-fate", "torn")],
         mix: Mix::Everything,
         off: ("flat-file", "rewrite-in-place"),
@@ -71,7 +69,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M3, versioned: the log is not synced before the reply",
-        kind: StoreKind::Versioned,
+        kind: "versioned",
         under: &[("engine", "embedded"), ("crash-fate", "dropped")],
         mix: Mix::Everything,
         off: ("log-sync", "off"),
@@ -80,7 +78,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M3, versioned: the disk ignores fsync",
-        kind: StoreKind::Versioned,
+        kind: "versioned",
         under: &[("engine", "flat-file"), ("crash-fate", "dropped")],
         mix: Mix::Everything,
         off: ("disk", "lying"),

@@ -1,14 +1,12 @@
 //! Viewstamped Replication.
 
-use kvs_core::zoo::StoreKind;
-
 use crate::Mutant;
 use crate::rig::Mix;
 
 pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {
         id: "VR: a new primary keeps its own log",
-        kind: StoreKind::Vr,
+        kind: "vr",
         under: &[("replicas", "3"), ("loss", "25%")],
         mix: Mix::Everything,
         off: ("longest-log", "off"),
@@ -17,7 +15,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "VR: a restarted replica skips recovery",
-        kind: StoreKind::Vr,
+        kind: "vr",
         under: &[("replicas", "3")],
         mix: Mix::Everything,
         off: ("recovery-quorum", "off"),
@@ -26,7 +24,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         id: "M24, VR: requests are not deduplicated",
-        kind: StoreKind::Vr,
+        kind: "vr",
         under: &[("duplication", "25%"), ("replicas", "3")],
         mix: Mix::Everything,
         off: ("dedupe", "off"),

@@ -1,7 +1,7 @@
 //! Draws options from their declarations, so that random runs use a new option without a change to the tests.
 
 use kvs_core::time::Span;
-use kvs_core::zoo::{Architecture, Kind, OptionError, OptionSpec, OptionValue, catalog};
+use kvs_core::zoo::{Architecture, Kind, OptionError, OptionSpec, OptionValue};
 
 use super::Luck;
 
@@ -72,7 +72,7 @@ pub(super) fn vary(store: &mut Architecture, luck: &mut Luck, fixed: &[(&str, &s
 /// Returns options to their defaults if other drawn options leave them without effect. A schedule that reports a
 /// failure would be refused with them.
 pub(super) fn reset_options_without_effect(store: &mut Architecture) {
-    let defaults = catalog::info(store.kind).architecture();
+    let defaults = store.with_defaults();
     while let Err(OptionError::NoEffect { name, .. }) = store.validate() {
         let default = defaults.option(name).unwrap_or_else(|| panic!("{name} has no effect"));
         store.set(name, &default.to_string()).expect("the default is valid");

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use kvs_core::fault::{Fault, Faults};
-use kvs_core::zoo::{Architecture, StoreKind};
+use kvs_core::zoo::Architecture;
 use kvs_sim::explore::{Hunt, RequestMix};
 
 /// The kinds of fault in a run, its size, and what is checked.
@@ -55,7 +55,7 @@ impl Mix {
     }
 
     /// Returns the options that this mix draws in place of the usual ones.
-    pub(crate) fn draws(self, kind: StoreKind) -> Vec<&'static Draw> {
+    pub(crate) fn draws(self, kind: &'static str) -> Vec<&'static Draw> {
         let (for_all, for_store) = match self {
             Self::Everything | Self::NoCrashes => return Vec::new(),
             Self::Large => (LARGE, large(kind)),
@@ -88,72 +88,61 @@ const LATE: &[Draw] = &[
     (&["clients"], &[&["2"], &["3"], &["5"]]),
 ];
 
-fn large(kind: StoreKind) -> &'static [Draw] {
+fn large(kind: &'static str) -> &'static [Draw] {
     match kind {
-        StoreKind::Local
-        | StoreKind::Versioned
-        | StoreKind::Transactions
-        | StoreKind::Own
-        | StoreKind::Followers
-        | StoreKind::Dynamo => &[],
-        StoreKind::Replicated => &[
+        "replicated" => &[
             (&["replicas"], &[&["3"], &["5"], &["7"]]),
             (&["anti-entropy-interval"], &[&["100ms"], &["500ms"]]),
             (&["certificate-age", "dormant-age"], &[&["1s", "1s"], &["1s", "3600s"], &["5s", "60s"]]),
         ],
-        StoreKind::Sharded => &[(&["shards", "spares"], &[&["3", "2"], &["5", "3"], &["8", "4"]])],
-        StoreKind::ShardedReplicated | StoreKind::ShardedCausal => {
+        "sharded" => &[(&["shards", "spares"], &[&["3", "2"], &["5", "3"], &["8", "4"]])],
+        "sharded-replicated" | "sharded-causal" => {
             &[(&["shards", "spares", "replicas"], &[&["3", "2", "3"], &["4", "2", "2"], &["6", "3", "1"]])]
         }
-        StoreKind::ShardedRaft => &[
+        "sharded-raft" => &[
             (&["shards", "spares", "replicas"], &[&["3", "2", "3"], &["6", "2", "1"], &["2", "1", "5"]]),
             (&["snapshot-every"], &[&["1"], &["3"], &["8"]]),
         ],
-        StoreKind::Raft => &[
+        "raft" => &[
             (&["replicas", "spares"], &[&["5", "0"], &["5", "2"], &["7", "1"]]),
             (&["snapshot-every"], &[&["1"], &["3"], &["8"]]),
         ],
-        StoreKind::Abd | StoreKind::Vr => &[(&["replicas"], &[&["5"], &["6"], &["7"]])],
-        StoreKind::Smr => &[
+        "abd" | "vr" => &[(&["replicas"], &[&["5"], &["6"], &["7"]])],
+        "smr" => &[
             (&["replicas"], &[&["4"], &["5"], &["7"]]),
             (&["snapshot-every"], &[&["1"], &["3"]]),
             (&["max-entries"], &[&["2"], &["10000"]]),
         ],
-        StoreKind::Linearizable => &[
+        "linearizable" => &[
             (&["f", "replicas", "proposers"], &[&["1", "5", "4"], &["2", "5", "5"]]),
             (&["checkpoint-frequency"], &[&["1"], &["3"]]),
         ],
-        StoreKind::PrimaryBackup => &[(&["replicas", "backups"], &[&["5", "2"], &["5", "3"], &["5", "4"]])],
+        "primary-backup" => &[(&["replicas", "backups"], &[&["5", "2"], &["5", "3"], &["5", "4"]])],
+        _ => &[],
     }
 }
 
-fn races(kind: StoreKind) -> &'static [Draw] {
+fn races(kind: &'static str) -> &'static [Draw] {
     match kind {
-        StoreKind::Local
-        | StoreKind::Versioned
-        | StoreKind::Sharded
-        | StoreKind::Own
-        | StoreKind::Followers
-        | StoreKind::Dynamo => &[],
-        StoreKind::ShardedRaft => &[(
+        "sharded-raft" => &[(
             &["latency-max", "election-timeout", "heartbeat"],
             &[&["60ms", "120ms", "40ms"], &["60ms", "60ms", "50ms"], &["500ms", "300ms", "100ms"]],
         )],
-        StoreKind::Transactions => &[
+        "transactions" => &[
             (&["lock-timeout"], &[&["10ms"], &["100ms"], &["1s"]]),
             (
                 &["latency-max", "election-timeout", "heartbeat"],
                 &[&["60ms", "120ms", "40ms"], &["20ms", "1s", "100ms"]],
             ),
         ],
-        StoreKind::Replicated => &[
+        "replicated" => &[
             (&["gossip-interval", "anti-entropy-interval"], &[&["20ms", "50ms"], &["100ms", "300ms"]]),
             (&["certificate-age", "dormant-age"], &[&["300ms", "1s"], &["300ms", "3600s"]]),
         ],
-        StoreKind::ShardedReplicated | StoreKind::ShardedCausal => {
+        "sharded-replicated" | "sharded-causal" => {
             &[(&["gossip-interval", "anti-entropy-interval"], &[&["20ms", "50ms"], &["100ms", "300ms"]])]
         }
-        StoreKind::Raft => &[
+        "raft" => &[
             (&["replicas", "spares"], &[&["3", "0"], &["3", "1"], &["5", "0"]]),
             (&["pre-vote"], &[&["off"], &["off"], &["on"]]),
             // With the last combination, leaders stay for a while, and elections start only from timers that fire
@@ -168,11 +157,11 @@ fn races(kind: StoreKind) -> &'static [Draw] {
                 ],
             ),
         ],
-        StoreKind::Abd => &[(&["quorum-resend"], &[&["20ms"], &["100ms"]])],
+        "abd" => &[(&["quorum-resend"], &[&["20ms"], &["100ms"]])],
         // With the last latency, primaries stay for a while, and views change only by timers that fire early.
-        StoreKind::Vr => &[(&["latency-max"], &[&["150ms"], &["300ms"], &["500ms"], &["20ms"]])],
-        StoreKind::Smr => &[(&["resend-after"], &[&["20ms"], &["100ms"]])],
-        StoreKind::Linearizable => &[
+        "vr" => &[(&["latency-max"], &[&["150ms"], &["300ms"], &["500ms"], &["20ms"]])],
+        "smr" => &[(&["resend-after"], &[&["20ms"], &["100ms"]])],
+        "linearizable" => &[
             (
                 &["latency-max", "i-am-leader-check", "i-am-leader-send", "lease"],
                 &[
@@ -184,8 +173,9 @@ fn races(kind: StoreKind) -> &'static [Draw] {
             ),
             (&["backoff"], &[&["on"], &["off"]]),
         ],
-        StoreKind::PrimaryBackup => {
+        "primary-backup" => {
             &[(&["latency-max", "lease"], &[&["300ms", "1s"], &["750ms", "750ms"], &["20ms", "200ms"]])]
         }
+        _ => &[],
     }
 }

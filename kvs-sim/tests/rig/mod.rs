@@ -6,13 +6,13 @@ mod mixes;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kvs_core::catalog;
 use kvs_core::choice::{Choose, Purpose, Stream};
 use kvs_core::crdt::Values;
 use kvs_core::fault::Fault;
 use kvs_core::process::NodeId;
-use kvs_core::server::Node;
 use kvs_core::time::Time;
-use kvs_core::zoo::{Architecture, Kind, Role, StorageOptions, StoreKind, catalog};
+use kvs_core::zoo::{Architecture, Kind, Role, StorageOptions};
 use kvs_sim::check::invariants::Violation;
 use kvs_sim::check::is_stuck;
 use kvs_sim::explore::{Breach, Finding, Hunt, RandomRun, RequestMix};
@@ -74,8 +74,8 @@ impl Sights {
     }
 }
 
-impl Observer<Node> for Sights {
-    fn saw(&mut self, _now: Time, event: WorldEvent<'_, Node>) {
+impl Observer for Sights {
+    fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
         use kvs_core::op::{KVSResponse, Outcome};
         use kvs_core::server::Message;
         match event {
@@ -107,12 +107,12 @@ impl Luck {
 /// Draws the options of a store from values that fit together, then sets the `fixed` ones. Also returns the names of
 /// all these options.
 fn architecture<'a>(
-    kind: StoreKind,
+    kind: &'static str,
     mix: Mix,
     luck: &mut Luck,
     fixed: &[(&'a str, &str)],
 ) -> (Architecture, Vec<&'a str>) {
-    let (mut architecture, mut chosen) = (catalog::info(kind).architecture(), Vec::new());
+    let (mut architecture, mut chosen) = (catalog::get(kind).architecture(), Vec::new());
     let mut set = |name: &'a str, value: &str| {
         chosen.push(name);
         architecture.set(name, value).unwrap_or_else(|error| panic!("{error}"));
@@ -124,7 +124,7 @@ fn architecture<'a>(
     set("fifo", luck.pick(&["off", "off", "on"]));
     set("latency-min", luck.pick(&["0s", "5ms"]));
     set("latency-max", luck.pick(&["5ms", "60ms", "500ms"]));
-    if matches!(kind, StoreKind::Sharded | StoreKind::ShardedReplicated | StoreKind::ShardedCausal) {
+    if matches!(kind, "sharded" | "sharded-replicated" | "sharded-causal") {
         set("shards", luck.pick(&["1", "2", "3", "4"]));
         set("spares", luck.pick(&["0", "1", "2"]));
         let router = luck.pick(&["ring", "ring", "modulo"]);
@@ -137,7 +137,7 @@ fn architecture<'a>(
         set("crash-fate", luck.pick(&["dropped", "kept", "torn"]));
         set("sync-latency", luck.pick(&["1ms", "30ms"]));
     }
-    if matches!(kind, StoreKind::ShardedReplicated | StoreKind::ShardedCausal) {
+    if matches!(kind, "sharded-replicated" | "sharded-causal") {
         set("replicas", luck.pick(&["1", "2", "3"]));
         set("routing", luck.pick(&["sticky", "round-robin"]));
         set("direct-mail", luck.pick(&["on", "off"]));
@@ -145,17 +145,16 @@ fn architecture<'a>(
         set("gossip-interval", luck.pick(&["20ms", "200ms"]));
         set("anti-entropy-interval", luck.pick(&["100ms", "1s"]));
     }
-    if kind == StoreKind::ShardedRaft {
+    if kind == "sharded-raft" {
         set("shards", luck.pick(&["1", "2", "3"]));
         set("spares", luck.pick(&["0", "1", "1", "2"]));
         set("router", luck.pick(&["ring", "ring", "modulo"]));
     }
     match kind {
-        StoreKind::ShardedReplicated => {
+        "sharded-replicated" => {
             set("values", luck.pick(&["mv-register", "mv-register", "lww"]));
         }
-        StoreKind::Sharded | StoreKind::ShardedCausal | StoreKind::Own | StoreKind::Followers | StoreKind::Dynamo => {}
-        StoreKind::Raft | StoreKind::ShardedRaft => {
+        "raft" | "sharded-raft" => {
             // A reply takes many messages, each of which may take half a second.
             set("retries", luck.pick(&["20", "40"]));
             let (members, spares) = luck.pick(&[
@@ -170,7 +169,7 @@ fn architecture<'a>(
             ]);
             set("replicas", members);
             let catch_up = luck.pick(&["on", "on", "off"]);
-            if kind == StoreKind::Raft {
+            if kind == "raft" {
                 set("spares", spares);
                 set("catch-up", catch_up);
             }
@@ -188,14 +187,14 @@ fn architecture<'a>(
             set("crash-fate", luck.pick(&["dropped", "kept", "torn"]));
             set("sync-latency", luck.pick(&["1ms", "30ms"]));
         }
-        StoreKind::Abd => {
+        "abd" => {
             set("replicas", luck.pick(&["3", "3", "3", "4", "5"]));
             set("routing", luck.pick(&["sticky", "round-robin"]));
             set("quorum-resend", luck.pick(&["50ms", "100ms", "300ms"]));
             set("crash-fate", luck.pick(&["dropped", "kept", "torn", "reordered"]));
             set("sync-latency", luck.pick(&["1ms", "30ms"]));
         }
-        StoreKind::Transactions => {
+        "transactions" => {
             // A commit takes many requests, each of which needs several messages.
             set("retries", luck.pick(&["20", "40"]));
             set("isolation", luck.pick(&["snapshot", "snapshot", "serializable", "read-committed"]));
@@ -211,7 +210,7 @@ fn architecture<'a>(
             set("crash-fate", luck.pick(&["dropped", "kept", "torn"]));
             set("sync-latency", luck.pick(&["1ms", "30ms"]));
         }
-        StoreKind::Vr => {
+        "vr" => {
             set("retries", luck.pick(&["20", "40"]));
             set("replicas", luck.pick(&["3", "3", "3", "4", "5"]));
             set("routing", luck.pick(&["leader", "leader", "sticky", "round-robin"]));
@@ -221,7 +220,7 @@ fn architecture<'a>(
             set("sync-latency", luck.pick(&["1ms", "30ms"]));
             set("view-change-overlap", luck.pick(&["0", "2", "1000"]));
         }
-        StoreKind::Smr => {
+        "smr" => {
             // A client with enough retries must get a reply in the end; the liveness check requires that.
             set("retries", luck.pick(&["20", "60"]));
             set("replicas", luck.pick(&["3", "3", "3", "4", "5"]));
@@ -236,7 +235,7 @@ fn architecture<'a>(
             set("notification-buffer", luck.pick(&["1", "3", "64"]));
             set("snapshot-compression", luck.pick(&["on", "off"]));
         }
-        StoreKind::Linearizable => {
+        "linearizable" => {
             // A request passes through five nodes, and each message may take half a second.
             set("retries", luck.pick(&["10", "20"]));
             set("f", luck.pick(&["1", "1", "2"]));
@@ -250,7 +249,7 @@ fn architecture<'a>(
             set("crash-fate", luck.pick(&["dropped", "kept", "torn"]));
             set("sync-latency", luck.pick(&["1ms", "30ms"]));
         }
-        StoreKind::Versioned => {
+        "versioned" => {
             let engine = luck.pick(&["memory", "flat-file", "embedded"]);
             set("engine", engine);
             if engine == "flat-file" {
@@ -266,12 +265,12 @@ fn architecture<'a>(
             set("crash-fate", luck.pick(&["dropped", "kept", "torn"]));
             set("sync-latency", luck.pick(&["1ms", "30ms"]));
         }
-        StoreKind::Local => {
+        "local" => {
             set("journal", luck.pick(&["on", "off"]));
             set("crash-fate", luck.pick(&["dropped", "kept", "torn"]));
             set("sync-latency", luck.pick(&["1ms", "30ms"]));
         }
-        StoreKind::PrimaryBackup => {
+        "primary-backup" => {
             set("replicas", luck.pick(&["2", "3", "4", "5"]));
             set("backups", luck.pick(&["1", "1", "2", "3"]));
             set("views", luck.pick(&["service", "service", "external"]));
@@ -282,7 +281,7 @@ fn architecture<'a>(
             // Without faults, every request must be answered, so clients must not time out early.
             set("retries", "40");
         }
-        StoreKind::Replicated => {
+        "replicated" => {
             set("replicas", luck.pick(&["2", "3", "4", "5"]));
             set("values", luck.pick(&["mv-register", "mv-register", "lww"]));
             set("routing", luck.pick(&["sticky", "round-robin"]));
@@ -298,6 +297,7 @@ fn architecture<'a>(
             set("dormant-age", luck.pick(&["1s", "3600s"]));
             set("retention-sites", luck.pick(&["1", "2"]));
         }
+        _ => {}
     }
     for (names, values) in mix.draws(kind) {
         let values = luck.pick(values);
@@ -310,7 +310,7 @@ fn architecture<'a>(
         && !fixed.iter().any(|(name, _)| *name == "certificates")
     {
         architecture.set("certificates", luck.pick(&["kept", "limited"])).expect("there are timestamps");
-    } else if kind == StoreKind::Replicated && fixed.is_empty() {
+    } else if kind == "replicated" && fixed.is_empty() {
         architecture.set("delivery", luck.pick(&["eventual", "causal"])).expect("a valid combination");
     }
     (architecture, chosen)
@@ -328,7 +328,7 @@ pub(crate) enum Variety {
 /// Simulates one random run of a store. `fixed` options override random ones, and `requests` changes the requests of
 /// the mix.
 pub(crate) fn simulate(
-    kind: StoreKind,
+    kind: &'static str,
     seed: u64,
     fixed: &[(&str, &str)],
     (mix, variety): (Mix, Variety),

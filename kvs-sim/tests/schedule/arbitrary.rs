@@ -2,14 +2,16 @@
 
 use std::sync::Arc;
 
+use kvs_core::catalog;
+use kvs_core::catalog::options;
 use kvs_core::choice::Probability;
 use kvs_core::disk::FileDamage;
 use kvs_core::op::{BatchOperation, KVSOperation, Key, Value};
 use kvs_core::process::NodeId;
-use kvs_core::server::{Call, Message, OpenTraffic, Timer, Traffic, Watch};
+use kvs_core::server::{Call, OpenTraffic, Traffic, Watch};
 use kvs_core::time::{Span, Time};
 use kvs_core::version::{Generation, Version, Versioned};
-use kvs_core::zoo::{Architecture, Guarantee, Kind, catalog, options};
+use kvs_core::zoo::{Architecture, Guarantee, Kind};
 use kvs_sim::schedule::{ChallengeSpec, Expected, Front, Line, QuizAnswer, Schedule, Statement};
 use kvs_sim::{Input, Links, Pattern, SLOWEST, SPEEDS};
 use proptest::prelude::*;
@@ -100,7 +102,7 @@ fn links(nodes: u32) -> impl Strategy<Value = Links> {
 
 fn pattern(nodes: u32) -> impl Strategy<Value = Pattern> {
     let end = proptest::option::of((0..nodes).prop_map(NodeId)).boxed();
-    let kind = proptest::option::of(0..u8::try_from(Message::KINDS.len()).expect("few"));
+    let kind = proptest::option::of(proptest::sample::select(catalog::message_kinds()).prop_map(Into::into));
     (kind, end.clone(), end).prop_map(|(kind, from, to)| Pattern { kind, from, to })
 }
 
@@ -181,7 +183,7 @@ fn statement(servers: u32, clients: u32) -> impl Strategy<Value = Statement> {
         (server.clone(), SPEEDS).prop_map(|(node, percent)| Statement::Act(Input::ClockSpeed { node, percent })),
         (server.clone(), 0..=SLOWEST.as_us())
             .prop_map(|(node, us)| Statement::Act(Input::Slow { node, by: Span::from_us(us) })),
-        (proptest::sample::select(&Timer::ALL[..]), node.clone())
+        (proptest::sample::select(catalog::timer_names()).prop_map(Into::into), node.clone())
             .prop_map(|(timer, node)| Statement::Act(Input::Fire { timer, node })),
         (client.clone(), server.clone(), key(), any::<bool>()).prop_map(|(client, server, prefix, is_on)| {
             Statement::Act(Input::Watch { client, watch: Arc::new(Watch { server, prefix, is_on }) })
@@ -240,8 +242,8 @@ fn lines(first: usize, statements: Vec<Statement>) -> (Vec<Line>, usize) {
 /// Any schedule: a store with some changed options, statements about it, and maybe a second half with a fix.
 pub(super) fn schedule() -> impl Strategy<Value = Schedule> {
     let turns = proptest::collection::vec((any::<Index>(), any::<Index>()), 0..6);
-    let world = (0..catalog::STORES.len(), turns).prop_map(|(kind, turns)| {
-        let mut architecture = catalog::STORES[kind].architecture();
+    let world = (0..catalog::composed().len(), turns).prop_map(|(kind, turns)| {
+        let mut architecture = catalog::composed()[kind].architecture();
         for (option, choice) in turns {
             let option = *option.get(&options().collect::<Vec<_>>());
             let value = match option.kind {

@@ -21,7 +21,6 @@ use std::sync::OnceLock;
 use effort::effort;
 use kvs_core::fault::Fault;
 use kvs_core::process::Mark;
-use kvs_core::zoo::StoreKind;
 use kvs_sim::explore::{Hunt, RequestMix};
 use kvs_sim::schedule::Schedule;
 use rig::{Mix, Sights, Variety, report, simulate, simulate_hunt};
@@ -30,7 +29,7 @@ use rig::{Mix, Sights, Variety, report, simulate, simulate_hunt};
 struct Run {
     /// The name in the report.
     name: &'static str,
-    kind: StoreKind,
+    kind: &'static str,
     /// Options with fixed values instead of random ones. Runs use the listed values in turn.
     options: &'static [(&'static str, &'static [&'static str])],
     /// Changes the requests of the mix.
@@ -39,12 +38,12 @@ struct Run {
 }
 
 impl Run {
-    const fn of(name: &'static str, kind: StoreKind) -> Self {
+    const fn of(name: &'static str, kind: &'static str) -> Self {
         Self { name, kind, options: &[], requests: |usual| usual, worlds: 1_600 }
     }
 
     /// A combination of options that the random ones rarely have, but that some rules need. All clients use one key.
-    const fn rare(name: &'static str, kind: StoreKind) -> Self {
+    const fn rare(name: &'static str, kind: &'static str) -> Self {
         Self { requests: |usual| RequestMix { keys: 1, ..usual }, worlds: 1_000, ..Self::of(name, kind) }
     }
 }
@@ -61,13 +60,13 @@ const WITH_PRIMARIES: &[(&str, &[&str])] = &[
 
 /// The runs of the test command.
 const RUNS: [Run; 48] = [
-    Run::of("Single server", StoreKind::Local),
-    Run::of("Gossip replication", StoreKind::Replicated),
-    Run::of("Sharded", StoreKind::Sharded),
-    Run::of("Sharded + replicated", StoreKind::ShardedReplicated),
-    Run::of("Sharded + causal", StoreKind::ShardedCausal),
-    Run::of("Raft", StoreKind::Raft),
-    Run::of("Sharded Raft", StoreKind::ShardedRaft),
+    Run::of("Single server", "local"),
+    Run::of("Gossip replication", "replicated"),
+    Run::of("Sharded", "sharded"),
+    Run::of("Sharded + replicated", "sharded-replicated"),
+    Run::of("Sharded + causal", "sharded-causal"),
+    Run::of("Raft", "raft"),
+    Run::of("Sharded Raft", "sharded-raft"),
     // A server that is its whole group decides alone, before its disk has synced.
     Run {
         options: &[
@@ -77,15 +76,15 @@ const RUNS: [Run; 48] = [
             ("sync-latency", &["30ms"]),
             ("latency-max", &["5ms"]),
         ],
-        ..Run::rare("Sharded Raft, one server in each shard", StoreKind::ShardedRaft)
+        ..Run::rare("Sharded Raft, one server in each shard", "sharded-raft")
     },
     Run {
         options: &[("ordering", &["vr"]), ("replicas", &["3"]), ("latency-max", &["5ms", "60ms"])],
-        ..Run::rare("Sharded Viewstamped Replication", StoreKind::ShardedRaft)
+        ..Run::rare("Sharded Viewstamped Replication", "sharded-raft")
     },
     Run {
         options: &[("ordering", &["rabia"]), ("replicas", &["3"]), ("latency-max", &["5ms", "60ms"])],
-        ..Run::rare("Sharded Rabia", StoreKind::ShardedRaft)
+        ..Run::rare("Sharded Rabia", "sharded-raft")
     },
     Run {
         options: &[
@@ -94,28 +93,28 @@ const RUNS: [Run; 48] = [
             ("batch", &["1", "4"]),
             ("latency-max", &["5ms", "60ms"]),
         ],
-        ..Run::rare("Sharded Multi-Paxos", StoreKind::ShardedRaft)
+        ..Run::rare("Sharded Multi-Paxos", "sharded-raft")
     },
-    Run { options: WITH_PRIMARIES, ..Run::rare("Sharded primary-backup and chain", StoreKind::ShardedRaft) },
-    Run::of("Rabia", StoreKind::Smr),
-    Run::of("Primary-backup", StoreKind::PrimaryBackup),
-    Run { options: &[("form", &["chain"])], ..Run::of("Chain replication", StoreKind::PrimaryBackup) },
+    Run { options: WITH_PRIMARIES, ..Run::rare("Sharded primary-backup and chain", "sharded-raft") },
+    Run::of("Rabia", "smr"),
+    Run::of("Primary-backup", "primary-backup"),
+    Run { options: &[("form", &["chain"])], ..Run::of("Chain replication", "primary-backup") },
     Run {
         options: &[("views", &["service"]), ("form", &["primary-backup", "chain"]), ("primary-reads", &["lease"])],
-        ..Run::of("Primary-backup and chain with leases", StoreKind::PrimaryBackup)
+        ..Run::of("Primary-backup and chain with leases", "primary-backup")
     },
-    Run::of("ABD registers", StoreKind::Abd),
-    Run::of("Viewstamped Replication", StoreKind::Vr),
-    Run::of("Multi-Paxos", StoreKind::Linearizable),
-    Run::of("Versioned", StoreKind::Versioned),
-    Run::of("Transactions", StoreKind::Transactions),
+    Run::of("ABD registers", "abd"),
+    Run::of("Viewstamped Replication", "vr"),
+    Run::of("Multi-Paxos", "linearizable"),
+    Run::of("Versioned", "versioned"),
+    Run::of("Transactions", "transactions"),
     Run {
         options: &[("ordering", &["vr"]), ("replicas", &["3"]), ("latency-max", &["5ms", "60ms"])],
-        ..Run::rare("Transactions over Viewstamped Replication", StoreKind::Transactions)
+        ..Run::rare("Transactions over Viewstamped Replication", "transactions")
     },
     Run {
         options: &[("ordering", &["rabia"]), ("replicas", &["3"]), ("latency-max", &["5ms", "60ms"])],
-        ..Run::rare("Transactions over Rabia", StoreKind::Transactions)
+        ..Run::rare("Transactions over Rabia", "transactions")
     },
     Run {
         options: &[
@@ -124,19 +123,15 @@ const RUNS: [Run; 48] = [
             ("batch", &["1", "4"]),
             ("latency-max", &["5ms", "60ms"]),
         ],
-        ..Run::rare("Transactions over Multi-Paxos", StoreKind::Transactions)
+        ..Run::rare("Transactions over Multi-Paxos", "transactions")
     },
-    Run { options: WITH_PRIMARIES, ..Run::rare("Transactions over primary-backup and chain", StoreKind::Transactions) },
+    Run { options: WITH_PRIMARIES, ..Run::rare("Transactions over primary-backup and chain", "transactions") },
     // A crash keeps any subset of the unsynced writes.
+    Run { options: &[("crash-fate", &["reordered"])], worlds: 400, ..Run::of("Raft, disks that reorder", "raft") },
     Run {
         options: &[("crash-fate", &["reordered"])],
         worlds: 400,
-        ..Run::of("Raft, disks that reorder", StoreKind::Raft)
-    },
-    Run {
-        options: &[("crash-fate", &["reordered"])],
-        worlds: 400,
-        ..Run::of("Multi-Paxos, disks that reorder", StoreKind::Linearizable)
+        ..Run::of("Multi-Paxos, disks that reorder", "linearizable")
     },
     Run {
         options: &[
@@ -145,31 +140,27 @@ const RUNS: [Run; 48] = [
             ("crash-fate", &["reordered"]),
         ],
         worlds: 400,
-        ..Run::of("Versioned in a flat file, disks that reorder", StoreKind::Versioned)
+        ..Run::of("Versioned in a flat file, disks that reorder", "versioned")
     },
     Run {
         options: &[("engine", &["embedded"]), ("log-sync", &["on"]), ("crash-fate", &["reordered"])],
         worlds: 400,
-        ..Run::of("Versioned in an embedded database, disks that reorder", StoreKind::Versioned)
+        ..Run::of("Versioned in an embedded database, disks that reorder", "versioned")
     },
     // Rare combinations.
-    Run {
-        options: &[("values", &["counter", "set"])],
-        worlds: 400,
-        ..Run::of("Counters and sets", StoreKind::Replicated)
-    },
+    Run { options: &[("values", &["counter", "set"])], worlds: 400, ..Run::of("Counters and sets", "replicated") },
     Run {
         options: &[("request-time", &["20ms"]), ("queue-limit", &["1", "3"])],
         worlds: 400,
-        ..Run::of("Raft, full queues", StoreKind::Raft)
+        ..Run::of("Raft, full queues", "raft")
     },
     Run {
         options: &[("reads", &["lease"]), ("f", &["1"]), ("clients", &["3"]), ("lease", &["500ms", "5s"])],
-        ..Run::rare("Multi-Paxos, lease reads", StoreKind::Linearizable)
+        ..Run::rare("Multi-Paxos, lease reads", "linearizable")
     },
     Run {
         options: &[("reads", &["read-index"]), ("f", &["1"]), ("clients", &["3"])],
-        ..Run::rare("Multi-Paxos, read index", StoreKind::Linearizable)
+        ..Run::rare("Multi-Paxos, read index", "linearizable")
     },
     Run {
         options: &[
@@ -180,11 +171,11 @@ const RUNS: [Run; 48] = [
             ("backups", &["2"]),
             ("clients", &["3"]),
         ],
-        ..Run::rare("Chain of three, lease reads", StoreKind::PrimaryBackup)
+        ..Run::rare("Chain of three, lease reads", "primary-backup")
     },
     Run {
         options: &[("replicas", &["3"]), ("clients", &["3"]), ("loss", &["25%"]), ("quorum-resend", &["300ms", "60s"])],
-        ..Run::rare("ABD registers, one key", StoreKind::Abd)
+        ..Run::rare("ABD registers, one key", "abd")
     },
     Run {
         options: &[
@@ -193,7 +184,7 @@ const RUNS: [Run; 48] = [
             ("write-quorum", &["3", "4"]),
             ("clients", &["3"]),
         ],
-        ..Run::rare("ABD registers, quorums of other sizes", StoreKind::Abd)
+        ..Run::rare("ABD registers, quorums of other sizes", "abd")
     },
     Run {
         options: &[
@@ -206,12 +197,12 @@ const RUNS: [Run; 48] = [
             ("anti-entropy-interval", &["100ms"]),
         ],
         requests: |usual| RequestMix { keys: 2, deletes_percent: 40, ..usual },
-        ..Run::rare("Gossip replication, short-lived tombstones", StoreKind::Replicated)
+        ..Run::rare("Gossip replication, short-lived tombstones", "replicated")
     },
     Run {
         options: &[("delivery", &["causal"]), ("replicas", &["3"]), ("clients", &["3"])],
         requests: |usual| RequestMix { keys: 2, ..usual },
-        ..Run::rare("Gossip replication, causal delivery", StoreKind::Replicated)
+        ..Run::rare("Gossip replication, causal delivery", "replicated")
     },
     Run {
         // Leases are long, and elections start from timers that fire early.
@@ -223,12 +214,12 @@ const RUNS: [Run; 48] = [
             ("election-timeout", &["3s"]),
             ("latency-max", &["60ms"]),
         ],
-        ..Run::rare("Raft, lease reads", StoreKind::Raft)
+        ..Run::rare("Raft, lease reads", "raft")
     },
     Run {
         options: &[("reads", &["read-index"]), ("replicas", &["3"]), ("clients", &["5"]), ("pre-vote", &["off"])],
         requests: |usual| RequestMix { keys: 1, reads_percent: 60, ..usual },
-        ..Run::rare("Raft, reads from new leaders", StoreKind::Raft)
+        ..Run::rare("Raft, reads from new leaders", "raft")
     },
     // A leader that was cut off returns with several entries of its own, and gets the new ones one by one.
     Run {
@@ -240,26 +231,26 @@ const RUNS: [Run; 48] = [
             ("snapshot-every", &["32"]),
             ("routing", &["round-robin"]),
         ],
-        ..Run::rare("Raft, one entry per message", StoreKind::Raft)
+        ..Run::rare("Raft, one entry per message", "raft")
     },
     // Several proposers use the same number in their ballots.
     Run {
         options: &[("f", &["1", "2"]), ("proposers", &["4"]), ("loss", &["5%", "25%"]), ("clients", &["5"])],
-        ..Run::rare("Multi-Paxos, competing proposers", StoreKind::Linearizable)
+        ..Run::rare("Multi-Paxos, competing proposers", "linearizable")
     },
     // With many keys, transactions often read a key that has no value yet.
     Run {
         options: &[("isolation", &["serializable"]), ("clients", &["5"]), ("replicas", &["1"])],
         requests: |usual| RequestMix { keys: 12, ..usual },
-        ..Run::rare("Transactions, serializable", StoreKind::Transactions)
+        ..Run::rare("Transactions, serializable", "transactions")
     },
     Run {
         options: &[("replicas", &["2", "3"]), ("spares", &["2"]), ("snapshot-every", &["1", "4"])],
-        ..Run::rare("Raft, changing members", StoreKind::Raft)
+        ..Run::rare("Raft, changing members", "raft")
     },
     Run {
         options: &[("view-change-overlap", &["0", "1000"]), ("replicas", &["3"]), ("clients", &["8"])],
-        ..Run::rare("Viewstamped Replication, many clients", StoreKind::Vr)
+        ..Run::rare("Viewstamped Replication, many clients", "vr")
     },
     Run {
         options: &[
@@ -268,7 +259,7 @@ const RUNS: [Run; 48] = [
             ("replicas", &["3"]),
             ("form", &["primary-backup", "chain"]),
         ],
-        ..Run::rare("Primary-backup and chain, views by hand", StoreKind::PrimaryBackup)
+        ..Run::rare("Primary-backup and chain, views by hand", "primary-backup")
     },
     Run {
         options: &[
@@ -279,7 +270,7 @@ const RUNS: [Run; 48] = [
             ("clients", &["3"]),
         ],
         requests: |usual| RequestMix { keys: 2, ..usual },
-        ..Run::rare("Sharded, forwarded requests", StoreKind::Sharded)
+        ..Run::rare("Sharded, forwarded requests", "sharded")
     },
     Run {
         options: &[
@@ -292,7 +283,7 @@ const RUNS: [Run; 48] = [
             ("dormant-age", &["2s"]),
         ],
         requests: |usual| RequestMix { keys: 2, deletes_percent: 40, ..usual },
-        ..Run::rare("Sharded + replicated, short-lived tombstones", StoreKind::ShardedReplicated)
+        ..Run::rare("Sharded + replicated, short-lived tombstones", "sharded-replicated")
     },
 ];
 
@@ -425,9 +416,9 @@ fn sharded_keeps_its_invariants() {
 
 #[test]
 fn sharded_raft_keeps_its_invariants() {
-    use kvs_core::consensus::raft::{COMPACTED, ELECTED};
     use kvs_core::server::{REDIRECTED, REPEATED, REROUTED};
     use kvs_core::sharding::{HANDED_OVER, INSTALLED, WRONG_SHARD};
+    use kvs_core::stores::raft::{COMPACTED, ELECTED};
     let marks = [ELECTED, COMPACTED, HANDED_OVER, INSTALLED, WRONG_SHARD, REDIRECTED, REPEATED, REROUTED];
     assert_seen(run("Sharded Raft"), &marks);
     run("Sharded Raft, one server in each shard");
@@ -450,8 +441,8 @@ fn sharded_paxos_keeps_its_invariants() {
 
 #[test]
 fn shards_with_primaries_keep_their_invariants() {
-    use kvs_core::consensus::primary_backup::{FINISHED, IN_PLACE};
     use kvs_core::sharding::{HANDED_OVER, INSTALLED, WRONG_SHARD};
+    use kvs_core::stores::primary_backup::{FINISHED, IN_PLACE};
     assert_seen(run("Sharded primary-backup and chain"), &[FINISHED, IN_PLACE, HANDED_OVER, INSTALLED, WRONG_SHARD]);
 }
 
@@ -468,8 +459,8 @@ fn transactions_keep_their_invariants() {
 
 #[test]
 fn transactions_over_vr_and_rabia_keep_their_invariants() {
-    assert_seen(run("Transactions over Viewstamped Replication"), &[kvs_core::consensus::vr::STARTED]);
-    assert_seen(run("Transactions over Rabia"), &[kvs_core::consensus::rabia::TOSSED]);
+    assert_seen(run("Transactions over Viewstamped Replication"), &[kvs_core::stores::vr::STARTED]);
+    assert_seen(run("Transactions over Rabia"), &[kvs_core::stores::rabia::TOSSED]);
 }
 
 #[test]
@@ -490,11 +481,11 @@ fn sharded_causal_keeps_its_invariants() {
 
 #[test]
 fn raft_keeps_its_invariants() {
-    use kvs_core::consensus::raft::{
+    use kvs_core::server::{REDIRECTED, REPEATED};
+    use kvs_core::stores::raft::{
         ALREADY_THERE, CATCHES_UP, COMPACTED, DEPOSED, ELECTED, INSTALLED, JOINS, LEADER_HEARD, LEAVES, MISSING,
         NOT_YET_COMMITTED, OLD_TERM, OUTDATED_LOG, OVERWRITTEN, READ_WAITS, REFUSED_VOTE, RETIRED,
     };
-    use kvs_core::server::{REDIRECTED, REPEATED};
     let votes = [ELECTED, NOT_YET_COMMITTED, DEPOSED, REFUSED_VOTE, OUTDATED_LOG, LEADER_HEARD, OLD_TERM];
     let entries = [MISSING, OVERWRITTEN, COMPACTED, INSTALLED, READ_WAITS, ALREADY_THERE, REPEATED, REDIRECTED];
     let members = [JOINS, CATCHES_UP, LEAVES, RETIRED];
@@ -503,17 +494,17 @@ fn raft_keeps_its_invariants() {
 
 #[test]
 fn smr_keeps_its_invariants() {
-    use kvs_core::consensus::rabia::{
+    use kvs_core::server::{REPEATED, RETRIED};
+    use kvs_core::stores::rabia::{
         ADOPTED, ASKED, CAUGHT_UP, COMPACTED, FORFEITED, PUSHED_BACK, RESUMED, STRAGGLER_TOLD, TOSSED,
     };
-    use kvs_core::server::{REPEATED, RETRIED};
     let slots = [ADOPTED, ASKED, FORFEITED, PUSHED_BACK, TOSSED, REPEATED, RETRIED];
     assert_seen(run("Rabia"), &[&slots[..], &[CAUGHT_UP, COMPACTED, RESUMED, STRAGGLER_TOLD]].concat());
 }
 
 #[test]
 fn primary_backup_keeps_its_invariants() {
-    use kvs_core::consensus::primary_backup::{
+    use kvs_core::stores::primary_backup::{
         BEHIND, DEPOSED, ENTERED, GAP, IN_PLACE, INSTALLED, REFUSED, REPEATED, STUCK, VIEW_CHANGED, WITHOUT_STATE,
     };
     let marks =
@@ -523,7 +514,7 @@ fn primary_backup_keeps_its_invariants() {
 
 #[test]
 fn primary_backup_in_a_chain_keeps_its_invariants() {
-    use kvs_core::consensus::primary_backup::{
+    use kvs_core::stores::primary_backup::{
         BEHIND, ENTERED, FINISHED, GAP, IN_PLACE, INSTALLED, REFUSED, REPEATED, STUCK, VIEW_CHANGED, WITHOUT_STATE,
     };
     let marks =
@@ -533,29 +524,27 @@ fn primary_backup_in_a_chain_keeps_its_invariants() {
 
 #[test]
 fn primary_backup_with_leases_keeps_its_invariants() {
-    use kvs_core::consensus::primary_backup::{LEASED, NO_LEASE};
+    use kvs_core::stores::primary_backup::{LEASED, NO_LEASE};
     assert_seen(run("Primary-backup and chain with leases"), &[LEASED, NO_LEASE]);
 }
 
 #[test]
 fn abd_keeps_its_invariants() {
-    use kvs_core::server::abd::{HAS_NEWER, KEEPS_TAG, WRITES_BACK};
     use kvs_core::server::{GAVE_UP, OUTDATED, RECOVERED, RETRIED};
+    use kvs_core::stores::abd::{HAS_NEWER, KEEPS_TAG, WRITES_BACK};
     assert_seen(run("ABD registers"), &[HAS_NEWER, KEEPS_TAG, WRITES_BACK, GAVE_UP, OUTDATED, RECOVERED, RETRIED]);
 }
 
 #[test]
 fn vr_keeps_its_invariants() {
-    use kvs_core::consensus::vr::{
-        ALREADY_THERE, BEHIND, CALLED, ENTERED, GAP, OLD_VIEW, RECOVERED, RECOVERING, STARTED,
-    };
+    use kvs_core::stores::vr::{ALREADY_THERE, BEHIND, CALLED, ENTERED, GAP, OLD_VIEW, RECOVERED, RECOVERING, STARTED};
     let marks = [ALREADY_THERE, BEHIND, CALLED, ENTERED, GAP, OLD_VIEW, RECOVERED, RECOVERING, STARTED];
     assert_seen(run("Viewstamped Replication"), &marks);
 }
 
 #[test]
 fn linearizable_keeps_its_invariants() {
-    use kvs_core::consensus::paxos::{
+    use kvs_core::stores::paxos::{
         ASKED, BEHIND, CAUGHT_UP, CHECKPOINT, FILLED, LEADS, LEASED, NO_LEASE, QUEUED, STALE_BALLOT, STALE_VOTE,
         STEPPED_DOWN,
     };
@@ -567,9 +556,10 @@ fn linearizable_keeps_its_invariants() {
 #[test]
 fn versioned_keeps_its_invariants() {
     use kvs_core::server::{
-        ANSWER_DROPPED, COPIES_POSSIBLE, COPY_DROPPED, FIRST_COPY, GAVE_UP, IN_ANOTHER_LIFE, MAY_HAVE_ARRIVED,
-        MAY_STILL_ARRIVE, NEVER_LEFT, NEVER_THERE, RECOVERED, RETRIED,
+        COPIES_POSSIBLE, FIRST_COPY, GAVE_UP, IN_ANOTHER_LIFE, MAY_HAVE_ARRIVED, MAY_STILL_ARRIVE, NEVER_LEFT,
+        NEVER_THERE, RECOVERED, RETRIED,
     };
+    use kvs_core::stores::versioned::{ANSWER_DROPPED, COPY_DROPPED};
     let sent = [NEVER_LEFT, ANSWER_DROPPED, COPY_DROPPED, RETRIED, GAVE_UP, RECOVERED];
     let concluded = [COPIES_POSSIBLE, FIRST_COPY, IN_ANOTHER_LIFE, MAY_HAVE_ARRIVED, MAY_STILL_ARRIVE, NEVER_THERE];
     assert_seen(run("Versioned"), &[&sent[..], &concluded[..]].concat());
@@ -590,7 +580,7 @@ fn engines_survive_disks_that_reorder() {
 
 #[test]
 fn leases_hold_in_races_for_one_key() {
-    use kvs_core::consensus::{paxos, primary_backup};
+    use kvs_core::stores::{paxos, primary_backup};
     assert_seen(run("Multi-Paxos, lease reads"), &[paxos::LEASED, paxos::NO_LEASE]);
     assert_seen(run("Chain of three, lease reads"), &[primary_backup::LEASED, primary_backup::NO_LEASE]);
     assert_seen(run("Raft, lease reads"), &[]);
@@ -606,7 +596,7 @@ fn competing_leaders_agree_on_one_log() {
 #[test]
 fn majorities_agree_on_one_key() {
     run("Multi-Paxos, read index");
-    assert_seen(run("ABD registers, one key"), &[kvs_core::server::abd::HAS_NEWER, kvs_core::server::abd::WRITES_BACK]);
+    assert_seen(run("ABD registers, one key"), &[kvs_core::stores::abd::HAS_NEWER, kvs_core::stores::abd::WRITES_BACK]);
     run("Viewstamped Replication, many clients");
 }
 
@@ -620,8 +610,8 @@ fn deleted_keys_stay_deleted_with_short_lived_tombstones() {
 
 #[test]
 fn members_and_shard_maps_change_one_server_at_a_time() {
-    use kvs_core::consensus::raft::{JOINS, LEAVES};
     use kvs_core::sharding::{FORWARDED, WRONG_SHARD};
+    use kvs_core::stores::raft::{JOINS, LEAVES};
     assert_seen(run("Raft, changing members"), &[JOINS, LEAVES]);
     assert_seen(run("Sharded, forwarded requests"), &[FORWARDED, WRONG_SHARD]);
     run("Primary-backup and chain, views by hand");

@@ -5,8 +5,10 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
+use kvs_core::catalog;
+use kvs_core::catalog::options;
 use kvs_core::fault::Fault;
-use kvs_core::zoo::{Architecture, Kind, Role, StoreKind, catalog, options};
+use kvs_core::zoo::{Architecture, Kind, Role};
 
 use crate::rig::Sights;
 use crate::rig::declared::is_safe;
@@ -23,7 +25,7 @@ const UNSAFE_MARKS: [&str; 6] = [
 ];
 
 /// Returns what all runs have reached, or those of one kind of store.
-fn sights(kind: Option<StoreKind>) -> Vec<&'static Sights> {
+fn sights(kind: Option<&'static str>) -> Vec<&'static Sights> {
     // From the end, while the other tests work from the beginning.
     RUNS.iter().rev().filter(|row| kind.is_none_or(|kind| row.kind == kind)).map(|row| run(row.name)).collect()
 }
@@ -32,8 +34,8 @@ fn sights(kind: Option<StoreKind>) -> Vec<&'static Sights> {
 fn each_fault_hits_each_role_of_each_store() {
     use Fault::{Crash, CutLink, DamagedFile, Delay, Drift, EarlyTimer, FlippedBit, Overload, Pause, Skew, Wipe};
     let mut missing = Vec::new();
-    for store in &catalog::STORES {
-        let all = sights(Some(store.kind));
+    for store in catalog::composed() {
+        let all = sights(Some(store.name));
         let roles: BTreeSet<Role> = all.iter().flat_map(|sights| &sights.roles).copied().collect();
         assert!(!roles.is_empty(), "{} has no random runs", store.name);
         for role in roles {
@@ -42,10 +44,10 @@ fn each_fault_hits_each_role_of_each_store() {
                 FlippedBit | DamagedFile => has_disk,
                 Wipe => store.architecture().gossip().is_some(),
                 // The clocks of clients are set instead.
-                Skew | Drift => store.kind != StoreKind::Transactions,
+                Skew | Drift => store.name != "transactions",
                 // These have no timers.
                 EarlyTimer => {
-                    !matches!(store.kind, StoreKind::Local | StoreKind::Versioned)
+                    !matches!(store.name, "local" | "versioned")
                         && !matches!(role, Role::Acceptor | Role::TimestampServer)
                 }
                 _ => true,
@@ -70,7 +72,7 @@ fn each_option_and_each_choice_is_used() {
     let used: BTreeSet<&(&str, String)> = sights(None).into_iter().flat_map(|sights| &sights.settings).collect();
     // Users' programs and the examples have tests of their own.
     let others: Vec<_> =
-        catalog::EXAMPLES.iter().chain([&catalog::OWN]).map(catalog::StoreInfo::architecture).collect();
+        ["followers", "dynamo", "own"].into_iter().map(|name| catalog::get(name).architecture()).collect();
     let of_programs: Vec<_> = others.iter().flat_map(Architecture::options).map(|(option, _)| option.help).collect();
     let mut missing = BTreeSet::new();
     for option in options().filter(|option| option.group != "Cluster" || !of_programs.contains(&option.help)) {

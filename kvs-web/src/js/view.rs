@@ -2,11 +2,10 @@
 
 use kvs_check::{Budget, Verdict};
 use kvs_core::process::NodeId;
-use kvs_core::zoo::catalog;
 use kvs_draw::player::{Changes, Player};
 use kvs_sim::check::Judge;
+use kvs_sim::describe;
 use kvs_sim::world::MessageStatus;
-use kvs_sim::{describe, summarize};
 use kvs_web::model::inspect::{self, Tree};
 use serde::Serialize;
 
@@ -49,7 +48,7 @@ impl From<Tree> for JsPart {
 #[derive(Serialize)]
 struct Message {
     id: String,
-    kind: &'static str,
+    kind: String,
     from: String,
     to: String,
     says: String,
@@ -76,10 +75,10 @@ pub(super) fn state(player: &Player) -> JsState {
         };
         Message {
             id: id.0.to_string(),
-            kind: envelope.message.kind(),
+            kind: envelope.message.kind().into(),
             from: name(envelope.from),
             to: name(envelope.to),
-            says: summarize(&envelope.message),
+            says: envelope.message.to_string(),
             status,
             due,
         }
@@ -87,7 +86,7 @@ pub(super) fn state(player: &Player) -> JsState {
     let pairs = world.node_ids().flat_map(|from| world.node_ids().map(move |to| (from, to)));
     let cuts = pairs.filter(|(from, to)| world.is_cut(*from, *to)).map(|(from, to)| (name(from), name(to)));
     JsState {
-        store: catalog::info(architecture.kind).name,
+        store: architecture.name(),
         seed: player.recording().seed.to_string(),
         now: ms(player.now()),
         nodes: nodes.collect(),

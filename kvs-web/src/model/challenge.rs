@@ -230,7 +230,6 @@ impl Challenge {
 
 #[cfg(test)]
 mod tests {
-    use kvs_core::zoo::StoreKind;
 
     use super::*;
     use crate::model::embed::Start;
@@ -288,7 +287,7 @@ mod tests {
         let _changes = player.apply(Command::Restart).expect("a restart");
         assert!(!challenge.judge_present(&player));
         assert!(challenge.won().is_none() && challenge.attempt().faults.is_empty());
-        let _changes = player.apply(Command::Choose(StoreKind::Raft)).expect("another store");
+        let _changes = player.apply(Command::Choose("raft")).expect("another store");
         assert_eq!(challenge.scene(&player), Scene::Elsewhere);
         assert!(!challenge.judge_present(&player));
     }

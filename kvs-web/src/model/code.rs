@@ -121,7 +121,7 @@ fn what_matters(step: &[TraceEntry], run: &GuidedPlayer) -> Option<Ran> {
     let matters = |entry: &&TraceEntry| match &entry.what {
         TraceEvent::Sent { from, to, message, .. } | TraceEvent::Lost { from, to, message, .. } => {
             let is_new = !is_periodic(message) && routine_from != Some(*to);
-            is_new && is_shown(*from) && !is_hidden(run.player.names().name(*to)) && !is_hidden(message.kind())
+            is_new && is_shown(*from) && !is_hidden(run.player.names().name(*to)) && !is_hidden(&message.kind())
         }
         TraceEvent::Marked { node, mark, .. } => is_shown(*node) && !PLAIN.contains(mark),
         TraceEvent::Delivered { to: node, .. } | TraceEvent::Fired { node, .. } => is_shown(*node),

@@ -1,9 +1,10 @@
 //! Parses the attributes of a `<kvs-zoo>` element and the options of a script into the [`Start`] of a run.
 
+use kvs_core::catalog;
 use kvs_core::server::Program;
 use kvs_core::server::program::has_engine;
 use kvs_core::time::Time;
-use kvs_core::zoo::{Architecture, DistinctOptions, OptionError, catalog, parse_span};
+use kvs_core::zoo::{Architecture, DistinctOptions, OptionError, parse_span};
 use kvs_sim::Recording;
 use kvs_sim::check::play_within;
 use kvs_sim::schedule::{Failure, Front, ParseError, Schedule};
@@ -84,7 +85,7 @@ pub enum EmbedError {
     #[error("the program is too long: at most {max} KB", max = Program::BYTES_MAX / 1_000)]
     LongProgram,
     /// Only one store runs programs, and `store` names another.
-    #[error("a program needs the store `{own}`, not `{0}`", own = catalog::OWN.name)]
+    #[error("a program needs the store `{own}`, not `{0}`", own = "own")]
     NoProgram(&'static str),
     /// The lesson or schedule uses another store than the `store` attribute.
     #[error("this {0} is about the store `{1}`, not `{2}`")]
@@ -110,7 +111,7 @@ pub enum EmbedError {
 }
 
 fn store_names() -> String {
-    catalog::built_in().chain([&catalog::OWN]).map(|store| store.name).collect::<Vec<_>>().join(", ")
+    catalog::stores().iter().chain([catalog::get("own")]).map(|store| store.name).collect::<Vec<_>>().join(", ")
 }
 
 /// The error without the sentence about the new run: an embedded element shows none.
@@ -145,12 +146,14 @@ impl<'a> AttributeValues<'a> {
 }
 
 /// The default store.
-const DEFAULT: &catalog::StoreInfo = &catalog::STORES[1];
+fn default_store() -> &'static kvs_core::zoo::Store {
+    catalog::find("replicated").or(catalog::stores().first()).unwrap_or(catalog::get("own"))
+}
 
 /// A new run of the default store.
 impl Default for Start {
     fn default() -> Self {
-        Self::new(Recording::new(DEFAULT.architecture(), 1), Time::ZERO, None)
+        Self::new(Recording::new(default_store().architecture(), 1), Time::ZERO, None)
     }
 }
 
@@ -273,11 +276,11 @@ impl Start {
     fn without_inputs(written: &AttributeValues<'_>) -> Result<Self, EmbedError> {
         let program =
             written.get("program").map(|text| Program::new(text).ok_or(EmbedError::LongProgram)).transpose()?;
-        let usual = if program.is_some() { &catalog::OWN } else { DEFAULT };
+        let usual = if program.is_some() { catalog::get("own") } else { default_store() };
         let mut architecture = named_store(written)?.unwrap_or(usual).architecture();
         if let Some(program) = program {
             if architecture.program.is_none() {
-                return Err(EmbedError::NoProgram(catalog::info(architecture.kind).name));
+                return Err(EmbedError::NoProgram(architecture.name()));
             }
             architecture.program = Some(program);
         }
@@ -311,7 +314,7 @@ impl Start {
     /// part that `half` chooses. An author's challenge begins without its statements, which are the solution.
     fn played(text: &str, written: &AttributeValues<'_>, file: Option<&'static str>) -> Result<Self, EmbedError> {
         let architecture = Schedule::parse(&head(text))?.architecture;
-        let own = catalog::info(architecture.kind).name;
+        let own = architecture.name();
         if let Some(store) = named_store(written)?.filter(|store| store.name != own) {
             let what = if file.is_some() { "lesson" } else { "schedule" };
             return Err(EmbedError::OtherStore(what, own, store.name));
@@ -363,7 +366,7 @@ fn head(text: &str) -> String {
     lines[..end].join("\n")
 }
 
-fn named_store(written: &AttributeValues<'_>) -> Result<Option<&'static catalog::StoreInfo>, EmbedError> {
+fn named_store(written: &AttributeValues<'_>) -> Result<Option<&'static kvs_core::zoo::Store>, EmbedError> {
     let find = |name: &str| catalog::find(name).ok_or_else(|| EmbedError::Store(short(name)));
     written.get("store").map(find).transpose()
 }
@@ -377,7 +380,7 @@ fn seed(written: &AttributeValues<'_>) -> Result<Option<u64>, EmbedError> {
 /// lessons nor schedules, so workers don't have to download their code.
 pub fn program_store(program: &str, options: &str) -> Result<Architecture, EmbedError> {
     let program = Program::new(program.trim()).ok_or(EmbedError::LongProgram)?;
-    with_options(Architecture { program: Some(program), ..catalog::OWN.architecture() }, options)
+    with_options(Architecture { program: Some(program), ..catalog::get("own").architecture() }, options)
 }
 
 /// Sets the options from the `options` attribute, such as `replicas=5 loss=10%`.
@@ -443,7 +446,7 @@ mod tests {
     fn the_program_attribute_selects_the_store_own() {
         let start = parse(&[("program", "let x;"), ("options", "replicas=5")]).expect("it is valid");
         let architecture = start.recording.architecture;
-        assert_eq!((architecture.kind, architecture.servers), (catalog::OWN.kind, 5));
+        assert_eq!((architecture.name(), architecture.servers), ("own", 5));
         assert_eq!(architecture.program.as_ref().map(Program::as_str), Some("let x;"));
     }
 

@@ -5,7 +5,6 @@ use std::rc::Rc;
 
 use kvs_check::Budget;
 use kvs_core::time::{Span, Time};
-use kvs_core::zoo::StoreKind;
 use kvs_sim::check::Anomaly;
 
 use super::anomaly::Explained;
@@ -87,11 +86,11 @@ impl Guide {
     }
 
     /// The store that the lesson or challenge is about.
-    fn kind(&self) -> Option<StoreKind> {
+    fn kind(&self) -> Option<&'static str> {
         match self {
             Self::None | Self::Dare(_) => None,
-            Self::Lesson(lesson) => Some(lesson.recording().architecture.kind),
-            Self::Level(challenge) => Some(challenge.task.store().kind),
+            Self::Lesson(lesson) => Some(lesson.recording().architecture.name()),
+            Self::Level(challenge) => Some(challenge.task.store().name()),
         }
     }
 
@@ -272,7 +271,7 @@ impl GuidedPlayer {
     /// Updates the guide and the explanation after a change of the player. A lesson waits if its run was changed.
     /// Lessons and challenges end if the store was replaced.
     fn follow(&mut self, changes: Changes) {
-        let kind = self.player.architecture().kind;
+        let kind = self.player.architecture().name();
         if changes.run {
             self.what_if = None;
             if self.guide.kind().is_some_and(|own| own != kind) {

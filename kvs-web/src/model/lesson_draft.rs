@@ -86,7 +86,7 @@ pub fn file_name(title: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use kvs_core::zoo::catalog;
+    use kvs_core::catalog;
     use kvs_sim::Recording;
     use kvs_sim::check::play;
 

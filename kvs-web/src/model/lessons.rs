@@ -5,7 +5,6 @@
 
 use std::sync::OnceLock;
 
-use kvs_core::zoo::StoreKind;
 use kvs_sim::schedule::{ChallengeSpec, Schedule};
 
 use crate::model::texts;
@@ -25,7 +24,7 @@ pub struct LessonText {
     /// What it is about, in a sentence.
     pub about: String,
     /// The store that it uses; None if the file can't be parsed.
-    pub store: Option<StoreKind>,
+    pub store: Option<&'static str>,
     /// The options changed in its second part (the fix), with their new values.
     pub fixes: Vec<(String, String)>,
     /// The goal, if it is a challenge.
@@ -55,7 +54,7 @@ impl LessonText {
                 Self {
                     title: schedule.front.title.unwrap_or(nothing.title),
                     about: schedule.front.about.unwrap_or_default(),
-                    store: Some(schedule.architecture.kind),
+                    store: Some(schedule.architecture.name()),
                     fixes,
                     level: schedule.front.level,
                     ..nothing

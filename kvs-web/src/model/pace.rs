@@ -1,7 +1,7 @@
 //! The playback speed of a lesson: slow around events that matter, fast during long waits.
 
 use kvs_core::process::NodeId;
-use kvs_core::server::{Node, Server};
+use kvs_core::server::Server;
 use kvs_core::time::{Span, Time};
 use kvs_sim::Replay;
 use kvs_sim::schedule::ScheduleOutcome;
@@ -77,8 +77,8 @@ struct LastStep {
     has_dropped: bool,
 }
 
-impl Observer<Node> for LastStep {
-    fn saw(&mut self, _now: Time, event: WorldEvent<'_, Node>) {
+impl Observer for LastStep {
+    fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
         match event {
             WorldEvent::Delivered { to, .. } => self.receiver = Some(to),
             WorldEvent::Lost { why: Loss::Dropped, .. } => self.has_dropped = true,

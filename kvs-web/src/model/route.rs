@@ -136,7 +136,6 @@ impl Route {
 mod tests {
     use kvs_core::process::NodeId;
     use kvs_core::time::Time;
-    use kvs_core::zoo::StoreKind;
     use kvs_sim::Input;
     use proptest::prelude::*;
 
@@ -161,7 +160,7 @@ mod tests {
     #[test]
     fn a_name_opens_a_store_and_a_link_opens_a_run() {
         let start = run("raft");
-        assert_eq!((start.recording.architecture.kind, start.at), (StoreKind::Raft, Time::ZERO));
+        assert_eq!((start.recording.architecture.name(), start.at), ("raft", Time::ZERO));
         let start = run("replicated?replicas=5&at=1.5s");
         assert_eq!((start.recording.architecture.servers, start.at), (5, Time::from_us(1_500_000)));
     }
@@ -171,7 +170,7 @@ mod tests {
         for fragment in ["lesson/stale_read", "lesson/stale-read"] {
             let start = run(fragment);
             let lesson = start.lesson.expect("words");
-            assert_eq!((start.recording.architecture.kind, start.at), (StoreKind::Replicated, lesson.moment()));
+            assert_eq!((start.recording.architecture.name(), start.at), ("replicated", lesson.moment()));
         }
     }
 

@@ -9,9 +9,10 @@
 use std::fmt::Write;
 
 use base64ct::{Base64UrlUnpadded, Encoding};
+use kvs_core::catalog;
 use kvs_core::server::Program;
 use kvs_core::time::{Span, Time};
-use kvs_core::zoo::{Architecture, DistinctOptions, GivenNames, OptionError, catalog, parse_span};
+use kvs_core::zoo::{Architecture, DistinctOptions, GivenNames, OptionError, parse_span};
 use kvs_sim::world::Moment;
 use kvs_sim::{Input, Recording, Sim};
 use xxhash_rust::xxh64::xxh64;
@@ -101,15 +102,15 @@ pub fn encode(recording: &Recording, at: Time) -> String {
 /// differ from it.
 fn written(recording: &Recording, at: Time, steps_back: u32, guide: Option<&Architecture>) -> String {
     let architecture = &recording.architecture;
-    let store = catalog::info(architecture.kind);
-    let guide = guide.filter(|guide| guide.kind == architecture.kind);
+    let store = architecture.info();
+    let guide = guide.filter(|guide| guide.name() == architecture.name());
     let name = if guide.is_some() { OF_GUIDE } else { store.name };
     let mut text = format!("{name}?v={VERSION}&seed={}", recording.seed);
     let mut add = |name: &str, value: &str| {
         // Writing to a string can't fail.
         let _infallible = write!(text, "&{name}={}", value.replace('%', "%25"));
     };
-    for (option, value) in architecture.changes_since(guide.unwrap_or(&store.architecture())) {
+    for (option, value) in architecture.changes_since(guide.unwrap_or(&architecture.with_defaults())) {
         add(option.name, &value.to_string());
     }
     if !architecture.names.is_empty() && guide.is_none_or(|guide| guide.names != architecture.names) {
@@ -357,7 +358,7 @@ mod tests {
             (0..3_u32).prop_map(|node| Input::Crash(NodeId(node))),
             (node.clone(), node).prop_map(|(a, b)| Input::Cut(Links::pair(a, b))),
             (0..9_u64).prop_map(|id| Input::Message { id: Sequence(id), fate: Fate::Hold }),
-            Just(Input::Hold(Pattern { kind: Some(3), from: None, to: Some(NodeId(1)) })),
+            Just(Input::Hold(Pattern { kind: Some("Subscribe".into()), from: None, to: Some(NodeId(1)) })),
             Just(Input::Traffic(Some(Traffic { every: Span::from_ms(100), keys: 5, reads_percent: 50 }))),
         ]
     }
@@ -365,7 +366,7 @@ mod tests {
     fn recording() -> impl Strategy<Value = Recording> {
         let inputs = proptest::collection::vec((0..500_000_u64, 0..3_u32, input()), 0..20);
         (any::<u64>(), any::<bool>(), inputs).prop_map(|(seed, lossy, inputs)| {
-            let mut architecture = catalog::STORES[1].architecture();
+            let mut architecture = catalog::get("replicated").architecture();
             if lossy {
                 architecture.set("loss", "2.5%").expect("an option");
             }
@@ -488,7 +489,7 @@ mod tests {
 
     #[test]
     fn a_link_contains_the_program() {
-        let mut recording = Recording::new(catalog::OWN.architecture(), 1);
+        let mut recording = Recording::new(catalog::get("own").architecture(), 1);
         assert!(!encode(&recording, Time::ZERO).contains("code="), "the starter program is left out");
         for code in ["", "// é\nlet a;", &"console.log(1);\n".repeat(1_000)] {
             recording.architecture.program = Program::new(code);
@@ -539,7 +540,7 @@ mod tests {
 
     #[test]
     fn an_input_for_a_missing_node_is_rejected() {
-        let mut recording = Recording::new(catalog::STORES[1].architecture(), 1);
+        let mut recording = Recording::new(catalog::get("replicated").architecture(), 1);
         recording.record(Moment::default(), Input::Crash(NodeId(77)));
         assert_eq!(decode(&encode(&recording, Time::ZERO)), Err(ShareError::BadInput(1)));
     }

@@ -6,10 +6,11 @@
 use std::cell::RefCell;
 
 use js_sys::Promise;
+use kvs_core::catalog;
 use kvs_core::server::Program;
 use kvs_core::server::program::{ProgramStep, Workload, set_engine};
 use kvs_core::time::Time;
-use kvs_core::zoo::{Architecture, catalog};
+use kvs_core::zoo::Architecture;
 use kvs_sim::Recording;
 use wasm_bindgen::prelude::*;
 use web_sys::Element;
@@ -182,7 +183,7 @@ impl ProgramChallenge {
         let new = |text: JsChallenge| {
             let (options, start) = (text.options(), text.start());
             let program = start.as_deref().map(|start| ("program", start));
-            let pairs = [("store", catalog::OWN.name), ("options", &options)].into_iter().chain(program);
+            let pairs = [("store", "own"), ("options", &options)].into_iter().chain(program);
             // A test checks that the options are valid.
             let architecture = Start::parse(pairs).ok()?.recording.architecture;
             let (name, title, goal, hint) = (text.name(), text.title(), text.goal(), text.hint());
@@ -276,7 +277,7 @@ pub fn recall(architecture: Architecture) -> Architecture {
     let mut tasks: Vec<ProgramChallenge> =
         ProgramChallenge::all().into_iter().chain(ProgramChallenge::saved_task()).collect();
     let last = EDITORS.with_borrow(|editors| editors.as_ref()?.present(None));
-    let is_usual = architecture == catalog::OWN.architecture();
+    let is_usual = architecture == catalog::get("own").architecture();
     let is_meant =
         |task: &ProgramChallenge| if is_usual { Some(&task.name) == last.as_ref() } else { task.is_of(&architecture) };
     match tasks.iter().position(is_meant).or_else(|| (is_usual && !tasks.is_empty()).then_some(0)) {

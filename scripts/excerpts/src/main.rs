@@ -75,7 +75,7 @@ fn places_of<'a>(rule: &Rule, declared_in: &Path, sources: &'a [Source]) -> Vec<
     for Source { path, functions, .. } in sources {
         let closeness = path.iter().zip(declared_in).take_while(|(one, other)| one == other).count();
         // The catalog reads options only to describe a store, or to set it up.
-        let is_catalog = path.starts_with("kvs-core/src/zoo");
+        let is_catalog = path.starts_with("kvs-core/src/zoo") || path.ends_with("store.rs");
         for function in functions {
             for read in function.reads.iter().filter(|read| read.field == rule.field) {
                 let rank = if is_catalog { 0 } else { closeness + 10 * usize::from(read.is_of_options) };

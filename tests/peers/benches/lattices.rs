@@ -14,7 +14,8 @@ use kvs_core::op::{KVSOperation, Key, Value};
 use kvs_core::process::NodeId;
 use kvs_core::server::Call;
 use kvs_core::time::{Span, Time};
-use kvs_core::zoo::{Architecture, ReplicationOptions, StoreKind, catalog};
+use kvs_core::zoo::{Architecture};
+use kvs_core::{catalog};
 use kvs_sim::{Input, Sim};
 
 const SIZES: [u32; 2] = [10, 1_000];
@@ -109,7 +110,7 @@ fn rounds(c: &mut Criterion) {
                 anti_entropy: false,
                 ..GossipConfig::default()
             }),
-            ..catalog::info(StoreKind::Replicated).architecture()
+            ..catalog::get("replicated").architecture()
         };
         let mut sim = Sim::new(&architecture, 1, &mut ());
         let (key, value) = (Key::new("rumor").expect("short"), Value::new("x").expect("short"));

@@ -6,7 +6,7 @@ use clap::ValueEnum;
 use kvs_check::Budget;
 use kvs_cli::{Result, error, print, set_options};
 use kvs_core::time::Time;
-use kvs_core::zoo::{Architecture, catalog};
+use kvs_core::zoo::Architecture;
 use kvs_sim::check::explain::{Experiment, Explanation};
 use kvs_sim::check::{Anomaly, LiveCheck, play};
 use kvs_sim::explore::{Finding, RunCheck, first_found, shrink_anomaly, verify};
@@ -300,7 +300,7 @@ pub(crate) fn parse(name: &str, options: &[String]) -> Result<Schedule> {
 /// Returns a store with the options that differ from its defaults, as in the first line of a schedule.
 fn store_words(architecture: &Architecture) -> String {
     let options = architecture.changes().map(|(option, value)| format!(" {}={value}", option.name));
-    catalog::info(architecture.kind).common_name().to_owned() + &options.collect::<String>()
+    architecture.info().common_name().to_owned() + &options.collect::<String>()
 }
 
 fn print_export(name: &str, options: &[String], export: Export) -> Result<Status> {

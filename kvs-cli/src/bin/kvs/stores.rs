@@ -1,8 +1,9 @@
 //! `kvs stores`: lists the stores, or describes one.
 
 use kvs_cli::{Result, find_store, set_options};
+use kvs_core::catalog::stores;
 use kvs_core::zoo::Architecture;
-use kvs_core::zoo::catalog::{StoreInfo, built_in};
+use kvs_core::zoo::Store;
 use serde_json::{Value, json};
 
 use crate::output::{BOLD, DIM, Format, Status, paint, say};
@@ -22,7 +23,7 @@ impl Arguments {
     pub(crate) fn execute(self, format: Format) -> Result<Status> {
         match (self.store, format) {
             (None, Format::Text) => list()?,
-            (None, Format::Json) => built_in().try_for_each(|store| say!("{}", to_json(store)))?,
+            (None, Format::Json) => stores().iter().try_for_each(|store| say!("{}", to_json(store)))?,
             (Some(name), _) => {
                 let store = find_store(&name)?;
                 describe(store, &set_options(store.architecture(), &self.options)?, format)?;
@@ -32,22 +33,22 @@ impl Arguments {
     }
 }
 
-fn names(store: &StoreInfo) -> Vec<&'static str> {
-    store.other_names().chain([store.name]).collect()
+fn names(store: &Store) -> Vec<&'static str> {
+    store.other_names.iter().copied().chain([store.name]).collect()
 }
 
 fn list() -> Result<()> {
-    for store in built_in() {
+    for store in stores() {
         say!("{}\n    {}", paint(BOLD, names(store).join(", ")), store.summary)?;
     }
     say!("\n`kvs stores NAME` lists the guarantees and options of a store, and `kvs run NAME` shows it at work.")
 }
 
-fn to_json(store: &StoreInfo) -> Value {
+fn to_json(store: &Store) -> Value {
     json!({ "names": names(store), "title": store.title, "summary": store.summary })
 }
 
-fn describe(store: &StoreInfo, architecture: &Architecture, format: Format) -> Result<()> {
+fn describe(store: &Store, architecture: &Architecture, format: Format) -> Result<()> {
     let claims = architecture.claims();
     if format == Format::Json {
         let guarantees = claims.iter().map(|claim| {

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use kvs_cli::{Result, error, suggestion};
-use kvs_core::zoo::catalog::{self, StoreInfo};
+use kvs_core::catalog;
 
 use crate::output;
 
@@ -39,12 +39,12 @@ pub(crate) fn read(name: &str) -> Result<String> {
     if name == "-" || name.contains(['.', '/']) || Path::new(name).is_file() {
         return output::read(name);
     }
-    let store = |name| catalog::find(name).map(|store| store.kind);
+    let store = |name| catalog::find(name).map(|store| store.name);
     let found =
         STORIES.iter().find(|(story, _)| *story == name || (store(name).is_some() && store(name) == store(story)));
     found.map(|(_, text)| (*text).to_owned()).ok_or_else(|| {
         let names: Vec<&str> = STORIES.iter().map(|(story, _)| *story).collect();
-        let stores = catalog::STORES.iter().flat_map(StoreInfo::other_names);
+        let stores = catalog::stores().iter().flat_map(|store| store.other_names.iter().copied());
         let hint = suggestion(name, names.iter().copied().chain(stores));
         let hint = hint.unwrap_or_else(|| format!("the built-in ones are {}", names.join(", ")));
         error(format!("there is no file or schedule `{name}`; {hint}"))

@@ -3,7 +3,8 @@
 use std::ops::Range;
 
 use kvs_cli::{Result, find_store};
-use kvs_core::zoo::catalog::{STORES, StoreInfo};
+use kvs_core::catalog;
+use kvs_core::zoo::Store;
 use kvs_sim::explore::after_ok::AfterOk;
 use kvs_sim::explore::survey::{SURVEYED, Share, Trial, cost, worst};
 use kvs_sim::explore::{FaultScenario, Figures};
@@ -34,9 +35,9 @@ pub(crate) struct Arguments {
 
 impl Arguments {
     pub(crate) fn execute(self, format: Format) -> Result<Status> {
-        let mut stores = self.stores.iter().map(|name| find_store(name).copied()).collect::<Result<Vec<_>>>()?;
+        let mut stores = self.stores.iter().map(|name| find_store(name)).collect::<Result<Vec<_>>>()?;
         if stores.is_empty() {
-            stores.extend(STORES);
+            stores.extend(catalog::composed());
         }
         let seeds = u64::from(self.seed)..u64::from(self.seed) + RUNS;
         let bar = progress(stores.len() as u64, "{wide_bar} {pos} of {len} stores");
@@ -63,7 +64,7 @@ struct Measured {
 }
 
 impl Measured {
-    fn new(store: &StoreInfo, seeds: &Range<u64>) -> Self {
+    fn new(store: &Store, seeds: &Range<u64>) -> Self {
         let architecture = store.architecture();
         let trial = |faults| {
             Some((faults, worst(&architecture, faults, seeds.clone())?, cost(&architecture, faults, seeds.start)))
@@ -74,7 +75,7 @@ impl Measured {
         }
     }
 
-    fn print(&self, store: &StoreInfo) -> Result<()> {
+    fn print(&self, store: &Store) -> Result<()> {
         let row = |[faults, level, served, durable, messages, latency]: [&str; 6]| {
             format!("  {faults:18}{level:15}{served:>18}{durable:>10}{messages:>12}{latency:>16}")
         };
@@ -95,7 +96,7 @@ impl Measured {
         )
     }
 
-    fn print_json(&self, store: &StoreInfo) -> Result<()> {
+    fn print_json(&self, store: &Store) -> Result<()> {
         let trials = self.trials.iter().map(|(faults, trial, cost)| {
             json!({
                 "faults": faults.title(),

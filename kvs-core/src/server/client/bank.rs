@@ -10,7 +10,6 @@ use super::{Call, Client, Traffic};
 use crate::op::{KVSOperation, Key, Outcome, Value};
 use crate::process::Context;
 use crate::request::Request;
-use crate::server::Node;
 use crate::transaction::TransactionOp;
 
 /// The maximum number of accounts that one transaction reads.
@@ -27,18 +26,18 @@ pub(super) struct Transfer {
 
 impl Client {
     /// Begins a random transaction.
-    pub(super) fn begin_at_bank(&mut self, Traffic { keys, reads_percent, .. }: Traffic, cx: &mut Context<'_, Node>) {
+    pub(super) fn begin_at_bank(&mut self, Traffic { keys, reads_percent, .. }: Traffic, cx: &mut Context<'_, Client>) {
         let account = |number: u32| Key::new(&format!("k{}", number % keys.max(1) + 1)).ok();
-        let reads = cx.choose(100) < reads_percent || keys < 2;
-        let first = cx.choose(keys.max(1));
+        let reads = cx.random_below(100) < reads_percent || keys < 2;
+        let first = cx.random_below(keys.max(1));
         let accounts: Vec<Key> = if reads {
             (0..keys.min(READ_AT_ONCE)).filter_map(account).collect()
         } else {
-            [first, first + 1 + cx.choose(keys - 1)].into_iter().filter_map(account).collect()
+            [first, first + 1 + cx.random_below(keys - 1)].into_iter().filter_map(account).collect()
         };
         if let ([from, to], false) = (&accounts[..], reads) {
             let accounts = [from.clone(), to.clone()];
-            let transfer = TransactionOp::Transfer { amount: 1 + cx.choose(20), accounts };
+            let transfer = TransactionOp::Transfer { amount: 1 + cx.random_below(20), accounts };
             self.waiting.push_back(call(KVSOperation::Transaction(transfer)));
         } else {
             self.waiting.push_back(call(KVSOperation::Transaction(TransactionOp::Begin)));

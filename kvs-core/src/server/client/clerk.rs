@@ -21,7 +21,6 @@ use alloc::sync::Arc;
 
 use serde::Serialize;
 
-use super::message::ClerkMessage;
 use super::{Client, SentRequest};
 use crate::choice::Probability;
 use crate::command::KVStoreError;
@@ -30,7 +29,7 @@ use crate::options::{CLIENTS, SAFETY, choices, options};
 use crate::process::{Context, Mark, NodeId};
 use crate::request::{Request, Response};
 use crate::server::packet_loss::PacketLossWrapper;
-use crate::server::{Node, Timer};
+use crate::server::{ClerkMessage, ClientTimer};
 use crate::sorted::SortedMap;
 use crate::version::{Version, Versioned};
 
@@ -167,14 +166,14 @@ impl Clerk {
 
     /// Sends a request, unless the client drops it.
     #[track_caller]
-    fn ask(&mut self, server: NodeId, request: &Arc<Request>, cx: &mut Context<'_, Node>) {
+    fn ask(&mut self, server: NodeId, request: &Arc<Request>, cx: &mut Context<'_, Client>) {
         self.attempt += 1;
         if PacketLossWrapper::new(self.options.request_loss).drops(cx) {
             cx.mark(NEVER_LEFT, u64::from(request.id.sequence));
             return;
         }
         self.copies += 1;
-        cx.send(server, ClerkMessage::Ask { request: request.clone(), attempt: self.attempt });
+        cx.send_common(server, ClerkMessage::Ask { request: request.clone(), attempt: self.attempt });
     }
 
     /// Decides what follows from a response. `asked` is the last operation sent for `op`.
@@ -183,7 +182,7 @@ impl Clerk {
         op: &KVSOperation,
         asked: &KVSOperation,
         result: &KVSResponse,
-        cx: &mut Context<'_, Node>,
+        cx: &mut Context<'_, Client>,
         subject: u64,
     ) -> Conclusion {
         let is_certain = self.incarnation == self.incarnation_before;
@@ -245,7 +244,7 @@ impl Clerk {
         named: Version,
         error: KVStoreError,
         is_certain: bool,
-        cx: &mut Context<'_, Node>,
+        cx: &mut Context<'_, Client>,
         subject: u64,
     ) -> Conclusion {
         if let (KVSOperation::PutIf(key, value, _), OnMismatch::Blind, KVStoreError::VersionMismatch { actual, .. }) =
@@ -286,7 +285,12 @@ impl Clerk {
 
 /// Sends a request, through the clerk if there is one.
 #[track_caller]
-pub(super) fn ask(clerk: &mut Option<Box<Clerk>>, server: NodeId, request: &Arc<Request>, cx: &mut Context<'_, Node>) {
+pub(super) fn ask(
+    clerk: &mut Option<Box<Clerk>>,
+    server: NodeId,
+    request: &Arc<Request>,
+    cx: &mut Context<'_, Client>,
+) {
     match clerk {
         Some(clerk) => clerk.ask(server, request, cx),
         None => cx.send(server, crate::server::Message::Request(request.clone())),
@@ -300,7 +304,7 @@ impl Client {
         from: NodeId,
         response: &Response,
         incarnation: u32,
-        cx: &mut Context<'_, Node>,
+        cx: &mut Context<'_, Client>,
     ) {
         let Some(clerk) = &mut self.clerk else { return };
         clerk.incarnation = clerk.incarnation.max(incarnation);
@@ -313,11 +317,11 @@ impl Client {
                 let request = Arc::new(Request { op, ..(*pending.request).clone() });
                 clerk.ask(from, &request, cx);
                 pending.asked = [SentRequest::new(from, request)].into();
-                cx.set_timer(Timer::Retry, self.options.retry_after);
+                cx.set_timer(ClientTimer::Retry, self.options.retry_after);
             }
             Conclusion::Over(outcome) => {
                 self.pending = None;
-                cx.cancel_timer(Timer::Retry);
+                cx.cancel_timer(ClientTimer::Retry);
                 if outcome == Outcome::Maybe {
                     self.start_session();
                 }

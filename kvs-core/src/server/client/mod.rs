@@ -3,7 +3,6 @@
 
 mod bank;
 mod clerk;
-mod message;
 mod open_requests;
 mod transaction;
 
@@ -18,17 +17,19 @@ pub use clerk::{
     COPIES_POSSIBLE, ClerkOptions, Create, FIRST_COPY, IN_ANOTHER_LIFE, MAY_HAVE_ARRIVED, MAY_STILL_ARRIVE, NEVER_LEFT,
     NEVER_THERE, OVERWRITES, OnMismatch, PUT_ON_TOP, Recovery, TAKEN_FOR_SUCCESS,
 };
-pub use message::ClerkMessage;
 use open_requests::OpenRequests;
-use serde::{Deserialize, Serialize, Serializer};
+use serde::{Serialize, Serializer};
+use strum::{IntoStaticStr, VariantNames};
 use transaction::{Coordinator, Next};
 
 use super::program::Workload;
-use super::{Message, Node, Subscription, Timer};
+use super::{Message, Subscription};
 use crate::lattice::{Max, Merge, VectorClock};
+use crate::message::{Call, ClerkMessage, Fill, Return, Traffic};
 use crate::op::{ClientId, KVSOperation, KVSResponse, Kept, Key, Keyless, Outcome, RequestId, Value};
 use crate::options::{CLIENTS, Condition, Needs, choices, options};
-use crate::process::{Context, Event, EventOf, Mark, NodeId};
+use crate::process::{Context, Event, Mark, NodeId};
+use crate::process::{Detached, Host, Label, Protocol, Timer};
 use crate::request::{Request, Response, Seen};
 use crate::routing::Router;
 use crate::routing::view::View;
@@ -37,53 +38,6 @@ use crate::sorted::SortedMap;
 use crate::storage::transactions::TransactionOptions;
 use crate::time::Span;
 use crate::transaction::{Answer, TransactionOp};
-
-/// A user's order to a client: run an operation.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Call {
-    /// The operation.
-    pub op: KVSOperation,
-    /// The server to contact. If None, the client's router chooses.
-    pub to: Option<NodeId>,
-}
-
-/// A client's report that an operation has ended.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Return {
-    /// The request ID.
-    pub id: RequestId,
-    /// The outcome.
-    pub outcome: Outcome,
-}
-
-/// Random requests that a client sends by itself: reads and writes of a few keys. Every written value is unique.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Traffic {
-    /// The interval between requests of a client.
-    pub every: Span,
-    /// The number of keys: `k1`, `k2` and so on.
-    pub keys: u32,
-    /// The percentage of reads.
-    pub reads_percent: u32,
-}
-
-impl Traffic {
-    /// The maximum of [`Self::keys`].
-    pub const KEYS_MAX: u32 = 1_000;
-    /// In stores with transactions, each key is an account. This is the balance of one that has no value.
-    pub const FIRST_BALANCE: u32 = 100;
-}
-
-/// An order to store a value under each of the keys `k1`, `k2` and so on. Several clients can share the work.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Fill {
-    /// The number of keys.
-    pub keys: u32,
-    /// The number of clients that share the work.
-    pub clients: u32,
-    /// The index of this client among them, from 0.
-    pub index: u32,
-}
 
 const CAUSAL_VALUES: &[Condition] = &[Condition::Is("values", "causal")];
 
@@ -135,6 +89,40 @@ const REDIRECTS_MAX: u32 = 4;
 /// it, a network that duplicates messages lets requests and refusals multiply for ever while the servers disagree about
 /// the owner.
 const REROUTES_MAX: u32 = 10;
+
+/// The timers of a client.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, IntoStaticStr, VariantNames)]
+pub enum ClientTimer {
+    /// The request has got no reply in time.
+    Retry,
+    /// The next request of random traffic is due.
+    NextRequest,
+    /// The subscriptions must be renewed.
+    Renew,
+    /// The next request of open traffic arrives.
+    Arrival,
+    /// One of the requests of open traffic has got no reply in time.
+    OpenRetry,
+}
+
+impl ClientTimer {
+    fn label(&self) -> Label<'_> {
+        let words = match self {
+            Self::Retry => "time to ask again",
+            Self::NextRequest | Self::Arrival => "time for the next request",
+            Self::Renew => "renews its subscription",
+            Self::OpenRetry => "got no reply in time",
+        };
+        Label::new(self.into(), words)
+    }
+}
+
+type ClientEvent = Event<Message, ClientTimer>;
+
+impl Protocol for Client {
+    type Message = Message;
+    type Timer = ClientTimer;
+}
 
 /// The operation in progress.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -324,11 +312,30 @@ impl Client {
         self.waiting.len()
     }
 
-    pub(super) fn step(&mut self, event: EventOf<Node>, cx: &mut Context<'_, Node>) {
+    /// Handles one event.
+    pub(super) fn run(&mut self, event: Event, mut host: Host<'_>) {
+        let event = match event {
+            Event::Boot => Event::Boot,
+            Event::Receive { from, message } => Event::Receive { from, message },
+            Event::Timer(timer) => match timer.get() {
+                Some(timer) => Event::Timer(*timer),
+                None => return debug_assert!(false, "{timer:?} is no timer of a client"),
+            },
+        };
+        let erase_timer = |timer| Timer::new(timer, ClientTimer::label);
+        self.step(event, &mut Detached::default().context(host.reborrow(), |message| message, erase_timer));
+    }
+
+    fn step(&mut self, event: ClientEvent, cx: &mut Context<'_, Client>) {
         let Some(event) = self.take_open(event, cx) else { return };
         match event {
             Event::Receive { message: Message::OpenTraffic(message), .. } => self.on_open_traffic(message, cx),
-            Event::Timer(Timer::OpenTraffic(timer)) => self.on_open_timer(timer, cx),
+            Event::Timer(ClientTimer::Arrival) => self.on_arrival(cx),
+            Event::Timer(ClientTimer::OpenRetry) => {
+                if let Some(open) = &mut self.open {
+                    open.on_retry(cx);
+                }
+            }
             Event::Receive { message: Message::Invoke(call), .. } => {
                 self.waiting.push_back(call);
                 self.begin_next(cx);
@@ -357,16 +364,16 @@ impl Client {
             Event::Receive { from, message: Message::Subscription(message) } => {
                 self.on_subscription(from, &message, cx);
             }
-            Event::Timer(Timer::Renew) => self.on_renew(cx),
-            Event::Timer(Timer::Retry) => self.on_retry(cx),
-            Event::Timer(Timer::NextRequest) => self.on_next_request(cx),
-            // Messages and timers for servers.
-            Event::Boot | Event::Timer(_) | Event::Receive { .. } => {}
+            Event::Timer(ClientTimer::Renew) => self.on_renew(cx),
+            Event::Timer(ClientTimer::Retry) => self.on_retry(cx),
+            Event::Timer(ClientTimer::NextRequest) => self.on_next_request(cx),
+            // Messages for servers.
+            Event::Boot | Event::Receive { .. } => {}
         }
     }
 
     /// Starts the next waiting operation, unless one is in progress.
-    fn begin_next(&mut self, cx: &mut Context<'_, Node>) {
+    fn begin_next(&mut self, cx: &mut Context<'_, Client>) {
         if self.pending.is_some() {
             return;
         }
@@ -387,7 +394,7 @@ impl Client {
     }
 
     /// Makes a request with the next ID.
-    fn new_request(&mut self, op: KVSOperation, cx: &Context<'_, Node>) -> Arc<Request> {
+    fn new_request(&mut self, op: KVSOperation, cx: &Context<'_, Client>) -> Arc<Request> {
         self.last_sequence += 1;
         let client = ClientId { node: cx.me(), session: self.session };
         let context = op.key().and_then(|key| self.contexts.get(key)).cloned().unwrap_or_default();
@@ -402,7 +409,7 @@ impl Client {
     }
 
     /// Sends a request for the first time: to this server, or to those that the router chooses.
-    fn send(&mut self, request: Arc<Request>, to: Option<NodeId>, call: Arc<Call>, cx: &mut Context<'_, Node>) {
+    fn send(&mut self, request: Arc<Request>, to: Option<NodeId>, call: Arc<Call>, cx: &mut Context<'_, Client>) {
         let asked = match to {
             Some(server) => [SentRequest::new(server, request.clone())].into(),
             None => self.route(&request),
@@ -411,7 +418,7 @@ impl Client {
             clerk::ask(&mut self.clerk, *server, request, cx);
         }
         self.router.turn();
-        cx.set_timer(Timer::Retry, self.options.retry_after);
+        cx.set_timer(ClientTimer::Retry, self.options.retry_after);
         self.pending = Some(PendingOperation {
             request,
             asked,
@@ -424,7 +431,7 @@ impl Client {
     }
 
     /// Takes the next steps of a transaction, until one needs a response.
-    fn go_on(&mut self, mut next: Next, mut call: Arc<Call>, cx: &mut Context<'_, Node>) {
+    fn go_on(&mut self, mut next: Next, mut call: Arc<Call>, cx: &mut Context<'_, Client>) {
         while let Some(coordinator) = &mut self.coordinator {
             next = match next {
                 Next::Ask(op @ TransactionOp::Timestamp) if coordinator.has_own_timestamps() => {
@@ -456,19 +463,24 @@ impl Client {
     }
 
     /// Handles the response to a request of the transaction protocol.
-    fn on_transaction_response(&mut self, pending: PendingOperation, response: &Response, cx: &mut Context<'_, Node>) {
+    fn on_transaction_response(
+        &mut self,
+        pending: PendingOperation,
+        response: &Response,
+        cx: &mut Context<'_, Client>,
+    ) {
         let (Some(coordinator), KVSOperation::Transaction(asked)) = (&mut self.coordinator, &pending.request.op) else {
             return;
         };
         let next = coordinator.answered(asked, &response.result, cx.now());
         if coordinator.is_waiting() {
             // The retry timer asks again.
-            let pause = Span::from_ms(50 + u64::from(cx.choose(100)));
-            cx.set_timer(Timer::Retry, pause);
+            let pause = Span::from_ms(50 + u64::from(cx.random_below(100)));
+            cx.set_timer(ClientTimer::Retry, pause);
             self.pending = Some(pending);
             return;
         }
-        cx.cancel_timer(Timer::Retry);
+        cx.cancel_timer(ClientTimer::Retry);
         self.go_on(next, pending.call, cx);
     }
 
@@ -492,7 +504,7 @@ impl Client {
 
     /// Handles a response. The first response ends the operation; a read of several keys ends when all keys have been
     /// answered. Ignores duplicates and responses to older operations.
-    fn on_response(&mut self, from: NodeId, response: &Response, cx: &mut Context<'_, Node>) {
+    fn on_response(&mut self, from: NodeId, response: &Response, cx: &mut Context<'_, Client>) {
         let Some(mut pending) = self.pending.take_if(|pending| pending.request.id == response.id) else {
             return;
         };
@@ -515,17 +527,17 @@ impl Client {
                 return;
             }
             let items = core::mem::take(&mut pending.answered).into_values().collect();
-            cx.cancel_timer(Timer::Retry);
+            cx.cancel_timer(ClientTimer::Retry);
             self.end(response.id, Outcome::Ok(KVSResponse::Items(items)), cx);
             return;
         }
-        cx.cancel_timer(Timer::Retry);
+        cx.cancel_timer(ClientTimer::Retry);
         self.end(response.id, Outcome::Ok(response.result.clone()), cx);
     }
 
     /// Reads a key again if its value is older than a version that another value in the result depends on. The second
     /// read waits for that version. This is the second round of `get_trans` in Lloyd et al. 2011, section 5.
-    fn read_dependencies(&self, pending: &mut PendingOperation, cx: &mut Context<'_, Node>) {
+    fn read_dependencies(&self, pending: &mut PendingOperation, cx: &mut Context<'_, Client>) {
         let Some(seen) = self.seen.versions.as_ref().filter(|_| self.options.read_context == ReadContext::Carried)
         else {
             return;
@@ -577,7 +589,7 @@ impl Client {
         id: RequestId,
         epoch: u32,
         hint: &Arc<View>,
-        cx: &mut Context<'_, Node>,
+        cx: &mut Context<'_, Client>,
     ) {
         self.router.install(hint);
         let is_it = |pending: &&mut PendingOperation| pending.request.id == id && pending.reroutes < REROUTES_MAX;
@@ -605,7 +617,7 @@ impl Client {
     }
 
     /// Handles a redirect. If the server names another one, contacts that; otherwise waits for the retry timer.
-    fn on_redirect(&mut self, from: NodeId, id: RequestId, to: Option<NodeId>, cx: &mut Context<'_, Node>) {
+    fn on_redirect(&mut self, from: NodeId, id: RequestId, to: Option<NodeId>, cx: &mut Context<'_, Client>) {
         let Some(pending) = self.pending.as_mut().filter(|pending| pending.request.id == id) else { return };
         let Some(asked) = pending.asked.iter_mut().find(|asked| asked.server == from) else { return };
         // Limit the redirects: two servers that each consider the other the leader would send the client back and
@@ -621,7 +633,7 @@ impl Client {
     }
 
     /// Retries with the same request ID, or gives up. The router decides whether the retry goes to another server.
-    fn on_retry(&mut self, cx: &mut Context<'_, Node>) {
+    fn on_retry(&mut self, cx: &mut Context<'_, Client>) {
         if let Some(coordinator) = self.coordinator.as_mut().filter(|coordinator| coordinator.is_waiting()) {
             let next = coordinator.next(cx.now());
             let Some(PendingOperation { call, .. }) = self.pending.take() else { return };
@@ -648,7 +660,7 @@ impl Client {
                 (asked.began_at, asked.server) = (next, next);
                 clerk::ask(&mut self.clerk, asked.server, &asked.request, cx);
             }
-            cx.set_timer(Timer::Retry, self.options.retry_after);
+            cx.set_timer(ClientTimer::Retry, self.options.retry_after);
             return;
         }
         cx.mark(GAVE_UP, u64::from(id.sequence));
@@ -657,7 +669,7 @@ impl Client {
 
     /// Ends the operation in progress without a result. A write has an unknown outcome, because a copy of it may still
     /// be executed.
-    fn give_up(&mut self, cx: &mut Context<'_, Node>) {
+    fn give_up(&mut self, cx: &mut Context<'_, Client>) {
         let Some(pending) = self.pending.take() else { return };
         let id = pending.request.id;
         if let Some(asked) = pending.asked.first().filter(|_| !pending.is_named()) {
@@ -690,29 +702,29 @@ impl Client {
         self.seen = Seen { time: self.seen.time, ..Seen::default() };
     }
 
-    fn end(&mut self, id: RequestId, outcome: Outcome, cx: &mut Context<'_, Node>) {
+    fn end(&mut self, id: RequestId, outcome: Outcome, cx: &mut Context<'_, Client>) {
         cx.send(NodeId::OUTSIDE, Message::Returned(Arc::new(Return { id, outcome })));
         self.begin_next(cx);
     }
 
-    fn on_traffic(&mut self, traffic: Option<Traffic>, cx: &mut Context<'_, Node>) {
+    fn on_traffic(&mut self, traffic: Option<Traffic>, cx: &mut Context<'_, Client>) {
         self.traffic = traffic;
         match traffic {
             // Start at a random time, so that clients don't all send at once.
             Some(Traffic { every, .. }) => {
                 let every_us = u32::try_from(every.as_us()).unwrap_or(u32::MAX);
-                let phase = Span::from_us(u64::from(cx.choose(every_us)));
-                cx.set_timer(Timer::NextRequest, phase);
+                let phase = Span::from_us(u64::from(cx.random_below(every_us)));
+                cx.set_timer(ClientTimer::NextRequest, phase);
             }
-            None => cx.cancel_timer(Timer::NextRequest),
+            None => cx.cancel_timer(ClientTimer::NextRequest),
         }
     }
 
-    fn on_next_request(&mut self, cx: &mut Context<'_, Node>) {
+    fn on_next_request(&mut self, cx: &mut Context<'_, Client>) {
         let Some(traffic @ Traffic { every, keys, reads_percent }) = self.traffic else {
             return;
         };
-        cx.set_timer(Timer::NextRequest, every);
+        cx.set_timer(ClientTimer::NextRequest, every);
         // Skip this request if the last operation is still in progress.
         if self.pending.is_some() {
             return;
@@ -723,7 +735,7 @@ impl Client {
             }
             return;
         }
-        let (key, is_read) = (cx.choose(keys) + 1, cx.choose(100) < reads_percent);
+        let (key, is_read) = (cx.random_below(keys) + 1, cx.random_below(100) < reads_percent);
         let Some(op) = self.invent_operation(key, is_read, cx.me()) else { return };
         self.waiting.push_back(Arc::new(Call { op, to: None }));
         self.begin_next(cx);
@@ -752,7 +764,7 @@ impl Client {
         Some(KVSOperation::Put(key, Value::new(&value).ok()?))
     }
 
-    fn on_fill(&mut self, Fill { keys, clients, index }: Fill, cx: &mut Context<'_, Node>) {
+    fn on_fill(&mut self, Fill { keys, clients, index }: Fill, cx: &mut Context<'_, Client>) {
         for number in (1..=keys).filter(|number| (number - 1) % clients.max(1) == index) {
             let (key, value) = (Key::new(&format!("k{number}")), Value::new(&format!("{}.{number}", cx.me().0)));
             let (Ok(key), Ok(value)) = (key, value) else { return };

@@ -5,13 +5,12 @@ use alloc::vec::Vec;
 
 use serde::Serialize;
 
-use super::{Call, Client};
+use super::{Call, Client, ClientEvent, ClientTimer};
 use crate::choice::{Choose, Purpose, Stream};
 use crate::op::{ClientId, KVSOperation, Value};
-use crate::process::{Context, Effect, Event, EventOf, NodeId};
+use crate::process::{Context, Effect, Event, NodeId};
 use crate::server;
-use crate::server::Node;
-use crate::server::open_traffic::{Message, OpenTraffic, Timer};
+use crate::server::open_traffic::{Message, OpenTraffic};
 use crate::server::program::Workload;
 use crate::sorted::SortedMap;
 use crate::time::{Instant, Span};
@@ -61,31 +60,31 @@ impl OpenRequests {
     }
 
     /// Sets the timer for the next request.
-    fn await_arrival(&mut self, cx: &mut Context<'_, Node>) {
+    fn await_arrival(&mut self, cx: &mut Context<'_, Client>) {
         if let Some((traffic, clients)) = self.traffic {
             let gap = self.random.gap(Span::from_secs(u64::from(clients)), traffic.rate);
-            cx.set_timer(Timer::Arrival, gap);
+            cx.set_timer(ClientTimer::Arrival, gap);
         }
     }
 
     /// Passes an event on to a session, and keeps the time of its retry.
-    fn step(&mut self, number: u32, event: EventOf<Node>, cx: &mut Context<'_, Node>) {
+    fn step(&mut self, number: u32, event: ClientEvent, cx: &mut Context<'_, Client>) {
         let Some(session) = self.sessions.get_mut(&number) else { return };
         let was_open = session.client.pending.is_some();
         let mut effects = Vec::new();
         session.client.step(event, &mut cx.collecting(&mut effects));
         for effect in effects {
             match effect {
-                Effect::SetTimer { timer: server::Timer::Retry, after } => {
+                Effect::SetTimer { timer, after } if timer.get() == Some(&ClientTimer::Retry) => {
                     if self.retries.is_empty() {
-                        cx.set_timer(Timer::OpenRetry, after);
+                        cx.set_timer(ClientTimer::OpenRetry, after);
                     }
                     // All sessions wait equally long, so this one is the last.
                     let at = cx.now() + after;
                     session.retry_at = Some(at);
                     self.retries.push_back((at, number));
                 }
-                Effect::CancelTimer(server::Timer::Retry) => session.retry_at = None,
+                Effect::CancelTimer(timer) if timer.get() == Some(&ClientTimer::Retry) => session.retry_at = None,
                 effect => cx.request(effect),
             }
         }
@@ -99,23 +98,23 @@ impl OpenRequests {
         }
     }
 
-    fn on_retry(&mut self, cx: &mut Context<'_, Node>) {
+    pub(super) fn on_retry(&mut self, cx: &mut Context<'_, Client>) {
         while let Some((at, number)) = self.retries.front().copied() {
             let is_open = self.sessions.get(&number).is_some_and(|session| session.retry_at == Some(at));
             if is_open && at > cx.now() {
-                cx.set_timer(Timer::OpenRetry, at.since(cx.now()));
+                cx.set_timer(ClientTimer::OpenRetry, at.since(cx.now()));
                 return;
             }
             self.retries.pop_front();
             if is_open {
-                self.step(number, Event::Timer(server::Timer::Retry), cx);
+                self.step(number, Event::Timer(ClientTimer::Retry), cx);
             }
         }
     }
 }
 
 impl Client {
-    pub(super) fn on_open_traffic(&mut self, message: Message, cx: &mut Context<'_, Node>) {
+    pub(super) fn on_open_traffic(&mut self, message: Message, cx: &mut Context<'_, Client>) {
         match message {
             Message::Start { traffic, clients, seed } => {
                 let open = self.open.get_or_insert_with(|| OpenRequests::new(seed, cx.me()).into());
@@ -123,7 +122,7 @@ impl Client {
                 open.await_arrival(cx);
             }
             Message::Stop => {
-                cx.cancel_timer(Timer::Arrival);
+                cx.cancel_timer(ClientTimer::Arrival);
                 if let Some(open) = &mut self.open {
                     open.traffic = None;
                 }
@@ -131,19 +130,8 @@ impl Client {
         }
     }
 
-    pub(super) fn on_open_timer(&mut self, timer: Timer, cx: &mut Context<'_, Node>) {
-        match timer {
-            Timer::Arrival => self.on_arrival(cx),
-            Timer::OpenRetry => {
-                if let Some(open) = &mut self.open {
-                    open.on_retry(cx);
-                }
-            }
-        }
-    }
-
     /// Sends a random request in a session that has no other, and sets the timer for the next one.
-    fn on_arrival(&mut self, cx: &mut Context<'_, Node>) {
+    pub(super) fn on_arrival(&mut self, cx: &mut Context<'_, Client>) {
         let Some((traffic, random)) = self.open.as_mut().and_then(|open| Some((open.traffic?.0, &mut open.random)))
         else {
             return;
@@ -172,7 +160,7 @@ impl Client {
     }
 
     /// Passes a reply to an open request on to its session. Returns other events.
-    pub(super) fn take_open(&mut self, event: EventOf<Node>, cx: &mut Context<'_, Node>) -> Option<EventOf<Node>> {
+    pub(super) fn take_open(&mut self, event: ClientEvent, cx: &mut Context<'_, Client>) -> Option<ClientEvent> {
         if let (Some(open), Event::Receive { message, .. }) = (&mut self.open, &event)
             && let Some(id) = message.replied_to()
             && id.client.session >= ClientId::FIRST_OPEN_SESSION

@@ -21,10 +21,9 @@ use serde::{Deserialize, Serialize, Serializer};
 use task::SERVICES;
 pub use task::{Service, Task, Trouble, Workload};
 
-use super::{Message, Node, Timer};
-use crate::custom::Encoded;
-use crate::process::{Context, Event, EventOf, NodeId, SourceLine};
-use crate::request::{Request, Response, Seen, Write};
+use super::{Message, ProgramMessage};
+use crate::process::{Context, Inspect, Label, NodeId, Payload, Process, SourceLine};
+use crate::request::Request;
 use crate::sorted::SortedMap;
 use crate::time::{Instant, Span};
 
@@ -65,38 +64,6 @@ impl Program {
     }
 }
 
-/// A message of a program.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum ProgramMessage {
-    /// Server to server: a message that the program has printed.
-    Body(Arc<ServerMessage>),
-    /// From outside: all servers have answered `init`, so requests can begin.
-    Begin,
-    /// Server to user: a line for the event log.
-    Printed(Arc<str>),
-    /// Server to user: the program has stopped, for this reason.
-    Stopped(Arc<str>),
-    /// Server to user: the program has printed a message that can't be sent, for this reason.
-    NotSent(Arc<str>),
-    /// Server to user: the program has sent a message that Maelstrom would refuse, for this reason.
-    Improper(Arc<str>),
-    /// Server to server, if a user has written them in Rust: a message of their own type.
-    Typed(Encoded),
-}
-
-impl ProgramMessage {
-    /// Whether it is a message of a [`Process`](crate::typed::Process) whose description names a write as `key=value`.
-    pub fn carries(&self, write: &Write) -> bool {
-        let (Self::Typed(message), Some(value)) = (self, &write.value) else { return false };
-        format!("{message} ").contains(&format!(" {}={} ", write.key.as_str(), value.as_str()))
-    }
-
-    /// Whether it is a message of a [`Process`](crate::typed::Process) whose description calls it a heartbeat.
-    pub fn is_heartbeat(&self) -> bool {
-        matches!(self, Self::Typed(message) if ["heartbeat", "Heartbeat"].iter().any(|it| message.text.starts_with(it)))
-    }
-}
-
 /// A message from the program of one server to that of another.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ServerMessage {
@@ -111,18 +78,13 @@ pub struct ServerMessage {
     asked: SortedMap<NodeId, Arc<Request>>,
 }
 
-impl fmt::Display for ProgramMessage {
+impl fmt::Display for ServerMessage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Body(message) => f.write_str(&lines::words(&message.body)),
-            Self::Typed(message) => message.fmt(f),
-            Self::Begin => f.write_str("all servers have answered `init`"),
-            Self::Printed(text) | Self::Stopped(text) => f.write_str(text),
-            Self::NotSent(why) => write!(f, "not sent: {why}"),
-            Self::Improper(why) => write!(f, "Maelstrom would refuse this message: {why}"),
-        }
+        f.write_str(&lines::words(&self.body))
     }
 }
+
+impl Payload for ServerMessage {}
 
 /// A server that runs a [`Program`].
 #[derive(Clone, Debug)]
@@ -208,15 +170,6 @@ impl MessageLoad {
     }
 }
 
-impl PartialEq for ProgramServer {
-    fn eq(&self, other: &Self) -> bool {
-        // The other fields follow from the program and its inputs.
-        self.program == other.program && self.past == other.past
-    }
-}
-
-impl Eq for ProgramServer {}
-
 /// Shows the program's variables, if the engine reports them.
 impl Serialize for ProgramServer {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
@@ -224,9 +177,87 @@ impl Serialize for ProgramServer {
     }
 }
 
+impl Process for ProgramServer {
+    type Message = Arc<ServerMessage>;
+    type Timer = ();
+    type Options = (Program, ProgramCluster);
+
+    fn boot(cx: &mut Context<'_, Self>) -> Self {
+        let (program, cluster) = cx.options();
+        let mut server = Self::new(program.clone(), *cluster);
+        server.read(lines::init(cx.me(), *cluster), cx);
+        server
+    }
+
+    fn on_request(&mut self, request: Request, cx: &mut Context<'_, Self>) {
+        let (from, request) = (request.id.client.node, Arc::new(request));
+        let line = lines::request(&request, from, cx.me(), self.cluster);
+        self.learn(&request);
+        // Clients send no operation that the protocol doesn't have.
+        self.held.extend(line);
+        let missing = match self.setup {
+            Setup::Init => "it has answered `init` with `init_ok`",
+            Setup::Initialized => "all servers have answered `init` with `init_ok`",
+            Setup::Topology => "it has answered `topology` with `topology_ok`",
+            Setup::Done => "",
+        };
+        if !missing.is_empty() && self.stopped.is_none() {
+            log(&format!("it gets no requests before {missing}"), cx);
+        }
+        self.release_requests(cx);
+    }
+
+    fn on_message(&mut self, from: NodeId, message: Arc<ServerMessage>, cx: &mut Context<'_, Self>) {
+        message.asked.values().for_each(|request| self.learn(request));
+        let line = lines::between(message.src.unwrap_or(from), cx.me(), &message.body, self.cluster);
+        self.reading = Some(message);
+        self.read(line, cx);
+        self.reading = None;
+        if !self.load.add(cx.now()) && self.stopped.is_none() {
+            let max = MessageLoad::MESSAGES_MAX;
+            self.stop(
+                format!(
+                    "it got more than {max} messages from servers within 0.1 s. Do servers forward \
+                        what they already have?"
+                )
+                .into(),
+                cx,
+            );
+        }
+        self.release_requests(cx);
+    }
+
+    fn on_timer(&mut self, (): (), cx: &mut Context<'_, Self>) {
+        self.wakes_at = None;
+        self.read(String::new(), cx);
+        self.release_requests(cx);
+    }
+
+    fn on_common_message(&mut self, _from: NodeId, message: Message, cx: &mut Context<'_, Self>) {
+        if message == Message::Program(ProgramMessage::Begin) {
+            let topology = lines::topology(cx.me(), self.cluster);
+            self.setup = if topology.is_some() { Setup::Topology } else { Setup::Done };
+            topology.into_iter().for_each(|line| self.read(line, cx));
+        }
+        self.release_requests(cx);
+    }
+
+    fn inspect(&self) -> Option<&dyn Inspect> {
+        Some(self)
+    }
+
+    fn describe(message: &Arc<ServerMessage>) -> Label<'_> {
+        Label::lazy("Message", &**message)
+    }
+
+    fn describe_timer((): &()) -> Label<'_> {
+        Label::new("Wake", "a timer of its program is due")
+    }
+}
+
 impl ProgramServer {
     /// Creates a server that has not booted.
-    pub fn new(program: Program, cluster: ProgramCluster) -> Self {
+    fn new(program: Program, cluster: ProgramCluster) -> Self {
         let past = PastInputs::of(&program);
         let (asked, shown) = (SortedMap::new(), Arc::default());
         let load = MessageLoad { since: Instant::START, last: Instant::START, tenths: 0, burst: (Instant::START, 0) };
@@ -264,55 +295,8 @@ impl ProgramServer {
         self.shown.lines().filter_map(|line| line.strip_prefix("row "))
     }
 
-    pub(super) fn step(&mut self, event: EventOf<Node>, cx: &mut Context<'_, Node>) {
-        match event {
-            Event::Boot => {
-                self.read(lines::init(cx.me(), self.cluster), cx);
-            }
-            Event::Receive { from, message: Message::Request(request) } => {
-                let line = lines::request(&request, from, cx.me(), self.cluster);
-                self.learn(&request);
-                // Clients send no operation that the protocol doesn't have.
-                self.held.extend(line);
-                let missing = match self.setup {
-                    Setup::Init => "it has answered `init` with `init_ok`",
-                    Setup::Initialized => "all servers have answered `init` with `init_ok`",
-                    Setup::Topology => "it has answered `topology` with `topology_ok`",
-                    Setup::Done => "",
-                };
-                if !missing.is_empty() && self.stopped.is_none() {
-                    log(&format!("it gets no requests before {missing}"), cx);
-                }
-            }
-            Event::Receive { message: Message::Program(ProgramMessage::Begin), .. } => {
-                let topology = lines::topology(cx.me(), self.cluster);
-                self.setup = if topology.is_some() { Setup::Topology } else { Setup::Done };
-                topology.into_iter().for_each(|line| self.read(line, cx));
-            }
-            Event::Receive { from, message: Message::Program(ProgramMessage::Body(message)) } => {
-                message.asked.values().for_each(|request| self.learn(request));
-                let line = lines::between(message.src.unwrap_or(from), cx.me(), &message.body, self.cluster);
-                self.reading = Some(message);
-                self.read(line, cx);
-                self.reading = None;
-                if !self.load.add(cx.now()) && self.stopped.is_none() {
-                    let max = MessageLoad::MESSAGES_MAX;
-                    self.stop(
-                        format!(
-                            "it got more than {max} messages from servers within 0.1 s. Do servers forward \
-                        what they already have?"
-                        )
-                        .into(),
-                        cx,
-                    );
-                }
-            }
-            Event::Timer(Timer::Wake) => {
-                self.wakes_at = None;
-                self.read(String::new(), cx);
-            }
-            _ => {}
-        }
+    /// Passes the requests that have waited for the end of the setup to the program.
+    fn release_requests(&mut self, cx: &mut Context<'_, Self>) {
         while self.setup == Setup::Done
             && let Some(line) = self.held.pop_front()
         {
@@ -329,14 +313,14 @@ impl ProgramServer {
     }
 
     /// Passes a line to the program and carries out what it does. An empty line stands for a timer that is due.
-    fn read(&mut self, line: String, cx: &mut Context<'_, Node>) {
+    fn read(&mut self, line: String, cx: &mut Context<'_, Self>) {
         if self.stopped.is_some() {
             return;
         }
         let input = ProgramInput {
             now: cx.now(),
             wall: cx.wall_clock() + EPOCH,
-            random: cx.choose(u32::MAX),
+            random: cx.random_below(u32::MAX),
             line: line.into(),
         };
         let output = self.past.take(&self.program, &input);
@@ -348,7 +332,7 @@ impl ProgramServer {
     }
 
     /// Carries out what the program did in a step: see [`Executor`]. Its next timer waits at least for `gap`.
-    fn apply_output(&mut self, output: &str, gap: Span, cx: &mut Context<'_, Node>) {
+    fn apply_output(&mut self, output: &str, gap: Span, cx: &mut Context<'_, Self>) {
         let (mut wakes_at, mut shown, mut source) = (None, String::new(), SourceLine::Unknown);
         for line in output.lines() {
             let (what, text) = line.split_once(' ').unwrap_or((line, ""));
@@ -357,7 +341,7 @@ impl ProgramServer {
                 "out" => self.on_printed(text, core::mem::take(&mut source), cx),
                 "rest" => {
                     if let Some(why) = lines::unfinished(text) {
-                        cx.send(NodeId::OUTSIDE, Message::Program(ProgramMessage::NotSent(why.into())));
+                        cx.send_common(NodeId::OUTSIDE, Message::Program(ProgramMessage::NotSent(why.into())));
                     }
                 }
                 "log" => log(text, cx),
@@ -375,29 +359,31 @@ impl ProgramServer {
         }
         if wakes_at != self.wakes_at {
             match wakes_at {
-                Some(at) => cx.set_timer(Timer::Wake, at.since(cx.now()).max(gap)),
-                None => cx.cancel_timer(Timer::Wake),
+                Some(at) => cx.set_timer((), at.since(cx.now()).max(gap)),
+                None => cx.cancel_timer(()),
             }
             self.wakes_at = wakes_at;
         }
     }
 
-    fn stop(&mut self, why: Arc<str>, cx: &mut Context<'_, Node>) {
+    fn stop(&mut self, why: Arc<str>, cx: &mut Context<'_, Self>) {
         self.stopped = Some(why.clone());
-        cx.send(NodeId::OUTSIDE, Message::Program(ProgramMessage::Stopped(why)));
+        cx.send_common(NodeId::OUTSIDE, Message::Program(ProgramMessage::Stopped(why)));
     }
 
-    fn on_printed(&mut self, text: &str, line: SourceLine, cx: &mut Context<'_, Node>) {
+    fn on_printed(&mut self, text: &str, line: SourceLine, cx: &mut Context<'_, Self>) {
         let printed = lines::parse(text, self.cluster);
         if let Some(why) = lines::improper(text, &printed) {
-            cx.send(NodeId::OUTSIDE, Message::Program(ProgramMessage::Improper(why.into())));
+            cx.send_common(NodeId::OUTSIDE, Message::Program(ProgramMessage::Improper(why.into())));
         }
         match printed {
             Printed::Text(why) => {
                 log(text, cx);
-                cx.send(NodeId::OUTSIDE, Message::Program(ProgramMessage::NotSent(why.into())));
+                cx.send_common(NodeId::OUTSIDE, Message::Program(ProgramMessage::NotSent(why.into())));
             }
-            Printed::Wrong(why) => cx.send(NodeId::OUTSIDE, Message::Program(ProgramMessage::NotSent(why.into()))),
+            Printed::Wrong(why) => {
+                cx.send_common(NodeId::OUTSIDE, Message::Program(ProgramMessage::NotSent(why.into())))
+            }
             Printed::ToOutside(kind) => {
                 self.setup = match (self.setup, &*kind) {
                     (Setup::Init, "init_ok") => Setup::Initialized,
@@ -420,7 +406,7 @@ impl ProgramServer {
                     return self.stop(why.into(), cx);
                 }
                 let message = ServerMessage { body, src, forwarded, asked: self.asked.clone() };
-                cx.send_for(line, server, Message::Program(ProgramMessage::Body(message.into())));
+                cx.send_for(line, server, message.into());
             }
             Printed::ToClient(client, reply) => {
                 let is_meant = |request: &&Arc<Request>| u64::from(request.id.sequence) == reply.in_reply_to;
@@ -432,12 +418,11 @@ impl ProgramServer {
                 match reply.result(&request.op, self.cluster.workload) {
                     Ok(result) => {
                         if let Some(why) = reply.superfluous(&request.op, self.cluster.workload) {
-                            cx.send(NodeId::OUTSIDE, Message::Program(ProgramMessage::Improper(why.into())));
+                            cx.send_common(NodeId::OUTSIDE, Message::Program(ProgramMessage::Improper(why.into())));
                         }
-                        let response = Response { id: request.id, result, seen: Seen::default() };
-                        cx.send_for(line, client, Message::Response(response.into()));
+                        cx.send_common_for(line, client, Message::response(request.id, result));
                     }
-                    Err(why) => cx.send(NodeId::OUTSIDE, Message::Program(why)),
+                    Err(why) => cx.send_common(NodeId::OUTSIDE, Message::Program(why)),
                 }
                 if let Some(error) = reply.error_text() {
                     log(&format!("{error}, to {}", self.cluster.name(client)), cx);
@@ -453,11 +438,11 @@ fn source_line(text: &str) -> Option<SourceLine> {
     Some(SourceLine::Module { file: file.parse().ok()?, line: line.parse().ok()? })
 }
 
-fn log(text: &str, cx: &mut Context<'_, Node>) {
+fn log(text: &str, cx: &mut Context<'_, ProgramServer>) {
     const CHARS_MAX: usize = 1_000;
     let text = match text.char_indices().nth(CHARS_MAX) {
         None => text.into(),
         Some((end, _)) => format!("{} …", &text[..end]).into(),
     };
-    cx.send(NodeId::OUTSIDE, Message::Program(ProgramMessage::Printed(text)));
+    cx.send_common(NodeId::OUTSIDE, Message::Program(ProgramMessage::Printed(text)));
 }

@@ -8,12 +8,13 @@ use alloc::sync::Arc;
 
 use serde::Serialize;
 
-use super::{Agreement, ReplicatedLog};
+use super::{LogTimer, ReplicatedLog};
+use crate::consensus::{Agreement, Progress};
 use crate::op::{ClientId, KVSOperation, KVSResponse, RequestId};
 use crate::process::{Context, NodeId};
 use crate::request::{Request, Response, Seen};
 use crate::routing::view::{ShardName, View};
-use crate::server::{Message, Node};
+use crate::server::Message;
 use crate::sharding;
 use crate::storage::{Group, Machine};
 
@@ -51,15 +52,17 @@ impl Mover {
     }
 }
 
-impl ReplicatedLog {
+impl<A: Progress + ?Sized> ReplicatedLog<A> {
     /// Whether keys are moving between groups, or will move because the server knows a later shard map.
     pub fn is_moving_keys(&self) -> bool {
         let is_behind = |group: &Group| self.mover.views.last().is_some_and(|newest| newest.epoch > group.epoch());
         !self.agreement.is_idle() && self.machine.group().is_some_and(|group| !group.is_settled() || is_behind(group))
     }
+}
 
+impl<A: Agreement> ReplicatedLog<A> {
     /// Takes the next steps, unless the server has taken them already. `is_late`: repeats them.
-    pub(super) fn move_keys(&mut self, is_late: bool, cx: &mut Context<'_, Node>) {
+    pub(super) fn move_keys(&mut self, is_late: bool, cx: &mut Context<'_, Self>) {
         let Some(group) = self.machine.group() else { return };
         if self.agreement.is_idle() {
             self.mover.tried = None;
@@ -77,7 +80,7 @@ impl ReplicatedLog {
             return;
         }
         self.mover.tried = now;
-        cx.set_timer(sharding::Timer::Handoff, sharding::RESEND);
+        cx.set_timer(LogTimer::Handoff, sharding::RESEND);
         let group = group.clone();
         if is_late {
             self.mover.repeated += 1;
@@ -100,29 +103,29 @@ impl ReplicatedLog {
 
     /// Sends the shard maps to servers that may have missed the announcement: those of this group, or of the groups on
     /// which it waits.
-    fn spread_views(&self, group: &Group, cx: &mut Context<'_, Node>) {
+    fn spread_views(&self, group: &Group, cx: &mut Context<'_, Self>) {
         let own = group.is_settled().then_some(group.name());
         let others = group.waiting_for().iter().chain(group.leaving()).filter(|_| self.agreement.orders_requests());
         for shard in others.chain(own).filter(|_| !self.mover.views.is_empty()) {
             for server in group.servers_of(shard) {
-                cx.send(*server, sharding::Message::View { views: self.mover.views.clone() });
+                cx.send_common(*server, sharding::Message::View { views: self.mover.views.clone() });
             }
         }
     }
 
     /// Asks another group to store the keys that it owns now.
-    fn hand_over(&self, receiver: &ShardName, to: NodeId, cx: &mut Context<'_, Node>) {
+    fn hand_over(&self, receiver: &ShardName, to: NodeId, cx: &mut Context<'_, Self>) {
         if self.agreement.hands_over()
             && let Some(step) = self.machine.step_to_install(receiver)
         {
             let request = self.request(step, 1, cx);
             // Wait for the disk: a crash must not undo what the other group learns.
-            cx.durably().send(to, Message::Request(request));
+            cx.durably().send_common(to, Message::Request(request));
         }
     }
 
     /// Another server has answered a request of this one. If it has stored the keys, this group deletes its copy.
-    pub(super) fn on_handed_over(&mut self, from: NodeId, response: &Response, cx: &mut Context<'_, Node>) {
+    pub(super) fn on_handed_over(&mut self, from: NodeId, response: &Response, cx: &mut Context<'_, Self>) {
         let Some(group) = self.machine.group() else { return };
         let view = group.map().view();
         let index = view.shards.iter().position(|shard| shard.nodes.contains(&from));
@@ -134,29 +137,23 @@ impl ReplicatedLog {
         {
             let sequence = u32::try_from(index).unwrap_or(u32::MAX).saturating_add(2);
             let step = self.request(step, sequence, cx);
-            match &self.agreement {
-                // The tail of a chain can't order the step itself.
-                Agreement::PrimaryBackup(server)
-                    if let Some(head) = server.view().primary
-                        && !server.leads() =>
-                {
-                    cx.send(head.node, Message::Request(step));
-                }
-                _ => self.submit(&step, cx),
+            match self.agreement.head() {
+                Some(head) => cx.send_common(head, Message::Request(step)),
+                None => self.submit(&step, cx),
             }
         }
     }
 
     /// The server that was asked to store keys doesn't order requests. Follows one redirect; the next attempt asks
     /// another server.
-    pub(super) fn on_redirect(&self, from: NodeId, to: NodeId, cx: &mut Context<'_, Node>) {
+    pub(super) fn on_redirect(&self, from: NodeId, to: NodeId, cx: &mut Context<'_, Self>) {
         let Some(group) = self.machine.group() else { return };
         let receiver = group.leaving().iter().find(|shard| self.mover.contact(group, shard) == Some(from));
         receiver.into_iter().for_each(|receiver| self.hand_over(receiver, to, cx));
     }
 
     /// Makes a request of this server. Each step of an epoch has its own sequence number.
-    fn request(&self, op: KVSOperation, sequence: u32, cx: &Context<'_, Node>) -> Arc<Request> {
+    fn request(&self, op: KVSOperation, sequence: u32, cx: &Context<'_, Self>) -> Arc<Request> {
         let epoch = self.machine.group().map_or(0, Group::epoch);
         let id = RequestId { client: ClientId { node: cx.me(), session: epoch }, sequence };
         let called = cx.wall_clock();

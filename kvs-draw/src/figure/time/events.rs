@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use kvs_core::consensus::raft;
+use kvs_core::gossip;
 use kvs_core::gossip::{COOLED, DIFFERENCE_FOUND};
 use kvs_core::process::{Mark, NodeId};
 use kvs_core::server::{Message, REDIRECTED, RETRIED, Response};
 use kvs_core::time::Time;
 use kvs_sim::world::{Loss, Sequence};
-use kvs_sim::{Fate, Input, Operation, TraceEntry, TraceEvent, summarize};
+use kvs_sim::{Fate, Input, Operation, TraceEntry, TraceEvent};
 
 use crate::figure::canvas::breadth;
 use crate::figure::faults::Stamp;
@@ -115,7 +115,7 @@ impl<'a> Events<'a> {
                         TraceEvent::Sent { due, .. } => (due, None, None),
                         _ => (entry.time, Some(now), Some(Loss::Cut)),
                     };
-                    let is_reply = matches!(message.kind(), "AppendReply" | "PrepareOk" | "LeaseGrant");
+                    let is_reply = matches!(&*message.kind(), "AppendReply" | "PrepareOk" | "LeaseGrant");
                     let is_routine = is_periodic(message) || is_routine && is_reply;
                     let (id, from, to, sent) = (*id, *from, *to, now);
                     events.flights.push(Flight {
@@ -208,7 +208,7 @@ impl<'a> Events<'a> {
                 None => !flight.is_routine || flight.is_news || flight.ended.is_none() && message.kind() == "Rumor",
             };
             let is_hidden =
-                || run.hides(from) || run.hides(to) || run.view.hidden.iter().any(|it| it == message.kind());
+                || run.hides(from) || run.hides(to) || run.view.hidden.iter().any(|it| *it == message.kind());
             is_worth && is_on_a_link(message) && !is_hidden()
         });
     }
@@ -261,21 +261,17 @@ fn window(run: Run<'_>, most: usize) -> (usize, usize) {
     (if end > most { calls[end - most] } else { first }, calls.get(end).map_or(last, |call| *call))
 }
 
-/// Whether servers send such a message again and again.
+/// Whether servers send such messages all the time, whether or not clients make requests.
 pub fn is_periodic(message: &Message) -> bool {
-    match message {
-        Message::Raft(raft::Message::AppendEntries { entries, .. }) => entries.is_empty(),
-        Message::Gossip(_) => true,
-        Message::Program(message) => message.is_heartbeat(),
-        message => ROUTINE.contains(&message.kind()),
-    }
+    let label = message.label();
+    label.is_idle || message.get::<gossip::Message>().is_some() || ROUTINE.contains(&&*label.kind)
 }
 
 /// Says in a word or three what a message between servers carries.
 pub(super) fn words(message: &Message) -> String {
-    let summary = summarize(message);
+    let summary = message.to_string();
     let gist = summary.rsplit(": ").next().unwrap_or_default();
-    let words = match message.kind() {
+    let words = match &*message.kind() {
         "AppendEntries" if is_periodic(message) => "heartbeat".into(),
         "AppendEntries" if gist == summary => "append".into(),
         "AppendEntries" | "Prepare" => format!("append {}", gist.trim_start_matches("put ")),

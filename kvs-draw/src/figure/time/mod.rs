@@ -8,7 +8,6 @@ pub use axis::Axis;
 use events::{Bar, Events, Flight};
 pub use events::{PLAIN, is_periodic};
 use kvs_core::process::NodeId;
-use kvs_sim::summarize;
 use kvs_sim::world::Loss;
 
 use super::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, Point, START, breadth};
@@ -386,7 +385,7 @@ impl Diagram<'_> {
             canvas.tag("data-go", flight.sent.0.as_us());
             canvas.tag("data-id", flight.id.0);
             let (sender, receiver) = (run.name(flight.from), run.name(flight.to));
-            canvas.tooltip(format!("{} {sender} → {receiver}: {}", message.kind(), summarize(message)));
+            canvas.tooltip(format!("{} {sender} → {receiver}: {}", message.kind(), message));
         }
         if loss.is_some() {
             canvas.line(&format!("stroke {tone}"), &[start, end]);
@@ -401,10 +400,10 @@ impl Diagram<'_> {
         let is_alike = |other: &Flight<'_>| other.message.kind() == message.kind();
         let words = match (message.as_request(), message.as_response()) {
             _ if is_ahead => return None,
-            _ if flight.is_duplicate => format!("duplicate of {}", summarize(message)),
+            _ if flight.is_duplicate => format!("duplicate of {}", message),
             (Some(_), _) if earlier.iter().any(is_repeated) => "retry, same ID".into(),
             (Some(_), _) if loss.is_some() => "request".into(),
-            (_, Some(_)) if loss.is_some() => format!("reply “{}”", summarize(message)),
+            (_, Some(_)) if loss.is_some() => format!("reply “{}”", message),
             (Some(_), _) | (_, Some(_)) => return None,
             // One label serves all messages of a broadcast.
             _ if earlier.last().is_some_and(|last| last.sent == flight.sent && is_repeated(last)) => return None,

@@ -523,7 +523,7 @@ fn seats(count: usize, is_tall: bool) -> Vec<(f64, f64)> {
 
 #[cfg(test)]
 mod tests {
-    use kvs_core::zoo::catalog::STORES;
+    use kvs_core::catalog;
 
     use super::*;
 
@@ -540,7 +540,7 @@ mod tests {
                 }
             }
         };
-        for store in &STORES {
+        for store in catalog::composed() {
             let mut architecture = store.architecture();
             if architecture.sharding.is_none() {
                 let sizes: &[u32] = if store.name == "local" {
@@ -621,12 +621,16 @@ mod tests {
 
     #[test]
     fn a_layout_fits_only_its_architecture_and_size() {
-        let architecture = STORES[1].architecture();
+        let architecture = catalog::composed()[1].architecture();
         let layout = Layout::new(&architecture, 800.0, 500.0);
         assert!(layout.suits(&architecture, 800.0, 500.0));
         assert!(!layout.suits(&architecture, 801.0, 500.0));
         assert!(!layout.suits(&Architecture { clients: 3, ..architecture }, 800.0, 500.0));
-        assert!(Layout::new(&STORES[0].architecture(), 0.0, 0.0).suits(&STORES[0].architecture(), 0.0, 0.0));
+        assert!(Layout::new(&catalog::composed()[0].architecture(), 0.0, 0.0).suits(
+            &catalog::composed()[0].architecture(),
+            0.0,
+            0.0
+        ));
     }
 
     #[test]

@@ -5,7 +5,7 @@ use kvs_core::server::Message;
 use kvs_core::sorted::SortedMap;
 use kvs_core::time::Span;
 use kvs_sim::world::{Envelope, Loss, MessageStatus, Sequence};
-use kvs_sim::{TraceEntry, TraceEvent, summarize};
+use kvs_sim::{TraceEntry, TraceEvent};
 
 use super::text::breadth;
 use super::{Artist, MessagePath, line, shape, translate};
@@ -57,7 +57,7 @@ fn is_drawn(id: Sequence, all: usize, about: usize) -> bool {
 pub(super) struct Flight<'a> {
     pub(super) id: Sequence,
     pub(super) at: MessageStatus,
-    pub(super) envelope: &'a Envelope<Message>,
+    pub(super) envelope: &'a Envelope,
     pub(super) position: Point,
     /// The fraction of the way it has covered.
     part: f64,
@@ -66,7 +66,7 @@ pub(super) struct Flight<'a> {
 
 /// The label of a message: its kind and content if they fit, else only one of them. Never cut off.
 fn words_for(message: &Message) -> String {
-    let (kind, says) = (look_of(message).kind, summarize(message));
+    let (kind, says) = (look_of(message).kind, message.to_string());
     // The content of a request or a reply says what it is.
     let is_plain = matches!(kind, "Request" | "Response" | "Message");
     // The messages of a user's store begin with their own names.
@@ -88,7 +88,7 @@ impl Artist<'_> {
         let envelopes = &envelopes;
         // Messages that stand still on the same lane are placed side by side.
         let mut queues: SortedMap<(NodeId, NodeId, bool), (usize, usize)> = SortedMap::new();
-        let queue_of = |at: &MessageStatus, envelope: &Envelope<Message>| {
+        let queue_of = |at: &MessageStatus, envelope: &Envelope| {
             let is_parked = *at == MessageStatus::Parked;
             let stands = self.view.still || !matches!(at, MessageStatus::Travelling(_));
             stands.then_some((envelope.from, envelope.to, is_parked))
@@ -118,7 +118,7 @@ impl Artist<'_> {
     }
 
     /// The fraction of the way that a message has covered.
-    fn part(&self, at: MessageStatus, envelope: &Envelope<Message>) -> f64 {
+    fn part(&self, at: MessageStatus, envelope: &Envelope) -> f64 {
         match at {
             MessageStatus::Parked => 0.0,
             MessageStatus::Held => 0.5,
@@ -180,10 +180,7 @@ impl Artist<'_> {
             .with("data-message", id.0.to_string())
             .with("role", "button")
             .with("tabindex", "-1")
-            .with(
-                "aria-label",
-                format!("{} from {from} to {to}: {}; {words}.", look.kind, summarize(&envelope.message)),
-            )
+            .with("aria-label", format!("{} from {from} to {to}: {}; {words}.", look.kind, envelope.message))
             .with("transform", translate(*position));
         if self.layout.is_crowd() {
             return message.child(element("circle").with("class", "body").at("r", SPECK));
@@ -336,9 +333,10 @@ fn label(flight: &Flight<'_>, area: Area, says: &str) -> Element {
 
 #[cfg(test)]
 mod tests {
+    use kvs_core::catalog;
     use kvs_core::server::Traffic;
     use kvs_core::time::Time;
-    use kvs_core::zoo::{Architecture, catalog};
+    use kvs_core::zoo::Architecture;
     use kvs_sim::{Input, Recording};
 
     use super::*;

@@ -8,7 +8,6 @@ mod status;
 mod text;
 
 use kvs_core::process::NodeId;
-use kvs_core::server::Node;
 use kvs_core::time::Span;
 use kvs_sim::world::{Sequence, World};
 use messages::Flight;
@@ -116,7 +115,7 @@ impl<'a> Artist<'a> {
         boxes.collect()
     }
 
-    fn world(&self) -> &'a World<Node> {
+    fn world(&self) -> &'a World {
         self.player.world()
     }
 

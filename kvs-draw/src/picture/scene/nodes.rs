@@ -1,11 +1,11 @@
 //! Draws servers with their entries, and clients with their requests.
 
-use kvs_core::consensus::ServerStatus;
 use kvs_core::gossip::Updates;
 use kvs_core::op::{KVSResponse, Outcome, ShownValues};
 use kvs_core::process::NodeId;
-use kvs_core::server::{Client, Server, Store};
+use kvs_core::server::{Client, DirectServer, Server};
 use kvs_core::sorted::SortedMap;
+use kvs_core::status::ServerStatus;
 
 use super::text::{breadth, clip, fit};
 use super::{Artist, rect, status, translate};
@@ -214,7 +214,7 @@ impl Artist<'_> {
         }
         let gossip = server.gossip();
         let updates = gossip.and_then(|gossip| gossip.updates());
-        let waiting = server.as_store().map_or(0, Store::parked) + updates.map_or(0, Updates::waiting);
+        let waiting = server.as_store().map_or(0, DirectServer::parked) + updates.map_or(0, Updates::waiting);
         match (waiting, gossip.map_or(0, kvs_core::gossip::EpidemicGossip::hot)) {
             (0, 0) => String::new(),
             (0, _) => "spreading".into(),

@@ -1,6 +1,6 @@
 //! Puts a node's role in its protocol into words.
 
-use kvs_core::consensus::{EntryState, LogEntry, ServerStatus};
+use kvs_core::status::{EntryState, LogEntry, ServerStatus};
 
 use super::text::breadth;
 use crate::picture::term_or_activity;
@@ -55,8 +55,9 @@ fn entry_in_words(LogEntry { index, command, term, state }: &LogEntry) -> String
 
 #[cfg(test)]
 mod tests {
-    use kvs_core::consensus::paxos::Ballot;
-    use kvs_core::consensus::{LogCommand, ServerRole, Term};
+    use kvs_core::consensus::LogCommand;
+    use kvs_core::status::{ServerRole, Term};
+    use kvs_core::stores::paxos::Ballot;
 
     use super::*;
 

@@ -2,8 +2,8 @@
 
 use alloc::vec::Vec;
 
-use kvs_core::consensus::ServerRole;
 use kvs_core::process::NodeId;
+use kvs_core::status::ServerRole;
 use kvs_core::time::Time;
 use kvs_core::transaction::Timestamp;
 

@@ -9,9 +9,7 @@ use kvs_check::{Budget, Verdict};
 use kvs_core::environment::LinkOptions;
 use kvs_core::op::{KVSResponse, Outcome};
 use kvs_core::time::{Span, Time};
-use kvs_core::zoo::{
-    Architecture, ClaimChange, CustomParts, Guarantee, Kind, Names, OptionSpec, OptionValue, StoreKind, catalog,
-};
+use kvs_core::zoo::{Architecture, ClaimChange, CustomParts, Guarantee, Kind, Names, OptionSpec, OptionValue};
 
 use super::contradiction::{found, signs};
 use super::record::Record;
@@ -318,10 +316,9 @@ pub(super) fn with_option(store: &Architecture, option: &OptionSpec, value: Opti
 
 /// Whether all parts of a store are those of the catalog, so that its options say what it does.
 pub(super) fn is_built_in(store: &Architecture) -> bool {
-    let CustomParts { values, machine, engine, router, server, .. } = &store.custom;
-    let has_usual_server = server.is_some() == catalog::info(store.kind).architecture().custom.server.is_some();
-    has_usual_server
-        && store.kind != StoreKind::Own
+    let CustomParts { values, machine, engine, router, guard } = &store.custom;
+    guard.is_none()
+        && store.program.is_none()
         && values.is_none()
         && machine.is_none()
         && engine.is_none()
@@ -348,7 +345,7 @@ fn costs_a_claim(store: &Architecture, option: &OptionSpec, default: OptionValue
 /// a small quorum does. Otherwise it describes the cluster, and is no mistake.
 fn changed_options(store: &Architecture, guarantee: Guarantee) -> Vec<Suspect> {
     // A change can bring further options, with defaults of their own.
-    let (mut plain, mut suspects) = (catalog::info(store.kind).architecture(), Vec::new());
+    let (mut plain, mut suspects) = (store.with_defaults(), Vec::new());
     for (option, value) in store.changes() {
         let Some(default) = plain.option(option.name).filter(|default| *default != value) else { continue };
         let is_choice = matches!(option.kind, Kind::Switch | Kind::Choice(_))

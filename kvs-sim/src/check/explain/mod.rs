@@ -33,7 +33,7 @@ use kvs_core::op::Outcome;
 use kvs_core::process::{Mark, NodeId};
 use kvs_core::sorted::SortedSet;
 use kvs_core::time::Time;
-use kvs_core::zoo::catalog::StoreInfo;
+use kvs_core::zoo::StoreInfo;
 use kvs_core::zoo::{Architecture, Guarantee, Names, OptionSpec, OptionValue};
 use serde::{Deserialize, Serialize};
 pub use trail::Stamp;
@@ -121,7 +121,7 @@ pub enum Statement {
     /// Another store guarantees what broke.
     BetterStore {
         /// The store.
-        store: &'static StoreInfo,
+        store: StoreInfo,
         /// The number of faults that it can't have, such as the loss of a message that it doesn't send.
         left_out: usize,
     },

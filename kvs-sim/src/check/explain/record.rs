@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 use kvs_core::op::{KVSOperation, Key, RequestId};
 use kvs_core::process::{Mark, NodeId};
 use kvs_core::request::Response;
-use kvs_core::server::{Message, Node};
+use kvs_core::server::Message;
 use kvs_core::sorted::SortedMap;
 use kvs_core::time::{Span, Time};
 use kvs_core::transaction::{Action, Timestamp, TransactionOp};
@@ -188,8 +188,8 @@ impl Sightings {
     }
 }
 
-impl Observer<Node> for Sightings {
-    fn saw(&mut self, now: Time, event: WorldEvent<'_, Node>) {
+impl Observer for Sightings {
+    fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
         match event {
             WorldEvent::Sent { id, from, to, message, .. } => self.on_sent(Transit { id, from, to }, message),
             WorldEvent::Lost { id, from, to, message, why } => self.on_lost(Transit { id, from, to }, message, why),

@@ -7,8 +7,8 @@
 use alloc::string::ToString;
 use alloc::vec::Vec;
 
-use kvs_core::server::Message;
-use kvs_core::zoo::{Architecture, Guarantee, Kind, OptionSpec, OptionValue, catalog};
+use kvs_core::catalog;
+use kvs_core::zoo::{Architecture, Guarantee, Kind, OptionSpec, OptionValue};
 
 use super::experiments::{Lab, SEEDS, Suspect, alternatives, is_built_in, is_fault, with_option};
 use super::{Ending, Evidence, Experiment, Fact, Statement, claim};
@@ -49,7 +49,7 @@ pub(super) fn find(lab: &mut Lab<'_>, causes: &[Fact], needed: &Run<'_>) -> Opti
         left_out += usize::from(is_fault(&step.input, store));
     }
     let experiment = attempt(lab, &other, &skipped)?;
-    Some(fact(Statement::BetterStore { store: catalog::info(other.kind), left_out }, experiment))
+    Some(fact(Statement::BetterStore { store: *other.info(), left_out }, experiment))
 }
 
 fn fact(statement: Statement, experiment: Experiment) -> Fact {
@@ -140,9 +140,7 @@ fn counterpart(store: &Architecture) -> Option<Architecture> {
 
 /// Whether a step means the same in another store.
 fn is_portable(step: &Step, other: &Sim) -> bool {
-    let is_general = |pattern: &Pattern| {
-        pattern.kind.is_none_or(|kind| matches!(Message::KINDS.get(usize::from(kind)), Some(&("Request" | "Response"))))
-    };
+    let is_general = |pattern: &Pattern| matches!(pattern.kind.as_deref(), None | Some("Request" | "Response"));
     match &step.input {
         Input::Hold(pattern) | Input::Release(pattern) | Input::DropNext(pattern) => is_general(pattern),
         Input::Message { .. } => step.message.as_ref().is_some_and(|it| is_general(&it.pattern)),

@@ -8,14 +8,15 @@ use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_core::consensus::{EntryState, ServerRole, ServerStatus, Term};
 use kvs_core::disk::WriteNumber;
 use kvs_core::lattice::{CausalVersion, HybridTimestamp};
 use kvs_core::op::{BatchOperation, KVSOperation, Key, RequestId, Value};
 use kvs_core::process::NodeId;
+use kvs_core::process::Payload;
 use kvs_core::request::Write;
-use kvs_core::server::{Node, Server};
+use kvs_core::server::Server;
 use kvs_core::sorted::{SortedMap, SortedSet};
+use kvs_core::status::{EntryState, ServerRole, ServerStatus, Term};
 use kvs_core::storage::StorageRef;
 use kvs_core::time::Time;
 
@@ -248,7 +249,7 @@ impl<'a> Trail<'a> {
     }
 
     /// Notes the state of the servers that have acted. None if they don't show the same writes as in the run itself.
-    fn look(&mut self, world: &World<Node>, plain: &World<Node>) -> Option<()> {
+    fn look(&mut self, world: &World, plain: &World) -> Option<()> {
         let cause = self.cause.take();
         if let Some(Transit { id, to, .. }) = cause
             && let Ok(index) = self.passages.binary_search_by_key(&id, |passage| passage.transit.id)
@@ -279,7 +280,7 @@ impl<'a> Trail<'a> {
         Some(())
     }
 
-    fn state_of(&mut self, world: &World<Node>, node: NodeId) -> Option<State> {
+    fn state_of(&mut self, world: &World, node: NodeId) -> Option<State> {
         if !world.is_up(node) {
             self.servers[node.index()].next_to_apply = 0;
             return Some(State { is_down: true, ..State::default() });
@@ -335,8 +336,8 @@ impl<'a> Trail<'a> {
     }
 }
 
-impl Observer<Node> for Trail<'_> {
-    fn saw(&mut self, _: Time, event: WorldEvent<'_, Node>) {
+impl Observer for Trail<'_> {
+    fn saw(&mut self, _: Time, event: WorldEvent<'_>) {
         let store = self.record.store();
         if store.is_server(event.node()) {
             self.acted.insert(event.node());
@@ -368,7 +369,7 @@ impl Observer<Node> for Trail<'_> {
 }
 
 /// Returns the values that a server shows under a key. None if it is down, or keeps no values.
-pub(super) fn shown(world: &World<Node>, node: NodeId, key: &Key) -> Option<Vec<Value>> {
+pub(super) fn shown(world: &World, node: NodeId, key: &Key) -> Option<Vec<Value>> {
     let server = world.node(node).as_server().filter(|_| world.is_up(node))?;
     let own = server.storage().kept(key).values;
     match server.sharding() {

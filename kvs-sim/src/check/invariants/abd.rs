@@ -5,9 +5,9 @@ use alloc::vec::Vec;
 
 use kvs_core::op::{KVSOperation, Key, RequestId, Value};
 use kvs_core::process::NodeId;
-use kvs_core::server::abd::{Message, Register, RegisterList, Round, Tag};
-use kvs_core::server::{Message as AnyMessage, Node, Request, Response, Server};
+use kvs_core::server::{Request, Response, Server};
 use kvs_core::sorted::SortedMap;
+use kvs_core::stores::abd::{Message, Register, RegisterList, Round, Tag};
 use kvs_core::zoo::Architecture;
 
 use super::{Facts, Found, FoundAt, Invariant, SteppedNode, check};
@@ -30,13 +30,12 @@ pub(super) struct AbdInvariants {
 }
 
 impl Invariant for AbdInvariants {
-    fn saw(&mut self, event: &WorldEvent<'_, Node>, facts: &Facts) -> Found {
+    fn saw(&mut self, event: &WorldEvent<'_>, facts: &Facts) -> Found {
         // A message that the network loses was sent, too.
-        let (WorldEvent::Sent { from, to, message: AnyMessage::Abd(message), .. }
-        | WorldEvent::Lost { from, to, message: AnyMessage::Abd(message), .. }) = event
-        else {
+        let (WorldEvent::Sent { from, to, message, .. } | WorldEvent::Lost { from, to, message, .. }) = event else {
             return Ok(());
         };
+        let Some(message) = message.get() else { return Ok(()) };
         match message {
             Message::Query { .. } => {}
             Message::QueryReply { entries, .. } => self.record_shown(*from, entries),
@@ -60,7 +59,7 @@ impl Invariant for AbdInvariants {
         Ok(())
     }
 
-    fn after_step(&mut self, world: &World<Node>, _facts: &Facts) -> FoundAt {
+    fn after_step(&mut self, world: &World, _facts: &Facts) -> FoundAt {
         for (server, op, response) in core::mem::take(&mut self.replies) {
             self.check_reply(server, &op, &response, world).map_err(|(id, what)| (id, server, what))?;
         }
@@ -97,7 +96,7 @@ impl AbdInvariants {
 
     /// Checks that a write quorum has what a reply confirms or returns, or newer values (Q4). A deletion has no value
     /// by which its tag could be found.
-    fn check_reply(&self, server: NodeId, op: &KVSOperation, response: &Response, world: &World<Node>) -> Found {
+    fn check_reply(&self, server: NodeId, op: &KVSOperation, response: &Response, world: &World) -> Found {
         let (Some(key), Some(own)) = (op.key(), world.node(server).as_server().and_then(Server::abd)) else {
             return Ok(());
         };

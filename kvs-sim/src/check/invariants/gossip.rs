@@ -13,7 +13,7 @@ use kvs_core::lattice::{
 };
 use kvs_core::op::{KVSOperation, KVSResponse, Key, Keyless, RequestId, Value};
 use kvs_core::process::NodeId;
-use kvs_core::server::{Message, Node, Request, Response, Server};
+use kvs_core::server::{Message, Request, Response, Server};
 use kvs_core::sharding;
 use kvs_core::sharding::Ownership;
 use kvs_core::sorted::{SortedMap, SortedSet};
@@ -114,7 +114,7 @@ pub(super) struct GossipInvariants {
 }
 
 impl Invariant for GossipInvariants {
-    fn saw(&mut self, event: &WorldEvent<'_, Node>, _facts: &Facts) -> Found {
+    fn saw(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Found {
         match event {
             WorldEvent::Delivered {
                 to,
@@ -165,7 +165,7 @@ impl Invariant for GossipInvariants {
         rumors(before.as_ref(), server)
     }
 
-    fn after_step(&mut self, world: &World<Node>, facts: &Facts) -> FoundAt {
+    fn after_step(&mut self, world: &World, facts: &Facts) -> FoundAt {
         for node in core::mem::take(&mut self.crashed) {
             self.on_crash(node, world, facts);
         }
@@ -182,7 +182,7 @@ impl Invariant for GossipInvariants {
         Ok(())
     }
 
-    fn when_quiet(&self, world: &World<Node>, facts: &Facts) -> FoundAt {
+    fn when_quiet(&self, world: &World, facts: &Facts) -> FoundAt {
         for (key, states) in &self.states {
             check_laws(states).map_err(|violation| ("R1", NodeId(0), format!("{key}: {violation}")))?;
         }
@@ -194,7 +194,7 @@ impl Invariant for GossipInvariants {
         Ok(())
     }
 
-    fn is_quiet(&self, _world: &World<Node>, _facts: &Facts) -> bool {
+    fn is_quiet(&self, _world: &World, _facts: &Facts) -> bool {
         // Equal replicas are enough, and the check above takes long.
         true
     }
@@ -214,7 +214,7 @@ impl GossipInvariants {
     }
 
     /// Handles a crash. Writes that no other server has seen may be lost, so R3 no longer expects them.
-    fn on_crash(&mut self, node: NodeId, world: &World<Node>, facts: &Facts) {
+    fn on_crash(&mut self, node: NodeId, world: &World, facts: &Facts) {
         self.durable.insert(node, world.disk(node).last_write());
         let others = world.node_ids().filter(|other| *other != node && world.is_up(*other));
         let others: Vec<(NodeId, &Server)> =
@@ -437,7 +437,7 @@ impl GossipInvariants {
     }
 
     /// Checks the replicas of one shard.
-    fn check_shard_when_quiet(&self, world: &World<Node>, group: &[NodeId], acknowledged: &[&Arc<Request>]) -> FoundAt {
+    fn check_shard_when_quiet(&self, world: &World, group: &[NodeId], acknowledged: &[&Arc<Request>]) -> FoundAt {
         let stores = group.iter().filter_map(|node| match world.node(*node).as_server()?.storage() {
             StorageRef::Lattice(store) => Some((*node, store)),
             _ => None,
@@ -482,7 +482,7 @@ impl GossipInvariants {
     }
 
     /// Checks that no deleted value has reappeared while a certificate should prevent it (R8).
-    fn check_deletions(&self, world: &World<Node>, store: &LatticeKVSCore) -> FoundAt {
+    fn check_deletions(&self, world: &World, store: &LatticeKVSCore) -> FoundAt {
         let back = self.deleted.iter().find(|(key, (rank, until))| {
             let is_older = |stored: &Stored| {
                 stored.get::<LastWriteWins>().is_some_and(|lww| lww.certificate().is_none() && lww.rank() < *rank)

@@ -1,13 +1,13 @@
 //! Invariants of shards whose servers agree on an order: which group answers for a key, also while keys move.
 
-use kvs_core::consensus::raft::Raft;
 use kvs_core::op::{Key, RequestId};
 use kvs_core::process::NodeId;
 use kvs_core::routing::view::ShardName;
-use kvs_core::server::{Message, Node, Server};
+use kvs_core::server::{Message, Server};
 use kvs_core::sharding;
 use kvs_core::sorted::{SortedMap, SortedSet};
 use kvs_core::storage::{Group, Sessions, StorageRef};
+use kvs_core::stores::raft::Raft;
 use kvs_core::zoo::Architecture;
 
 use super::{Facts, Found, FoundAt, Invariant, PreviousStates, SteppedNode, check};
@@ -54,7 +54,7 @@ pub(super) struct GroupInvariants {
 }
 
 impl Invariant for GroupInvariants {
-    fn saw(&mut self, event: &WorldEvent<'_, Node>, _facts: &Facts) -> Found {
+    fn saw(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Found {
         match event {
             WorldEvent::Told { message: Message::Called(request), .. } => {
                 self.keys.extend(request.op.keys().iter().cloned());
@@ -111,7 +111,7 @@ impl Invariant for GroupInvariants {
     }
 
     /// Checks that all groups have the newest shard map, and that no keys are left to move (S3).
-    fn when_quiet(&self, world: &World<Node>, _facts: &Facts) -> FoundAt {
+    fn when_quiet(&self, world: &World, _facts: &Facts) -> FoundAt {
         for node in world.node_ids().filter(|node| world.is_up(*node)) {
             let Some(server) = world.node(node).as_server() else { continue };
             let Some(group) = server.group().filter(|_| !server.is_idle()) else { continue };
@@ -186,7 +186,7 @@ impl GroupInvariants {
 
     /// The group has just stored keys that another one handed over. Checks that it got all that the other one has about
     /// them (S5).
-    fn check_arrival(&self, before: &Group, server: &Server, group: &Group, world: &World<Node>) -> Found {
+    fn check_arrival(&self, before: &Group, server: &Server, group: &Group, world: &World) -> Found {
         for giver in before.waiting_for().iter().filter(|giver| !group.waiting_for().contains(*giver)) {
             let hands_over = |other: &&Server| {
                 other.group().filter(|_| Decided::at(other).is_some()).is_some_and(|it| {

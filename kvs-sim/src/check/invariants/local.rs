@@ -8,10 +8,11 @@ use kvs_core::disk::Disk;
 use kvs_core::lattice::VectorClock;
 use kvs_core::op::{ClientId, KVSOperation, KVSResponse, Key, RequestId, Value};
 use kvs_core::process::NodeId;
-use kvs_core::server::{Message, Node, Request, Response, Server};
+use kvs_core::server::{Message, Request, Response, Server};
 use kvs_core::sorted::SortedMap;
 use kvs_core::storage::StorageRef;
-use kvs_core::zoo::{Architecture, StoreKind};
+use kvs_core::stores::local::Unreplicated;
+use kvs_core::zoo::Architecture;
 
 use super::{Facts, Found, Invariant, SteppedNode, check, shown};
 use crate::world::WorldEvent;
@@ -44,7 +45,7 @@ pub(super) struct LocalInvariants {
 }
 
 impl Invariant for LocalInvariants {
-    fn saw(&mut self, event: &WorldEvent<'_, Node>, _facts: &Facts) -> Found {
+    fn saw(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Found {
         match event {
             WorldEvent::Delivered { message: Message::Request(request), .. } => self.arrived(request),
             WorldEvent::Crashed { .. } => self.has_crashed = true,
@@ -65,10 +66,8 @@ impl Invariant for LocalInvariants {
 
 impl LocalInvariants {
     pub(super) fn new(architecture: &Architecture) -> Option<Self> {
-        (architecture.kind == StoreKind::Local).then(|| Self {
-            has_journal: architecture.server.journal,
-            has_dedupe: architecture.server.dedupe,
-            ..Self::default()
+        (architecture.protocol.downcast_ref::<Unreplicated>().is_some() && architecture.sharding.is_none()).then(|| {
+            Self { has_journal: architecture.server.journal, has_dedupe: architecture.server.dedupe, ..Self::default() }
         })
     }
 

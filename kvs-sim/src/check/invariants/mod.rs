@@ -153,7 +153,7 @@ use crate::world::{Observer, World, WorldEvent};
 
 /// Whether a store has stopped by design, because no server that may lead has the state any more. A user's program must
 /// survive only one crash: it may need the memory of all other servers.
-pub fn is_stuck(architecture: &Architecture, world: &World<Node>) -> bool {
+pub fn is_stuck(architecture: &Architecture, world: &World) -> bool {
     let has_lost_memory = architecture.program.is_some() && world.crashes() > 1;
     has_lost_memory
         || architecture.groups().any(|servers| primary_backup::is_stuck(architecture, world, &servers))
@@ -163,7 +163,7 @@ pub fn is_stuck(architecture: &Architecture, world: &World<Node>) -> bool {
 
 /// Whether the store needs a server whose disk was damaged: because only that one has its data, or because too few
 /// others are left.
-fn lacks_damaged_server(architecture: &Architecture, world: &World<Node>) -> bool {
+fn lacks_damaged_server(architecture: &Architecture, world: &World) -> bool {
     let has_fixed_servers = architecture.has_groups() || !architecture.has_views();
     let are_enough = architecture.groups().all(|servers| servers.len() >= 3);
     let goes_on_without = architecture.is_ordered() && are_enough && has_fixed_servers;
@@ -221,7 +221,7 @@ fn after_power_loss(disk: &Disk) -> Disk {
 /// The invariants of one protocol or part of a store.
 trait Invariant: CloneBoxed + Send + Sync {
     /// Something happens at a node.
-    fn saw(&mut self, _event: &WorldEvent<'_, Node>, _facts: &Facts) -> Found {
+    fn saw(&mut self, _event: &WorldEvent<'_>, _facts: &Facts) -> Found {
         Ok(())
     }
 
@@ -236,17 +236,17 @@ trait Invariant: CloneBoxed + Send + Sync {
     }
 
     /// A step has ended.
-    fn after_step(&mut self, _world: &World<Node>, _facts: &Facts) -> FoundAt {
+    fn after_step(&mut self, _world: &World, _facts: &Facts) -> FoundAt {
         Ok(())
     }
 
     /// The run is quiet: no faults, all servers up, and enough time.
-    fn when_quiet(&self, _world: &World<Node>, _facts: &Facts) -> FoundAt {
+    fn when_quiet(&self, _world: &World, _facts: &Facts) -> FoundAt {
         Ok(())
     }
 
     /// Whether the servers have come to rest, so that `when_quiet` applies.
-    fn is_quiet(&self, world: &World<Node>, facts: &Facts) -> bool {
+    fn is_quiet(&self, world: &World, facts: &Facts) -> bool {
         self.when_quiet(world, facts).is_ok()
     }
 }
@@ -281,7 +281,7 @@ struct SteppedNode<'a> {
     /// Whether the node has just started, and has forgotten what was not on its disk.
     has_started: bool,
     now: &'a Node,
-    world: &'a World<Node>,
+    world: &'a World,
 }
 
 impl<'a> SteppedNode<'a> {
@@ -381,7 +381,7 @@ impl Invariants {
     }
 
     /// Checks all invariants after a step. Returns the first violation.
-    pub fn after_step(&mut self, world: &World<Node>) -> Result<(), Violation> {
+    pub fn after_step(&mut self, world: &World) -> Result<(), Violation> {
         if let Some(violation) = self.violation.take() {
             return Err(violation);
         }
@@ -396,13 +396,13 @@ impl Invariants {
     }
 
     /// Checks the invariants that hold once a run is quiet: no faults, all servers up, and enough time.
-    pub fn when_quiet(&self, world: &World<Node>) -> Result<(), Violation> {
+    pub fn when_quiet(&self, world: &World) -> Result<(), Violation> {
         let found = self.all.iter().try_for_each(|(_, invariant)| invariant.when_quiet(world, &self.facts));
         found.map_err(|(id, node, what)| Violation { id, time: world.now(), node, what })
     }
 
     /// Whether servers agree on who belongs to the cluster, and have nothing left to do.
-    pub fn are_quiet(&self, world: &World<Node>) -> bool {
+    pub fn are_quiet(&self, world: &World) -> bool {
         self.all.iter().all(|(_, invariant)| invariant.is_quiet(world, &self.facts))
     }
 
@@ -444,8 +444,8 @@ impl Invariants {
     }
 }
 
-impl Observer<Node> for Invariants {
-    fn saw(&mut self, now: Time, event: WorldEvent<'_, Node>) {
+impl Observer for Invariants {
+    fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
         match event {
             WorldEvent::Told { message: Message::Called(request), .. } => {
                 self.facts.requests.insert(request.id, request.clone());

@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 
 use kvs_core::op::Key;
 use kvs_core::process::NodeId;
-use kvs_core::server::{Message, Node, Notice, Noticed};
+use kvs_core::server::{Message, Notice, Noticed};
 use kvs_core::sorted::SortedMap;
 use kvs_core::storage::smr::{ChangePosition, PublishedChange, Queued};
 use kvs_core::zoo::Architecture;
@@ -32,14 +32,14 @@ struct ReceivedNotices {
 }
 
 impl Invariant for NoticeInvariants {
-    fn saw(&mut self, event: &WorldEvent<'_, Node>, _facts: &Facts) -> Found {
+    fn saw(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Found {
         match event {
             WorldEvent::Told { node, message: Message::Noticed(noticed) } => self.told(*node, noticed),
             _ => Ok(()),
         }
     }
 
-    fn when_quiet(&self, _world: &World<Node>, _facts: &Facts) -> FoundAt {
+    fn when_quiet(&self, _world: &World, _facts: &Facts) -> FoundAt {
         self.check_none_missed()
     }
 }
@@ -89,9 +89,9 @@ impl NoticeInvariants {
 
 #[cfg(test)]
 mod tests {
+    use kvs_core::catalog;
     use kvs_core::op::Value;
     use kvs_core::storage::smr::{Cause, ChangeNotification};
-    use kvs_core::zoo::catalog;
 
     use super::*;
 

@@ -5,13 +5,13 @@ use alloc::vec::Vec;
 use core::ops::Range;
 
 use kvs_core::consensus::ReadMode;
-use kvs_core::consensus::raft::Log;
 use kvs_core::op::{KVSOperation, RequestId};
 use kvs_core::process::NodeId;
 use kvs_core::request::{Request, Response};
-use kvs_core::server::{Message, Node, Server};
+use kvs_core::server::{Message, Server};
 use kvs_core::sorted::SortedMap;
 use kvs_core::storage::MachineSnapshot;
+use kvs_core::stores::raft::Log;
 use kvs_core::time::{Span, Time, go_alike};
 use kvs_core::zoo::Architecture;
 
@@ -49,7 +49,7 @@ pub(super) struct OrderedInvariants {
 }
 
 impl Invariant for OrderedInvariants {
-    fn saw(&mut self, event: &WorldEvent<'_, Node>, _facts: &Facts) -> Found {
+    fn saw(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Found {
         match event {
             WorldEvent::Told { message: Message::Called(request), .. } if !request.op.is_write() => {
                 self.asked.insert(request.id, self.newest);
@@ -97,7 +97,7 @@ impl Invariant for OrderedInvariants {
         Ok(())
     }
 
-    fn after_step(&mut self, world: &World<Node>, _facts: &Facts) -> FoundAt {
+    fn after_step(&mut self, world: &World, _facts: &Facts) -> FoundAt {
         for (node, id) in core::mem::take(&mut self.reads) {
             if let Some(server) = world.node(node).as_server() {
                 self.answers_read(id, server, world).map_err(|(id, what)| (id, node, what))?;
@@ -118,7 +118,7 @@ impl Invariant for OrderedInvariants {
 
     /// Checks that all members have executed the slots that another server executed long enough ago (B8). The delay is
     /// needed because some learn of the last slot only with the next heartbeat.
-    fn when_quiet(&self, world: &World<Node>, _facts: &Facts) -> FoundAt {
+    fn when_quiet(&self, world: &World, _facts: &Facts) -> FoundAt {
         let is_old = |(_, since, _): &(NodeId, Time, _)| *since + self.patience <= world.now();
         let newest = self.states.iter().rev().find(|(_, state)| is_old(state)).map(|(newest, _)| *newest);
         let Some(newest) = newest else { return Ok(()) };
@@ -161,7 +161,7 @@ impl OrderedInvariants {
 
     /// A server answers a read. Checks that it has executed all slots that any server had executed when the client
     /// called (B12).
-    fn answers_read(&mut self, id: RequestId, server: &Server, world: &World<Node>) -> Found {
+    fn answers_read(&mut self, id: RequestId, server: &Server, world: &World) -> Found {
         if self.trusts_clocks && !go_alike(world.node_ids().map(|node| world.clock_speed(node))) {
             self.are_reads_fresh = false;
         }

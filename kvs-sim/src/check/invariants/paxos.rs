@@ -4,13 +4,12 @@ use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::ops::Range;
 
-use kvs_core::consensus::paxos::{Acceptor, Ballot, Leader, Message, P2a, Proposer, Replica};
 use kvs_core::consensus::{LogCommand, ReadMode};
 use kvs_core::op::RequestId;
 use kvs_core::process::NodeId;
-use kvs_core::server;
 use kvs_core::server::Node;
 use kvs_core::sorted::{SortedMap, SortedSet};
+use kvs_core::stores::paxos::{Acceptor, Ballot, Leader, Message, P2a, Proposer, Replica};
 use kvs_core::time::{Instant, go_alike};
 use kvs_core::zoo::{Architecture, Role};
 
@@ -52,37 +51,38 @@ pub(super) struct PaxosInvariants {
 }
 
 impl Invariant for PaxosInvariants {
-    fn saw(&mut self, event: &WorldEvent<'_, Node>, _facts: &Facts) -> Found {
+    fn saw(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Found {
         match event {
-            WorldEvent::Sent { from, message: server::Message::Paxos(message), .. }
-            | WorldEvent::Lost {
-                from, message: server::Message::Paxos(message), why: Loss::Random | Loss::Cut, ..
-            } => self.said(*from, message),
+            WorldEvent::Sent { from, message, .. }
+            | WorldEvent::Lost { from, message, why: Loss::Random | Loss::Cut, .. }
+                if let Some(message) = message.get() =>
+            {
+                self.said(*from, message)
+            }
             _ => Ok(()),
         }
     }
 
     fn look(&mut self, change: &SteppedNode<'_>) -> Found {
         match change.now {
-            Node::Acceptor(acceptor) => {
+            node if let Some(acceptor) = node.get::<Acceptor>() => {
                 let before = self.held.replace(change, acceptor.promised()).unwrap_or_default();
                 self.check_acceptor(change.node, before, acceptor, change.world)?;
                 self.check_granted(change.node, acceptor, change.world.stopwatch(change.node))?;
                 self.check_leases(change.world)
             }
-            Node::Proposer(proposer) => {
+            node if let Some(proposer) = node.get::<Proposer>() => {
                 self.check_proposer(change.node, proposer)?;
                 self.check_leases(change.world)
             }
-            Node::Server(server) => self.reference.look(server),
-            Node::Proxy(_) | Node::Client(_) | Node::ViewService(_) | Node::Program(_) | Node::Timestamps(_) => Ok(()),
+            node => node.as_server().map_or(Ok(()), |server| self.reference.look(server)),
         }
     }
 
     /// Checks the leaders that have passed on reads in this step (P10).
-    fn after_step(&mut self, world: &World<Node>, _facts: &Facts) -> FoundAt {
+    fn after_step(&mut self, world: &World, _facts: &Facts) -> FoundAt {
         for node in core::mem::take(&mut self.passing_on) {
-            let Node::Proposer(proposer) = &**world.node(node) else { continue };
+            let Some(proposer) = world.node(node).get::<Proposer>() else { continue };
             if proposer.leader().is_some_and(|leader| !leader.knows_the_past()) {
                 let what = "it answers a read before it knows what earlier leaders have chosen".into();
                 return Err(("P10", node, what));
@@ -187,7 +187,7 @@ impl PaxosInvariants {
         Ok(())
     }
 
-    fn check_acceptor(&mut self, node: NodeId, before: Ballot, acceptor: &Acceptor, world: &World<Node>) -> Found {
+    fn check_acceptor(&mut self, node: NodeId, before: Ballot, acceptor: &Acceptor, world: &World) -> Found {
         let promised = acceptor.promised();
         let least = self.promised.get(&node).copied().unwrap_or_default().max(before);
         check(promised >= least, "P1", || format!("it had promised {least}, and now promises {promised}"))?;
@@ -235,22 +235,20 @@ impl PaxosInvariants {
 
     /// Checks that as long as a leader has a lease, `f + 1` acceptors follow no higher ballot and would promise none
     /// (P12). An acceptor that is down must know its lease when it starts.
-    fn check_leases(&mut self, world: &World<Node>) -> Found {
+    fn check_leases(&mut self, world: &World) -> Found {
         if !self.trusts_clocks {
             return Ok(());
         }
         self.trusts_clocks = go_alike(world.node_ids().map(|node| world.clock_speed(node)));
         let nodes = self.nodes.clone().filter(|_| self.trusts_clocks).map(NodeId);
         for node in nodes.filter(|node| world.is_up(*node)) {
-            let Node::Proposer(proposer) = &**world.node(node) else { continue };
+            let Some(proposer) = world.node(node).get::<Proposer>() else { continue };
             let Some(leader) = proposer.leader().filter(|leader| leader.has_lease(world.stopwatch(node))) else {
                 continue;
             };
             let ballot = leader.ballot();
-            let is_bound = |acceptor: NodeId| match &**world.node(acceptor) {
-                Node::Acceptor(it) if world.is_up(acceptor) => {
-                    it.lease(world.stopwatch(acceptor)).is_some_and(|(leader, _)| leader == ballot)
-                }
+            let is_bound = |acceptor: NodeId| match world.node(acceptor).get::<Acceptor>() {
+                Some(it) => it.lease(world.stopwatch(acceptor)).is_some_and(|(leader, _)| leader == ballot),
                 _ => true,
             };
             let left = self.held.0.iter().filter(|(node, promised)| **promised > ballot || !is_bound(**node)).count();
@@ -263,7 +261,7 @@ impl PaxosInvariants {
 }
 
 /// Returns the replica on a node, if there is one.
-fn replica_at(world: &World<Node>, node: NodeId) -> Option<&Replica> {
+fn replica_at(world: &World, node: NodeId) -> Option<&Replica> {
     let Node::Server(server) = &**world.node(node) else { return None };
     server.paxos()
 }

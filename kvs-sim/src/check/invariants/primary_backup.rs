@@ -5,13 +5,13 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::ops::Range;
 
-use kvs_core::consensus::primary_backup::{Form, Member, PrimaryBackup, Reads, ViewService};
 use kvs_core::op::{ClientId, KVSOperation, RequestId};
 use kvs_core::process::NodeId;
 use kvs_core::request::{Request, Response};
-use kvs_core::server::{Node, Server};
+use kvs_core::server::Server;
 use kvs_core::sorted::{SortedMap, SortedSet};
 use kvs_core::storage::MachineSnapshot;
+use kvs_core::stores::primary_backup::{Form, Member, PrimaryBackup, Reads, ViewService};
 use kvs_core::time::go_alike;
 use kvs_core::zoo::Architecture;
 
@@ -108,14 +108,14 @@ impl Invariant for PrimaryBackupInvariants {
         Ok(())
     }
 
-    fn after_step(&mut self, world: &World<Node>, _facts: &Facts) -> FoundAt {
+    fn after_step(&mut self, world: &World, _facts: &Facts) -> FoundAt {
         self.check_answers(world)?;
         self.check_leases(world)?;
         self.check_tail(world)?;
         self.check_service(world)
     }
 
-    fn when_quiet(&self, world: &World<Node>, _facts: &Facts) -> FoundAt {
+    fn when_quiet(&self, world: &World, _facts: &Facts) -> FoundAt {
         self.check_backups(world)
     }
 }
@@ -140,7 +140,7 @@ impl PrimaryBackupInvariants {
     /// Checks that the newest active primary knows every request that was answered in this step (A1), unless its view
     /// is older than the one in which the operation was completed. The answering server may have waited for its disk
     /// and moved on to a view that isn't active yet.
-    fn check_answers(&mut self, world: &World<Node>) -> FoundAt {
+    fn check_answers(&mut self, world: &World) -> FoundAt {
         self.check_clocks(world);
         for (node, response) in core::mem::take(&mut self.new) {
             let last = self.complete.entry(response.id.client).or_insert(0);
@@ -159,7 +159,7 @@ impl PrimaryBackupInvariants {
     }
 
     /// In a chain: checks that the tail has every operation that a server before it no longer waits for (A9).
-    fn check_tail(&self, world: &World<Node>) -> FoundAt {
+    fn check_tail(&self, world: &World) -> FoundAt {
         // A server that has restarted may have the state of the view on its disk, but is not a member any more.
         let is_complete = |part: &PrimaryBackup| part.is_member() && part.complete_in() == part.view().number;
         for (node, _, part) in parts(world, &self.servers).filter(|(_, _, part)| self.is_chain && is_complete(part)) {
@@ -184,10 +184,13 @@ impl PrimaryBackupInvariants {
     /// Checks that the primary of an acknowledged view was active (A8). The view service continues from such a view and
     /// assumes that its members have the state, so an acknowledgment from another server or an earlier incarnation must
     /// not count.
-    fn check_service(&self, world: &World<Node>) -> FoundAt {
+    fn check_service(&self, world: &World) -> FoundAt {
         let Some(node) = self.service.filter(|node| world.is_up(*node)) else { return Ok(()) };
-        let view =
-            world.node(node).as_view_service().filter(|service| service.acked()).map(|service| service.view().number);
+        let view = world
+            .node(node)
+            .get::<ViewService>()
+            .filter(|service| service.acked())
+            .map(|service| service.view().number);
         match view.filter(|view| !self.in_place.contains(view)) {
             None => Ok(()),
             Some(view) => {
@@ -197,7 +200,7 @@ impl PrimaryBackupInvariants {
     }
 
     /// Stops checking leases once clocks run at different speeds, since leases rely on clocks.
-    fn check_clocks(&mut self, world: &World<Node>) {
+    fn check_clocks(&mut self, world: &World) {
         if self.trusts_clocks {
             self.trusts_clocks = go_alike(world.node_ids().map(|node| world.clock_speed(node)));
         }
@@ -228,13 +231,13 @@ impl PrimaryBackupInvariants {
 
     /// Checks that as long as a server has a lease, no newer view is active, and the view service announces no view
     /// without the server (A7).
-    fn check_leases(&self, world: &World<Node>) -> FoundAt {
+    fn check_leases(&self, world: &World) -> FoundAt {
         if !self.trusts_clocks {
             return Ok(());
         }
         let newest = self.in_place.last().copied().unwrap_or(FIRST_VIEW);
         let service =
-            self.service.filter(|node| world.is_up(*node)).and_then(|node| world.node(node).as_view_service());
+            self.service.filter(|node| world.is_up(*node)).and_then(|node| world.node(node).get::<ViewService>());
         for (node, _, part) in
             parts(world, &self.servers).filter(|(node, _, part)| part.has_lease(world.stopwatch(*node)))
         {
@@ -253,7 +256,7 @@ impl PrimaryBackupInvariants {
     }
 
     /// Checks that only one server completes operations in a view, and that all its backups have applied them (A1, A2).
-    fn check_completed(&mut self, node: NodeId, part: &PrimaryBackup, world: &World<Node>) -> Found {
+    fn check_completed(&mut self, node: NodeId, part: &PrimaryBackup, world: &World) -> Found {
         let view = part.view().number;
         let primary = *self.primaries.entry(view).or_insert(node);
         check(primary == node, "A1", || format!("it completes operations in view {view}, and so did {primary}"))?;
@@ -268,7 +271,7 @@ impl PrimaryBackupInvariants {
     }
 
     /// Checks that all backups have the same operations as their primary (A2).
-    fn check_backups(&self, world: &World<Node>) -> FoundAt {
+    fn check_backups(&self, world: &World) -> FoundAt {
         let Some((primary, _, leads)) = newest_primary(world, &self.servers) else { return Ok(()) };
         for (node, _, part) in parts(world, &self.servers).filter(|(_, _, part)| part.follows()) {
             if part.view().number == leads.view().number && part.last_op() != leads.last_op() {
@@ -300,7 +303,7 @@ fn check_order((complete_in, last_op): (u32, u64), now: &PrimaryBackup) -> Found
 }
 
 /// Checks that the members of a view that becomes active have the state with which it starts (A10).
-fn check_members(primary: &PrimaryBackup, world: &World<Node>, servers: &Range<u32>) -> Found {
+fn check_members(primary: &PrimaryBackup, world: &World, servers: &Range<u32>) -> Found {
     let view = primary.view();
     let lacks_state = |part: &PrimaryBackup| part.follows() && part.view() == view && part.complete_in() < view.number;
     match parts(world, servers).find(|(_, _, part)| lacks_state(part)) {
@@ -311,7 +314,7 @@ fn check_members(primary: &PrimaryBackup, world: &World<Node>, servers: &Range<u
 
 /// Returns those of the servers that are up.
 fn parts<'a>(
-    world: &'a World<Node>,
+    world: &'a World,
     servers: &Range<u32>,
 ) -> impl Iterator<Item = (NodeId, &'a Server, &'a PrimaryBackup)> + use<'a> {
     let up = servers.clone().map(NodeId).filter(|node| world.is_up(*node));
@@ -323,7 +326,7 @@ fn parts<'a>(
 
 /// Returns the view in which a server has applied a request. If that was too long ago to be recorded, returns the
 /// server's present view.
-fn completed_in(world: &World<Node>, node: NodeId, id: RequestId) -> u32 {
+fn completed_in(world: &World, node: NodeId, id: RequestId) -> u32 {
     let part = world.node(node).as_server().and_then(|server| server.primary_backup());
     part.map_or(0, |part| {
         let applied = part.recent().iter().rev().find(|(_, _, request)| request.id == id);
@@ -332,7 +335,7 @@ fn completed_in(world: &World<Node>, node: NodeId, id: RequestId) -> u32 {
 }
 
 /// Returns the active primary with the newest view.
-fn newest_primary<'a>(world: &'a World<Node>, servers: &Range<u32>) -> Option<(NodeId, &'a Server, &'a PrimaryBackup)> {
+fn newest_primary<'a>(world: &'a World, servers: &Range<u32>) -> Option<(NodeId, &'a Server, &'a PrimaryBackup)> {
     parts(world, servers).filter(|(_, _, part)| part.is_in_place()).max_by_key(|(_, _, part)| part.view().number)
 }
 
@@ -341,13 +344,13 @@ fn newest_primary<'a>(world: &'a World<Node>, servers: &Range<u32>) -> Option<(N
 ///
 /// This doesn't rely on what the view service or the servers claim: it looks for the state in the servers themselves.
 /// Only a server that has crashed may lack it. A member that has been up since it was named must have it.
-pub(super) fn is_stuck(architecture: &Architecture, world: &World<Node>, servers: &Range<u32>) -> bool {
+pub(super) fn is_stuck(architecture: &Architecture, world: &World, servers: &Range<u32>) -> bool {
     if architecture.primary_backup().is_none() {
         return false;
     }
     let part = |node: NodeId| parts(world, servers).find(|(other, ..)| *other == node).map(|(.., part)| part);
     if let Some(service) =
-        architecture.view_service(NodeId(servers.start)).and_then(|node| world.node(node).as_view_service())
+        architecture.view_service(NodeId(servers.start)).and_then(|node| world.node(node).get::<ViewService>())
     {
         let view = service.view();
         let (needed, candidates) = if service.acked() { (view.number, usize::MAX) } else { (view.from, 1) };

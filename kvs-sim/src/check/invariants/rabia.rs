@@ -5,14 +5,13 @@
 use core::ops::Range;
 
 use kvs_core::consensus::LogCommand;
-use kvs_core::consensus::rabia::agreement::Parameters;
-use kvs_core::consensus::rabia::{Message, Missed, RabiaOptions};
 use kvs_core::op::{KVSOperation, RequestId};
 use kvs_core::process::NodeId;
 use kvs_core::quorum::majority;
-use kvs_core::server;
-use kvs_core::server::{Agreement, Node, ReplicatedLog, Server};
+use kvs_core::server::Server;
 use kvs_core::sorted::SortedMap;
+use kvs_core::stores::rabia::agreement::Parameters;
+use kvs_core::stores::rabia::{Message, Missed, RabiaOptions};
 use kvs_core::zoo::Architecture;
 
 use super::{Facts, Found, Invariant, SteppedNode, check};
@@ -39,21 +38,20 @@ pub(super) struct RabiaInvariants {
 }
 
 impl Invariant for RabiaInvariants {
-    fn saw(&mut self, event: &WorldEvent<'_, Node>, facts: &Facts) -> Found {
+    fn saw(&mut self, event: &WorldEvent<'_>, facts: &Facts) -> Found {
         match event {
-            WorldEvent::Delivered {
-                from,
-                to,
-                message: server::Message::Rabia(Message::Vote { slot, phase, vote }),
-                ..
-            } => {
+            WorldEvent::Delivered { from, to, message, .. }
+                if let Some(Message::Vote { slot, phase, vote }) = message.get() =>
+            {
                 self.heard.entry(((*slot, *phase), *to)).or_default().insert(*from, *vote);
                 Ok(())
             }
-            WorldEvent::Sent { from, message: server::Message::Rabia(message), .. }
-            | WorldEvent::Lost {
-                from, message: server::Message::Rabia(message), why: Loss::Random | Loss::Cut, ..
-            } => self.said(*from, message, facts),
+            WorldEvent::Sent { from, message, .. }
+            | WorldEvent::Lost { from, message, why: Loss::Random | Loss::Cut, .. }
+                if let Some(message) = message.get() =>
+            {
+                self.said(*from, message, facts)
+            }
             _ => Ok(()),
         }
     }
@@ -61,8 +59,7 @@ impl Invariant for RabiaInvariants {
     /// Checks that a replica that has sent state 1 for its open slot has the slot's request, even after a crash (B13).
     /// It may be the only one.
     fn look(&mut self, change: &SteppedNode<'_>) -> Found {
-        let log = change.server().and_then(Server::as_replicated_log).map(ReplicatedLog::agreement);
-        let Some(Agreement::Rabia(rabia)) = log else { return Ok(()) };
+        let Some(rabia) = change.server().and_then(Server::rabia) else { return Ok(()) };
         let slot = rabia.applied();
         let has_sent = self.states.get(&(slot, 1)).is_some_and(|states| states.get(&change.node) == Some(&true));
         // A replica with a damaged disk sends nothing for the slot any more.

@@ -3,12 +3,11 @@
 use alloc::vec::Vec;
 use core::ops::Range;
 
-use kvs_core::consensus::raft::{Log, Message, Raft};
 use kvs_core::consensus::{LogCommand, Members, ReadMode};
 use kvs_core::process::NodeId;
-use kvs_core::server;
-use kvs_core::server::{Node, Server};
+use kvs_core::server::Server;
 use kvs_core::sorted::{SortedMap, SortedSet};
+use kvs_core::stores::raft::{Log, Message, Raft};
 use kvs_core::time::go_alike;
 use kvs_core::zoo::Architecture;
 
@@ -76,17 +75,14 @@ pub(super) struct RaftInvariants {
 }
 
 impl Invariant for RaftInvariants {
-    fn saw(&mut self, event: &WorldEvent<'_, Node>, _facts: &Facts) -> Found {
+    fn saw(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Found {
         match event {
-            WorldEvent::Sent { from, to, message: server::Message::Raft(message), .. } => {
+            WorldEvent::Sent { from, to, message, .. } if let Some(message) = message.get() => {
                 self.sent(*from, *to, message)
             }
-            WorldEvent::Delivered {
-                from,
-                to,
-                message: server::Message::Raft(Message::PreVoteReply { term, granted: true }),
-                ..
-            } => {
+            WorldEvent::Delivered { from, to, message, .. }
+                if let Some(Message::PreVoteReply { term, granted: true }) = message.get() =>
+            {
                 let received = self.pre_votes.as_mut().map(|votes| votes.entry((*to, *term)).or_default());
                 received.into_iter().for_each(|voters| {
                     voters.insert(*from);
@@ -111,7 +107,7 @@ impl Invariant for RaftInvariants {
         self.reference.look(server)
     }
 
-    fn after_step(&mut self, world: &World<Node>, _facts: &Facts) -> FoundAt {
+    fn after_step(&mut self, world: &World, _facts: &Facts) -> FoundAt {
         for node in core::mem::take(&mut self.crashed_alone) {
             self.forget(node, &kept_log(node, world));
         }
@@ -119,7 +115,7 @@ impl Invariant for RaftInvariants {
     }
 
     /// Checks that the members are those of the last requested configuration (F11).
-    fn when_quiet(&self, world: &World<Node>, _facts: &Facts) -> FoundAt {
+    fn when_quiet(&self, world: &World, _facts: &Facts) -> FoundAt {
         let rafts = || servers(world, &self.servers).map(|(_, raft)| raft);
         let asked = rafts().filter_map(Raft::asked_for).max_by_key(|asked| asked.view);
         let (Some(asked), Some((leader, raft))) = (asked, leader(world, &self.servers)) else { return Ok(()) };
@@ -181,7 +177,7 @@ impl RaftInvariants {
         Ok(())
     }
 
-    fn check_server(&mut self, node: NodeId, before: Option<&RaftState>, raft: &Raft, world: &World<Node>) -> Found {
+    fn check_server(&mut self, node: NodeId, before: Option<&RaftState>, raft: &Raft, world: &World) -> Found {
         let term = raft.term();
         let told = self.terms.get(&node).copied().max(before.map(|before| before.term)).unwrap_or(0);
         check(term >= told, "F7", || format!("it is in term {term}, but was already in term {told}"))?;
@@ -322,7 +318,7 @@ impl RaftInvariants {
 
     /// Checks that as long as a leader has a lease, a majority has voted in no later term, and would not (F8). A server
     /// that is down must know its lease when it starts.
-    fn check_leases(&mut self, world: &World<Node>) -> Found {
+    fn check_leases(&mut self, world: &World) -> Found {
         if !self.trusts_clocks {
             return Ok(());
         }
@@ -367,18 +363,18 @@ impl RaftInvariants {
 }
 
 /// Returns the servers of a cluster that are up.
-fn servers<'a>(world: &'a World<Node>, servers: &Range<u32>) -> impl Iterator<Item = (NodeId, &'a Raft)> + use<'a> {
+fn servers<'a>(world: &'a World, servers: &Range<u32>) -> impl Iterator<Item = (NodeId, &'a Raft)> + use<'a> {
     let up = servers.clone().map(NodeId).filter(|node| world.is_up(*node));
     up.filter_map(|node| Some((node, world.node(node).as_server()?.raft()?)))
 }
 
 /// Returns the leader of the highest term, if there is one.
-fn leader<'a>(world: &'a World<Node>, among: &Range<u32>) -> Option<(NodeId, &'a Raft)> {
+fn leader<'a>(world: &'a World, among: &Range<u32>) -> Option<(NodeId, &'a Raft)> {
     servers(world, among).filter(|(_, raft)| raft.leads()).max_by_key(|(_, raft)| raft.term())
 }
 
 /// Returns the log that a server has on its disk.
-pub(super) fn kept_log(node: NodeId, world: &World<Node>) -> Log {
+pub(super) fn kept_log(node: NodeId, world: &World) -> Log {
     let raft = world.node(node).as_server().and_then(Server::raft);
     raft.and_then(|raft| raft.kept_log(world.disk(node))).unwrap_or_default()
 }
@@ -390,7 +386,7 @@ pub(super) fn was_alone(node: NodeId, log: &Log) -> bool {
 }
 
 /// Whether a server is a voting member, according to the leader.
-pub(super) fn is_member(node: NodeId, world: &World<Node>, servers: &Range<u32>) -> bool {
+pub(super) fn is_member(node: NodeId, world: &World, servers: &Range<u32>) -> bool {
     leader(world, servers).is_none_or(|(_, raft)| raft.members().has(node))
 }
 
@@ -414,7 +410,7 @@ fn check_changes(before: Option<&RaftState>, raft: &Raft) -> Found {
 
 /// Checks that a follower has all entries that the leader has recorded as matched, unless a later leader has deleted
 /// them since (F12).
-fn check_followers(raft: &Raft, world: &World<Node>) -> Found {
+fn check_followers(raft: &Raft, world: &World) -> Found {
     for (node, matched) in raft.matched().filter(|(node, _)| world.is_up(*node)) {
         // Its vote protects entries that a damaged disk has lost.
         let is_intact = |_: &&Server| !world.disk(node).has_rotted();
@@ -432,7 +428,7 @@ fn check_followers(raft: &Raft, world: &World<Node>) -> Found {
 /// Checks that a majority of the members has each committed entry; for members that are down, their disks count (F10).
 /// In one step, a leader may change the members several times and commit entries in between, so a majority of any of
 /// these member sets suffices.
-fn check_majority(before: &RaftState, raft: &Raft, world: &World<Node>) -> Found {
+fn check_majority(before: &RaftState, raft: &Raft, world: &World) -> Found {
     let committed = raft.committed();
     let known = raft.log().term_at(committed).or_else(|| before.log.term_at(committed));
     let Some(term) = known.filter(|_| raft.term() == before.term) else { return Ok(()) };

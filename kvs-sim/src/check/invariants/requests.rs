@@ -5,13 +5,13 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_core::command::{BatchData, BatchResult, KVStoreError};
-use kvs_core::consensus::primary_backup::PrimaryBackup;
 use kvs_core::op::{BatchOperation, KVSOperation, KVSResponse, Key, Keyless, Outcome, RequestId, Value};
 use kvs_core::process::NodeId;
 use kvs_core::request::{Request, Response};
-use kvs_core::server::{Message, Node, Return};
+use kvs_core::server::{Message, Return};
 use kvs_core::sorted::SortedSet;
 use kvs_core::storage::Sessions;
+use kvs_core::stores::primary_backup::PrimaryBackup;
 
 use super::{Facts, Found, Invariant, PreviousStates, SteppedNode, check};
 use crate::world::WorldEvent;
@@ -25,7 +25,7 @@ pub(super) struct RequestInvariants {
 }
 
 impl Invariant for RequestInvariants {
-    fn saw(&mut self, event: &WorldEvent<'_, Node>, facts: &Facts) -> Found {
+    fn saw(&mut self, event: &WorldEvent<'_>, facts: &Facts) -> Found {
         match event {
             WorldEvent::Told { message: Message::Called(request), .. } => {
                 let puts = request.op.puts().into_iter();

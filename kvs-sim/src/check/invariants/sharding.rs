@@ -9,7 +9,7 @@ use kvs_core::op::{ClientId, Key, RequestId};
 use kvs_core::process::NodeId;
 use kvs_core::routing::map::{Placement, ShardMap};
 use kvs_core::routing::view::{ShardName, View};
-use kvs_core::server::{Client, Message, Node, Server};
+use kvs_core::server::{Client, Message, Server};
 use kvs_core::sharding;
 use kvs_core::sharding::{Ownership, Sharding};
 use kvs_core::sorted::{SortedMap, SortedSet};
@@ -54,7 +54,7 @@ pub(super) struct ShardingInvariants {
 }
 
 impl Invariant for ShardingInvariants {
-    fn saw(&mut self, event: &WorldEvent<'_, Node>, _facts: &Facts) -> Found {
+    fn saw(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Found {
         match event {
             WorldEvent::Told { node, message: Message::Called(request) } => {
                 self.keys.extend(request.op.keys().iter().cloned());
@@ -63,7 +63,7 @@ impl Invariant for ShardingInvariants {
             WorldEvent::Crashed { node } => {
                 self.down.insert(*node, false);
             }
-            WorldEvent::Sent { from, to, message: Message::Gossip(_), .. } => self.gossiped.push((*from, *to)),
+            WorldEvent::Sent { from, to, message: Message::Peer(_), .. } => self.gossiped.push((*from, *to)),
             WorldEvent::Sent { from, message: Message::Sharding(sharding::Message::Proxy(request)), .. } => {
                 if let Some(forwarded) = self.forwarded.as_mut().filter(|_| request.op.is_write()) {
                     let last = forwarded.entry((*from, request.id.client)).or_insert(request.id);
@@ -151,7 +151,7 @@ impl Invariant for ShardingInvariants {
     }
 
     /// Checks where requests and gossip went in this step (H2, SR1).
-    fn after_step(&mut self, world: &World<Node>, _facts: &Facts) -> FoundAt {
+    fn after_step(&mut self, world: &World, _facts: &Facts) -> FoundAt {
         // A disk can also be lost while its server is down.
         for (node, has_lost_disk) in self.down.iter_mut().filter(|(_, has_lost_disk)| !**has_lost_disk) {
             if world.disk(*node).files().next().is_none() {
@@ -173,7 +173,7 @@ impl Invariant for ShardingInvariants {
         Ok(())
     }
 
-    fn when_quiet(&self, world: &World<Node>, _facts: &Facts) -> FoundAt {
+    fn when_quiet(&self, world: &World, _facts: &Facts) -> FoundAt {
         self.check_settled(world)
     }
 }
@@ -272,7 +272,7 @@ impl ShardingInvariants {
         views.any(|view| view.shard_of(one).is_some_and(|shard| shard.nodes.contains(&other)))
     }
 
-    fn check_keys(&mut self, node: NodeId, keys: &[Key], sharding: &Sharding, world: &World<Node>) -> Found {
+    fn check_keys(&mut self, node: NodeId, keys: &[Key], sharding: &Sharding, world: &World) -> Found {
         let map = sharding.map();
         let view = map.view();
         match self.views.get(&view.epoch) {
@@ -307,7 +307,7 @@ impl ShardingInvariants {
 
     /// Returns a server of another shard that also answers for a key. If values can be merged, only servers with the
     /// same view count, because some may use an older one for a while.
-    fn other_home(&self, node: NodeId, key: &Key, map: &ShardMap, world: &World<Node>) -> Option<NodeId> {
+    fn other_home(&self, node: NodeId, key: &Key, map: &ShardMap, world: &World) -> Option<NodeId> {
         let mine = &map.shard_of(key).name;
         let answers = |other: &NodeId| {
             let Some(server) = world.node(*other).as_server() else { return false };
@@ -343,7 +343,7 @@ impl ShardingInvariants {
     }
 
     /// Checks that all servers use the newest shard map and that no keys are left to move (C6).
-    fn check_settled(&self, world: &World<Node>) -> FoundAt {
+    fn check_settled(&self, world: &World) -> FoundAt {
         let newest = self.views.keys().next_back().copied().unwrap_or(1);
         for node in world.node_ids().filter(|node| world.is_up(*node)) {
             let Some(sharding) = world.node(node).as_server().and_then(Server::sharding) else { continue };

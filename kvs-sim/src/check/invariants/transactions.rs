@@ -3,14 +3,14 @@
 
 use alloc::sync::Arc;
 
-use kvs_core::consensus::primary_backup::PrimaryBackup;
 use kvs_core::op::{KVSOperation, KVSResponse, Key, RequestId};
 use kvs_core::process::NodeId;
 use kvs_core::request::{Request, Response};
-use kvs_core::server::{Message, Node};
+use kvs_core::server::Message;
 use kvs_core::sorted::{SortedMap, SortedSet};
 use kvs_core::storage::StorageRef;
 use kvs_core::storage::transactions::{Isolation, Records};
+use kvs_core::stores::primary_backup::PrimaryBackup;
 use kvs_core::transaction::{Action, Answer, Mutation, ShardCommand, Timestamp, TransactionOp};
 use kvs_core::zoo::Architecture;
 
@@ -53,7 +53,7 @@ pub(super) struct TransactionInvariants {
 }
 
 impl Invariant for TransactionInvariants {
-    fn saw(&mut self, event: &WorldEvent<'_, Node>, _facts: &Facts) -> Found {
+    fn saw(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Found {
         match event {
             WorldEvent::Told { node, message: Message::Called(request) } => {
                 if request.op == KVSOperation::Transaction(TransactionOp::Begin) {
@@ -151,7 +151,7 @@ impl Invariant for TransactionInvariants {
     }
 
     /// Checks that no write of a committed transaction is missing (X5).
-    fn when_quiet(&self, world: &World<Node>, _facts: &Facts) -> FoundAt {
+    fn when_quiet(&self, world: &World, _facts: &Facts) -> FoundAt {
         for (start, known) in self.transactions.iter().filter(|(_, known)| known.at.is_some()) {
             let is_kept = |key: &Key| {
                 let servers = world.node_ids().filter_map(|node| world.node(node).as_server());

@@ -8,7 +8,7 @@ use alloc::vec::Vec;
 use kvs_core::command::KVStoreError;
 use kvs_core::op::{KVSOperation, KVSResponse, Key, Outcome};
 use kvs_core::process::NodeId;
-use kvs_core::server::{Message, Node, Request, Response, Server};
+use kvs_core::server::{Message, Request, Response, Server};
 use kvs_core::sorted::SortedMap;
 use kvs_core::storage::StorageRef;
 use kvs_core::storage::versioned::{KeyValueServer, VersionedOptions};
@@ -47,7 +47,7 @@ pub(super) struct VersionedInvariants {
 }
 
 impl Invariant for VersionedInvariants {
-    fn saw(&mut self, event: &WorldEvent<'_, Node>, facts: &Facts) -> Found {
+    fn saw(&mut self, event: &WorldEvent<'_>, facts: &Facts) -> Found {
         match event {
             WorldEvent::Crashed { .. } => {
                 self.crashes += 1;
@@ -67,11 +67,11 @@ impl Invariant for VersionedInvariants {
         self.check_answer(request, &response.result)
     }
 
-    fn after_step(&mut self, world: &World<Node>, _facts: &Facts) -> FoundAt {
+    fn after_step(&mut self, world: &World, _facts: &Facts) -> FoundAt {
         self.check_store(world).map_err(|(id, what)| (id, SERVER, what))
     }
 
-    fn when_quiet(&self, _world: &World<Node>, _facts: &Facts) -> FoundAt {
+    fn when_quiet(&self, _world: &World, _facts: &Facts) -> FoundAt {
         self.check_put_counts()
     }
 }
@@ -136,7 +136,7 @@ impl VersionedInvariants {
         Ok(())
     }
 
-    fn check_store(&mut self, world: &World<Node>) -> Found {
+    fn check_store(&mut self, world: &World) -> Found {
         let server = world.node(SERVER).as_server().filter(|_| world.is_up(SERVER));
         if let Some(StorageRef::Versioned(store)) = server.map(Server::storage) {
             if self.has_crashed {
@@ -158,7 +158,7 @@ impl VersionedInvariants {
     }
 
     /// Whether the server would have this version or a newer one if it crashed now.
-    fn is_on_disk(&self, world: &World<Node>, key: &Key, version: Version) -> bool {
+    fn is_on_disk(&self, world: &World, key: &Key, version: Version) -> bool {
         let mut disk = after_power_loss(world.disk(SERVER));
         match KeyValueServer::open(&self.options, &mut disk, self.crashes + 1) {
             Ok(store) => store.shown(key).is_some_and(|versioned| versioned.version >= version),

@@ -4,12 +4,11 @@
 use core::ops::Range;
 
 use kvs_core::consensus::LogCommand;
-use kvs_core::consensus::vr::{Message as VrMessage, Vr};
 use kvs_core::op::RequestId;
 use kvs_core::process::NodeId;
 use kvs_core::quorum::majority;
-use kvs_core::server::{Message, Node};
 use kvs_core::sorted::{SortedMap, SortedSet};
+use kvs_core::stores::vr::{Message as VrMessage, Vr};
 use kvs_core::zoo::Architecture;
 
 use super::reference::Reference;
@@ -63,20 +62,24 @@ pub(super) struct VrInvariants {
 }
 
 impl Invariant for VrInvariants {
-    fn saw(&mut self, event: &WorldEvent<'_, Node>, _facts: &Facts) -> Found {
+    fn saw(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Found {
         match event {
-            WorldEvent::Delivered { from, to, message: Message::Vr(VrMessage::StartViewChange { view }), .. } => {
+            WorldEvent::Delivered { from, to, message, .. }
+                if let Some(VrMessage::StartViewChange { view }) = message.get() =>
+            {
                 self.wanted_by.entry((*to, *view)).or_default().insert(*from);
             }
-            WorldEvent::Delivered { from, to, message: Message::Vr(VrMessage::DoViewChange { view, .. }), .. } => {
+            WorldEvent::Delivered { from, to, message, .. }
+                if let Some(VrMessage::DoViewChange { view, .. }) = message.get() =>
+            {
                 self.offered_by.entry((*to, *view)).or_default().insert(*from);
             }
-            WorldEvent::Delivered {
-                from, to, message: Message::Vr(VrMessage::RecoveryResponse { nonce, .. }), ..
-            } => {
+            WorldEvent::Delivered { from, to, message, .. }
+                if let Some(VrMessage::RecoveryResponse { nonce, .. }) = message.get() =>
+            {
                 self.answered_by.entry((*to, *nonce)).or_default().insert(*from);
             }
-            WorldEvent::Sent { from, message: Message::Vr(message), .. } => {
+            WorldEvent::Sent { from, message, .. } if let Some(message) = message.get::<VrMessage>() => {
                 if let Some(view) = message.promised_view() {
                     let told = self.told.entry(*from).or_default();
                     *told = view.max(*told);
@@ -117,7 +120,7 @@ impl VrInvariants {
         })
     }
 
-    fn check_replica(&mut self, node: NodeId, before: Option<VrState>, now: &Vr, world: &World<Node>) -> Found {
+    fn check_replica(&mut self, node: NodeId, before: Option<VrState>, now: &Vr, world: &World) -> Found {
         if !now.is_normal() {
             return Ok(());
         }
@@ -202,7 +205,7 @@ impl VrInvariants {
 }
 
 /// Checks that each backup in the view has all log entries that the primary counts as acknowledged by it.
-fn check_backups(world: &World<Node>, view: u32, servers: &Range<u32>) -> Found {
+fn check_backups(world: &World, view: u32, servers: &Range<u32>) -> Found {
     let replica = |node: NodeId| world.node(node).as_server().filter(|_| world.is_up(node))?.vr();
     let primaries = servers.clone().map(NodeId).filter_map(replica).filter(|vr| vr.leads() && vr.view() == view);
     for (node, op) in primaries.flat_map(Vr::acknowledged) {
@@ -217,7 +220,7 @@ fn check_backups(world: &World<Node>, view: u32, servers: &Range<u32>) -> Found 
 }
 
 /// Whether so many replicas have lost their state that no majority is left that has it. The store then stops by design.
-pub(super) fn is_stuck(world: &World<Node>, servers: &Range<u32>) -> bool {
+pub(super) fn is_stuck(world: &World, servers: &Range<u32>) -> bool {
     let replicas = || servers.clone().map(NodeId).filter_map(|node| Some((node, world.node(node).as_server()?.vr()?)));
     let with_memory = replicas().filter(|(node, vr)| world.is_up(*node) && !vr.is_recovering()).count();
     let all = replicas().count();

@@ -16,7 +16,7 @@ use kvs_check::model::{Access, Modification, Observed, StoreOp};
 use kvs_core::crdt::Values;
 use kvs_core::op::{BatchOperation, ClientId, KVSOperation, Key, Outcome, RequestId, Value};
 use kvs_core::server::program::Workload;
-use kvs_core::server::{Message, Node, Request};
+use kvs_core::server::{Message, Request};
 use kvs_core::sorted::{SortedMap, SortedSet};
 use kvs_core::storage::smr::Eviction;
 use kvs_core::time::Time;
@@ -91,13 +91,7 @@ impl LiveCheck {
     /// Checks whether the store still has the last acknowledged write of each of the next `keys` keys. Each call
     /// continues after the previous one, so its time doesn't depend on the number of keys in the store. `last_input` is
     /// when the user last changed the world.
-    pub fn look_for_lost_writes(
-        &mut self,
-        keys: usize,
-        architecture: &Architecture,
-        world: &World<Node>,
-        last_input: Time,
-    ) {
+    pub fn look_for_lost_writes(&mut self, keys: usize, architecture: &Architecture, world: &World, last_input: Time) {
         if self.evicts {
             return;
         }
@@ -127,7 +121,7 @@ impl LiveCheck {
 
     /// Checks whether the last reply lacks a value that should have arrived by now: one for which nothing has kept
     /// servers from exchanging messages. Must be called after each step, with all inputs so far.
-    pub fn look_for_missing_values(&mut self, world: &World<Node>, inputs: &[(Moment, Input)]) {
+    pub fn look_for_missing_values(&mut self, world: &World, inputs: &[(Moment, Input)]) {
         let Some((mistake, (_, _, history))) = self.suspect.take().zip(self.keyless.as_ref()) else { return };
         if was_undisturbed(&mistake, history.operations(), world, inputs) {
             self.found = anomaly(&mistake, world.now());
@@ -245,8 +239,8 @@ impl LiveCheck {
     }
 }
 
-impl Observer<Node> for LiveCheck {
-    fn saw(&mut self, now: Time, event: WorldEvent<'_, Node>) {
+impl Observer for LiveCheck {
+    fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
         let WorldEvent::Told { message, .. } = event else { return };
         if let Some((_, _, history)) = &mut self.keyless {
             history.saw(now, event);

@@ -2,12 +2,13 @@
 
 use alloc::vec::Vec;
 
+use crate::world::Envelope;
 use kvs_core::choice::{Choose, Probability, Purpose, Stream};
 use kvs_core::environment::LinkOptions;
 use kvs_core::fault::Fault;
 use kvs_core::op::{BatchOperation, KVSOperation, Key, Value};
 use kvs_core::process::NodeId;
-use kvs_core::server::{Call, Client, Message, OpenTraffic, PacketLoss, Watch as Subscription, program};
+use kvs_core::server::{Call, Client, OpenTraffic, PacketLoss, Watch as Subscription, program};
 use kvs_core::time::Span;
 use kvs_core::transaction::TransactionOp;
 use kvs_core::version::Version;
@@ -200,8 +201,11 @@ impl RandomRun<'_> {
         }
         if has.contains(Fault::EarlyTimer) && self.random.one_in(8) {
             let timers = self.runner.world().timers(server);
-            let count = u32::try_from(timers.len()).unwrap_or(u32::MAX);
-            let (timer, _) = *timers.get(self.random.below(count) as usize)?;
+            let mut names: Vec<_> = timers.iter().map(|(timer, _)| timer.name()).collect();
+            let declared = self.hunt.architecture.properties().timers;
+            names.sort_by_key(|name| declared.iter().position(|known| known == name));
+            let count = u32::try_from(names.len()).unwrap_or(u32::MAX);
+            let timer = names.get(self.random.below(count) as usize)?.as_ref().into();
             return Some(Input::Fire { node: server, timer });
         }
         match self.random.below(16) {
@@ -302,20 +306,18 @@ impl RandomRun<'_> {
         }
         let messages = self.in_flight();
         let count = u32::try_from(messages.len()).unwrap_or(u32::MAX);
-        let (_, from, to, kind) = *messages.get(self.random.below(count) as usize)?;
-        let kind = Message::KINDS.iter().position(|each| *each == kind);
-        let kind = kind.and_then(|kind| u8::try_from(kind).ok());
-        let pattern = Pattern { kind, from: Some(from), to: Some(to) };
+        let (_, envelope) = messages.get(self.random.below(count) as usize)?;
+        let pattern = Pattern::of(envelope);
         self.delayed.push(pattern.clone());
         Some(Input::Hold(pattern))
     }
 
-    /// Returns the messages in flight that can meet faults, with their senders, receivers and kinds.
-    fn in_flight(&self) -> Vec<(Sequence, NodeId, NodeId, &'static str)> {
+    /// Returns the messages in flight that can meet faults.
+    fn in_flight(&self) -> Vec<(Sequence, Envelope)> {
         let service = self.hunt.architecture.service();
         let messages = self.runner.world().in_flight().into_iter();
-        let messages = messages.map(|(id, _, envelope)| (id, envelope.from, envelope.to, envelope.message.kind()));
-        messages.filter(|(_, from, to, _)| service.is_none_or(|service| ![*from, *to].contains(&service))).collect()
+        let others = messages.filter(|(_, _, it)| service.is_none_or(|service| ![it.from, it.to].contains(&service)));
+        others.map(|(id, _, envelope)| (id, envelope.clone())).collect()
     }
 
     /// Returns the number of operations that a client has queued.

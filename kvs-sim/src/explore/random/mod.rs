@@ -13,8 +13,8 @@ use alloc::vec::Vec;
 use kvs_core::environment::LinkOptions;
 use kvs_core::fault::{Fault, Faults};
 use kvs_core::process::NodeId;
+use kvs_core::server::Traffic;
 use kvs_core::server::program::Trouble;
-use kvs_core::server::{Node, Traffic};
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::{Architecture, Guarantee};
 
@@ -106,7 +106,7 @@ impl Hunt {
             };
         }
         let mut workload = RequestMix::default();
-        if architecture.is_example() {
+        if architecture.runs_process() {
             workload.deletes_percent = 0;
         }
         Self { architecture, workload, faults, goal: None, watches_inside: true, judges_liveness: true, custom: None }
@@ -129,7 +129,7 @@ impl Hunt {
     }
 
     /// Like [`Self::world`], with an observer of the run.
-    pub fn world_seen_by(&self, seed: u64, observer: &mut dyn Observer<Node>) -> Option<Finding> {
+    pub fn world_seen_by(&self, seed: u64, observer: &mut dyn Observer) -> Option<Finding> {
         self.simulate(seed, observer, &mut Tally::default())
     }
 
@@ -138,7 +138,7 @@ impl Hunt {
         self.simulate(seed, &mut (), tally)
     }
 
-    fn simulate(&self, seed: u64, observer: &mut dyn Observer<Node>, tally: &mut Tally) -> Option<Finding> {
+    fn simulate(&self, seed: u64, observer: &mut dyn Observer, tally: &mut Tally) -> Option<Finding> {
         let mut run = RandomRun::new(self, seed, observer);
         let result = run.faults().and_then(|()| run.recover());
         tally.add(&run);
@@ -197,7 +197,7 @@ pub struct RandomRun<'a> {
     has: Faults,
     runner: Runner,
     watch: RunCheck,
-    observer: &'a mut dyn Observer<Node>,
+    observer: &'a mut dyn Observer,
     servers: Vec<NodeId>,
     clients: Vec<NodeId>,
     values: u32,
@@ -213,7 +213,7 @@ pub struct RandomRun<'a> {
 
 impl<'a> RandomRun<'a> {
     /// Starts the run of a seed.
-    pub fn new(hunt: &'a Hunt, seed: u64, observer: &'a mut dyn Observer<Node>) -> Self {
+    pub fn new(hunt: &'a Hunt, seed: u64, observer: &'a mut dyn Observer) -> Self {
         let mut random = Random::new(seed);
         // Faults from a stream of their own leave the runs without them as they were.
         let mut own = Random::new(!seed);

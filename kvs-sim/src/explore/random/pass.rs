@@ -142,5 +142,5 @@ fn has_reads_and_writes(store: &Architecture) -> bool {
     store.program.is_none()
         && store.custom.values.is_none()
         && store.custom.machine.is_none()
-        && store.custom.server.is_none()
+        && !(store.runs_process() && store.custom.guard.is_some())
 }

@@ -8,6 +8,7 @@ use alloc::vec::Vec;
 
 pub use config::{ConfigError, StressClient, StressConfig};
 use kvs_check::{Budget, Undecided, Verdict};
+use kvs_core::catalog;
 use kvs_core::choice::{Choose, Purpose, Stream};
 use kvs_core::environment::LinkOptions;
 use kvs_core::op::{KVSOperation, KVSResponse, Key, Outcome, Value};
@@ -15,7 +16,7 @@ use kvs_core::process::NodeId;
 use kvs_core::server::{Call, ClerkOptions, ClientOptions};
 use kvs_core::storage::versioned::VersionedOptions;
 use kvs_core::time::{Span, Time};
-use kvs_core::zoo::{Architecture, Guarantee, OptionError, StorageOptions, StoreKind, catalog};
+use kvs_core::zoo::{Architecture, Guarantee, OptionError, StorageOptions};
 
 use super::{Finding, first_breach_of};
 use crate::check::{Judge, Proof, Run};
@@ -265,7 +266,7 @@ impl<'a> ServerRunner<'a> {
 }
 
 fn architecture(config: &StressConfig, engine: &str) -> Result<Architecture, OptionError> {
-    let defaults = catalog::info(StoreKind::Versioned).architecture();
+    let defaults = catalog::get("versioned").architecture();
     let clerk = defaults.client.clerk.clone().unwrap_or_default();
     let of_client = |client: &StressClient| ClientOptions {
         retry_after: REPLY_TIMEOUT + client.error_sleep,

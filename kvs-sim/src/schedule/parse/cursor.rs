@@ -4,10 +4,11 @@ use alloc::borrow::ToOwned;
 use alloc::string::String;
 use alloc::vec::Vec;
 
+use kvs_core::catalog;
 use kvs_core::op::{Key, Value};
 use kvs_core::process::NodeId;
 use kvs_core::time::Span;
-use kvs_core::zoo::{Architecture, DistinctOptions, Names, catalog, parse_span};
+use kvs_core::zoo::{Architecture, DistinctOptions, Names, parse_span};
 
 use super::super::Schedule;
 use super::super::tokens::Token;
@@ -93,7 +94,7 @@ impl Cursor<'_> {
     // ---- Header
 
     pub(super) fn zoo(&mut self) -> Parsed<Architecture> {
-        let known = catalog::built_in().map(|store| store.name).collect::<Vec<_>>().join(", ");
+        let known = catalog::stores().iter().map(|store| store.name).collect::<Vec<_>>().join(", ");
         let mut architecture = self.meaning(&format!("a store ({known})"), catalog::find)?.architecture();
         self.settings(&mut architecture)?;
         architecture.validate().map_err(|error| ParseError { line: self.line, column: 1, problem: error.into() })?;

@@ -3,7 +3,6 @@
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
-use kvs_core::server::Message;
 use kvs_core::zoo::{GivenNames, Guarantee};
 
 use super::super::{ChallengeSpec, Figure, Front, QuizAnswer};
@@ -62,8 +61,8 @@ impl Cursor<'_> {
     fn hidden(&mut self) -> Parsed<Vec<String>> {
         let (names, mut hidden) = (self.names, Vec::new());
         while hidden.is_empty() || self.peek().is_some() {
-            let known =
-                |word: &str| (Message::KINDS.contains(&word) || names.node(word).is_some()).then(|| word.into());
+            let is_kind = self.word().is_some_and(|word| self.kind_of(word).as_deref() == Some(word));
+            let known = |word: &str| (is_kind || names.node(word).is_some()).then(|| word.into());
             hidden.push(self.meaning("a node or a kind of message", known)?);
         }
         Ok(hidden)

@@ -5,13 +5,15 @@ use alloc::string::{String, ToString};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
+use kvs_core::catalog;
+use kvs_core::catalog::options;
 use kvs_core::disk::FileDamage;
 use kvs_core::op::Key;
 use kvs_core::process::NodeId;
 use kvs_core::routing::view::{Shard, ShardName};
-use kvs_core::server::{Message, OpenTraffic, Timer, Traffic, Watch};
+use kvs_core::server::{OpenTraffic, Traffic, Watch};
 use kvs_core::time::{Span, Time};
-use kvs_core::zoo::{DistinctOptions, Kind, OptionValue, options, parse_span};
+use kvs_core::zoo::{DistinctOptions, Kind, OptionValue, parse_span};
 
 use super::super::Statement;
 use super::super::tokens::{Token, fate};
@@ -289,9 +291,27 @@ impl Cursor<'_> {
         Ok(Statement::PacketLoss { requests, replies })
     }
 
-    pub(super) fn timer(&mut self) -> Parsed<Timer> {
-        let expected = format!("a timer ({})", Timer::ALL.map(Timer::name).join(", "));
-        self.meaning(&expected, |word| Timer::ALL.into_iter().find(|timer| timer.name().eq_ignore_ascii_case(word)))
+    pub(super) fn timer(&mut self) -> Parsed<Arc<str>> {
+        let known = catalog::timer_names();
+        let expected = format!("a timer ({})", known.join(", "));
+        let has_others = self.has_unlisted_kinds();
+        self.meaning(&expected, |word| {
+            let name = known.iter().copied().find(|name| name.eq_ignore_ascii_case(word));
+            name.or(has_others.then_some(word)).map(Arc::from)
+        })
+    }
+
+    /// Whether the protocol doesn't list its messages and timers, so that any word but a node can name one.
+    fn has_unlisted_kinds(&self) -> bool {
+        let properties = self.schedule.architecture.properties();
+        !properties.has_server_options && properties.messages.is_empty()
+    }
+
+    /// Returns the kind of message that a word names.
+    pub(super) fn kind_of(&self, word: &str) -> Option<Arc<str>> {
+        let known = catalog::message_kinds().into_iter().find(|kind| kind.eq_ignore_ascii_case(word));
+        let is_unlisted = self.has_unlisted_kinds() && self.names.node(word).is_none();
+        known.or(is_unlisted.then_some(word)).map(Arc::from)
     }
 
     pub(super) fn message(&mut self, fate: Fate) -> Parsed<Statement> {
@@ -306,12 +326,11 @@ impl Cursor<'_> {
 
     /// Parses a message pattern: a kind, two ends, or both.
     pub(super) fn pattern(&mut self) -> Parsed<Pattern> {
-        let kind_of = |word: &str| Message::KINDS.iter().position(|kind| kind.eq_ignore_ascii_case(word));
-        let kind = self.word().and_then(kind_of).and_then(|kind| u8::try_from(kind).ok());
+        let kind = self.word().and_then(|word| self.kind_of(word));
         self.index += usize::from(kind.is_some());
         let mut pattern = Pattern { kind, from: None, to: None };
         let has_ends = match self.peek() {
-            Some(Token::Word(word)) => kind.is_some() || self.names.node(word).is_some(),
+            Some(Token::Word(word)) => pattern.kind.is_some() || self.names.node(word).is_some(),
             Some(Token::Sign("*")) => true,
             _ => false,
         };
@@ -319,7 +338,7 @@ impl Cursor<'_> {
             pattern.from = self.end()?;
             self.sign("->")?;
             pattern.to = self.end()?;
-        } else if kind.is_none() {
+        } else if pattern.kind.is_none() {
             return self.expected("a message: a kind, such as Request, its ends, such as R1->R2, or both");
         }
         Ok(pattern)

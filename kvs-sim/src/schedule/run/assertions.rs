@@ -7,7 +7,7 @@ use kvs_core::command::{BatchData, BatchResult, KVStoreError};
 use kvs_core::op::{BatchOperation, KVSOperation, KVSResponse, Key, Outcome, ShownValues, Value};
 use kvs_core::process::NodeId;
 use kvs_core::routing::view::ShardName;
-use kvs_core::server::{Node, ReplicatedLog};
+use kvs_core::server::ReplicatedLog;
 use kvs_core::sorted::{SortedMap, SortedSet};
 use kvs_core::storage::{Group, StorageRef};
 
@@ -121,13 +121,13 @@ fn found((command, result): (&BatchOperation, &BatchResult)) -> Option<Vec<Value
     }
 }
 
-pub(super) fn is_idle(world: &World<Node>) -> bool {
+pub(super) fn is_idle(world: &World) -> bool {
     world.node_ids().filter_map(|node| world.node(node).as_client()).all(kvs_core::server::Client::is_idle)
 }
 
 /// Whether all running servers of each shard have the same data, all views are in effect, and no handoff is in
 /// progress.
-pub(super) fn agrees(world: &World<Node>) -> bool {
+pub(super) fn agrees(world: &World) -> bool {
     let up = world.node_ids().filter(|node| world.is_up(*node));
     let servers = up.filter_map(|node| Some((node, world.node(node).as_server()?)));
     let mut first_of: SortedMap<Option<&ShardName>, StorageRef<'_>> = SortedMap::new();

@@ -10,7 +10,7 @@ use assertions::{agrees, ended, expect, is_idle};
 use kvs_core::environment::LinkOptions;
 use kvs_core::process::{Mark, NodeId};
 use kvs_core::routing::view::View;
-use kvs_core::server::{Message, Node, PacketLoss};
+use kvs_core::server::{Message, PacketLoss};
 use kvs_core::sorted::{SortedMap, SortedSet};
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::{Architecture, Names};
@@ -52,8 +52,8 @@ struct Observations {
     notices: SortedMap<NodeId, Vec<String>>,
 }
 
-impl Observer<Node> for Observations {
-    fn saw(&mut self, _now: Time, event: WorldEvent<'_, Node>) {
+impl Observer for Observations {
+    fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
         match event {
             WorldEvent::Marked { node, mark, .. } => {
                 self.marks.insert((node, mark));
@@ -85,7 +85,7 @@ pub struct Interpreter<'a> {
 
 impl<'a> Interpreter<'a> {
     /// Prepares a run of a schedule. Boots the nodes, but executes no line.
-    pub fn new(schedule: &'a Schedule, observer: &mut dyn Observer<Node>) -> Self {
+    pub fn new(schedule: &'a Schedule, observer: &mut dyn Observer) -> Self {
         let recording = Recording::new(schedule.architecture.clone(), schedule.seed);
         let mut story = Observations::default();
         let runner = Runner::new(recording, &mut (&mut *observer, &mut story));
@@ -121,7 +121,7 @@ impl<'a> Interpreter<'a> {
     }
 
     /// Executes the next line. Returns false if there is none or if one has failed.
-    pub fn next_line(&mut self, observer: &mut dyn Observer<Node>) -> bool {
+    pub fn next_line(&mut self, observer: &mut dyn Observer) -> bool {
         let Some(line) = self.line() else { return false };
         self.next += 1;
         match self.execute(&line.statement, observer) {
@@ -166,12 +166,12 @@ impl<'a> Interpreter<'a> {
         ScheduleOutcome { end, recording, history, verdicts: self.verdicts, words: self.words, failure: self.failure }
     }
 
-    fn world(&self) -> &World<Node> {
+    fn world(&self) -> &World {
         self.runner.world()
     }
 
     /// Lets a moment pass after an answer, so that its picture doesn't show what comes next.
-    fn leave_answer(&mut self, observer: &mut dyn Observer<Node>) -> Result<(), Problem> {
+    fn leave_answer(&mut self, observer: &mut dyn Observer) -> Result<(), Problem> {
         let now = self.world().now();
         match self.words.last() {
             Some((_, Words::Question { shown: Some(shown), .. })) if shown.at == now => {
@@ -181,13 +181,13 @@ impl<'a> Interpreter<'a> {
         }
     }
 
-    fn act(&mut self, input: Input, observer: &mut dyn Observer<Node>) -> Result<(), Problem> {
+    fn act(&mut self, input: Input, observer: &mut dyn Observer) -> Result<(), Problem> {
         self.leave_answer(observer)?;
         self.runner.act(input, &mut (observer, &mut self.story))?;
         Ok(())
     }
 
-    fn step(&mut self, observer: &mut dyn Observer<Node>) -> Result<(), Problem> {
+    fn step(&mut self, observer: &mut dyn Observer) -> Result<(), Problem> {
         if self.world().events() >= self.limits.events {
             return Err(Problem::TooManyEvents { by: self.world().now(), most: self.limits.events });
         }
@@ -199,7 +199,7 @@ impl<'a> Interpreter<'a> {
     fn step_until<T>(
         &mut self,
         until: Time,
-        observer: &mut dyn Observer<Node>,
+        observer: &mut dyn Observer,
         find: impl Fn(&Self) -> Option<T>,
     ) -> Result<Option<T>, Problem> {
         loop {
@@ -216,7 +216,7 @@ impl<'a> Interpreter<'a> {
         }
     }
 
-    fn execute(&mut self, statement: &Statement, observer: &mut dyn Observer<Node>) -> Result<(), Problem> {
+    fn execute(&mut self, statement: &Statement, observer: &mut dyn Observer) -> Result<(), Problem> {
         let input = match statement.clone() {
             Statement::Act(input) => input,
             Statement::Call { client, call, expect: None } => Input::Call { client, call },
@@ -288,7 +288,7 @@ impl<'a> Interpreter<'a> {
         self.act(input, observer)
     }
 
-    fn pass(&mut self, time: Time, events: Option<u32>, observer: &mut dyn Observer<Node>) -> Result<(), Problem> {
+    fn pass(&mut self, time: Time, events: Option<u32>, observer: &mut dyn Observer) -> Result<(), Problem> {
         let until = Moment { time, events: events.unwrap_or(u32::MAX) };
         if until < self.runner.world().moment() {
             return Err(Problem::Past(self.world().now()));
@@ -308,7 +308,7 @@ impl<'a> Interpreter<'a> {
         &mut self,
         links: Links,
         changes: &[(String, String)],
-        observer: &mut dyn Observer<Node>,
+        observer: &mut dyn Observer,
     ) -> Result<(), Problem> {
         let change = |options: LinkOptions| {
             let mut architecture = Architecture { links: options, ..self.links_everywhere.clone() };
@@ -333,7 +333,7 @@ impl<'a> Interpreter<'a> {
         client: NodeId,
         input: Input,
         expected: &Expected,
-        observer: &mut dyn Observer<Node>,
+        observer: &mut dyn Observer,
     ) -> Result<(), Problem> {
         // The client first completes the operations that are already waiting. The new one comes after them.
         let waiting = self.world().node(client).as_client().map_or(0, kvs_core::server::Client::waiting);
@@ -388,7 +388,7 @@ impl<'a> Interpreter<'a> {
         }
     }
 
-    fn settle(&mut self, observer: &mut dyn Observer<Node>) -> Result<(), Problem> {
+    fn settle(&mut self, observer: &mut dyn Observer) -> Result<(), Problem> {
         let settled = self.step_until(self.world().now() + SETTLE_MAX, observer, |interpreter| {
             (is_idle(interpreter.world()) && agrees(interpreter.world())).then_some(())
         })?;
@@ -401,7 +401,7 @@ impl<'a> Interpreter<'a> {
 
 /// Returns the matching messages that the user can change, oldest first. Excludes those that still wait for their
 /// sender's disk.
-pub(super) fn movable(pattern: &Pattern, world: &World<Node>) -> impl Iterator<Item = Sequence> + use<> {
+pub(super) fn movable(pattern: &Pattern, world: &World) -> impl Iterator<Item = Sequence> + use<> {
     let found = pattern.find(world).into_iter();
     found.filter(|(_, status)| *status != MessageStatus::Parked).map(|(id, _)| id)
 }

@@ -7,9 +7,10 @@
 
 use std::fmt::Write;
 
+use kvs_core::catalog;
 use kvs_core::time::Time;
-use kvs_core::zoo::catalog::StoreInfo;
-use kvs_core::zoo::{Architecture, DistinctOptions, Kind, OptionError, OptionSpec, OptionValue, catalog, parse_span};
+use kvs_core::zoo::Store;
+use kvs_core::zoo::{Architecture, DistinctOptions, Kind, OptionError, OptionSpec, OptionValue, parse_span};
 use kvs_sim::Recording;
 use kvs_sim::explore::{FaultScenario, ScenarioRun};
 
@@ -66,7 +67,7 @@ pub struct ComparisonLink {
 impl Default for ComparisonLink {
     fn default() -> Self {
         let stores = ["replicated", "primary-backup", "raft"].into_iter().filter_map(catalog::find);
-        let stores = stores.map(StoreInfo::architecture).collect();
+        let stores = stores.map(Store::architecture).collect();
         Self { scenario: FaultScenario::default(), seed: 1, stores, at: Time::ZERO }
     }
 }
@@ -82,7 +83,7 @@ impl ComparisonLink {
     pub fn with(store: &Architecture) -> Self {
         let mut link = Self::default();
         if store.servers <= SERVERS_MAX {
-            link.stores.retain(|other| other.kind != store.kind);
+            link.stores.retain(|other| other.name() != store.name());
             link.stores.insert(0, store.clone());
             link.stores.truncate(3);
         }
@@ -105,7 +106,7 @@ impl ComparisonLink {
             add("at", &self.at.to_string());
         }
         for store in &self.stores {
-            add("store", catalog::info(store.kind).name);
+            add("store", store.name());
             for (option, value) in store.changes() {
                 add(option.name, &value.to_string());
             }
@@ -192,7 +193,8 @@ impl ComparisonLink {
 /// Returns the title of a store in a comparison. It names the options that tell the store from others of its kind. If
 /// there are no others, it names the options that differ from the defaults.
 pub(crate) fn title(store: &Architecture, all: &[Architecture]) -> String {
-    let others: Vec<&Architecture> = all.iter().filter(|other| other.kind == store.kind && *other != store).collect();
+    let others: Vec<&Architecture> =
+        all.iter().filter(|other| other.name() == store.name() && *other != store).collect();
     let differs = |option: &OptionSpec, value| {
         others.iter().any(|other| other.option(option.name).is_some_and(|of_other| of_other != value))
     };
@@ -208,6 +210,6 @@ pub(crate) fn title(store: &Architecture, all: &[Architecture]) -> String {
         }
         what => what.iter().map(|(option, value)| format!("{}={value}", option.name)).collect::<Vec<_>>().join(", "),
     };
-    let info = catalog::info(store.kind).title;
+    let info = store.info().title;
     if words.is_empty() { info.into() } else { format!("{info}{ASIDE}{words}") }
 }

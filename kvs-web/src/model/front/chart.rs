@@ -1,7 +1,7 @@
 //! Places each store in the chart: by its guarantee, and by the clients that it serves during a partition.
 
 use kvs_core::zoo::Guarantee;
-use kvs_core::zoo::catalog::StoreInfo;
+use kvs_core::zoo::Store;
 use kvs_sim::explore::FaultScenario;
 
 use crate::model::work::Measured;
@@ -15,7 +15,7 @@ pub const ROWS: [(&str, &[Guarantee]); 4] = [
 ];
 
 /// Returns the row of a store, and whether it served both sides of the survey's partition nine tenths of the time.
-pub fn cell_of(store: &StoreInfo, measured: &[Measured]) -> Option<(&'static str, bool)> {
+pub fn cell_of(store: &Store, measured: &[Measured]) -> Option<(&'static str, bool)> {
     let claims = store.architecture().claims();
     let (row, _) = ROWS.iter().find(|(_, row)| claims.iter().any(|claim| row.contains(&claim.guarantee)))?;
     let cut = measured.iter().find(|it| it.store == store.name && it.scenario() == Some(FaultScenario::Cut))?;
@@ -24,7 +24,7 @@ pub fn cell_of(store: &StoreInfo, measured: &[Measured]) -> Option<(&'static str
 
 #[cfg(test)]
 mod tests {
-    use kvs_core::zoo::catalog::STORES;
+    use kvs_core::catalog;
 
     use super::*;
     use crate::model::work::survey;
@@ -32,10 +32,10 @@ mod tests {
     #[test]
     fn every_store_has_a_cell_and_none_contradicts_the_cap_theorem() {
         let measured = survey::all_known();
-        for store in &STORES {
+        for store in catalog::composed() {
             let cell = cell_of(store, &measured).unwrap_or_else(|| panic!("{} has no cell", store.name));
             assert_ne!(cell, ("Linearizable", true), "{}", store.name);
         }
-        assert_eq!(cell_of(&STORES[1], &measured), Some(("Eventual", true)));
+        assert_eq!(cell_of(catalog::composed()[1], &measured), Some(("Eventual", true)));
     }
 }

@@ -1,7 +1,7 @@
 //! Finds stores, lessons, challenges, guarantees, and the terms that lessons explain.
 
+use kvs_core::catalog::stores;
 use kvs_core::zoo::Guarantee;
-use kvs_core::zoo::catalog::built_in;
 
 use crate::model::{lessons, texts};
 
@@ -24,7 +24,7 @@ pub struct Findable {
 
 /// Returns everything that can be found.
 pub fn entries() -> Vec<Findable> {
-    let stores = built_in().zip(texts::text("uses").lines()).map(|(store, text)| Findable {
+    let stores = stores().iter().zip(texts::text("uses").lines()).map(|(store, text)| Findable {
         kind: "Store",
         title: store.title.into(),
         about: store.summary.into(),

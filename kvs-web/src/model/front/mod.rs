@@ -20,7 +20,7 @@ pub const LINKS: [(&str, &str, &str); 6] = [
 
 #[cfg(test)]
 mod tests {
-    use kvs_core::zoo::catalog::built_in;
+    use kvs_core::catalog::stores;
 
     use super::CHAPTERS;
     use crate::model::texts;
@@ -41,6 +41,6 @@ mod tests {
 
     #[test]
     fn every_store_has_its_uses() {
-        assert_eq!(texts::text("uses").lines().count(), built_in().count());
+        assert_eq!(texts::text("uses").lines().count(), stores().iter().count());
     }
 }

@@ -7,7 +7,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use kvs_core::time::Span;
-use kvs_core::zoo::{Architecture, catalog};
+use kvs_core::zoo::Architecture;
 use kvs_sim::explore::after_ok::{AfterOk, CrashRun, CrashSafety};
 use serde::{Deserialize, Serialize};
 
@@ -46,7 +46,7 @@ impl CrashAnswer {
         let ms = |span: Span| u32::try_from(span.as_us() / 1_000).unwrap_or(u32::MAX);
         let link = |run: &CrashRun| share::encode(&run.recording, run.at);
         Some(Self {
-            store: catalog::info(architecture.kind).name.into(),
+            store: architecture.name().into(),
             safe_after_ms: match safety {
                 CrashSafety::Safe => Some(0),
                 CrashSafety::OnceCopied(after) => Some(ms(after)),
@@ -59,8 +59,8 @@ impl CrashAnswer {
 
     /// The answer for a store with its default options. None if it has others.
     pub fn known(architecture: &Architecture) -> Option<Self> {
-        let store = catalog::info(architecture.kind);
-        all_known().find(|answer| answer.store == store.name).filter(|_| store.architecture() == *architecture)
+        let store = architecture.info();
+        all_known().find(|answer| answer.store == store.name).filter(|_| architecture.with_defaults() == *architecture)
     }
 
     /// The answer in words.

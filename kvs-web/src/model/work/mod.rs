@@ -13,7 +13,6 @@ pub mod team;
 pub use after_ok::CrashAnswer;
 pub use check::{Beginning, Check, Checked, Checker, GuaranteeResult, Verdicts};
 pub use explain::Explain;
-use kvs_core::zoo::catalog;
 pub use load::LoadCurve;
 pub use search::{FoundRun, Search};
 use serde::{Deserialize, Serialize};
@@ -43,7 +42,7 @@ impl Job {
     pub fn needs_engine(&self) -> bool {
         match self {
             Self::Search(Search { run, .. }) | Self::Check(Check { run, .. }) | Self::Explain(Explain { run, .. }) => {
-                run.split('?').next() == Some(catalog::OWN.name)
+                run.split('?').next() == Some("own")
             }
             Self::AfterOk(_) | Self::Load(_) => false,
         }

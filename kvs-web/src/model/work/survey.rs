@@ -7,16 +7,13 @@ use std::fmt;
 use std::ops::Range;
 use std::str::FromStr;
 
+use kvs_core::catalog;
 use kvs_core::time::Span;
-use kvs_core::zoo::catalog::STORES;
-use kvs_core::zoo::{StoreKind, catalog};
 use kvs_sim::explore::FaultScenario;
 use kvs_sim::explore::survey::{ConsistencyLevel, SURVEYED, Share, worst};
 
 use crate::model::{share, texts};
 
-/// The number of results: one for each store and fault scenario.
-pub const FIELDS: usize = STORES.len() * SURVEYED.len();
 /// The seeds of the runs for each result. The worst run counts.
 pub const SEEDS: Range<u64> = 1..4;
 
@@ -42,8 +39,8 @@ pub struct Measured {
 
 impl Measured {
     /// The store.
-    pub fn kind(&self) -> Option<StoreKind> {
-        catalog::find(&self.store).map(|store| store.kind)
+    pub fn kind(&self) -> Option<&'static str> {
+        catalog::find(&self.store).map(|store| store.name)
     }
 
     /// The fault scenario.
@@ -120,7 +117,7 @@ pub fn survey() -> Vec<Measured> {
     let ms = |span: Span| u32::try_from(span.as_us() / 1_000).unwrap_or(u32::MAX);
     let mut results = Vec::new();
     for scenario in SURVEYED {
-        for info in &STORES {
+        for info in catalog::composed() {
             let Some(trial) = worst(&info.architecture(), scenario, SEEDS) else { continue };
             results.push(Measured {
                 store: info.name.into(),

@@ -4,7 +4,6 @@ use std::rc::Rc;
 
 use kvs_core::server::Program;
 use kvs_core::time::Time;
-use kvs_core::zoo::catalog;
 use kvs_sim::Recording;
 use yew::prelude::*;
 
@@ -91,7 +90,7 @@ impl App {
     /// Sets the page's title to the lesson, challenge or store, so that tabs and history entries can be told apart.
     pub(super) fn name_page(&self) {
         name_page(&self.store.guided(|run| {
-            let store = || catalog::info(run.player.architecture().kind).title.into();
+            let store = || run.player.architecture().info().title.into();
             run.guide.title().unwrap_or_else(store)
         }));
     }

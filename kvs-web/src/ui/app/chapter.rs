@@ -1,7 +1,6 @@
 //! The layout of a run in a chapter. Panels that don't fit beside text are collapsed.
 
 use kvs_core::time::Time;
-use kvs_core::zoo::catalog;
 use yew::prelude::*;
 
 use super::turns::PanelGroup;
@@ -23,7 +22,7 @@ impl App {
                 Some(Msg::Command(Command::Seek(store.read(|player| end_of(player, &operations))?)))
             }
         });
-        let title = store.read(|player| catalog::info(player.architecture().kind).title);
+        let title = store.read(|player| player.architecture().info().title);
         let has_program = store.read(|player| player.architecture().program.is_some());
         let has_challenge = store.guided(|run| run.guide.challenge().is_some());
         // A reader who has left a lesson, or who plays a challenge, needs the network to act.

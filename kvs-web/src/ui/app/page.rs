@@ -1,7 +1,7 @@
 //! The layout of a run on its own page, which is one screen: the network and a figure, the verdict, and the space-time
 //! diagram. Lessons, explanations and drawers are in a column beside them.
 
-use kvs_core::zoo::catalog;
+use kvs_core::catalog;
 use yew::prelude::*;
 
 use super::turns::PanelGroup;
@@ -138,7 +138,7 @@ impl App {
     /// Returns the menu of stores. Each store has its own address, so that the browser's Back button returns to the one
     /// before.
     fn store_picker(&self) -> Html {
-        let (seed, kind) = self.store.read(|player| (player.recording().seed, player.architecture().kind));
+        let (seed, kind) = self.store.read(|player| (player.recording().seed, player.architecture().name()));
         let onchange = Callback::from(move |event: Event| {
             let address = if seed == 1 { value_of(&event) } else { format!("{}?seed={seed}", value_of(&event)) };
             if let Some(window) = web_sys::window() {
@@ -148,8 +148,8 @@ impl App {
         });
         html! {
             <select class="title" aria-label="Store" data-testid="store" onkeydown={open_list} {onchange}>
-                { for catalog::built_in().chain([&catalog::OWN]).map(|each| html! {
-                    <option value={each.name} selected={each.kind == kind}>{ each.title }</option>
+                { for catalog::stores().iter().chain([catalog::get("own")]).map(|each| html! {
+                    <option value={each.name} selected={each.name == kind}>{ each.title }</option>
                 }) }
             </select>
         }

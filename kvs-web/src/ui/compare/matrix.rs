@@ -1,6 +1,7 @@
 //! The survey's results: the consistency level of each store, and each store under each fault scenario.
 
-use kvs_core::zoo::catalog::{STORES, StoreInfo};
+use kvs_core::catalog;
+use kvs_core::zoo::Store;
 use kvs_sim::explore::FaultScenario;
 use kvs_sim::explore::survey::{ConsistencyLevel, SURVEYED, meaning};
 use yew::prelude::*;
@@ -13,13 +14,13 @@ use crate::model::work::{CrashAnswer, Measured, load};
 use crate::ui::panels::term::term;
 
 /// The stores in the tables. The survey's clients send single requests, which says nothing about transactions.
-fn surveyed_stores() -> impl Iterator<Item = &'static StoreInfo> {
-    STORES.iter().filter(|store| store.architecture().transactions().is_none())
+fn surveyed_stores() -> impl Iterator<Item = &'static Store> {
+    catalog::composed().into_iter().filter(|store| store.architecture().transactions().is_none())
 }
 
 /// Lists the consistency levels, strongest first, with the stores that reach each of them.
 pub(super) fn ladder(measured: &[Measured]) -> Html {
-    let standing: Vec<(&StoreInfo, StoreLevel)> =
+    let standing: Vec<(&Store, StoreLevel)> =
         surveyed_stores().filter_map(|info| Some((info, standing(measured, info.name)?))).collect();
     html! {
         <ol class="ladder" data-testid="ladder">{ for ConsistencyLevel::ALL.iter().map(|level| {
@@ -44,7 +45,7 @@ pub(super) fn ladder(measured: &[Measured]) -> Html {
 
 /// Shows one row per store, one column for the question whether writes survive a crash, and one per fault scenario.
 pub(super) fn matrix(measured: &[Measured], answers: &[CrashAnswer]) -> Html {
-    let of = |info: &StoreInfo, scenario: FaultScenario| {
+    let of = |info: &Store, scenario: FaultScenario| {
         let is_it = |known: &&Measured| known.store == info.name && known.scenario() == Some(scenario);
         measured.iter().find(is_it)
     };

@@ -3,8 +3,7 @@
 use std::rc::Rc;
 
 use gloo_timers::callback::Timeout;
-use kvs_core::zoo::catalog;
-use kvs_core::zoo::catalog::built_in;
+use kvs_core::catalog;
 use kvs_sim::explore::{FaultScenario, survey};
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;
@@ -151,7 +150,7 @@ impl Component for ComparisonPage {
                         <select data-testid="add-store" aria-label="Add a store"
                             disabled={stores >= ComparisonLink::STORES_MAX} onkeydown={open_list} onchange={add}>
                             <option value="" selected=true>{ "Add a store…" }</option>
-                            { for built_in().map(|store| html! {
+                            { for catalog::stores().iter().map(|store| html! {
                                 <option value={store.name}>{ store.title }</option>
                             }) }
                         </select>

@@ -1,7 +1,7 @@
 //! The table of components that each store uses.
 
-use kvs_core::zoo::StoreComponent;
-use kvs_core::zoo::catalog::STORES;
+use kvs_core::catalog;
+use kvs_core::catalog::StoreComponent;
 use yew::prelude::*;
 
 use crate::model::texts;
@@ -9,7 +9,7 @@ use crate::ui::panels::caption::with_terms;
 
 /// Shows one row per store and one column per kind of component.
 pub(super) fn parts() -> Html {
-    let plain = STORES[0].architecture();
+    let plain = catalog::composed()[0].architecture();
     html! {
         <div class="table-place">
             <table class="wide parts" data-testid="parts">
@@ -20,7 +20,7 @@ pub(super) fn parts() -> Html {
                     }) }
                     <th scope="col">{ "Uses" }</th>
                 </tr></thead>
-                <tbody>{ for STORES.iter().zip(texts::text("uses").lines()).map(|(info, uses)| {
+                <tbody>{ for catalog::composed().into_iter().zip(texts::text("uses").lines()).map(|(info, uses)| {
                     let architecture = info.architecture();
                     html! {
                         <tr data-store={info.name}>

@@ -1,6 +1,6 @@
 //! The chart of the stores: what each guarantees, and which clients it serves during a partition.
 
-use kvs_core::zoo::catalog::STORES;
+use kvs_core::catalog;
 use yew::prelude::*;
 
 use crate::model::front::chart::{ROWS, cell_of};
@@ -9,7 +9,7 @@ use crate::model::work::survey;
 #[component]
 pub fn Chart() -> Html {
     let measured = survey::all_known();
-    let cells: Vec<_> = STORES.iter().map(|store| (store, cell_of(store, &measured))).collect();
+    let cells: Vec<_> = catalog::composed().into_iter().map(|store| (store, cell_of(store, &measured))).collect();
     let cell = |row: &'static str, serves_all: bool| {
         let stores = cells.iter().filter(|(_, cell)| *cell == Some((row, serves_all)));
         html! {

@@ -1,6 +1,7 @@
 //! The composer: swaps one component of a store, and shows beforehand how its guarantees would change.
 
-use kvs_core::zoo::{Architecture, ClaimChange, OptionValue, Part, StoreComponent, catalog};
+use kvs_core::catalog::StoreComponent;
+use kvs_core::zoo::{Architecture, ClaimChange, OptionValue, Part};
 use yew::prelude::*;
 
 use crate::model::sentence;
@@ -38,7 +39,7 @@ impl ChoiceEffects {
         match instead {
             Err(why) => Self::No(sentence(why)),
             Ok(after) => {
-                let becomes = (after.kind != before.kind).then(|| catalog::info(after.kind).title);
+                let becomes = (after.name() != before.name()).then(|| after.info().title);
                 let is_along = |at: &&StoreComponent| Some(**at) != component && after.part(**at) != before.part(**at);
                 let along = StoreComponent::ALL.iter().filter(is_along);
                 let along =

@@ -267,7 +267,7 @@ fn message_inside(
         MessageStatus::Held => "held back".into(),
         MessageStatus::Parked => "waits until its sender's disk has the data".into(),
     };
-    let tree = inspect::tree(envelope.message.kind(), &envelope.message, names);
+    let tree = inspect::tree(&envelope.message.kind(), &envelope.message, names);
     let drop = send.reform(move |_: MouseEvent| Command::Input(Input::Message { id, fate: Fate::Drop }));
     html! {
         <div class="inside" data-testid="inside">

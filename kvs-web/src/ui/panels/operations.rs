@@ -169,7 +169,7 @@ pub fn Operations(props: &OperationsProps) -> Html {
                     <button data-testid="get" disabled={get.is_none()} onclick={send(get.clone(), to)}>
                         { "Get" }
                     </button>
-                    if !has_versions && architecture.program.is_none() && !architecture.is_example() {
+                    if !has_versions && architecture.program.is_none() && !architecture.runs_process() {
                         <button data-testid="delete" disabled={delete.is_none()} onclick={send(delete, to)}>
                             { "Delete" }
                         </button>

@@ -1,4 +1,4 @@
-use kvs_core::zoo::{Architecture, Kind, OptionSpec, OptionValue, catalog};
+use kvs_core::zoo::{Architecture, Kind, OptionSpec, OptionValue};
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
@@ -21,7 +21,7 @@ pub fn Options(props: &OptionsProps) -> Html {
     let trouble = use_state(|| None::<(&'static str, String)>);
     props.store.read(|player| {
         let architecture = player.architecture();
-        let usual = catalog::info(architecture.kind).architecture();
+        let usual = architecture.with_defaults();
         let mut groups: Vec<(&str, Vec<Html>)> = Vec::new();
         for (option, value) in architecture.options() {
             let sentence =
@@ -46,7 +46,7 @@ pub fn Options(props: &OptionsProps) -> Html {
             }
         }
         let reset = props.send.reform({
-            let kind = architecture.kind;
+            let kind = architecture.name();
             move |_: MouseEvent| Command::Choose(kind)
         });
         html! {

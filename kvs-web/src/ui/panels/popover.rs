@@ -1,7 +1,7 @@
 use kvs_core::process::NodeId;
 use kvs_core::time::Span;
 use kvs_sim::world::{MessageStatus, Sequence};
-use kvs_sim::{Fate, Input, Links, summarize};
+use kvs_sim::{Fate, Input, Links};
 use web_sys::HtmlElement;
 use yew::prelude::*;
 
@@ -173,7 +173,7 @@ fn message(
     let held = at == MessageStatus::Held;
     let actions = html! {
         <>
-            <p><bdi>{ summarize(&envelope.message) }</bdi></p>
+            <p><bdi>{ envelope.message.to_string() }</bdi></p>
             if is_parked { <p class="hint">{ "It waits until its sender's disk has the data." }</p> }
             <div class="actions">
                 { button(send, "drop", "Drop", fate(Fate::Drop)) }

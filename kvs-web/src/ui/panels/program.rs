@@ -2,9 +2,10 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use gloo_timers::callback::Timeout;
+use kvs_core::catalog;
 use kvs_core::server::Program;
 use kvs_core::server::program::Workload;
-use kvs_core::zoo::{Architecture, catalog};
+use kvs_core::zoo::Architecture;
 use wasm_bindgen::prelude::*;
 use web_sys::Element;
 use yew::prelude::*;
@@ -112,7 +113,7 @@ pub fn ProgramPanel(props: &ProgramPanelProps) -> Html {
                 if let (Some(program), Some(task)) = (&program, ProgramChallenge::of(&challenges, &now)) {
                     // The page begins with the first challenge, which is no key-value store.
                     if task.rules_out(&text)
-                        && let Some(usual) = ProgramChallenge::of(&challenges, &catalog::OWN.architecture())
+                        && let Some(usual) = ProgramChallenge::of(&challenges, &catalog::get("own").architecture())
                     {
                         usual.remember(&text, &before);
                         return send.emit(Command::Compose(Box::new(usual.begin().running(program.clone()))));

@@ -1,4 +1,4 @@
-use kvs_core::zoo::catalog;
+use kvs_core::catalog;
 use yew::prelude::*;
 
 use crate::model::lessons::{FIRST, LessonText, Track, levels, tracks};
@@ -86,7 +86,7 @@ fn level_card(lesson: &LessonText) -> Html {
             (class, format!("{}broken with {faults} {word}, fewest: {par}", if named { "✓ " } else { "" }))
         }
     };
-    let store = lesson.store.map_or("", |store| catalog::info(store).title);
+    let store = lesson.store.map_or("", |store| catalog::get(store).title);
     html! {
         <li><a class={classes!("lesson-card", class)} data-level={lesson.file} href={format!("#level/{}", lesson.file)}>
             <span class="head"><b>{ &lesson.title }</b><small class="state">{ state }</small></span>

@@ -1,6 +1,5 @@
 //! The messages in flight as a list: for screen readers, and for touch screens, where moving messages are hard to hit.
 
-use kvs_sim::summarize;
 use kvs_sim::world::{MessageStatus, Sequence};
 use yew::prelude::*;
 
@@ -35,7 +34,7 @@ pub fn strip(
                 MessageStatus::Parked => ", waiting for the disk",
             };
             let way = format!("{} → {}", names.name(envelope.from), names.name(envelope.to));
-            let says = summarize(&envelope.message);
+            let says = envelope.message.to_string();
             let is_picked = selected == Selection::Message(id);
             let onclick = on_pick.reform(move |event: MouseEvent| (id, InputDevice::of(&event)));
             html! {

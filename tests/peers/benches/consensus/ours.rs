@@ -4,11 +4,12 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use kvs_core::choice::{Purpose, Stream};
-use kvs_core::consensus::paxos;
+use kvs_core::stores::{paxos};
 use kvs_core::disk::{Disk, Honesty};
-use kvs_core::process::{Clocks, Context, Effect, Event, EventOf, NodeId, Process};
+use kvs_core::process::{Clocks, Context, Effect, Event, NodeId, Process};
 use kvs_core::server::{Message, Node, Timer};
-use kvs_core::zoo::{Architecture, catalog};
+use kvs_core::zoo::{Architecture};
+use kvs_core::{catalog};
 
 use super::{Store, request};
 

@@ -2,10 +2,11 @@
 
 pub(crate) mod engines;
 
+use kvs_core::catalog;
 use kvs_core::gossip::GossipConfig;
 use kvs_core::server::Traffic;
 use kvs_core::time::Span;
-use kvs_core::zoo::{Architecture, ReplicationOptions, StoreKind, catalog};
+use kvs_core::zoo::Architecture;
 use kvs_sim::explore::Hunt;
 use kvs_sim::{Input, Sim};
 
@@ -20,7 +21,7 @@ pub(crate) fn gossiping_cluster(replicas: u32) -> Sim {
             gossip_fanout: 2,
             ..GossipConfig::default()
         }),
-        ..catalog::info(StoreKind::Replicated).architecture()
+        ..catalog::get("replicated").architecture()
     };
     let mut sim = Sim::new(&architecture, 1, &mut ());
     let traffic = Traffic { every: Span::from_ms(100), keys: 5, reads_percent: 50 };

@@ -3,7 +3,7 @@
 use kvs_core::op::{KVSOperation, Key, Value};
 use kvs_core::process::NodeId;
 use kvs_core::server::Call;
-use kvs_core::zoo::catalog;
+use kvs_core::{catalog};
 use kvs_sim::explore::exhaustive::{Bounds, State, explore, standing_still};
 
 use crate::models::{Core, Verdict, theirs};

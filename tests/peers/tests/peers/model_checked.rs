@@ -8,8 +8,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
-use kvs_core::consensus::paxos::{Adopts, Rules};
-use kvs_core::consensus::rabia::{AgreeOn, Coin, RabiaOptions, WithoutMajority};
+use kvs_core::stores::paxos::{Adopts, Rules};
+use kvs_core::stores::rabia::{AgreeOn, Coin, RabiaOptions, WithoutMajority};
 use kvs_core::quorum::Counted;
 
 use crate::models::paxos::{Agreeing, Chosen, Decided, FaultBudget};

@@ -2,9 +2,9 @@
 
 use alloc::vec::Vec;
 
-use kvs_core::consensus::ServerRole;
 use kvs_core::process::NodeId;
 use kvs_core::sorted::SortedSet;
+use kvs_core::status::ServerRole;
 
 use super::builder::StoryBuilder;
 use crate::Input;

@@ -12,7 +12,7 @@ use kvs_core::fault::Fault;
 use kvs_core::op::{KVSOperation, Key, Value};
 use kvs_core::process::NodeId;
 use kvs_core::sorted::SortedSet;
-use kvs_core::zoo::{Guarantee, catalog};
+use kvs_core::zoo::Guarantee;
 
 use super::{Contradiction, EventKind, Explanation, Fact, Statement};
 use crate::words::list;
@@ -54,7 +54,7 @@ impl Explanation {
             return format!("The rule: {}", self.architecture.workload().rule());
         }
         let has_option = self.facts.iter().any(|fact| matches!(fact.statement, Statement::Option { .. }));
-        let usual = catalog::info(self.architecture.kind).architecture().claims();
+        let usual = self.architecture.with_defaults().claims();
         let conditions = |faults: &SortedSet<Fault>| list(faults.iter().map(|it| it.condition().into()).collect());
         let claim = match (&self.claim, has_option) {
             (None, _) if usual.iter().any(|claim| claim.guarantee == guarantee) => {

@@ -4,7 +4,6 @@
 use alloc::vec::Vec;
 
 use kvs_core::process::NodeId;
-use kvs_core::server::Node;
 use kvs_core::sorted::SortedMap;
 use kvs_core::time::{Span, Time};
 
@@ -194,8 +193,8 @@ impl Election {
     }
 }
 
-impl Observer<Node> for Election {
-    fn saw(&mut self, now: Time, event: WorldEvent<'_, Node>) {
+impl Observer for Election {
+    fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
         /// A candidate that loses twice can't be told from a leader with slow heartbeats any earlier.
         const ROUNDS_OF_A_LEADER: u32 = 3;
         match event {

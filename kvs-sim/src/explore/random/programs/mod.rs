@@ -14,7 +14,7 @@ use kvs_core::fault::Fault;
 use kvs_core::op::{KVSOperation, Key, Keyless};
 use kvs_core::process::NodeId;
 use kvs_core::server::program::{ProgramServer, Workload};
-use kvs_core::server::{Call, Client, Node};
+use kvs_core::server::{Call, Client};
 use kvs_core::time::Span;
 
 use super::RandomRun;
@@ -169,7 +169,7 @@ impl RandomRun<'_> {
     }
 
     /// Like [`Self::wait_until`], with an observer whose findings the condition can use.
-    fn observe<O: Observer<Node>>(
+    fn observe<O: Observer>(
         &mut self,
         limit: Span,
         observer: &mut O,

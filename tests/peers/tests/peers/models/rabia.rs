@@ -7,8 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use kvs_core::consensus::LogCommand;
-use kvs_core::consensus::rabia::agreement::{Awaited, Parameters, Said, SlotAgreement, Turn};
-use kvs_core::consensus::rabia::{Coin, RabiaOptions, WithoutMajority};
+use kvs_core::stores::rabia::agreement::{Awaited, Parameters, Said, SlotAgreement, Turn};
+use kvs_core::stores::rabia::{Coin, RabiaOptions, WithoutMajority};
 use kvs_core::op::{ClientId, KVSOperation, Key, RequestId, Value};
 use kvs_core::process::NodeId;
 use kvs_core::request::Request;

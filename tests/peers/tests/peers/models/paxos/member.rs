@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, RwLock};
 
 use kvs_core::choice::Choose;
-use kvs_core::consensus::paxos::{Acceptor, Ballot, Cluster, Message, P2a, Paxos, PaxosConfig, Proposer, Timer};
+use kvs_core::stores::paxos::{Acceptor, Ballot, Cluster, Message, P2a, Paxos, PaxosConfig, Proposer, Timer};
 use kvs_core::disk::{CrashFate, Disk, Honesty};
 use kvs_core::process::{Clocks, Context, Effect, Event, NodeId};
 use kvs_sim::explore::exhaustive::fingerprint_of;

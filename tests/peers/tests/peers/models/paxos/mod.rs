@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use kvs_core::consensus::LogCommand;
-use kvs_core::consensus::paxos::{Adopts, Message, PaxosConfig, Rules};
+use kvs_core::stores::paxos::{Adopts, Message, PaxosConfig, Rules};
 use kvs_core::process::NodeId;
 use kvs_sim::explore::exhaustive::{Space, fingerprint_of};
 use member::{Envelope, Kind, Member, Step, StepEvent, Steps};

@@ -1,0 +1,201 @@
+//! The list of stores that links, schedules, the page and `kvs` can name.
+//!
+//! It has the [built-in](built_in) stores, unless the program has [installed](install) another list when it started.
+
+mod components;
+
+use alloc::boxed::Box;
+use alloc::string::String;
+use alloc::vec::Vec;
+
+pub use components::StoreComponent;
+use once_cell::race::OnceBox;
+use serde::de::Error as _;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use strum::VariantNames;
+
+use crate::options::{Kind, OptionSpec};
+use crate::server::{ClientTimer, Message};
+use crate::sharding;
+use crate::sorted::SortedSet;
+use crate::stores;
+use crate::zoo::{AnyProtocol, Architecture, Store};
+
+static STORES: OnceBox<Vec<Store>> = OnceBox::new();
+
+/// Returns the built-in stores, in the order in which a newcomer should meet them.
+pub fn built_in() -> Vec<Store> {
+    vec![
+        stores::local::store(),
+        stores::replicated::store(),
+        stores::sharded::store(),
+        stores::sharded_replicated::store(),
+        stores::sharded_causal::store(),
+        stores::primary_backup::store(),
+        stores::abd::store(),
+        stores::vr::store(),
+        stores::raft::store(),
+        stores::sharded_raft::store(),
+        stores::paxos::store(),
+        stores::rabia::store(),
+        stores::versioned::store(),
+        stores::transactions::store(),
+        stores::followers::store(),
+        stores::dynamo::store(),
+    ]
+}
+
+/// The error for a list of stores that comes too late.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("the catalog is already in use: install the list of stores once, when the program starts")]
+pub struct CatalogInUse;
+
+/// Sets the list of stores for the whole program. Fails if the catalog has been used or set before.
+pub fn install(stores: Vec<Store>) -> Result<(), CatalogInUse> {
+    STORES.set(Box::new(stores)).map_err(|_| CatalogInUse)
+}
+
+/// Returns all stores that run without a program from outside.
+pub fn stores() -> &'static [Store] {
+    STORES.get_or_init(|| Box::new(built_in()))
+}
+
+/// Returns the stores that are composed of the shared components. The survey measures these.
+pub fn composed() -> Vec<&'static Store> {
+    stores().iter().filter(|store| store.properties().has_server_options).collect()
+}
+
+/// Returns the listed stores, and the one whose servers run a program from outside.
+fn all() -> impl Iterator<Item = &'static Store> {
+    static OWN: OnceBox<Store> = OnceBox::new();
+    stores().iter().chain([OWN.get_or_init(|| Box::new(stores::own::store()))])
+}
+
+/// Returns the store with this name or other name, in upper or lower case.
+pub fn find(name: &str) -> Option<&'static Store> {
+    all().find(|store| store.other_names.iter().chain([&store.name]).any(|it| it.eq_ignore_ascii_case(name)))
+}
+
+/// Returns the store with this name, for names that stand in the source code.
+///
+/// # Panics
+///
+/// Panics if the catalog has no such store.
+#[track_caller]
+#[expect(clippy::panic, reason = "`find` is for names from outside")]
+pub fn get(name: &str) -> &'static Store {
+    find(name).unwrap_or_else(|| panic!("the catalog has no store `{name}`"))
+}
+
+/// Returns the options of all stores, also those that only a choice of another option brings. Different components can
+/// have options with the same name.
+pub fn options() -> impl Iterator<Item = &'static OptionSpec> {
+    let mut all_options: Vec<&'static OptionSpec> = Vec::new();
+    for store in all().flat_map(variants) {
+        for option in store.declared_options() {
+            if !all_options.iter().any(|known| (known.name, known.help) == (option.name, option.help)) {
+                all_options.push(option);
+            }
+        }
+    }
+    all_options.into_iter()
+}
+
+/// Returns the kinds of the messages that the nodes of all stores send to each other.
+pub fn message_kinds() -> Vec<&'static str> {
+    distinct(Message::common_kinds().chain(all().flat_map(|store| store.properties().messages).copied()))
+}
+
+/// Returns the names of the timers of all stores and their clients.
+pub fn timer_names() -> Vec<&'static str> {
+    let of_stores = all().flat_map(|store| store.properties().timers);
+    distinct(ClientTimer::VARIANTS.iter().chain(sharding::Timer::VARIANTS).chain(of_stores).copied())
+}
+
+fn distinct(names: impl Iterator<Item = &'static str>) -> Vec<&'static str> {
+    let mut seen = SortedSet::new();
+    names.filter(|name| seen.insert(*name)).collect()
+}
+
+/// Returns a store with its defaults, and with each value of each option that has a few.
+fn variants(store: &Store) -> Vec<Architecture> {
+    let mut variants = vec![store.architecture()];
+    for (option, _) in store.architecture().options() {
+        let Kind::Choice(values) = option.kind else { continue };
+        for (value, _) in values {
+            let mut variant = store.architecture();
+            if variant.set(option.name, value).is_ok() {
+                variants.push(variant);
+            }
+        }
+    }
+    variants
+}
+
+impl<'de> Deserialize<'de> for Store {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let name = String::deserialize(deserializer)?;
+        find(&name).cloned().ok_or_else(|| D::Error::custom(format!("there is no store `{name}`")))
+    }
+}
+
+/// The protocol of an architecture as it is encoded: its name, and the values of its options.
+type EncodedProtocol = (String, Vec<(String, String)>);
+
+/// Returns the protocol of this store, or of an unnamed one, that has been encoded like this.
+fn decode_protocol(store: Option<&Store>, (name, values): &EncodedProtocol) -> Option<AnyProtocol> {
+    let chosen = store.and_then(|store| (store.protocols?.protocol)(name));
+    let named = || all().map(|store| store.architecture().protocol).find(|protocol| protocol.part().name == name);
+    let mut protocol = chosen.or_else(|| Some(store?.architecture().protocol)).or_else(named)?;
+    for option in protocol.specs() {
+        let (_, text) = values.iter().find(|(name, _)| name == option.name)?;
+        protocol.set(option.name, option.kind.parse(text)?);
+    }
+    Some(protocol)
+}
+
+/// Writes the store and the protocol by name, and the other fields as they are.
+impl Serialize for Architecture {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        (&self.store, &self.protocol, Fields(self.clone())).serialize(serializer)
+    }
+}
+
+/// Takes the protocol and the parts that are written in Rust from the store of the catalog.
+impl<'de> Deserialize<'de> for Architecture {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let (store, protocol, Fields(fields)) = <(Option<Store>, EncodedProtocol, _)>::deserialize(deserializer)?;
+        let unknown = || D::Error::custom(format!("the store has no protocol `{}` with these options", protocol.0));
+        let protocol = decode_protocol(store.as_ref(), &protocol).ok_or_else(unknown)?;
+        let custom = store.as_ref().map(|store| store.architecture().custom).unwrap_or_default();
+        Ok(Self { store, protocol, custom, ..fields })
+    }
+}
+
+/// The fields of an architecture that are plain data.
+#[derive(Serialize, Deserialize)]
+struct Fields(#[serde(with = "Architecture")] Architecture);
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_store_is_found_by_its_names() {
+        for known in all() {
+            assert_eq!(find(known.name), Some(known));
+            assert_eq!(known.architecture().name(), known.name);
+            assert_eq!(known.architecture().validate(), Ok(()));
+        }
+        assert_eq!(find("Paxos").map(|found| found.name), Some("linearizable"));
+        assert_eq!(find("rabia").map(|found| found.name), Some("smr"));
+    }
+
+    #[test]
+    fn every_variant_of_a_store_survives_encoding() {
+        for store in all().flat_map(variants) {
+            let bytes = postcard::to_allocvec(&store).expect("plain data");
+            assert_eq!(postcard::from_bytes(&bytes), Ok(store));
+        }
+    }
+}

@@ -1,0 +1,75 @@
+use alloc::sync::Arc;
+use core::fmt::Debug;
+
+use serde::Serialize;
+
+use super::ReplicaContext;
+use crate::data::Data;
+use crate::process::{Event, Label, NodeId, Protocol, TimerName};
+use crate::request::Request;
+use crate::routing::view::View;
+use crate::status::ServerStatus;
+
+/// A protocol by which servers agree on an order of requests. A [`ReplicatedLog`](crate::server::ReplicatedLog) adds
+/// the state machine, the client table and shards.
+pub trait Agreement: Protocol<Message: Data, Timer: TimerName> + Progress + Clone + Debug + Serialize {
+    /// Takes a client's request.
+    fn submit(&mut self, request: &Arc<Request>, cx: &mut ReplicaContext<'_, Self>);
+
+    /// Handles one event.
+    fn step(&mut self, event: Event<Self::Message, Self::Timer>, cx: &mut ReplicaContext<'_, Self>);
+
+    /// Handles the views that an administrator has announced, oldest first.
+    fn announce(&mut self, _views: &[Arc<View>], _cx: &mut ReplicaContext<'_, Self>) {}
+
+    /// Describes a message.
+    fn describe(message: &Self::Message) -> Label<'_>;
+
+    /// Describes a timer that fires.
+    fn describe_timer(timer: &Self::Timer) -> Label<'_>;
+}
+
+/// A server's part in the agreement.
+pub trait Progress: Send + Sync + 'static {
+    /// Returns the role, the term and the log.
+    fn status(&self) -> ServerStatus;
+
+    /// Returns how many slots the machine has executed. None if it executes requests before they are decided.
+    fn applied(&self) -> Option<u64>;
+
+    /// Whether the server puts requests in order itself. Otherwise it redirects clients.
+    fn orders_requests(&self) -> bool {
+        true
+    }
+
+    /// Whether the server hands keys over to other groups. Its machine must have executed only what is decided.
+    fn hands_over(&self) -> bool {
+        self.orders_requests()
+    }
+
+    /// Returns the server that orders this one's own requests, if that is another one.
+    fn head(&self) -> Option<NodeId> {
+        None
+    }
+
+    /// Whether the server takes no part at present, so that its machine executes nothing.
+    fn is_idle(&self) -> bool {
+        false
+    }
+
+    /// Says who gets the reply to a request that another server has taken.
+    fn unasked(&self) -> Unasked<'_> {
+        Unasked::Discarded
+    }
+}
+
+/// Where a server sends the reply to a request that another server has taken.
+#[derive(Clone, Copy, Debug)]
+pub enum Unasked<'a> {
+    /// Nowhere: the other server replies.
+    Discarded,
+    /// To the client.
+    Client,
+    /// To these proxies. The reply doesn't wait for the disk, because other nodes have stored the decision.
+    Proxies(&'a [NodeId]),
+}

@@ -1,0 +1,56 @@
+use alloc::sync::Arc;
+use core::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::members::Members;
+use crate::request::{Request, Write};
+
+/// The content of one slot of the sequence.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum LogCommand {
+    /// No operation. Fills a slot so that later ones can be executed.
+    Noop,
+    /// One client request.
+    Op(Arc<Request>),
+    /// Several requests, executed in order.
+    Batch(Arc<[Arc<Request>]>),
+    /// A new set of voting members. Only Raft uses this.
+    Members(Members),
+}
+
+impl LogCommand {
+    /// Returns the requests in the command, in order.
+    pub fn requests(&self) -> &[Arc<Request>] {
+        match self {
+            Self::Noop | Self::Members(_) => &[],
+            Self::Op(request) => core::slice::from_ref(request),
+            Self::Batch(requests) => requests,
+        }
+    }
+
+    /// Whether the command contains this write.
+    pub fn carries(&self, write: &Write) -> bool {
+        write.is_among(self.requests())
+    }
+
+    /// Makes a command from requests; a no-op if there are none.
+    pub fn of(requests: &[Arc<Request>]) -> Self {
+        match requests {
+            [] => Self::Noop,
+            [one] => Self::Op(one.clone()),
+            several => Self::Batch(several.into()),
+        }
+    }
+}
+
+impl fmt::Display for LogCommand {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let Self::Members(members) = self {
+            return members.fmt(f);
+        }
+        let Some((first, rest)) = self.requests().split_first() else { return f.write_str("no-op") };
+        write!(f, "{}", first.op)?;
+        rest.iter().try_for_each(|request| write!(f, "; {}", request.op))
+    }
+}

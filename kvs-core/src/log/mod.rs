@@ -1,0 +1,7 @@
+//! The commands of replicated logs.
+
+mod command;
+mod members;
+
+pub use command::LogCommand;
+pub use members::Members;

@@ -1,0 +1,155 @@
+//! The interface between a node and what runs it: the simulator, or a real process.
+
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+use core::fmt;
+use core::panic::Location;
+
+use super::{Mark, Message, NodeId, Timer};
+use crate::choice::Choose;
+use crate::disk::{Disk, StorageFault, WriteNumber};
+use crate::time::{Instant, Span, Time};
+
+/// All that the simulator or a real process provides for one step of a node.
+pub struct Host<'a> {
+    /// The node that takes the step.
+    pub me: NodeId,
+    /// How often the node has crashed.
+    pub incarnation: u32,
+    /// The node's clocks.
+    pub clocks: Clocks,
+    /// The list to which the step adds its effects.
+    pub effects: &'a mut Vec<Effect>,
+    /// The node's disk. It is copied before a write if a saved copy of the world shares it.
+    pub disk: &'a mut Arc<Disk>,
+    /// The node's random numbers.
+    pub choices: &'a mut dyn Choose,
+}
+
+impl Host<'_> {
+    pub(crate) fn reborrow(&mut self) -> Host<'_> {
+        let Self { me, incarnation, clocks, .. } = *self;
+        Host { me, incarnation, clocks, effects: self.effects, disk: self.disk, choices: self.choices }
+    }
+}
+
+/// An event that a node handles.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Event<M = Message, T = Timer> {
+    /// The node starts, for the first time or after a crash. Only its disk survives a crash.
+    Boot,
+    /// A message arrives.
+    Receive {
+        /// The sender.
+        from: NodeId,
+        /// The content.
+        message: M,
+    },
+    /// A timer that the node has set fires.
+    Timer(T),
+}
+
+/// An effect that a step requests. The world carries it out.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Effect {
+    /// Send a message.
+    Send {
+        /// The receiver.
+        to: NodeId,
+        /// The content.
+        message: Message,
+        /// When the message is sent.
+        leaves: Leaves,
+        /// The line that sends it.
+        line: SourceLine,
+    },
+    /// Start a timer.
+    SetTimer {
+        /// The timer.
+        timer: Timer,
+        /// The delay, measured by the node's monotonic clock.
+        after: Span,
+    },
+    /// Cancel a timer.
+    CancelTimer(Timer),
+    /// Add an entry to the event log.
+    Mark {
+        /// The entry.
+        mark: Mark,
+        /// The subject's number, such as a sequence number or a slot; 0 if there is none.
+        subject: u64,
+        /// The line that adds it.
+        line: SourceLine,
+    },
+    /// Note the line at which the step has changed the node's data. This has no effect on the run.
+    Changed(SourceLine),
+    /// Stop the node, as if it had crashed. Other effects of the step are dropped.
+    Halt(StorageFault),
+}
+
+/// The readings of a node's clocks during a step.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Clocks {
+    /// The monotonic clock.
+    pub now: Instant,
+    /// The wall clock.
+    pub wall: Time,
+}
+
+/// When a message is sent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Leaves {
+    /// At the end of the step.
+    AtOnce,
+    /// When everything that the node has written by the end of the step is durable. This syncs the disk.
+    WhenWritten,
+    /// When this write is durable. This requests no additional sync.
+    WhenSynced(WriteNumber),
+}
+
+/// The line of source code that has requested an effect, for the page to show.
+///
+/// A line is no part of a run: all lines are equal, and none is serialized or printed. So a run stays the same when
+/// code moves.
+#[derive(Clone, Copy, Default)]
+pub enum SourceLine {
+    /// No line is known.
+    #[default]
+    Unknown,
+    /// A line of this program.
+    Compiled(&'static Location<'static>),
+    /// A line of a user's WebAssembly module.
+    Module {
+        /// The index of the file among those that the module contains.
+        file: u32,
+        /// The line's number, counted from 1.
+        line: u32,
+    },
+}
+
+impl SourceLine {
+    /// Returns the line that calls this function. Within functions with `#[track_caller]`, the line that calls those.
+    #[track_caller]
+    pub const fn caller() -> Self {
+        Self::Compiled(Location::caller())
+    }
+
+    /// Whether this is a line.
+    pub const fn is_known(self) -> bool {
+        !matches!(self, Self::Unknown)
+    }
+}
+
+impl PartialEq for SourceLine {
+    fn eq(&self, _other: &Self) -> bool {
+        true
+    }
+}
+
+impl Eq for SourceLine {}
+
+impl fmt::Debug for SourceLine {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("SourceLine")
+    }
+}

@@ -1,0 +1,117 @@
+//! The one way to write a server: a [`Process`], and the [`Context`] through which it reaches the outside world.
+//!
+//! A process is plain state. It handles one event at a time: it changes its state, and requests effects, such as
+//! sending a message, through the context. **Equal state, event and context give equal new state and effects.**
+//!
+//! A [`Server`] runs a process of any type. The simulator and real processes give it a [`Host`] for each step.
+
+mod context;
+mod host;
+mod saved;
+mod server;
+
+use alloc::string::String;
+use alloc::vec::Vec;
+use core::fmt::Debug;
+
+pub(crate) use context::Detached;
+pub use context::{Context, DAMAGED};
+pub use erased_serde::Serialize as Inspect;
+pub use host::{Clocks, Effect, Event, Host, Leaves, SourceLine};
+pub use server::{Server, fields};
+
+use crate::data::Data;
+use crate::machine::{KeyValue, StateMachine};
+pub use crate::mark::Mark;
+use crate::message::Message;
+pub use crate::message::{Label, Payload, PeerMessage, Timer, TimerName};
+pub use crate::node_id::NodeId;
+use crate::op::{Key, Value};
+use crate::request::Request;
+use crate::status::ServerStatus;
+use crate::storage::StorageRef;
+
+/// One value of this type is the state of one server.
+pub trait Process<M: StateMachine = KeyValue>: Clone + Debug + Send + Sync + 'static {
+    /// The messages between servers.
+    type Message: Data;
+    /// The names of timers; `()` if there is at most one.
+    type Timer: TimerName;
+    /// The settings that steps read with [`Context::options`]: a struct of [`options!`](crate::options!), or `()`.
+    type Options: Send + Sync + 'static;
+
+    /// Starts the server, for the first time or after a crash.
+    fn boot(cx: &mut Context<'_, Self, M>) -> Self;
+
+    /// Handles a client's request. [Reply](Context::reply) now, in a later step, or never.
+    fn on_request(&mut self, request: Request<M::Command>, cx: &mut Context<'_, Self, M>);
+
+    /// Handles a message from a server.
+    fn on_message(&mut self, from: NodeId, message: Self::Message, cx: &mut Context<'_, Self, M>);
+
+    /// Handles a timer that was [set](Context::set_timer).
+    fn on_timer(&mut self, timer: Self::Timer, cx: &mut Context<'_, Self, M>) {
+        let _ = (timer, cx);
+    }
+
+    /// Handles one of the other messages that all stores have in common, such as a new shard map or a subscription.
+    fn on_common_message(&mut self, from: NodeId, message: Message, cx: &mut Context<'_, Self, M>) {
+        let _ = (from, message, cx);
+    }
+
+    /// Checks the states of all servers that are up, after each step. For example: a term has at most one leader.
+    ///
+    /// # Errors
+    ///
+    /// Returns what is wrong. The run then fails.
+    fn invariant(servers: &[&Self]) -> Result<(), String> {
+        let _ = servers;
+        Ok(())
+    }
+
+    /// Returns the server's role, term and log, for figures and explanations. None if all servers are alike.
+    fn status(&self) -> Option<ServerStatus> {
+        None
+    }
+
+    /// Returns the keys and values that this server holds, for figures. A later value of a key replaces an earlier one.
+    fn values(&self) -> Vec<(&Key, &Value)> {
+        Vec::new()
+    }
+
+    /// Returns the server's values if they are in a built-in store. [`values`](Self::values) is then not used.
+    fn storage(&self) -> Option<StorageRef<'_>> {
+        None
+    }
+
+    /// Returns the state as a tree, for the inspector: `Some(self)` if it implements `Serialize`. By default, the
+    /// inspector shows the `Debug` text of each field.
+    fn inspect(&self) -> Option<&dyn Inspect> {
+        None
+    }
+
+    /// Describes a message, for figures, reports and schedules. By default, as `Debug` prints it.
+    fn describe(message: &Self::Message) -> Label<'_> {
+        Label::debug(message, "Message")
+    }
+
+    /// Describes what happens when a timer fires.
+    fn describe_timer(timer: &Self::Timer) -> Label<'_> {
+        let mut label = Label::new("Timer", format!("the timer {timer:?} fires"));
+        label.kind = Label::debug(timer, "Timer").kind;
+        label
+    }
+}
+
+/// The messages and timers that a [`Context`] takes: those of a [`Process`], or of a [part](Context::part) of one.
+pub trait Protocol<M = KeyValue> {
+    /// The messages between its nodes.
+    type Message;
+    /// The names of its timers.
+    type Timer;
+}
+
+impl<P: Process<M>, M: StateMachine> Protocol<M> for P {
+    type Message = P::Message;
+    type Timer = P::Timer;
+}

@@ -1,0 +1,233 @@
+//! Runs a [`Process`] of any type.
+
+use alloc::boxed::Box;
+use alloc::string::String;
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+use core::any::Any;
+use core::fmt::{self, Debug};
+use core::marker::PhantomData;
+
+use once_cell::race::OnceBox;
+use serde::{Serialize, Serializer};
+
+use super::saved::Saved;
+use super::{Context, Event, Host, Inspect, NodeId, Process};
+use crate::machine::{StateMachine, from_request};
+use crate::message::Message;
+use crate::op::{KVSResponse, RequestId};
+use crate::sorted::SortedSet;
+use crate::status::ServerStatus;
+use crate::storage::{KVSCore, StorageRef};
+
+/// A server of any store: a [`Process`] with its type erased.
+pub struct Server {
+    hosted: Box<dyn AnyHosted>,
+    stores_values: bool,
+    /// The requests since the boot, if the server drops the copies that the network makes.
+    requests: Option<SortedSet<RequestId>>,
+    /// Collected at the first look after a step, because most steps aren't looked at.
+    values: OnceBox<KVSCore>,
+}
+
+impl Server {
+    /// Creates a server that will run `P` together with these servers, which are in order and include itself.
+    pub fn new<P: Process<M>, M: StateMachine>(options: Arc<P::Options>, servers: Arc<[NodeId]>) -> Self {
+        debug_assert!(servers.is_sorted());
+        let hosted = Hosted::<P, M> { process: None, options, servers, saved: Saved::default(), machine: PhantomData };
+        Self { hosted: Box::new(hosted), stores_values: true, requests: None, values: OnceBox::new() }
+    }
+
+    /// Declares that the server keeps no copy of the values, as a proxy or an acceptor. Checks don't compare it with
+    /// the replicas.
+    #[must_use]
+    pub fn without_values(self) -> Self {
+        Self { stores_values: false, ..self }
+    }
+
+    /// Lets the process get each request at most once between two crashes, for clients that never retry.
+    #[must_use]
+    pub fn dropping_duplicates(self) -> Self {
+        Self { requests: Some(SortedSet::new()), ..self }
+    }
+
+    /// Handles one event. A server that has not booted ignores all others.
+    pub fn step(&mut self, event: Event, host: Host<'_>) {
+        if let (Event::Receive { message: Message::Request(request), .. }, Some(seen)) = (&event, &mut self.requests)
+            && !seen.insert(request.id)
+        {
+            return;
+        }
+        self.values = OnceBox::new();
+        self.hosted.step(event, host);
+    }
+
+    /// Returns the process if it is a `P`. None before the boot, and so while the server is down.
+    pub fn get<P: Any>(&self) -> Option<&P> {
+        self.state()?.downcast_ref()
+    }
+
+    /// Returns the process, whatever its type. None before the boot.
+    pub fn state(&self) -> Option<&dyn Any> {
+        self.hosted.state()
+    }
+
+    /// Whether the server keeps a copy of the values.
+    pub fn stores_values(&self) -> bool {
+        self.stores_values
+    }
+
+    /// Returns the role, the term and the log, if the process shows them.
+    pub fn status(&self) -> Option<ServerStatus> {
+        self.hosted.status()
+    }
+
+    /// Whether the process keeps its values in a built-in store.
+    pub fn has_storage(&self) -> bool {
+        self.hosted.storage().is_some()
+    }
+
+    /// Returns the stored values.
+    pub fn storage(&self) -> StorageRef<'_> {
+        match self.hosted.storage() {
+            Some(storage) => storage,
+            None => StorageRef::Core(self.values.get_or_init(|| Box::new(self.hosted.values()))),
+        }
+    }
+}
+
+impl Clone for Server {
+    fn clone(&self) -> Self {
+        let (hosted, requests) = (self.hosted.duplicate(), self.requests.clone());
+        Self { hosted, stores_values: self.stores_values, requests, values: OnceBox::new() }
+    }
+}
+
+/// Prints the process; nothing before the boot.
+impl Debug for Server {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.hosted.debug().map_or(Ok(()), |process| process.fmt(f))
+    }
+}
+
+/// Writes the state of the process: see [`Process::inspect`].
+impl Serialize for Server {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        if let Some(state) = self.hosted.inspect() {
+            return state.serialize(serializer);
+        }
+        let fields = self.hosted.debug().map(fields).unwrap_or_default();
+        serializer.collect_map(fields.iter().map(|field| field.split_once(": ").unwrap_or(("state", field))))
+    }
+}
+
+/// A process with what its context needs.
+struct Hosted<P: Process<M>, M: StateMachine> {
+    /// None before the boot.
+    process: Option<P>,
+    options: Arc<P::Options>,
+    servers: Arc<[NodeId]>,
+    saved: Saved,
+    machine: PhantomData<M>,
+}
+
+trait AnyHosted: Send + Sync {
+    fn step(&mut self, event: Event, host: Host<'_>);
+    fn duplicate(&self) -> Box<dyn AnyHosted>;
+    fn state(&self) -> Option<&dyn Any>;
+    fn debug(&self) -> Option<&dyn Debug>;
+    fn inspect(&self) -> Option<&dyn Inspect>;
+    fn status(&self) -> Option<ServerStatus>;
+    fn storage(&self) -> Option<StorageRef<'_>>;
+    fn values(&self) -> KVSCore;
+}
+
+impl<P: Process<M>, M: StateMachine> AnyHosted for Hosted<P, M> {
+    fn step(&mut self, event: Event, mut host: Host<'_>) {
+        let first_effect = host.effects.len();
+        let mut cx = Context::<P, M>::new(host.reborrow(), &self.servers, &self.options, &mut self.saved);
+        match (event, &mut self.process) {
+            (Event::Boot, process) => *process = Some(P::boot(&mut cx)),
+            (Event::Receive { from, message }, Some(process)) => receive(process, from, message, &mut cx),
+            (Event::Timer(timer), Some(process)) => match timer.get::<P::Timer>() {
+                Some(timer) => process.on_timer(timer.clone(), &mut cx),
+                None => debug_assert!(false, "the timer {timer:?} was set by another process"),
+            },
+            (_, None) => {}
+        }
+        cx.finish(first_effect);
+    }
+
+    fn duplicate(&self) -> Box<dyn AnyHosted> {
+        let (options, servers) = (self.options.clone(), self.servers.clone());
+        Box::new(Self { process: self.process.clone(), options, servers, saved: self.saved.clone(), ..*self })
+    }
+
+    fn state(&self) -> Option<&dyn Any> {
+        Some(self.process.as_ref()?)
+    }
+
+    fn debug(&self) -> Option<&dyn Debug> {
+        Some(self.process.as_ref()?)
+    }
+
+    fn inspect(&self) -> Option<&dyn Inspect> {
+        self.process.as_ref()?.inspect()
+    }
+
+    fn status(&self) -> Option<ServerStatus> {
+        self.process.as_ref()?.status()
+    }
+
+    fn storage(&self) -> Option<StorageRef<'_>> {
+        self.process.as_ref()?.storage()
+    }
+
+    fn values(&self) -> KVSCore {
+        self.process.iter().flat_map(P::values).map(|(key, value)| (key.clone(), value.clone())).collect()
+    }
+}
+
+/// Passes a message to the method that handles it. On a real network, any node can send anything: a message is ignored
+/// if it is not from the node that it must be from, or can't be decoded.
+fn receive<P: Process<M>, M: StateMachine>(
+    process: &mut P,
+    from: NodeId,
+    message: Message,
+    cx: &mut Context<'_, P, M>,
+) {
+    match message {
+        Message::Request(request) if request.id.client.node != from => {}
+        Message::Request(request) => match from_request::<M>(&request) {
+            Some(request) => process.on_request(request, cx),
+            None => cx.send_common(from, Message::response(request.id, KVSResponse::UNSUPPORTED)),
+        },
+        Message::Peer(message) => {
+            if cx.servers().binary_search(&from).is_ok()
+                && let Some(message) = message.take()
+            {
+                process.on_message(from, message, cx);
+            }
+        }
+        message => process.on_common_message(from, message, cx),
+    }
+}
+
+/// Returns the fields of a struct as `Debug` prints them, such as `term: 3`. Other types are a single field.
+pub fn fields(state: &dyn Debug) -> Vec<String> {
+    let text = format!("{state:?}");
+    let inner = text.split_once(" { ").filter(|(name, _)| name.chars().all(char::is_alphanumeric));
+    let Some(inner) = inner.and_then(|(_, rest)| rest.strip_suffix(" }")) else { return vec![text] };
+    let (mut depth, mut is_quoted, mut is_escaped) = (0, false, false);
+    let ends_field = |sign: char| {
+        match sign {
+            '"' if !is_escaped => is_quoted = !is_quoted,
+            '(' | '[' | '{' if !is_quoted => depth += 1,
+            ')' | ']' | '}' if !is_quoted => depth -= 1,
+            _ => {}
+        }
+        is_escaped = sign == '\\' && !is_escaped;
+        sign == ',' && depth == 0 && !is_quoted
+    };
+    inner.split(ends_field).map(|field| field.trim().into()).collect()
+}

@@ -1,0 +1,140 @@
+use alloc::sync::Arc;
+use core::fmt;
+
+use serde::{Deserialize, Serialize};
+use strum::{IntoStaticStr, VariantNames};
+
+use crate::op::{Key, RequestId, Value};
+use crate::process::Label;
+use crate::process::NodeId;
+use crate::process::Payload;
+use crate::request::Write;
+
+/// The version of a value. The tag with the higher number is newer; if the numbers are equal, the one with the higher
+/// replica ID.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Tag {
+    /// The number.
+    pub number: u64,
+    /// The replica that coordinated the write.
+    pub replica: NodeId,
+}
+
+/// Writes `3.2` for the number 3 from the second replica.
+impl fmt::Display for Tag {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}.{}", self.number, self.replica.0.saturating_add(1))
+    }
+}
+
+/// The content of a register.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Register {
+    /// The key.
+    pub key: Key,
+    /// The value's tag.
+    pub tag: Tag,
+    /// The value. None if the key was deleted.
+    pub value: Option<Value>,
+}
+
+impl fmt::Display for Register {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.value {
+            Some(value) => write!(f, "{} = {value} @{}", self.key, self.tag),
+            None => write!(f, "{} deleted @{}", self.key, self.tag),
+        }
+    }
+}
+
+/// Registers in the order of their keys. Those that were never written are left out.
+pub type RegisterList = Arc<[Register]>;
+
+/// Identifies one phase of an operation at its coordinator, so that late replies to an earlier phase don't count.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Round {
+    /// How often the coordinator had crashed.
+    pub incarnation: u32,
+    /// The number of the round since then.
+    pub number: u32,
+}
+
+/// A message between replicas.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr, VariantNames)]
+pub enum Message {
+    /// Coordinator to replica: asks for the registers of these keys, or of all.
+    Query {
+        /// The round.
+        round: Round,
+        /// The keys. None stands for all keys.
+        keys: Option<Arc<[Key]>>,
+    },
+    /// The reply to `Query`.
+    QueryReply {
+        /// The round of the query.
+        round: Round,
+        /// The registers.
+        entries: RegisterList,
+    },
+    /// Coordinator to replica: store these values, unless there are newer ones.
+    Update {
+        /// The round.
+        round: Round,
+        /// The client's request.
+        id: RequestId,
+        /// The values.
+        entries: RegisterList,
+    },
+    /// The reply to `Update`: the replica has these values or newer ones.
+    UpdateAck {
+        /// The round of the update.
+        round: Round,
+    },
+}
+
+impl Payload for Message {
+    fn carries(&self, write: &Write) -> bool {
+        match self {
+            Self::QueryReply { entries, .. } | Self::Update { entries, .. } => {
+                entries.iter().any(|entry| entry.key == write.key && entry.value == write.value)
+            }
+            Self::Query { .. } | Self::UpdateAck { .. } => false,
+        }
+    }
+}
+
+impl fmt::Display for Message {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Query { keys: None, .. } => f.write_str("query all keys"),
+            Self::Query { keys: Some(keys), .. } => match &keys[..] {
+                [key] => write!(f, "query {key}"),
+                keys => write!(f, "query {} keys", keys.len()),
+            },
+            Self::QueryReply { entries, .. } | Self::Update { entries, .. } => match &entries[..] {
+                [] => f.write_str("nothing"),
+                [entry] => entry.fmt(f),
+                entries => write!(f, "{} keys", entries.len()),
+            },
+            Self::UpdateAck { .. } => f.write_str("stored, or newer"),
+        }
+    }
+}
+
+/// A replica's timers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, IntoStaticStr, VariantNames)]
+pub enum Timer {
+    /// Time to resend unanswered messages.
+    #[strum(serialize = "QuorumResend")]
+    Resend,
+}
+
+impl Timer {
+    /// Describes what happens when the timer fires.
+    pub fn label(&self) -> Label<'_> {
+        let words = match self {
+            Self::Resend => "resends what replicas haven't answered",
+        };
+        Label::new(self.into(), words)
+    }
+}

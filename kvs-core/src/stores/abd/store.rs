@@ -1,0 +1,74 @@
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+
+use strum::VariantNames;
+
+use super::{Abd, Message, Options, Timer};
+use crate::fault::Fault;
+use crate::process::{NodeId, Server};
+use crate::routing::Retries;
+use crate::server::ClientOptions;
+use crate::zoo::{
+    Architecture, Claim, Guarantee, OptionError, Part, Properties, Role, Store, StoreInfo, StoreProtocol, check, part,
+};
+
+const INFO: StoreInfo = StoreInfo {
+    title: "ABD registers",
+    summary: "Every read and write asks a majority of the replicas, and makes sure that a majority has the newest \
+              value. There is no leader and no log.",
+    promise: "Linearizable and durable, even if servers crash or the network fails, as long as no disk is lost. A \
+              majority is enough to reply, without an election. A read or a write may get no reply if the replica \
+              that it was sent to crashes or is cut off.",
+    try_this: "Cut R1 off from R2 and R3. Put a value at R2, then read it at R3: it is there. A read at R1 gets no \
+               reply. Heal the links: R1 asks the others again.",
+    picture: "put x=1 expect ok\ntraffic every 300ms\nrun 470ms",
+    letter: 'R',
+    ..StoreInfo::named("abd")
+};
+
+/// Returns the store with its default options.
+pub fn store() -> Store {
+    // A client retries a write only at its coordinator. With few retries, it soon moves on if the coordinator is down.
+    let client = ClientOptions { retries: 3, ..ClientOptions::default() };
+    Store::new(INFO, Architecture { servers: 3, client, ..Architecture::new(Options::default()) })
+}
+
+impl StoreProtocol for Options {
+    fn part(&self) -> Part {
+        part("majorities", "Majorities")
+    }
+
+    fn build(&self, store: &Architecture, servers: &Arc<[NodeId]>) -> Vec<Server> {
+        let options = Arc::new((Arc::new(self.clone()), store.server.dedupe));
+        vec![Server::new::<Abd, _>(options, servers.clone()); servers.len()]
+    }
+
+    fn claims(&self, store: &Architecture) -> Vec<Claim> {
+        let (read, write) = self.quorums(store.servers);
+        if read + write <= store.servers {
+            return Vec::new();
+        }
+        vec![Claim::new(Guarantee::Linearizability, &[Fault::Wipe]), Claim::new(Guarantee::Durability, &[Fault::Wipe])]
+    }
+
+    fn properties(&self) -> Properties {
+        Properties {
+            is_ordered: false,
+            retries: if self.one_coordinator { Retries::ReadsAnywhere } else { Retries::Anywhere },
+            messages: Message::VARIANTS,
+            timers: Timer::VARIANTS,
+            ..Properties::of_log(self.resend_after)
+        }
+    }
+
+    fn role(&self, _index: u32, _servers: u32) -> Role {
+        Role::Replica
+    }
+
+    fn validate(&self, store: &Architecture) -> Result<(), OptionError> {
+        let servers = store.servers;
+        check((3..=9).contains(&servers), || format!("ABD registers need 3 to 9 replicas, not {servers}"))?;
+        let largest = self.read_quorum.max(self.write_quorum);
+        check(largest <= servers, || format!("a quorum of {largest} needs {largest} replicas, and there are {servers}"))
+    }
+}

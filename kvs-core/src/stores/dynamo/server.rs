@@ -1,0 +1,297 @@
+//! Quorums without a leader, as in Cassandra and Riak. DeCandia et al., *Dynamo*, SOSP 2007, sections 4.5 and 4.6.
+//!
+//! Each key has `n` replicas. Any server coordinates a request: it asks all of them, and replies when `w` have stored a
+//! write, or `r` have answered a read. With `sloppy`, other servers stand in for the replicas that don't answer.
+//!
+//! The write with the latest timestamp wins, as in Cassandra; the paper keeps concurrent writes with vector clocks.
+//! To stay short, there is no anti-entropy, and a server saves all its data with each change.
+
+use kvs_zoo::prelude::*;
+
+/// How long a coordinator waits for a replica before it asks a stand-in.
+const SILENCE: Span = Span::from_ms(300);
+/// How long a coordinator remembers a request.
+const TIMEOUT: Span = Span::from_secs(1);
+/// How often a stand-in tries to hand its hints to their replicas.
+pub const HANDOFF: Span = Span::from_ms(500);
+
+options! {
+    /// Options of Dynamo's quorums.
+    pub struct DynamoOptions {
+        /// How many of the servers store each key. If R + W is no more than N, a read can miss a confirmed write.
+        #[option(option("n", "N, copies of a key").between(1, 9))]
+        pub n: u32 = 3,
+        /// How many servers must answer a read. If R + W is no more than N, a read can miss a confirmed write.
+        #[option(option("r", "R, read quorum").between(1, 9))]
+        pub r: u32 = 2,
+        /// How many servers must store a write before it is confirmed. If R + W is no more than N, a read can miss a
+        /// confirmed write.
+        #[option(option("w", "W, write quorum").between(1, 9))]
+        pub w: u32 = 2,
+        /// On: after a read, the replicas with an older value get the newest one. Off: they stay stale.
+        #[option(option("read-repair", "Read repair"))]
+        pub read_repair: bool = true,
+        /// On: other servers stand in for silent replicas, and hand the writes over later. Then quorums need not
+        /// overlap. Off: only the key's N replicas count.
+        #[option(option("sloppy", "Sloppy quorum"))]
+        pub sloppy: bool = false,
+    }
+}
+
+/// One server.
+#[derive(Clone, Debug)]
+pub struct Dynamo {
+    /// The keys of which this server is a replica.
+    data: BTreeMap<Key, Stamped>,
+    /// The writes that it keeps for other servers.
+    hints: Vec<Hint>,
+    /// The requests that it coordinates.
+    rounds: Vec<Round>,
+}
+
+/// A value with the time of its write. The later one is the greater one.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Stamped {
+    time: Time,
+    /// Decides between equal times: a later request of a client has a greater ID.
+    id: RequestId,
+    value: Value,
+}
+
+/// A write, and the replica that it is meant for.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Hint {
+    replica: NodeId,
+    key: Key,
+    write: Stamped,
+}
+
+#[derive(Clone, Debug)]
+struct Round {
+    id: RequestId,
+    key: Key,
+    /// None for a read.
+    write: Option<Stamped>,
+    replies: Vec<Reply>,
+}
+
+/// A server that has replied; for a read, with its value.
+type Reply = (NodeId, Option<Stamped>);
+
+/// A message between servers.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum Message {
+    /// Asks for the value of a key.
+    Read(RequestId, Key),
+    /// The reply to `Read`.
+    Found(RequestId, Option<Stamped>),
+    /// Stores a value at a replica, or at its stand-in.
+    Write(RequestId, Hint),
+    /// The reply to `Write`.
+    Stored(RequestId),
+    /// Stores a value at a replica that a read has found to be stale.
+    Repair(Hint),
+    /// Stand-in to replica: a write that the replica has missed.
+    Handoff(Hint),
+    /// The reply to `Handoff`.
+    Received(Hint),
+}
+
+/// A timer of a server.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Timer {
+    /// Ask stand-ins for the replicas that have not replied.
+    StandIns(RequestId),
+    /// Forget a request.
+    Forget(RequestId),
+    /// Send all hints to their replicas.
+    Handoff,
+}
+
+impl Process for Dynamo {
+    type Message = Message;
+    type Timer = Timer;
+    type Options = DynamoOptions;
+
+    fn boot(cx: &mut Context<'_, Self>) -> Self {
+        if cx.options().sloppy {
+            cx.set_timer(Timer::Handoff, HANDOFF);
+        }
+        let (data, hints) = cx.load().unwrap_or_default();
+        Self { data, hints, rounds: Vec::new() }
+    }
+
+    // ANCHOR: request
+    fn on_request(&mut self, Request { id, op, .. }: Request, cx: &mut Context<'_, Self>) {
+        let time = cx.wall_clock();
+        let (key, write) = match op {
+            KVSOperation::Put(key, value) => (key, Some(Stamped { time, id, value })),
+            KVSOperation::Get(key) => (key, None),
+            _ => return cx.reply(id, KVSResponse::UNSUPPORTED),
+        };
+        let round = Round { id, key, write, replies: Vec::new() };
+        self.rounds.push(round.clone());
+        let (replicas, _) = preference_list(&round.key, cx);
+        for replica in replicas {
+            self.send(replica, round.message_for(replica), cx);
+        }
+        cx.set_timer(Timer::Forget(id), TIMEOUT);
+        if cx.options().sloppy {
+            cx.set_timer(Timer::StandIns(id), SILENCE);
+        }
+    }
+    // ANCHOR_END: request
+
+    fn on_message(&mut self, from: NodeId, message: Message, cx: &mut Context<'_, Self>) {
+        match message {
+            Message::Read(id, key) => self.send(from, Message::Found(id, self.newest(&key).cloned()), cx),
+            Message::Found(id, found) => self.count(id, (from, found), cx),
+            Message::Write(id, hint) => {
+                self.store(hint, cx);
+                self.send(from, Message::Stored(id), cx);
+            }
+            Message::Stored(id) => self.count(id, (from, None), cx),
+            Message::Repair(hint) => self.store(hint, cx),
+            Message::Handoff(hint) => {
+                self.store(hint.clone(), cx);
+                self.send(from, Message::Received(hint), cx);
+            }
+            Message::Received(hint) => {
+                self.hints.retain(|kept| *kept != hint);
+                cx.save(&(&self.data, &self.hints));
+            }
+        }
+    }
+
+    fn on_timer(&mut self, timer: Timer, cx: &mut Context<'_, Self>) {
+        match timer {
+            Timer::StandIns(id) => self.ask_stand_ins(id, cx),
+            Timer::Forget(id) => self.rounds.retain(|round| round.id != id),
+            Timer::Handoff => {
+                for hint in &self.hints {
+                    cx.send(hint.replica, Message::Handoff(hint.clone()));
+                }
+                cx.set_timer(Timer::Handoff, HANDOFF);
+            }
+        }
+    }
+
+    fn values(&self) -> Vec<(&Key, &Value)> {
+        let keys = self.data.keys().chain(self.hints.iter().map(|hint| &hint.key));
+        keys.filter_map(|key| Some((key, &self.newest(key)?.value))).collect()
+    }
+
+    fn describe(message: &Message) -> Label<'_> {
+        let (kind, verb, Hint { key, write, .. }) = match message {
+            Message::Read(_, key) => return Label::new("Read", format!("read {key}")),
+            Message::Found(_, Some(found)) => return Label::new("Found", format!("has {}", found.value)),
+            Message::Found(_, None) => return Label::new("Found", "has no value"),
+            Message::Stored(_) => return Label::new("Stored", "stored"),
+            Message::Received(_) => return Label::new("Received", "stored"),
+            Message::Write(_, hint) => ("Write", "write", hint),
+            Message::Repair(hint) => ("Repair", "repair", hint),
+            Message::Handoff(hint) => ("Handoff", "hand off", hint),
+        };
+        Label::new(kind, format!("{verb} {key}={}", write.value)).carrying(key, &write.value)
+    }
+}
+
+impl Dynamo {
+    // ANCHOR: count
+    /// Counts the reply of a server. Answers the client when a quorum has replied.
+    fn count(&mut self, id: RequestId, (from, found): Reply, cx: &mut Context<'_, Self>) {
+        let round = self.rounds.iter_mut().rfind(|round| round.id == id);
+        let Some(round) = round.filter(|round| !round.has_reply_of(from)) else { return };
+        round.replies.push((from, found));
+        let replies = round.replies.len();
+        if round.write.is_some() {
+            if replies == cx.options().w as usize {
+                cx.durably().reply(id, KVSResponse::PutOk);
+            }
+            return;
+        }
+        if replies == cx.options().r as usize {
+            let value = round.newest().map(|newest| newest.value);
+            cx.durably().reply(id, KVSResponse::found(value));
+        }
+        // The client doesn't wait for the repairs.
+        if replies >= cx.options().r as usize && cx.options().read_repair {
+            for hint in round.take_repairs(cx) {
+                self.send(hint.replica, Message::Repair(hint), cx);
+            }
+        }
+    }
+    // ANCHOR_END: count
+
+    /// Asks the next servers of the preference list in place of the replicas that are silent.
+    fn ask_stand_ins(&mut self, id: RequestId, cx: &mut Context<'_, Self>) {
+        let Some(round) = self.rounds.iter().rfind(|round| round.id == id).cloned() else { return };
+        let (replicas, stand_ins) = preference_list(&round.key, cx);
+        let silent = replicas.into_iter().filter(|replica| !round.has_reply_of(*replica));
+        for (replica, stand_in) in silent.zip(stand_ins) {
+            self.send(stand_in, round.message_for(replica), cx);
+        }
+    }
+
+    /// Stores a write unless this replica has a later one. A stand-in keeps it as a hint.
+    fn store(&mut self, hint: Hint, cx: &mut Context<'_, Self>) {
+        if hint.replica != cx.me() {
+            self.hints.push(hint);
+        } else if self.data.get(&hint.key) < Some(&hint.write) {
+            self.data.insert(hint.key, hint.write);
+        }
+        cx.save(&(&self.data, &self.hints));
+    }
+
+    /// Returns the latest value of a key that this server has, as a replica or as a stand-in.
+    fn newest(&self, key: &Key) -> Option<&Stamped> {
+        let hinted = self.hints.iter().filter(|hint| hint.key == *key).map(|hint| &hint.write);
+        hinted.chain(self.data.get(key)).max()
+    }
+
+    /// Sends a message once this server's data is on its disk. Handles it at once if it is for this server.
+    #[track_caller]
+    fn send(&mut self, to: NodeId, message: Message, cx: &mut Context<'_, Self>) {
+        if to == cx.me() { self.on_message(to, message, cx) } else { cx.durably().send(to, message) }
+    }
+}
+
+impl Round {
+    fn message_for(&self, replica: NodeId) -> Message {
+        match self.write.clone() {
+            Some(write) => Message::Write(self.id, Hint { replica, key: self.key.clone(), write }),
+            None => Message::Read(self.id, self.key.clone()),
+        }
+    }
+
+    fn has_reply_of(&self, server: NodeId) -> bool {
+        self.replies.iter().any(|(from, _)| *from == server)
+    }
+
+    fn newest(&self) -> Option<Stamped> {
+        self.replies.iter().filter_map(|(_, found)| found.as_ref()).max().cloned()
+    }
+
+    /// Returns the newest value for each replica that has replied with an older one, and counts these as repaired.
+    fn take_repairs(&mut self, cx: &Context<'_, Dynamo>) -> Vec<Hint> {
+        let Some(write) = self.newest() else { return Vec::new() };
+        let (replicas, _) = preference_list(&self.key, cx);
+        let mut repairs = Vec::new();
+        for (replica, found) in &mut self.replies {
+            if found.as_ref() != Some(&write) && replicas.contains(replica) {
+                *found = Some(write.clone());
+                repairs.push(Hint { replica: *replica, key: self.key.clone(), write: write.clone() });
+            }
+        }
+        repairs
+    }
+}
+
+/// Returns the replicas of a key, and the servers that may stand in for them. The servers form a ring, and the sum of
+/// the key's bytes says where on it the list begins.
+fn preference_list(key: &Key, cx: &Context<'_, Dynamo>) -> (Vec<NodeId>, Vec<NodeId>) {
+    let (ring, sum) = (cx.servers(), key.as_str().bytes().map(usize::from).sum::<usize>());
+    let mut replicas: Vec<NodeId> = (sum..sum + ring.len()).map(|place| ring[place % ring.len()]).collect();
+    let stand_ins = replicas.split_off(ring.len().min(cx.options().n as usize));
+    (replicas, stand_ins)
+}

@@ -1,0 +1,51 @@
+//! A single server.
+
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+
+use crate::fault::Fault;
+use crate::options::Options;
+use crate::process::{NodeId, Server};
+use crate::server::DirectServer;
+use crate::zoo::{Architecture, Claim, Guarantee, Part, Properties, Store, StoreInfo, StoreProtocol, part};
+
+const INFO: StoreInfo = StoreInfo {
+    title: "Single server",
+    summary: "One server stores every value. Clients reach it over a network that can lose, delay and duplicate \
+        messages.",
+    promise: "Linearizable: the store behaves like a single copy. A crash loses everything unless the journal is on.",
+    try_this: "Put a value, crash the server, restart it and read. Then switch the journal on and do it again.",
+    picture: "put x=1 expect ok\ntraffic every 300ms\nrun 420ms",
+    ..StoreInfo::named("local")
+};
+
+/// Returns the store with its default options.
+pub fn store() -> Store {
+    Store::new(INFO, Architecture::new(Unreplicated))
+}
+
+/// The protocol of stores with one copy of each key: its server executes requests as they arrive.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Unreplicated;
+
+impl Options for Unreplicated {}
+
+impl StoreProtocol for Unreplicated {
+    fn part(&self) -> Part {
+        part("none", "None")
+    }
+
+    fn build(&self, store: &Architecture, _servers: &Arc<[NodeId]>) -> Vec<Server> {
+        store.direct_servers(None)
+    }
+
+    fn claims(&self, store: &Architecture) -> Vec<Claim> {
+        let ended_by: &[Fault] = if store.server.journal { &[Fault::Wipe] } else { &[Fault::Crash, Fault::Wipe] };
+        let lost_by = [ended_by, &[Fault::DamagedDisk]].concat();
+        vec![Claim::new(Guarantee::Linearizability, ended_by), Claim::new(Guarantee::Durability, &lost_by)]
+    }
+
+    fn properties(&self) -> Properties {
+        Properties { has_server_options: true, timers: &[DirectServer::SNAPSHOT_TIMER], ..Properties::default() }
+    }
+}

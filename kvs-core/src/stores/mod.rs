@@ -1,0 +1,21 @@
+//! The built-in stores. Each module has a store's servers, options and guarantees, and a function `store` that returns
+//! it as a value. [`catalog`](crate::catalog) lists them.
+
+pub mod abd;
+pub mod dynamo;
+pub mod followers;
+mod internals;
+pub mod local;
+pub mod own;
+pub mod paxos;
+pub mod primary_backup;
+pub mod rabia;
+pub mod raft;
+pub mod replicated;
+pub mod sharded;
+pub mod sharded_causal;
+pub mod sharded_raft;
+pub mod sharded_replicated;
+pub mod transactions;
+pub mod versioned;
+pub mod vr;

@@ -1,0 +1,287 @@
+use alloc::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use super::Instance;
+use super::options::FORGOT_VOTES;
+use super::{Ballot, LogValue, Message, P2a, PaxosConfig, Timer};
+use crate::consensus::ReadMode;
+use crate::op::RequestId;
+use crate::process::{Context, Inspect, Label, Mark, NodeId, Process};
+use crate::request::Request;
+use crate::sorted::SortedMap;
+use crate::status::{EntryState, LogEntry, ServerRole, ServerStatus};
+use crate::storage::journal::Journal;
+use crate::time::Instant;
+
+/// A request was rejected: the acceptor has promised a higher ballot.
+pub const STALE_BALLOT: Mark = Mark("rejected: promised a higher ballot");
+/// A request was ignored: the acceptor has granted a lease to another leader.
+pub const LEASED: Mark = Mark("no reply: its lease binds it to another leader");
+
+/// A new leader gets no promise: the acceptor has lost commands that it had accepted.
+pub const LOST_VOTES: Mark = Mark("its disk is damaged: no promise until the lost slots are truncated");
+
+/// The usual minimum number of journal records between checkpoints. With more accepted slots than that, the acceptor
+/// waits for as many records as slots, so that a checkpoint costs no more than the records did.
+const CHECKPOINT_AFTER_RECORDS: u32 = 64;
+
+/// The acceptor's state on disk.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+struct Durable {
+    promised: Ballot,
+    accepted: SortedMap<u64, LogValue>,
+    /// All slots before this one are chosen, and deleted here.
+    truncated: u64,
+    /// The disk was damaged: the acceptor may have accepted commands before this slot that it no longer knows.
+    lost_before: u64,
+}
+
+/// A journal record, replayed onto [`Durable`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+enum Record {
+    Promised(Ballot),
+    Accepted(P2a),
+    Truncated(u64),
+}
+
+impl Durable {
+    /// Returns the first slot for which the acceptor has certainly accepted nothing.
+    fn next_slot(&self) -> u64 {
+        let last = self.accepted.last_key_value();
+        last.map_or(self.truncated, |(slot, _)| slot + 1).max(self.lost_before)
+    }
+
+    /// Whether the acceptor can't tell which commands it has accepted.
+    fn has_lost_votes(&self) -> bool {
+        self.truncated < self.lost_before
+    }
+
+    /// What the acceptor has promised: its ballot, and the slots for which it has voted.
+    fn promise(&self) -> [u64; 3] {
+        [self.promised.num.into(), self.promised.proposer_id.into(), self.next_slot()]
+    }
+
+    fn apply(&mut self, record: Record) {
+        match record {
+            Record::Promised(ballot) => self.promised = ballot,
+            Record::Accepted(P2a { ballot, slot, command }) => {
+                self.promised = self.promised.max(ballot);
+                self.accepted.insert(slot, LogValue { ballot, value: command });
+            }
+            Record::Truncated(upto) => {
+                self.truncated = upto;
+                self.accepted = self.accepted.split_off(&upto);
+            }
+        }
+    }
+}
+
+/// A promise to follow no other leader until a time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+struct Lease {
+    ballot: Ballot,
+    until: Instant,
+}
+
+/// An acceptor: votes on proposals. It rejects all ballots lower than the highest one it has promised, and reports the
+/// commands it has accepted to new proposers.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Acceptor {
+    #[serde(skip)]
+    config: Arc<PaxosConfig>,
+    // On disk.
+    durable: Durable,
+    journal: Journal<Durable, Record, 3>,
+    // In memory.
+    lease: Option<Lease>,
+}
+
+impl Process for Acceptor {
+    type Message = Message;
+    type Timer = Timer;
+    type Options = Instance;
+
+    fn boot(cx: &mut Context<'_, Self>) -> Self {
+        let config = cx.options().config.clone();
+        let mut acceptor = Self { config, durable: Durable::default(), journal: Journal::default(), lease: None };
+        acceptor.on_boot(cx);
+        acceptor
+    }
+
+    /// Clients send their requests to proxies.
+    fn on_request(&mut self, _request: Request, _cx: &mut Context<'_, Self>) {}
+
+    fn on_message(&mut self, from: NodeId, message: Message, cx: &mut Context<'_, Self>) {
+        match message {
+            Message::P1a { ballot, from: first } => self.on_p1a(from, ballot, first, cx),
+            Message::P2a(proposal) => self.on_p2a(from, proposal, cx),
+            Message::Truncate { upto } => self.on_truncate(upto, cx),
+            Message::ReadIndex { id } => self.on_read_index(from, id, cx),
+            Message::Lease { ballot, round } => self.on_lease(from, ballot, round, cx),
+            // Messages for other roles.
+            _ => {}
+        }
+    }
+
+    fn status(&self) -> Option<ServerStatus> {
+        let newest = self.durable.accepted.iter().rev().take(ServerStatus::LOG_MAX).rev();
+        let log = newest.map(|(slot, it)| LogEntry::new(*slot, &it.value, it.ballot.as_term(), EntryState::Accepted));
+        Some(ServerStatus {
+            term: self.durable.promised.as_term(),
+            log: log.collect(),
+            ..ServerStatus::new(ServerRole::Acceptor)
+        })
+    }
+
+    fn inspect(&self) -> Option<&dyn Inspect> {
+        Some(self)
+    }
+
+    fn describe(message: &Message) -> Label<'_> {
+        Label::lazy(message.into(), message)
+    }
+
+    fn describe_timer(timer: &Timer) -> Label<'_> {
+        timer.label()
+    }
+}
+
+impl Acceptor {
+    fn on_boot(&mut self, cx: &mut Context<'_, Self>) {
+        if !self.config.safety.acceptors_persist {
+            if cx.incarnation() > 0 {
+                cx.mark(FORGOT_VOTES, 0);
+            }
+            return;
+        }
+        let (recovered, promise) = match self.journal.recover(cx.disk()) {
+            Ok(recovered) => (recovered, None),
+            Err(damaged) => match damaged.promise {
+                Some(promise) => (damaged.before, Some(promise)),
+                None => return cx.refuse_to_start(damaged.fault),
+            },
+        };
+        let (snapshot, records) = recovered.unwrap_or_default();
+        self.durable = snapshot;
+        records.into_iter().for_each(|record| self.durable.apply(record));
+        if let Some([num, proposer_id, next_slot]) = promise {
+            let word = |word: u64| u32::try_from(word).unwrap_or(u32::MAX);
+            self.durable.promised = Ballot { num: word(num), proposer_id: word(proposer_id) };
+            self.durable.lost_before = next_slot;
+            cx.mark(LOST_VOTES, next_slot);
+        }
+        self.checkpoint(cx);
+        // It may have granted a lease just before the crash.
+        if self.config.reads == ReadMode::Lease && self.durable.promised != Ballot::default() {
+            self.lease = Some(Lease { ballot: self.durable.promised, until: cx.now() + self.config.lease });
+        }
+    }
+
+    /// Phase 1: promises the ballot if it is the highest so far. The reply names the promised ballot. There is no reply
+    /// while a lease binds the acceptor to another leader, or if it has lost votes: a new leader would not learn of a
+    /// command that may be chosen. The acceptor still votes in phase 2, which depends on its promise alone.
+    fn on_p1a(&mut self, from: NodeId, ballot: Ballot, first: u64, cx: &mut Context<'_, Self>) {
+        if self.is_leased_to_another(ballot, cx.now()) {
+            cx.mark(LEASED, u64::from(ballot.num));
+            return;
+        }
+        if self.durable.has_lost_votes() {
+            cx.mark(LOST_VOTES, self.durable.lost_before);
+            return;
+        }
+        if ballot > self.durable.promised {
+            self.persist(&Record::Promised(ballot), cx);
+        }
+        let Durable { promised, truncated, .. } = self.durable;
+        if promised > ballot {
+            cx.mark(STALE_BALLOT, u64::from(ballot.num));
+        }
+        let accepted = match promised == ballot {
+            true => self.durable.accepted.range(first..).map(|(slot, value)| (*slot, value.clone())).collect(),
+            false => Arc::default(),
+        };
+        cx.durably().send(from, Message::P1b { promised, ballot, accepted, truncated });
+    }
+
+    /// Phase 2: accepts the command unless a higher ballot is promised or the slot is truncated. The reply always names
+    /// the promised ballot.
+    fn on_p2a(&mut self, from: NodeId, proposal: P2a, cx: &mut Context<'_, Self>) {
+        let P2a { ballot, slot, .. } = proposal;
+        if slot >= self.durable.truncated {
+            if ballot >= self.durable.promised {
+                let value = LogValue { ballot, value: proposal.command.clone() };
+                if self.durable.accepted.get(&slot) != Some(&value) {
+                    self.persist(&Record::Accepted(proposal), cx);
+                }
+            } else {
+                cx.mark(STALE_BALLOT, u64::from(ballot.num));
+            }
+        }
+        let Durable { promised, truncated, .. } = self.durable;
+        cx.durably().send(from, Message::P2b { promised, ballot, slot, truncated });
+    }
+
+    fn on_truncate(&mut self, upto: u64, cx: &mut Context<'_, Self>) {
+        if upto > self.durable.truncated {
+            self.persist(&Record::Truncated(upto), cx);
+        }
+    }
+
+    fn on_read_index(&mut self, from: NodeId, id: RequestId, cx: &mut Context<'_, Self>) {
+        let next = self.durable.next_slot();
+        cx.durably().send(from, Message::ReadIndexReply { id, promised: self.durable.promised, next });
+    }
+
+    fn on_lease(&mut self, from: NodeId, ballot: Ballot, round: u32, cx: &mut Context<'_, Self>) {
+        if ballot != self.durable.promised || self.is_leased_to_another(ballot, cx.now()) {
+            return;
+        }
+        self.lease = Some(Lease { ballot, until: cx.now() + self.config.lease });
+        cx.durably().send(from, Message::LeaseGrant { ballot, round });
+    }
+
+    /// Whether a lease binds this acceptor to a leader with another ballot.
+    fn is_leased_to_another(&self, ballot: Ballot, now: Instant) -> bool {
+        self.lease(now).is_some_and(|(leader, _)| leader != ballot)
+    }
+
+    /// Returns the ballot of the leader to which a lease binds this acceptor, and when it ends. `now` is the acceptor's
+    /// monotonic clock.
+    pub fn lease(&self, now: Instant) -> Option<(Ballot, Instant)> {
+        let lease = self.lease.filter(|lease| self.config.safety.leases_bind && now < lease.until);
+        lease.map(|lease| (lease.ballot, lease.until))
+    }
+
+    fn persist(&mut self, record: &Record, cx: &mut Context<'_, Self>) {
+        self.durable.apply(record.clone());
+        if self.config.safety.acceptors_persist {
+            self.journal.promise(self.durable.promise());
+            self.journal.append(cx.disk(), record);
+        }
+        let accepted = u32::try_from(self.durable.accepted.len()).unwrap_or(u32::MAX);
+        if self.journal.is_due(accepted.max(self.config.limits.records(CHECKPOINT_AFTER_RECORDS)), cx.disk()) {
+            self.checkpoint(cx);
+        }
+    }
+
+    fn checkpoint(&mut self, cx: &mut Context<'_, Self>) {
+        self.journal.promise(self.durable.promise());
+        self.journal.checkpoint(cx.disk(), &self.durable);
+    }
+
+    /// Returns the ballot that the acceptor has promised.
+    pub fn promised(&self) -> Ballot {
+        self.durable.promised
+    }
+
+    /// Returns the accepted commands, by slot.
+    pub fn accepted(&self) -> impl Iterator<Item = (u64, &LogValue)> {
+        self.durable.accepted.iter().map(|(slot, value)| (*slot, value))
+    }
+
+    /// Returns the first slot that is not deleted here.
+    pub fn truncated(&self) -> u64 {
+        self.durable.truncated
+    }
+}

@@ -1,0 +1,430 @@
+//! The work of a leading proposer: phase 2, reads, and truncation of slots that are in snapshots.
+
+use alloc::collections::VecDeque;
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+
+use serde::Serialize;
+
+use super::{Ballot, Cluster, Message, P2a, PaxosConfig, Proposer, Timer, TruncatesAt};
+use crate::consensus::{LogCommand, ReadMode};
+use crate::op::{RequestId, Sender};
+use crate::process::{Context, Mark, NodeId};
+use crate::quorum::Votes;
+use crate::request::Request;
+use crate::sorted::SortedMap;
+use crate::status::{EntryState, LogEntry, ServerStatus};
+use crate::time::{Instant, Span};
+
+/// A new leader fills a gap: a slot for which no acceptor has reported a command.
+pub const FILLED: Mark = Mark("fills a gap with a no-op");
+/// A vote for another ballot, or for a slot that is not in the leader's log, was ignored.
+pub const STALE_VOTE: Mark = Mark("ignored: vote from another ballot");
+/// A request waits because the window of open slots is full.
+pub const QUEUED: Mark = Mark("request waits: too many open slots");
+/// A read found no valid lease, so the leader asks the acceptors.
+pub const NO_LEASE: Mark = Mark("no lease: asks the acceptors first");
+
+/// The usual maximum number of slots in one message to a replica that is behind.
+const SLOTS_AT_ONCE: u32 = 64;
+/// The usual maximum number of decisions that the leader resends to a replica with each heartbeat.
+const RESENT_AT_ONCE: u32 = 8;
+
+/// A proposed slot.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+struct Proposal {
+    command: LogCommand,
+    votes: Votes,
+    is_chosen: bool,
+}
+
+/// A replica's progress, as it last reported.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+struct ReplicaProgress {
+    slot_out: u64,
+    snapshot: u64,
+    /// The commit index at the last heartbeat. The replica should have executed all slots before it by now.
+    owed: u64,
+}
+
+/// A read without a slot of its own.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+struct Read {
+    request: Arc<Request>,
+    /// The commit index when the read started: the slots before it must be executed. None while this leader does not
+    /// know all commands chosen earlier.
+    index: Option<u64>,
+    votes: Votes,
+}
+
+/// The leases that acceptors have granted to this leader.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+struct Leases {
+    round: u32,
+    /// When the leader sent the latest lease request.
+    asked: Instant,
+    grants: Votes,
+    until: Option<Instant>,
+}
+
+/// The state of a proposer that leads, with one ballot.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Leader {
+    #[serde(skip)]
+    config: Arc<PaxosConfig>,
+    #[serde(skip)]
+    cluster: Arc<Cluster>,
+    ballot: Ballot,
+    log: SortedMap<u64, Proposal>,
+    next_slot: u64,
+    /// All slots before this one are chosen.
+    commit: u64,
+    /// The first slot that this leader proposed itself. Once it is chosen, the leader knows all commands chosen
+    /// earlier.
+    own_slot: u64,
+    /// Requests that wait for room in the window of open slots.
+    queue: VecDeque<Arc<Request>>,
+    /// Open reads.
+    reads: SortedMap<Sender, Read>,
+    replicas: SortedMap<NodeId, ReplicaProgress>,
+    leases: Leases,
+    /// Enough replicas have snapshots of all slots before this one, so acceptors may delete those slots.
+    truncated: u64,
+    /// Whether the resend timer is set.
+    is_resending: bool,
+    /// The value of `next_slot` at the last resend: earlier slots have been open since then.
+    looked_at: u64,
+    /// The round-robin position that picks the replica for the next read.
+    turn: u32,
+}
+
+impl Leader {
+    pub(super) fn new(config: Arc<PaxosConfig>, cluster: Arc<Cluster>, ballot: Ballot, first: u64) -> Self {
+        let replicas = cluster.replicas.iter().map(|replica| (*replica, ReplicaProgress::default())).collect();
+        let grants = Votes::new(config.safety.counted);
+        Self {
+            config,
+            cluster,
+            ballot,
+            log: SortedMap::new(),
+            next_slot: first,
+            commit: first,
+            own_slot: first,
+            queue: VecDeque::new(),
+            reads: SortedMap::new(),
+            replicas,
+            leases: Leases { round: 0, asked: Instant::START, grants, until: None },
+            truncated: first,
+            is_resending: false,
+            looked_at: 0,
+            turn: 0,
+        }
+    }
+
+    /// Returns the leader's ballot.
+    pub fn ballot(&self) -> Ballot {
+        self.ballot
+    }
+
+    /// Whether the leader knows all commands that were chosen before it led.
+    pub fn knows_the_past(&self) -> bool {
+        self.commit > self.own_slot
+    }
+
+    /// Whether the leader holds a lease: a majority of acceptors follows no one else for now. `now` is this node's
+    /// monotonic clock.
+    pub fn has_lease(&self, now: Instant) -> bool {
+        self.leases.until.is_some_and(|until| now < until)
+    }
+
+    pub(super) fn truncated(&self) -> u64 {
+        self.truncated
+    }
+
+    // ---- phase 2
+
+    /// Proposes a command that an acceptor may have accepted in an earlier ballot, or a no-op that fills a gap.
+    pub(super) fn propose(&mut self, slot: u64, command: LogCommand, cx: &mut Context<'_, Proposer>) {
+        if command == LogCommand::Noop {
+            cx.mark(FILLED, slot);
+        }
+        self.send_p2a(slot, command, cx);
+    }
+
+    /// Skips a slot without a proposal.
+    pub(super) fn skip_slot(&mut self, slot: u64) {
+        self.next_slot = self.next_slot.max(slot + 1);
+    }
+
+    /// Proposes a no-op in the first slot of its own.
+    pub(super) fn propose_own(&mut self, cx: &mut Context<'_, Proposer>) {
+        self.own_slot = self.next_slot;
+        self.send_p2a(self.own_slot, LogCommand::Noop, cx);
+    }
+
+    fn send_p2a(&mut self, slot: u64, command: LogCommand, cx: &mut Context<'_, Proposer>) {
+        for acceptor in self.cluster.acceptors.iter() {
+            let proposal = P2a { ballot: self.ballot, slot, command: command.clone() };
+            cx.durably().send(*acceptor, Message::P2a(proposal));
+        }
+        let votes = Votes::new(self.config.safety.counted);
+        self.log.insert(slot, Proposal { command, votes, is_chosen: false });
+        self.next_slot = self.next_slot.max(slot + 1);
+        self.resend_later(cx);
+    }
+
+    /// Queues a request for the next free slot. Ignores it if it is queued or proposed already.
+    pub(super) fn on_request(&mut self, request: &Arc<Request>, cx: &mut Context<'_, Proposer>) {
+        let is_it = |other: &Arc<Request>| other.id == request.id;
+        let mut open = self.log.range(self.commit..).filter(|(_, proposal)| !proposal.is_chosen);
+        if self.queue.iter().any(is_it) || open.any(|(_, proposal)| proposal.command.requests().iter().any(is_it)) {
+            return;
+        }
+        self.queue.push_back(request.clone());
+        if !self.has_room() {
+            cx.mark(QUEUED, self.next_slot);
+        }
+        self.propose_queued(cx);
+    }
+
+    fn has_room(&self) -> bool {
+        self.next_slot - self.commit < u64::from(self.config.window)
+    }
+
+    fn propose_queued(&mut self, cx: &mut Context<'_, Proposer>) {
+        while self.has_room() && !self.queue.is_empty() {
+            let count = self.queue.len().min(self.config.batch.max(1) as usize);
+            let requests: Vec<Arc<Request>> = self.queue.drain(..count).collect();
+            self.send_p2a(self.next_slot, LogCommand::of(&requests), cx);
+        }
+    }
+
+    /// Counts a vote. Once `f + 1` of the `2f + 1` acceptors have accepted, the command is chosen, and the leader tells
+    /// the replicas.
+    pub(super) fn on_p2b(
+        &mut self,
+        from: NodeId,
+        promised: Ballot,
+        ballot: Ballot,
+        slot: u64,
+        truncated: u64,
+        cx: &mut Context<'_, Proposer>,
+    ) {
+        if truncated > slot {
+            self.skip_to(truncated, cx);
+            return;
+        }
+        let is_of_this = ballot == self.ballot || !self.config.safety.votes_by_ballot;
+        let Some(proposal) = self.log.get_mut(&slot).filter(|_| is_of_this && promised == ballot) else {
+            cx.mark(STALE_VOTE, slot);
+            return;
+        };
+        let votes = proposal.votes.add(from);
+        if proposal.is_chosen || votes <= self.config.f {
+            return;
+        }
+        proposal.is_chosen = true;
+        let command = proposal.command.clone();
+        for replica in self.cluster.replicas.iter() {
+            cx.send(*replica, Message::Decide { slot, command: command.clone() });
+        }
+        self.advance(cx);
+    }
+
+    fn advance(&mut self, cx: &mut Context<'_, Proposer>) {
+        let knew_the_past = self.knows_the_past();
+        while self.log.get(&self.commit).is_some_and(|proposal| proposal.is_chosen) {
+            self.commit += 1;
+        }
+        if self.knows_the_past() && !knew_the_past {
+            let waiting: Vec<Sender> = self.reads.keys().copied().collect();
+            waiting.into_iter().for_each(|sender| self.begin_read(sender, cx));
+        }
+        self.propose_queued(cx);
+    }
+
+    /// Skips to a slot because an acceptor has deleted all earlier ones, which means that they are chosen.
+    fn skip_to(&mut self, slot: u64, cx: &mut Context<'_, Proposer>) {
+        if slot > self.commit {
+            self.log = self.log.split_off(&slot);
+            self.commit = slot;
+            self.next_slot = self.next_slot.max(slot);
+            self.truncated = self.truncated.max(slot);
+            self.advance(cx);
+        }
+    }
+
+    fn resend_later(&mut self, cx: &mut Context<'_, Proposer>) {
+        if !self.is_resending {
+            self.is_resending = true;
+            cx.set_timer(Timer::Resend, self.config.resend_after());
+        }
+    }
+
+    /// Resends proposals that were already open at the last resend, and all open reads.
+    pub(super) fn on_resend(&mut self, cx: &mut Context<'_, Proposer>) {
+        self.is_resending = false;
+        let open = self.log.range(self.commit..self.looked_at.max(self.commit));
+        for (slot, proposal) in open.filter(|(_, proposal)| !proposal.is_chosen) {
+            let command = &proposal.command;
+            let has_voted = |acceptor: &&NodeId| proposal.votes.voters().any(|voter| voter == **acceptor);
+            for acceptor in self.cluster.acceptors.iter().filter(|acceptor| !has_voted(acceptor)) {
+                let proposal = P2a { ballot: self.ballot, slot: *slot, command: command.clone() };
+                cx.durably().send(*acceptor, Message::P2a(proposal));
+            }
+        }
+        for read in self.reads.values().filter(|read| read.index.is_some()) {
+            for acceptor in self.cluster.acceptors.iter() {
+                cx.send(*acceptor, Message::ReadIndex { id: read.request.id });
+            }
+        }
+        self.looked_at = self.next_slot;
+        if self.commit < self.next_slot || !self.reads.is_empty() {
+            self.resend_later(cx);
+        }
+    }
+
+    // ---- heartbeats and replicas
+
+    pub(super) fn on_send_i_am_leader(&mut self, cx: &mut Context<'_, Proposer>) {
+        let message = Message::IAmLeader { ballot: self.ballot, commit: self.commit };
+        let others = self.cluster.proposers.iter().filter(|proposer| **proposer != cx.me());
+        for node in others.chain(self.cluster.replicas.iter()).copied().collect::<Vec<_>>() {
+            cx.send(node, message.clone());
+        }
+        self.resend_chosen(cx);
+        if self.config.reads == ReadMode::Lease {
+            let grants = Votes::new(self.config.safety.counted);
+            self.leases.round += 1;
+            (self.leases.asked, self.leases.grants) = (cx.now(), grants);
+            for acceptor in self.cluster.acceptors.iter() {
+                cx.send(*acceptor, Message::Lease { ballot: self.ballot, round: self.leases.round });
+            }
+        }
+        cx.set_timer(Timer::SendIAmLeader, self.config.i_am_leader_send_timeout);
+    }
+
+    /// Resends chosen commands to replicas that should have executed them by now.
+    fn resend_chosen(&mut self, cx: &mut Context<'_, Proposer>) {
+        let most = self.config.limits.records(RESENT_AT_ONCE) as usize;
+        for (replica, progress) in self.replicas.iter_mut() {
+            let missing = self.log.range(progress.slot_out..progress.owed.max(progress.slot_out));
+            for (slot, proposal) in missing.filter(|(_, proposal)| proposal.is_chosen).take(most) {
+                cx.send(*replica, Message::Decide { slot: *slot, command: proposal.command.clone() });
+            }
+            progress.owed = self.commit;
+        }
+    }
+
+    pub(super) fn on_applied(&mut self, from: NodeId, slot_out: u64, snapshot: u64, cx: &mut Context<'_, Proposer>) {
+        let Some(progress) = self.replicas.get_mut(&from) else { return };
+        // A replica that crashed may have executed less than it reported before.
+        progress.slot_out = slot_out;
+        progress.snapshot = progress.snapshot.max(snapshot);
+        let mut snapshots: Vec<u64> = self.replicas.values().map(|progress| progress.snapshot).collect();
+        snapshots.sort_unstable();
+        let holders = match self.config.safety.truncates_at {
+            TruncatesAt::Quorum => self.config.f as usize,
+            TruncatesAt::One => 0,
+        };
+        let upto = snapshots.into_iter().nth_back(holders).unwrap_or(0).min(self.commit);
+        if upto <= self.truncated {
+            return;
+        }
+        self.truncated = upto;
+        self.log = self.log.split_off(&upto);
+        for acceptor in self.cluster.acceptors.iter() {
+            cx.send(*acceptor, Message::Truncate { upto });
+        }
+    }
+
+    /// Sends a replica the chosen commands from a slot on, if they are still in memory.
+    pub(super) fn on_learn(&mut self, from: NodeId, slot: u64, cx: &mut Context<'_, Proposer>) {
+        if slot < self.truncated || slot >= self.commit {
+            return;
+        }
+        let chosen = self.log.range(slot..self.commit).take(self.config.limits.records(SLOTS_AT_ONCE) as usize);
+        let decisions = chosen.map(|(slot, proposal)| (*slot, proposal.command.clone())).collect();
+        cx.send(from, Message::LearnReply { snapshot: None, decisions });
+    }
+
+    // ---- reads
+
+    /// Starts a read without a slot. A retry does not restart a read in progress; otherwise a read would never finish
+    /// if clients retry faster than messages travel.
+    pub(super) fn on_read(&mut self, request: &Arc<Request>, cx: &mut Context<'_, Proposer>) {
+        let sender = request.id.client.sender();
+        if self.reads.get(&sender).is_some_and(|read| read.request.id == request.id) {
+            return;
+        }
+        let votes = Votes::new(self.config.safety.counted);
+        self.reads.insert(sender, Read { request: request.clone(), index: None, votes });
+        if self.knows_the_past() {
+            self.begin_read(sender, cx);
+        }
+    }
+
+    fn begin_read(&mut self, sender: Sender, cx: &mut Context<'_, Proposer>) {
+        let has_lease = self.has_lease(cx.now());
+        let Some(read) = self.reads.get_mut(&sender) else { return };
+        read.index = Some(self.commit);
+        if self.config.reads == ReadMode::Lease {
+            if has_lease {
+                self.end_read(sender, cx);
+                return;
+            }
+            cx.mark(NO_LEASE, u64::from(read.request.id.sequence));
+        }
+        for acceptor in self.cluster.acceptors.iter() {
+            cx.send(*acceptor, Message::ReadIndex { id: read.request.id });
+        }
+        self.resend_later(cx);
+    }
+
+    /// Counts an acceptor's reply to a read. If `f + 1` acceptors had promised no higher ballot when they replied, no
+    /// other leader had a newer command chosen before the read arrived.
+    pub(super) fn on_read_index_reply(
+        &mut self,
+        from: NodeId,
+        id: RequestId,
+        promised: Ballot,
+        cx: &mut Context<'_, Proposer>,
+    ) {
+        let sender = id.client.sender();
+        let Some(read) = self.reads.get_mut(&sender) else { return };
+        if read.request.id == id
+            && read.index.is_some()
+            && promised == self.ballot
+            && read.votes.add(from) > self.config.f
+        {
+            self.end_read(sender, cx);
+        }
+    }
+
+    fn end_read(&mut self, sender: Sender, cx: &mut Context<'_, Proposer>) {
+        let Some(Read { request, index: Some(slot), .. }) = self.reads.remove(&sender) else { return };
+        if let Some(replica) = super::next_in_turn(&self.cluster.replicas, &mut self.turn) {
+            cx.send(replica, Message::ReadAt { slot, request });
+        }
+    }
+
+    /// Counts a granted lease. The leader trusts it for 10 % less time than the acceptors do, because clocks may run at
+    /// different speeds.
+    pub(super) fn on_lease_grant(&mut self, from: NodeId, ballot: Ballot, round: u32) {
+        if ballot == self.ballot && round == self.leases.round && self.leases.grants.add(from) > self.config.f {
+            let trusted = Span::from_us(self.config.lease.as_us() / 10 * 9);
+            self.leases.until = Some(self.leases.asked + trusted);
+        }
+    }
+
+    /// Returns the end of the log, for the proposer's status.
+    pub(super) fn newest_entries(&self) -> Vec<LogEntry> {
+        let newest = self.log.iter().rev().take(ServerStatus::LOG_MAX).rev();
+        newest
+            .map(|(slot, proposal)| {
+                let state = if proposal.is_chosen { EntryState::Chosen } else { EntryState::Proposed };
+                LogEntry::new(*slot, &proposal.command, self.ballot.as_term(), state)
+            })
+            .collect()
+    }
+}

@@ -1,0 +1,226 @@
+use alloc::sync::Arc;
+use core::fmt;
+
+use serde::{Deserialize, Serialize};
+use strum::{IntoStaticStr, VariantNames};
+
+use super::{Ballot, P2a};
+use crate::consensus::LogCommand;
+use crate::op::RequestId;
+use crate::process::Label;
+use crate::process::Payload;
+use crate::request::{Request, Write};
+use crate::storage::MachineSnapshot;
+
+/// A command that an acceptor has accepted for a slot.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LogValue {
+    /// The ballot in which it was accepted.
+    pub ballot: Ballot,
+    /// The command.
+    pub value: LogCommand,
+}
+
+/// A message between the roles.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr, VariantNames)]
+pub enum Message {
+    /// Proxy to proposer: a client's request. Also replica to proxy, if a client contacted the replica directly.
+    Propose {
+        /// The request.
+        request: Arc<Request>,
+    },
+    /// Proposer to proxy: it does not lead.
+    NotLeader {
+        /// The request.
+        id: RequestId,
+        /// The highest ballot that the proposer has seen.
+        ballot: Ballot,
+    },
+    /// Proposer to acceptor, phase 1: promise this ballot, and report the commands you have accepted.
+    P1a {
+        /// The proposer's ballot.
+        ballot: Ballot,
+        /// The first slot to report.
+        from: u64,
+    },
+    /// Acceptor to proposer: the reply to `P1a`.
+    P1b {
+        /// The ballot that the acceptor has promised. If it is higher than `ballot`, the request is rejected.
+        promised: Ballot,
+        /// The ballot of the request.
+        ballot: Ballot,
+        /// The accepted commands by slot; empty in a rejection.
+        accepted: Arc<[(u64, LogValue)]>,
+        /// All slots before this one are chosen, and the acceptor has deleted them.
+        truncated: u64,
+    },
+    /// Proposer to acceptor, phase 2: accept this command.
+    P2a(P2a),
+    /// Acceptor to proposer: the reply to `P2a`.
+    P2b {
+        /// The ballot that the acceptor has promised. If it is higher than `ballot`, the proposal is rejected.
+        promised: Ballot,
+        /// The ballot of the proposal.
+        ballot: Ballot,
+        /// The slot of the proposal.
+        slot: u64,
+        /// All slots before this one are chosen, and the acceptor has deleted them. It has not accepted a proposal for
+        /// such a slot.
+        truncated: u64,
+    },
+    /// Leader to replica: a command is chosen.
+    Decide {
+        /// The slot.
+        slot: u64,
+        /// The command.
+        command: LogCommand,
+    },
+    /// Leader to the other proposers and to replicas: a heartbeat.
+    IAmLeader {
+        /// The leader's ballot.
+        ballot: Ballot,
+        /// All slots before this one are chosen.
+        commit: u64,
+    },
+    /// Replica to leader: its progress.
+    Applied {
+        /// The first slot that the replica has not executed.
+        slot_out: u64,
+        /// The first slot that the replica's snapshot on disk does not cover.
+        snapshot: u64,
+    },
+    /// Leader to acceptor: delete all slots before `upto`.
+    Truncate {
+        /// The first slot to keep.
+        upto: u64,
+    },
+    /// Replica to the leader or to another replica: asks for the chosen commands from a slot on.
+    Learn {
+        /// The first slot to send.
+        from: u64,
+    },
+    /// The reply to `Learn`.
+    LearnReply {
+        /// If the commands are no longer available: a snapshot of the state after all slots before this one.
+        snapshot: Option<(u64, Arc<MachineSnapshot>)>,
+        /// The commands, by slot.
+        decisions: Arc<[(u64, LogCommand)]>,
+    },
+    /// Leader to acceptor, for a read: asks for the promised ballot and the last accepted slot.
+    ReadIndex {
+        /// The ID of the read.
+        id: RequestId,
+    },
+    /// Acceptor's reply to `ReadIndex`.
+    ReadIndexReply {
+        /// The ID of the read.
+        id: RequestId,
+        /// The ballot that the acceptor has promised.
+        promised: Ballot,
+        /// The slot after the last one that the acceptor has accepted.
+        next: u64,
+    },
+    /// Leader or proxy to replica: answer this read once all slots before `slot` are executed.
+    ReadAt {
+        /// The slot.
+        slot: u64,
+        /// The read.
+        request: Arc<Request>,
+    },
+    /// Leader to acceptor: asks for a lease, a promise to follow no other leader for a while.
+    Lease {
+        /// The leader's ballot.
+        ballot: Ballot,
+        /// The number of the lease request.
+        round: u32,
+    },
+    /// Acceptor to leader: the lease is granted.
+    LeaseGrant {
+        /// The leader's ballot.
+        ballot: Ballot,
+        /// The number of the lease request.
+        round: u32,
+    },
+}
+
+impl Payload for Message {
+    fn carries(&self, write: &Write) -> bool {
+        match self {
+            Self::Propose { request } => write.is_among(core::slice::from_ref(request)),
+            Self::P1b { accepted, .. } => accepted.iter().any(|(_, accepted)| accepted.value.carries(write)),
+            Self::P2a(P2a { command, .. }) | Self::Decide { command, .. } => command.carries(write),
+            Self::LearnReply { snapshot, decisions } => {
+                snapshot.as_ref().is_some_and(|(_, machine)| machine.carries(write))
+                    || decisions.iter().any(|(_, command)| command.carries(write))
+            }
+            _ => false,
+        }
+    }
+}
+
+impl fmt::Display for Message {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Propose { request } => write!(f, "{}", request.op),
+            Self::NotLeader { ballot, .. } if *ballot == Ballot::default() => f.write_str("no leader"),
+            Self::NotLeader { ballot, .. } => write!(f, "the leader is {ballot}"),
+            Self::P1a { ballot, .. } => write!(f, "ballot {ballot}: promise?"),
+            Self::P1b { promised, ballot, .. } if promised > ballot => write!(f, "rejected: promised {promised}"),
+            Self::P1b { ballot, accepted, .. } => match accepted.len() {
+                0 => write!(f, "promised {ballot}, accepted nothing yet"),
+                1 => write!(f, "promised {ballot}, accepted 1 slot"),
+                slots => write!(f, "promised {ballot}, accepted {slots} slots"),
+            },
+            Self::P2a(P2a { ballot, slot, command }) => write!(f, "{ballot}, slot {slot}: {command}"),
+            Self::P2b { promised, ballot, .. } if promised > ballot => write!(f, "rejected: promised {promised}"),
+            Self::P2b { slot, truncated, .. } if slot < truncated => write!(f, "slot {slot} was chosen long ago"),
+            Self::P2b { ballot, slot, .. } => write!(f, "{ballot}, slot {slot}: accepted"),
+            Self::Decide { slot, command } => write!(f, "slot {slot}: {command}"),
+            Self::IAmLeader { ballot, commit } => write!(f, "heartbeat from {ballot}; {commit} slots chosen"),
+            Self::Applied { slot_out, snapshot } => write!(f, "executed {slot_out} slots, {snapshot} on disk"),
+            Self::Truncate { upto } => write!(f, "delete all before slot {upto}"),
+            Self::Learn { from } => write!(f, "send commands from slot {from} on"),
+            Self::LearnReply { snapshot: Some((slot, _)), .. } => write!(f, "a snapshot of {slot} slots"),
+            Self::LearnReply { snapshot: None, decisions } => match decisions.len() {
+                1 => f.write_str("1 slot"),
+                slots => write!(f, "{slots} slots"),
+            },
+            Self::ReadIndex { .. } => f.write_str("read: send your promised ballot"),
+            Self::ReadIndexReply { promised, next, .. } => {
+                write!(f, "promised {promised}; nothing from slot {next} on")
+            }
+            Self::ReadAt { slot, request } => write!(f, "{} at slot {slot}", request.op),
+            Self::Lease { ballot, .. } => write!(f, "lease: promise no one but {ballot} for a while"),
+            Self::LeaseGrant { ballot, .. } => write!(f, "lease granted to {ballot}"),
+        }
+    }
+}
+
+/// The timers of all roles.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, IntoStaticStr, VariantNames)]
+pub enum Timer {
+    /// Leader: time to send heartbeats.
+    SendIAmLeader,
+    /// Proposer: time to check whether a heartbeat has arrived.
+    CheckIAmLeader,
+    /// Proposer: time to resend messages to acceptors that have not replied.
+    Resend,
+    /// Proxy: time to forward unanswered requests again.
+    ProxyRetry,
+    /// Replica: time to ask for missing slots.
+    Gap,
+}
+
+impl Timer {
+    /// Describes what happens when the timer fires.
+    pub fn label(&self) -> Label<'_> {
+        let words = match self {
+            Self::SendIAmLeader => "sends a heartbeat",
+            Self::CheckIAmLeader => "checks for a leader's heartbeat",
+            Self::Resend => "resends what acceptors haven't answered",
+            Self::ProxyRetry => "forwards unanswered requests again",
+            Self::Gap => "checks for missing slots",
+        };
+        Label::new(self.into(), words)
+    }
+}

@@ -1,0 +1,78 @@
+//! Multi-Paxos with separate roles: proxies take requests, proposers order them, acceptors vote, replicas execute.
+//!
+//! After Lamport 1998 and 2001 ("Paxos Made Simple"), and van Renesse and Altınbüken 2015 ("Paxos Made Moderately
+//! Complex"). The roles are those of the latter, but the proxy does the proposing work of its replicas.
+//!
+//! **Guarantee**: at most one command is chosen for each slot, whatever messages are lost, late or repeated and
+//! whichever nodes crash, as long as no disk is lost. Replicas that execute the slots in order therefore behave like a
+//! single server. Requests are answered while `f + 1` of the `2f + 1` acceptors, a proposer, a replica and a proxy
+//! are connected. A request that gets no reply may still be executed.
+//!
+//! **Damaged disks**: each record of an acceptor repeats its promise and the last slot that it has voted on. If it
+//! loses votes, it still accepts proposals, but gives no promise to a new leader until these slots are truncated: the
+//! leader could miss a chosen command. A replica without its snapshot asks the others. After Alagappan et al.,
+//! *Protocol-Aware Recovery for Consensus-Based Storage*, FAST 2018: others have copies of the data, but not of a
+//! node's promises.
+//!
+//! Not implemented: membership changes, and removal of old clients (the last response to each client is kept forever).
+
+mod acceptor;
+mod enforcer;
+mod leader;
+mod message;
+mod options;
+mod proposer;
+mod proxy;
+mod replica;
+mod store;
+
+use alloc::sync::Arc;
+
+pub use acceptor::{Acceptor, LEASED, LOST_VOTES, STALE_BALLOT};
+pub use enforcer::SlotOrderEnforcer;
+pub use leader::{FILLED, Leader, NO_LEASE, QUEUED, STALE_VOTE};
+pub use message::{LogValue, Message, Timer};
+pub use options::{Adopts, Cluster, GapBuffer, PaxosConfig, PaxosRole, Reproposes, Rules, TruncatesAt};
+pub use proposer::{LEADS, Proposer, STEPPED_DOWN};
+pub use proxy::Proxy;
+pub use replica::{ASKED, BEHIND, CAUGHT_UP, CHECKPOINT, LOST_SNAPSHOT, Replica};
+use serde::{Deserialize, Serialize};
+
+pub use self::store::store;
+use crate::consensus::LogCommand;
+use crate::process::NodeId;
+pub use crate::status::Ballot;
+use crate::time::Span;
+
+/// The options and the members of an instance, which each of its roles boots with.
+#[derive(Debug)]
+pub struct Instance {
+    config: Arc<PaxosConfig>,
+    cluster: Arc<Cluster>,
+}
+
+/// A proposal: asks acceptors to accept a command for a slot.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct P2a {
+    /// The proposer's ballot.
+    pub ballot: Ballot,
+    /// The slot.
+    pub slot: u64,
+    /// The command.
+    pub command: LogCommand,
+}
+
+impl PaxosConfig {
+    /// Returns how long a proposer waits before it resends messages to acceptors that have not replied.
+    fn resend_after(&self) -> Span {
+        self.i_am_leader_send_timeout.saturating_mul(2)
+    }
+}
+
+/// Returns the next node in round-robin order.
+fn next_in_turn(nodes: &[NodeId], turn: &mut u32) -> Option<NodeId> {
+    let count = u32::try_from(nodes.len()).ok().filter(|count| *count > 0)?;
+    let node = nodes[(*turn % count) as usize];
+    *turn = turn.wrapping_add(1);
+    Some(node)
+}

@@ -1,0 +1,268 @@
+use alloc::sync::Arc;
+
+use crate::consensus::{READS, ReadMode};
+use crate::options::{CLUSTER, Condition, LIMITS, Limits, Needs, ORDER, SAFETY, choices, options};
+use crate::process::Mark;
+use crate::process::NodeId;
+use crate::quorum::Counted;
+use crate::time::Span;
+
+const LEASES: &[Condition] = &[Condition::Is("reads", "lease")];
+
+// The marks of rules that are switched off.
+pub(super) const FORGOT_VOTES: Mark = Mark("restarted without its promises and votes");
+pub(super) const LOST_ORDER: Mark = Mark("got a slot out of order, and lost track of which one to execute next");
+
+options! {
+    /// Cluster size, timeouts and safety options.
+    pub struct PaxosConfig {
+        /// How many acceptors may fail at once. For f failures there are 2f + 1 acceptors.
+        #[option(CLUSTER.named("f", "Tolerated failures").between(1, 2))]
+        pub f: u32 = 1,
+        /// How many servers store a copy.
+        // At least `f + 1`.
+        // With shards, it equals the number of replicas of each shard.
+        #[option(CLUSTER.named("replicas", "Replicas").between(1, 1_000).needs(Needs::NoGroups))]
+        pub replicas: u32 = 3,
+        /// How many nodes can become leader. Only one leads at a time.
+        // At least `f + 1`.
+        #[option(CLUSTER.named("proposers", "Proposers").between(2, 5))]
+        pub proposers: u32 = 3,
+        /// How many nodes take requests from clients. A client that gets no reply tries the next one.
+        #[option(CLUSTER.named("proxies", "Proxies").between(1, 5))]
+        pub proxies: u32 = 1,
+        /// How often the leader sends a heartbeat.
+        #[option(ORDER.named("i-am-leader-send", "Leader heartbeat").between(10, 60_000))]
+        pub i_am_leader_send_timeout: Span = Span::from_ms(250),
+        /// How long a proposer waits for a heartbeat before it tries to become leader. The actual time is random, up to
+        /// twice as long.
+        #[option(ORDER.named("i-am-leader-check", "Leader timeout").between(10, 60_000))]
+        pub i_am_leader_check_timeout: Span = Span::from_secs(1),
+        /// On: a proposer that was preempted waits for a random time before it tries again. Off: it tries again at
+        /// once, and two proposers can block each other.
+        // The random time grows with each failure.
+        #[option(ORDER.named("backoff", "Backoff"))]
+        pub backoff: bool = true,
+        /// How many waiting requests the leader puts into one slot, at most.
+        #[option(ORDER.named("batch", "Requests per slot").between(1, 64))]
+        pub batch: u32 = 4,
+        /// For how many undecided slots the leader proposes requests at the same time.
+        #[option(ORDER.named("window", "Open slots").between(1, 64))]
+        pub window: u32 = 4,
+        /// After how many executed slots a replica writes a snapshot to its disk.
+        #[option(ORDER.named("checkpoint-frequency", "Slots per snapshot").between(1, 1_000))]
+        pub checkpoint_frequency: u32 = 16,
+        /// How reads are answered.
+        #[option(READS)]
+        pub reads: ReadMode = ReadMode::Log,
+        /// For lease reads: how long an acceptor follows no other leader.
+        #[option(ORDER.named("lease", "Lease duration").between(10, 60_000).only_with(LEASES))]
+        pub lease: Span = Span::from_ms(800),
+        /// How many records an acceptor's journal holds, and how many slots a message carries.
+        #[option(LIMITS)]
+        pub limits: Limits = Limits::Usual,
+        /// Safety options.
+        #[options(Rules)]
+        pub safety: Rules = Rules::default(),
+    }
+}
+
+options! {
+    /// Safety options. Changing one from its default breaks a guarantee.
+    pub struct Rules {
+        /// On: an acceptor writes its promises and votes to disk before it sends them. Off: a crash makes it forget
+        /// them, and decided values can change.
+        #[option(SAFETY.named("acceptor-journal", "Acceptors write to disk").marked(FORGOT_VOTES))]
+        pub acceptors_persist: bool = true,
+        /// On: a proposer writes its ballot number to disk. Off: after a crash it may use the same ballot twice.
+        #[option(SAFETY.named("ballot-journal", "Proposers write to disk"))]
+        pub ballots_persist: bool = true,
+        /// On: a vote counts only in the ballot in which it was given. Off: votes from different ballots are added up.
+        #[option(SAFETY.named("votes-by-ballot", "Votes belong to a ballot"))]
+        pub votes_by_ballot: bool = true,
+        /// Per acceptor: a repeated vote counts once. Per message: a repeated vote counts twice.
+        #[option(SAFETY.named("votes-counted", "Votes are counted"))]
+        pub counted: Counted = Counted::Voters,
+        /// For each slot, a new leader must propose the value with the highest ballot that acceptors report. With “Any
+        /// value”, a decided value can be replaced.
+        #[option(SAFETY.named("adopts", "A new leader adopts"))]
+        pub adopts: Adopts = Adopts::HighestBallot,
+        /// On: a new leader fills gaps in the log with no-ops. Off: replicas can get stuck at a gap.
+        #[option(SAFETY.named("fill-holes", "Fill gaps"))]
+        pub fills_holes: bool = true,
+        /// Every slot that may be undecided, or only those on which the acceptors that replied disagree. With the
+        /// second, replicas can wait forever for a slot that was decided.
+        #[option(SAFETY.named("proposed-again", "A new leader proposes"))]
+        pub reproposes: Reproposes = Reproposes::All,
+        /// A replica must execute slots in order. “Wait, count from 0”: if a slot arrives too early, the replica
+        /// waits for slot 0 again. “Execute at once” ignores the order.
+        #[option(SAFETY.named("gap-buffer", "Slots out of order").marked(LOST_ORDER))]
+        pub gap_buffer: GapBuffer = GapBuffer::Kept,
+        /// On: a snapshot includes which requests were executed. Off: a retry can execute a request twice.
+        #[option(SAFETY.named("table-in-snapshot", "Snapshots include request IDs"))]
+        pub table_in_snapshot: bool = true,
+        /// For lease reads. On: an acceptor that granted a lease follows no other leader until it ends. Off: lease
+        /// reads can be stale.
+        #[option(SAFETY.named("leases-bind", "Honor leases").only_with(LEASES))]
+        pub leases_bind: bool = true,
+        /// Acceptors may drop slots that enough replicas have in their snapshots. If one replica is enough, a crash can
+        /// lose them.
+        #[option(SAFETY.named("truncated-at", "Acceptors forget"))]
+        pub truncates_at: TruncatesAt = TruncatesAt::Quorum,
+    }
+}
+
+choices! {
+    /// Which of the commands that acceptors report a new leader adopts for a slot.
+    pub enum Adopts {
+        /// The one with the highest ballot. If a command was chosen, it is this one.
+        HighestBallot = ("highest-ballot", "Value with the highest ballot"),
+        /// The first one in the reports.
+        Any = ("any", "Any value"),
+    }
+}
+
+choices! {
+    /// Which slots a new leader proposes again.
+    pub enum Reproposes {
+        /// All slots that may not be chosen yet.
+        All = ("all", "All open slots"),
+        /// Only slots that don't look chosen: the acceptors of its quorum don't all report the same command.
+        WhatLooksOpen = ("what-looks-open", "Slots that look undecided"),
+    }
+}
+
+choices! {
+    /// How replicas handle commands that arrive out of order.
+    #[derive(Default)]
+    pub enum GapBuffer {
+        /// Keep them until all earlier slots are executed.
+        #[default]
+        Kept = ("kept", "Wait"),
+        /// Keep them, but restart the count of executed slots at 0 after a gap.
+        Restarts = ("restarts", "Wait, count from 0"),
+        /// Execute commands as they arrive.
+        None = ("none", "Execute at once"),
+    }
+}
+
+choices! {
+    /// Which slots acceptors may delete.
+    pub enum TruncatesAt {
+        /// Slots that `f + 1` replicas have in a snapshot on disk.
+        Quorum = ("quorum", "What enough replicas have"),
+        /// Slots that one replica has in a snapshot.
+        One = ("one", "What one replica has"),
+    }
+}
+
+/// The role of a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PaxosRole {
+    /// Executes the chosen commands and stores the values.
+    Replica,
+    /// Proposes a command for each slot.
+    Proposer,
+    /// Votes on proposals.
+    Acceptor,
+    /// Takes requests from clients and forwards them.
+    Proxy,
+}
+
+impl PaxosConfig {
+    /// Returns the number of acceptors.
+    pub fn acceptors(&self) -> u32 {
+        2 * self.f + 1
+    }
+
+    /// Returns the number of nodes, clients not included.
+    pub fn nodes(&self) -> u32 {
+        self.replicas + self.proposers + self.acceptors() + self.proxies
+    }
+
+    /// Returns the role of the node with this number, counted from 0, and its index among the nodes of that role. None
+    /// for a client.
+    pub fn role_of(&self, node: NodeId) -> Option<(PaxosRole, u32)> {
+        let parts = [
+            (PaxosRole::Replica, self.replicas),
+            (PaxosRole::Proposer, self.proposers),
+            (PaxosRole::Acceptor, self.acceptors()),
+            (PaxosRole::Proxy, self.proxies),
+        ];
+        let mut index = node.0;
+        for (part, count) in parts {
+            if index < count {
+                return Some((part, index));
+            }
+            index -= count;
+        }
+        None
+    }
+
+    /// Returns how much longer this proposer waits for a heartbeat than the first one. Each waits one heartbeat longer
+    /// than the one before it, so that they don't compete.
+    pub(super) fn stagger(&self, proposer_id: u32) -> Span {
+        self.i_am_leader_send_timeout.saturating_mul(u64::from(proposer_id.saturating_sub(1)))
+    }
+
+    /// Returns the longest time between two checks for a heartbeat, if no proposer was preempted. A proposer tries to
+    /// lead if none arrived since its last check, so up to two such times can pass after the last heartbeat.
+    pub fn longest_silence(&self) -> Span {
+        // The random part of the timeout is at most as long as the timeout itself.
+        self.i_am_leader_check_timeout.saturating_mul(2) + self.stagger(self.proposers)
+    }
+}
+
+/// The nodes of a store, by role.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Cluster {
+    /// The replicas, in order.
+    pub replicas: Arc<[NodeId]>,
+    /// The proposers, in order.
+    pub proposers: Arc<[NodeId]>,
+    /// The acceptors, in order.
+    pub acceptors: Arc<[NodeId]>,
+    /// The proxies.
+    pub proxies: Arc<[NodeId]>,
+}
+
+impl Cluster {
+    /// Assigns roles to these nodes: replicas first, then proposers, acceptors and proxies.
+    pub fn new(config: &PaxosConfig, nodes: &[NodeId]) -> Self {
+        let of = |wanted: PaxosRole| -> Arc<[NodeId]> {
+            let has_part = |index: u32| config.role_of(NodeId(index)).is_some_and(|(part, _)| part == wanted);
+            nodes.iter().zip(0..).filter(|(_, index)| has_part(*index)).map(|(node, _)| *node).collect()
+        };
+        Self {
+            replicas: of(PaxosRole::Replica),
+            proposers: of(PaxosRole::Proposer),
+            acceptors: of(PaxosRole::Acceptor),
+            proxies: of(PaxosRole::Proxy),
+        }
+    }
+
+    /// Returns the proposer that a ballot belongs to.
+    pub fn proposer(&self, proposer_id: u32) -> Option<NodeId> {
+        self.proposers.get(proposer_id.checked_sub(1)? as usize).copied()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_node_has_one_role_and_replicas_come_first() {
+        for f in 1..=2 {
+            let config = PaxosConfig { f, proxies: f, ..PaxosConfig::default() };
+            let nodes: alloc::vec::Vec<NodeId> = (0..config.nodes()).map(NodeId).collect();
+            let cluster = Cluster::new(&config, &nodes);
+            let all = cluster.replicas.iter().chain(&*cluster.proposers).chain(&*cluster.acceptors);
+            let all: alloc::vec::Vec<u32> = all.chain(&*cluster.proxies).map(|node| node.0).collect();
+            assert_eq!(all, (0..config.nodes()).collect::<alloc::vec::Vec<u32>>());
+            assert_eq!(config.role_of(NodeId(config.nodes())), None);
+            assert_eq!(cluster.proposer(1), Some(NodeId(3)));
+            assert_eq!(cluster.proposer(0), None);
+        }
+    }
+}

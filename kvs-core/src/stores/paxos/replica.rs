@@ -1,0 +1,322 @@
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+
+use serde::{Deserialize, Serialize};
+
+use super::options::LOST_ORDER;
+use super::{Ballot, Cluster, GapBuffer, Message, PaxosConfig, SlotOrderEnforcer, Timer};
+use crate::consensus::READ_ALONE;
+use crate::consensus::Unasked;
+use crate::consensus::{Agreement, Progress};
+use crate::consensus::{LogCommand, ReadMode, ReplicaContext};
+use crate::disk::Disk;
+use crate::op::Sender;
+use crate::process::Label;
+use crate::process::Protocol;
+use crate::process::{Event, Mark, NodeId};
+use crate::request::Request;
+use crate::sorted::SortedMap;
+use crate::status::{EntryState, LogEntry, ServerRole, ServerStatus};
+use crate::storage::MachineSnapshot;
+use crate::storage::journal::Journal;
+
+/// A replica lacks chosen slots and asks for them.
+pub const BEHIND: Mark = Mark("slots are missing: asks for them");
+/// A replica has installed another replica's snapshot.
+pub const CAUGHT_UP: Mark = Mark("installs another replica's snapshot");
+/// A replica has written a snapshot to disk.
+pub const CHECKPOINT: Mark = Mark("writes a snapshot to disk");
+/// A replica's disk is damaged.
+pub const LOST_SNAPSHOT: Mark = Mark("its snapshot is damaged: asks another replica");
+/// A client contacted the replica directly; it forwards the request to the proxy.
+pub const ASKED: Mark = Mark("direct request: forwards it to the proxy");
+
+/// The usual maximum number of slots in one message.
+const SLOTS_AT_ONCE: u32 = 64;
+
+/// A snapshot of the state after all slots before `slot_out`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+struct Checkpoint {
+    /// The first slot that has not been executed.
+    slot_out: u64,
+    machine: MachineSnapshot,
+}
+
+/// A replica: executes the chosen commands in slot order and answers clients.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Replica {
+    #[serde(skip)]
+    config: Arc<PaxosConfig>,
+    #[serde(skip)]
+    cluster: Arc<Cluster>,
+    // On disk: a snapshot of the machine.
+    snapshots: Journal<Checkpoint, ()>,
+    /// The first slot that the snapshot does not cover.
+    snapshot: u64,
+    // In memory.
+    enforcer: SlotOrderEnforcer,
+    /// The commands executed since the snapshot, for replicas that lack them.
+    executed: SortedMap<u64, LogCommand>,
+    /// The leader's commit index: all slots before it are chosen.
+    commit: u64,
+    /// The highest ballot in a heartbeat so far.
+    leader: Ballot,
+    /// Reads that wait for a slot, by client.
+    reads: SortedMap<Sender, (u64, Arc<Request>)>,
+    /// Whether the timer that checks for missing slots is set.
+    is_looking: bool,
+    /// The round-robin position that picks the next node to ask for missing slots.
+    turn: u32,
+}
+
+impl Protocol for Replica {
+    type Message = Message;
+    type Timer = Timer;
+}
+
+impl Agreement for Replica {
+    fn step(&mut self, event: Event<Message, Timer>, cx: &mut ReplicaContext<'_, Self>) {
+        match event {
+            Event::Boot => self.on_boot(cx),
+            Event::Timer(Timer::Gap) => self.on_gap(cx),
+            Event::Timer(_) => {}
+            Event::Receive { from, message } => match message {
+                Message::Decide { slot, command } => self.on_decide(slot, command, cx),
+                Message::IAmLeader { ballot, commit } => self.on_i_am_leader(from, ballot, commit, cx),
+                Message::Learn { from: slot } => self.on_learn(from, slot, cx),
+                Message::LearnReply { snapshot, decisions } => {
+                    self.on_learn_reply(snapshot, &decisions, cx);
+                }
+                Message::ReadAt { slot, request } => self.on_read_at(slot, &request, cx),
+                // Messages for other roles.
+                _ => {}
+            },
+        }
+    }
+
+    fn submit(&mut self, request: &Arc<Request>, cx: &mut ReplicaContext<'_, Self>) {
+        if !request.op.is_write() && self.config.reads == ReadMode::Local {
+            cx.mark(READ_ALONE, u64::from(request.id.sequence));
+            cx.read(request);
+            return;
+        }
+        cx.mark(ASKED, u64::from(request.id.sequence));
+        let proxies = &self.cluster.proxies;
+        let index = self.cluster.replicas.iter().position(|replica| *replica == cx.me()).unwrap_or_default();
+        if let Some(proxy) = proxies.get(index % proxies.len().max(1)) {
+            cx.send(*proxy, Message::Propose { request: request.clone() });
+        }
+    }
+
+    fn describe(message: &Message) -> Label<'_> {
+        Label::lazy(message.into(), message)
+    }
+
+    fn describe_timer(timer: &Timer) -> Label<'_> {
+        timer.label()
+    }
+}
+
+impl Progress for Replica {
+    fn status(&self) -> ServerStatus {
+        let executed = self.executed.iter().map(|(slot, command)| (*slot, command, EntryState::Applied));
+        let waiting = self.enforcer.waiting().iter().map(|(slot, command)| (*slot, command, EntryState::Chosen));
+        let mut log: Vec<LogEntry> =
+            executed.chain(waiting).map(|(slot, command, state)| LogEntry::new(slot, command, None, state)).collect();
+        let missing = self.enforcer.next();
+        if self.enforcer.has_gap() && self.config.safety.gap_buffer == GapBuffer::Kept {
+            let position = log.iter().position(|entry| entry.index > missing).unwrap_or(log.len());
+            log.insert(position, LogEntry { index: missing, command: None, term: None, state: EntryState::Hole });
+        }
+        log.drain(..log.len().saturating_sub(ServerStatus::LOG_MAX));
+        ServerStatus {
+            term: self.leader.as_term(),
+            log,
+            next_to_apply: missing,
+            ..ServerStatus::new(ServerRole::Replica)
+        }
+    }
+
+    fn applied(&self) -> Option<u64> {
+        Some(Self::applied(self))
+    }
+
+    fn unasked(&self) -> Unasked<'_> {
+        Unasked::Proxies(&self.cluster.proxies)
+    }
+}
+
+impl Replica {
+    /// Creates a replica that has not booted.
+    pub fn new(config: Arc<PaxosConfig>, cluster: Arc<Cluster>) -> Self {
+        let enforcer = SlotOrderEnforcer::new(config.safety.gap_buffer);
+        Self {
+            config,
+            cluster,
+            snapshots: Journal::default(),
+            snapshot: 0,
+            enforcer,
+            executed: SortedMap::new(),
+            commit: 0,
+            leader: Ballot::default(),
+            reads: SortedMap::new(),
+            is_looking: false,
+            turn: 0,
+        }
+    }
+
+    fn on_boot(&mut self, cx: &mut ReplicaContext<'_, Self>) {
+        // A replica votes on nothing. If its snapshot is damaged, it begins without one, and asks the others. They have
+        // one, because acceptors delete only slots that `f + 1` replicas have in snapshots.
+        let recovered = self.snapshots.recover(cx.disk()).unwrap_or_else(|_| {
+            cx.mark(LOST_SNAPSHOT, 0);
+            None
+        });
+        let (snapshot, _) = recovered.unwrap_or_default();
+        self.snapshots.checkpoint(cx.disk(), &snapshot);
+        if snapshot.slot_out > 0 {
+            cx.machine.install(&snapshot.machine);
+            self.enforcer.skip_to(snapshot.slot_out);
+            self.snapshot = snapshot.slot_out;
+        }
+    }
+
+    /// Takes a chosen command. It is executed after all earlier slots.
+    fn on_decide(&mut self, slot: u64, command: LogCommand, cx: &mut ReplicaContext<'_, Self>) {
+        self.take(slot, command, cx);
+        self.execute_ready(cx);
+        self.check_for_gaps(cx);
+    }
+
+    fn take(&mut self, slot: u64, command: LogCommand, cx: &mut ReplicaContext<'_, Self>) {
+        if !self.enforcer.push(slot, command) {
+            cx.mark(LOST_ORDER, slot);
+        }
+    }
+
+    fn execute_ready(&mut self, cx: &mut ReplicaContext<'_, Self>) {
+        while let Some((slot, command)) = self.enforcer.pop() {
+            cx.execute(&command);
+            self.executed.insert(slot, command);
+        }
+        let (next, reads) = (self.enforcer.next(), core::mem::take(&mut self.reads));
+        let (ready, waiting) = reads.into_iter().partition(|(_, (slot, _))| *slot <= next);
+        self.reads = waiting;
+        let ready: SortedMap<_, (u64, Arc<Request>)> = ready;
+        ready.values().for_each(|(_, request)| cx.read(request));
+        if next >= self.snapshot + u64::from(self.config.checkpoint_frequency.max(1)) {
+            self.write_snapshot(cx);
+        }
+    }
+
+    fn write_snapshot(&mut self, cx: &mut ReplicaContext<'_, Self>) {
+        cx.mark(CHECKPOINT, self.enforcer.next());
+        self.snapshot = self.enforcer.next();
+        self.executed = self.executed.split_off(&self.snapshot);
+        let machine = self.machine_snapshot(cx);
+        self.snapshots.checkpoint(cx.disk(), &Checkpoint { slot_out: self.snapshot, machine });
+    }
+
+    /// Returns a snapshot of the machine, which normally includes the last response to each client.
+    fn machine_snapshot(&self, cx: &ReplicaContext<'_, Self>) -> MachineSnapshot {
+        let snapshot = cx.machine.snapshot();
+        match self.config.safety.table_in_snapshot {
+            true => snapshot,
+            false => MachineSnapshot { core: snapshot.core, ..MachineSnapshot::default() },
+        }
+    }
+
+    fn on_i_am_leader(&mut self, from: NodeId, ballot: Ballot, commit: u64, cx: &mut ReplicaContext<'_, Self>) {
+        self.leader = self.leader.max(ballot);
+        self.commit = self.commit.max(commit);
+        // The message leaves once the snapshot is on disk. Acceptors must not delete slots because of a snapshot that
+        // is only in memory.
+        let applied = Message::Applied { slot_out: self.enforcer.next(), snapshot: self.snapshot };
+        cx.durably().send(from, applied);
+        self.check_for_gaps(cx);
+    }
+
+    fn is_behind(&self) -> bool {
+        self.enforcer.has_gap() || self.enforcer.next() < self.commit
+    }
+
+    fn check_for_gaps(&mut self, cx: &mut ReplicaContext<'_, Self>) {
+        if self.is_behind() && !self.is_looking {
+            self.is_looking = true;
+            cx.set_timer(Timer::Gap, self.config.i_am_leader_send_timeout);
+        }
+    }
+
+    /// Asks another node for the missing slots if they are still missing. Each attempt asks a different node.
+    fn on_gap(&mut self, cx: &mut ReplicaContext<'_, Self>) {
+        self.is_looking = false;
+        if !self.is_behind() {
+            return;
+        }
+        cx.mark(BEHIND, self.enforcer.next());
+        let leader = self.cluster.proposer(self.leader.proposer_id);
+        let others = self.cluster.replicas.iter().copied().filter(|replica| *replica != cx.me());
+        let others: Vec<NodeId> = leader.into_iter().chain(others).collect();
+        if let Some(other) = super::next_in_turn(&others, &mut self.turn) {
+            cx.send(other, Message::Learn { from: self.enforcer.next() });
+        }
+        self.check_for_gaps(cx);
+    }
+
+    /// Sends the commands from a slot on, or a snapshot if they are no longer available.
+    fn on_learn(&self, from: NodeId, slot: u64, cx: &mut ReplicaContext<'_, Self>) {
+        if slot >= self.enforcer.next() {
+            return;
+        }
+        if slot < self.snapshot {
+            let snapshot = Some((self.enforcer.next(), Arc::new(self.machine_snapshot(cx))));
+            cx.send(from, Message::LearnReply { snapshot, decisions: Arc::default() });
+            return;
+        }
+        let executed = self.executed.range(slot..).take(self.config.limits.records(SLOTS_AT_ONCE) as usize);
+        let decisions = executed.map(|(slot, command)| (*slot, command.clone())).collect();
+        cx.send(from, Message::LearnReply { snapshot: None, decisions });
+    }
+
+    fn on_learn_reply(
+        &mut self,
+        snapshot: Option<(u64, Arc<MachineSnapshot>)>,
+        decisions: &[(u64, LogCommand)],
+        cx: &mut ReplicaContext<'_, Self>,
+    ) {
+        if let Some((slot, machine)) = snapshot.filter(|(slot, _)| *slot > self.enforcer.next()) {
+            cx.mark(CAUGHT_UP, slot);
+            cx.machine.install(&machine);
+            self.enforcer.skip_to(slot);
+            self.write_snapshot(cx);
+        }
+        for (slot, command) in decisions {
+            self.take(*slot, command.clone(), cx);
+        }
+        self.execute_ready(cx);
+        self.check_for_gaps(cx);
+    }
+
+    /// Answers a read once all slots before `slot` are executed.
+    fn on_read_at(&mut self, slot: u64, request: &Arc<Request>, cx: &mut ReplicaContext<'_, Self>) {
+        if slot <= self.enforcer.next() {
+            if self.config.reads == ReadMode::Local {
+                cx.mark(READ_ALONE, u64::from(request.id.sequence));
+            }
+            cx.read(request);
+        } else {
+            self.reads.insert(request.id.client.sender(), (slot, request.clone()));
+        }
+    }
+
+    /// Returns the first slot that is not executed.
+    pub fn applied(&self) -> u64 {
+        self.enforcer.next()
+    }
+
+    /// Returns the first slot that the snapshot on a disk does not cover; 0 if there is no snapshot.
+    pub fn durable_slot(&self, disk: &Disk) -> u64 {
+        let kept = Journal::<Checkpoint, ()>::look(disk);
+        kept.map_or(0, |(snapshot, _)| snapshot.slot_out)
+    }
+}

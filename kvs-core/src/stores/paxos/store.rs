@@ -1,0 +1,104 @@
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+
+use strum::VariantNames;
+
+use super::{Acceptor, Cluster, Instance, Message, PaxosConfig, PaxosRole, Proposer, Proxy, Replica, Timer};
+use crate::consensus::ReadMode;
+use crate::fault::Fault;
+use crate::process::{NodeId, Server};
+use crate::server::ClientOptions;
+use crate::time::Span;
+use crate::zoo::{
+    Architecture, Claim, Guarantee, OptionError, Part, Properties, Role, Store, StoreInfo, StoreProtocol, check, part,
+};
+
+const INFO: StoreInfo = StoreInfo {
+    other_names: &["paxos", "multi-paxos"],
+    title: "Multi-Paxos",
+    summary: "A leader puts requests in order, acceptors vote on the order, and replicas execute what was chosen.",
+    promise: "Linearizable and durable, even if servers crash or the network fails, as long as no disk is lost. A \
+              minority that is cut off doesn't reply.",
+    try_this: "Put a value, then crash the leader L1 and put another value. A second proposer takes over, and no \
+               request is lost or executed twice.",
+    picture: "put x=1 expect ok\ntraffic every 300ms\nrun 500ms",
+    letter: 'R',
+    ..StoreInfo::named("linearizable")
+};
+
+/// Returns the store with its default options.
+pub fn store() -> Store {
+    let config = PaxosConfig::default();
+    let client = ClientOptions { retry_after: Span::from_ms(500), retries: 20, ..ClientOptions::default() };
+    Store::new(INFO, Architecture { servers: config.nodes(), client, ..Architecture::new(config) })
+}
+
+impl StoreProtocol for PaxosConfig {
+    fn part(&self) -> Part {
+        part("multi-paxos", "Multi-Paxos")
+    }
+
+    fn build(&self, store: &Architecture, servers: &Arc<[NodeId]>) -> Vec<Server> {
+        let (config, cluster) = (Arc::new(self.clone()), Arc::new(Cluster::new(self, servers)));
+        let instance = Arc::new(Instance { config: config.clone(), cluster: cluster.clone() });
+        let server = |(me, index): (&NodeId, u32)| match self.role(index, self.nodes()) {
+            Role::Proposer => Server::new::<Proposer, _>(instance.clone(), servers.clone()).without_values(),
+            Role::Acceptor => Server::new::<Acceptor, _>(instance.clone(), servers.clone()).without_values(),
+            Role::Proxy => Server::new::<Proxy, _>(instance.clone(), servers.clone()).without_values(),
+            _ => store.replicated_log(*me, servers, Replica::new(config.clone(), cluster.clone())),
+        };
+        servers.iter().zip(0..).map(server).collect()
+    }
+
+    fn claims(&self, _store: &Architecture) -> Vec<Claim> {
+        let durability = Claim::new(Guarantee::Durability, &[Fault::Wipe]);
+        match self.reads {
+            // A local read may be stale, and older than an earlier read from another replica.
+            ReadMode::Local => vec![durability],
+            // A lease ends by the clocks of the nodes that granted it.
+            ReadMode::Lease => {
+                vec![durability, Claim::new(Guarantee::Linearizability, &[Fault::Wipe, Fault::Drift])]
+            }
+            _ => vec![durability, Claim::new(Guarantee::Linearizability, &[Fault::Wipe])],
+        }
+    }
+
+    fn properties(&self) -> Properties {
+        Properties {
+            reads: Some(self.reads),
+            nodes: Some(self.nodes()),
+            nodes_without_copies: self.nodes() - self.replicas,
+            messages: Message::VARIANTS,
+            timers: Timer::VARIANTS,
+            ..Properties::of_log(self.longest_silence())
+        }
+    }
+
+    fn role(&self, index: u32, _servers: u32) -> Role {
+        match self.role_of(NodeId(index)) {
+            Some((PaxosRole::Proposer, _)) => Role::Proposer,
+            Some((PaxosRole::Acceptor, _)) => Role::Acceptor,
+            Some((PaxosRole::Proxy, _)) => Role::Proxy,
+            Some((PaxosRole::Replica, _)) | None => Role::Replica,
+        }
+    }
+
+    fn set_replicas(&mut self, replicas: u32) {
+        self.replicas = replicas;
+    }
+
+    fn validate(&self, store: &Architecture) -> Result<(), OptionError> {
+        const PARTS_MAX: u32 = 9;
+        check(store.group_size() == self.nodes(), || {
+            "the number of servers doesn't match the proposers, acceptors, replicas and proxies".into()
+        })?;
+        let (f, least) = (self.f, self.f + 1);
+        for (what, count) in [("replicas", self.replicas), ("proposers", self.proposers)] {
+            check((least..=PARTS_MAX).contains(&count), || {
+                format!("f={f} needs {least} to {PARTS_MAX} {what}, not {count}")
+            })?;
+        }
+        let (send, wait) = (self.i_am_leader_send_timeout, self.i_am_leader_check_timeout);
+        check(send < wait, || format!("i-am-leader-send ({send}) must be shorter than i-am-leader-check ({wait})"))
+    }
+}

@@ -1,0 +1,210 @@
+//! Chain replication: operations go from the head to the next server, and so on to the tail, which replies.
+//!
+//! Van Renesse and Schneider, *Chain Replication for Supporting High Throughput and Availability*, OSDI 2004; section
+//! numbers are theirs. The primary of a view is the head, its backups follow in order, and the last of them is the
+//! tail. The view service is the paper's *master*.
+//!
+//! ```text
+//! head    on an update: number it, apply it, add it to Sent (`pending`), send it to the next server
+//! middle  the same with the operations of its predecessor, in order
+//! tail    apply it, reply to the client, acknowledge it to the predecessor
+//! all     on an acknowledgment: remove it from Sent, pass the acknowledgment on towards the head
+//! ```
+//!
+//! So each server has every operation that its successors have (*update propagation*, section 3), and all servers have
+//! the operations of the tail. When a server fails (3.1 to 3.3), the next view is without it: its successor becomes
+//! head, its predecessor becomes tail, or its two neighbors are linked. A new server is added at the end (3.4). Then
+//! each server transfers its state to the next one, from the head down; this includes the operations in Sent, which the
+//! paper sends separately. When the tail has the state, an acknowledgment goes back to the head, and the view is in
+//! place.
+//!
+//! The paper's servers are *fail-stop*: a removed server has stopped, so the tail can answer queries from its own
+//! memory. Here a server can be removed because its pings got lost, and keep running. So queries go down the chain like
+//! updates, unless [`Reads`](super::Reads) says otherwise.
+
+use alloc::sync::Arc;
+
+use super::{Cx, Message, PrimaryBackup, REPEATED};
+use crate::op::KVSOperation;
+use crate::process::{Mark, NodeId};
+use crate::request::Request;
+use crate::status::ServerRole;
+use crate::storage::{Known, MachineSnapshot};
+
+/// Operations have reached the tail.
+pub const FINISHED: Mark = Mark("reached the tail: the whole chain has it");
+
+impl PrimaryBackup {
+    /// Returns the server's position in the chain of its view; the head's is 0.
+    pub(super) fn position(&self) -> Option<usize> {
+        self.view.members().position(|member| self.is_me(member))
+    }
+
+    /// Whether the server is the tail.
+    pub(super) fn is_tail(&self) -> bool {
+        self.position() == Some(self.view.backups.len())
+    }
+
+    /// Returns the name of the server's position, for display.
+    pub(super) fn role_in_chain(&self) -> ServerRole {
+        match self.position() {
+            None => ServerRole::Idle,
+            Some(0) if self.view.backups.is_empty() => ServerRole::HeadAndTail,
+            Some(0) => ServerRole::Head,
+            Some(index) if index == self.view.backups.len() => ServerRole::Tail,
+            Some(_) => ServerRole::Middle,
+        }
+    }
+
+    /// Returns the previous server in the chain.
+    fn predecessor(&self) -> Option<NodeId> {
+        let index = self.position()?.checked_sub(1)?;
+        self.view.members().nth(index).map(|member| member.node)
+    }
+
+    /// Returns the last operation that the tail is known to have.
+    pub fn finished(&self) -> u64 {
+        self.pending.first_key_value().map_or(self.last_op, |(opn, _)| opn.saturating_sub(1))
+    }
+
+    /// Takes a client's request if this server is the head; otherwise redirects the client to the head. The head
+    /// answers a retried request if the whole chain has the operation. Otherwise the tail will reply.
+    pub(super) fn submit_to_chain(&mut self, request: &Arc<Request>, cx: &mut Cx<'_>) {
+        if !self.leads() || !self.may_lead() {
+            self.redirect(request.id, cx);
+            return;
+        }
+        if self.pending.values().any(|sent| sent.id == request.id) {
+            return;
+        }
+        // Keys that have arrived from another shard are not safe before the tail has them, and neither are the
+        // responses that came with them.
+        let is_moving = || self.pending.values().any(|sent| matches!(sent.op, KVSOperation::Move(_)));
+        match cx.machine.known(request) {
+            Known::Repeated(response) if self.is_in_place && !is_moving() => {
+                cx.mark(REPEATED, u64::from(request.id.sequence));
+                cx.answer(response);
+            }
+            Known::Repeated(_) | Known::Outdated => {}
+            Known::New => self.take(self.last_op + 1, request, cx),
+        }
+    }
+
+    /// Applies the next operation and sends it to the next server.
+    fn take(&mut self, opn: u64, request: &Arc<Request>, cx: &mut Cx<'_>) {
+        self.apply(opn, request, cx);
+        if self.is_tail() {
+            return;
+        }
+        self.pending.insert(opn, request.clone());
+        for next in self.receivers().filter(|next| self.has.contains_key(next)) {
+            self.forward(next, opn - 1, cx);
+        }
+        self.wait(cx);
+    }
+
+    /// Handles the messages that mean something else in a chain. Returns all other messages unhandled.
+    pub(super) fn on_chain_message(&mut self, from: NodeId, message: Message, cx: &mut Cx<'_>) -> Option<Message> {
+        match message {
+            Message::Replicate { view, opn, request } => self.on_chain_fwd(from, view, opn, &request, cx),
+            Message::ReplicateAck { view, opn } => self.on_chain_ack(from, view, opn, cx),
+            Message::GetOperations { view, opn } => {
+                if self.is_of_this_view(view) && self.has.contains_key(&from) {
+                    self.forward(from, opn, cx);
+                }
+            }
+            Message::StateTransfer { view, opn, state } if !self.leads() => {
+                self.on_chain_transfer(from, view, opn, state.as_deref(), cx);
+            }
+            Message::StateTransferAck { view } => self.on_chain_transfer_ack(from, view, cx),
+            other => return Some(other),
+        }
+        None
+    }
+
+    /// Handles the next operation from the predecessor.
+    fn on_chain_fwd(&mut self, from: NodeId, view: u32, opn: u64, request: &Arc<Request>, cx: &mut Cx<'_>) {
+        if !self.is_current(from, view, cx) || !self.follows() || self.complete_in != self.view.number {
+            return;
+        }
+        let view = self.view.number;
+        if self.asks_for_gap(from, opn, cx) {
+            return;
+        }
+        if opn == self.last_op + 1 {
+            self.take(opn, request, cx);
+        }
+        if self.finished() >= opn {
+            cx.durably().send(from, Message::ReplicateAck { view, opn: self.finished() });
+        }
+    }
+
+    /// Handles an acknowledgment: the tail has everything up to `opn`. Removes these operations from Sent and passes
+    /// the acknowledgment on.
+    fn on_chain_ack(&mut self, from: NodeId, view: u32, opn: u64, cx: &mut Cx<'_>) {
+        if !self.is_of_this_view(view) {
+            return;
+        }
+        let Some(has) = self.has.get_mut(&from) else { return };
+        *has = opn.max(*has);
+        let before = self.finished();
+        self.pending = self.pending.split_off(&opn.saturating_add(1));
+        if self.finished() == before {
+            return;
+        }
+        cx.mark(FINISHED, opn);
+        if let Some(before) = self.predecessor() {
+            cx.durably().send(before, Message::ReplicateAck { view: self.view.number, opn });
+        }
+    }
+
+    /// Installs the state with which a view starts, sent by the predecessor, and passes it on. Ignores duplicates.
+    fn on_chain_transfer(
+        &mut self,
+        from: NodeId,
+        view: u32,
+        opn: u64,
+        state: Option<&MachineSnapshot>,
+        cx: &mut Cx<'_>,
+    ) {
+        if !self.is_current(from, view, cx) || view != self.view.number || !self.follows() {
+            return;
+        }
+        if self.complete_in < view {
+            self.install(opn, view, state, cx);
+            self.transfer(cx);
+            self.begin(cx);
+            self.wait(cx);
+        } else if self.is_in_place {
+            cx.durably().send(from, Message::StateTransferAck { view });
+        }
+    }
+
+    /// Handles the confirmation that the next server and all after it have the state.
+    fn on_chain_transfer_ack(&mut self, from: NodeId, view: u32, cx: &mut Cx<'_>) {
+        let is_next = self.receivers().any(|next| next == from);
+        if view == self.view.number && self.complete_in == view && is_next && !self.is_in_place {
+            self.has.insert(from, 0);
+            self.begin(cx);
+        }
+    }
+
+    /// Runs when all later servers have the state. Tells the predecessor, and sends the next server the operations
+    /// applied since. If this server is the only one left, the pending operations have reached the end of the chain,
+    /// and it replies to them.
+    pub(super) fn begin_chain(&mut self, cx: &mut Cx<'_>) {
+        if let Some(before) = self.predecessor() {
+            cx.durably().send(before, Message::StateTransferAck { view: self.view.number });
+        }
+        for next in self.receivers() {
+            self.forward(next, 0, cx);
+        }
+        if self.is_tail() {
+            for request in core::mem::take(&mut self.pending).into_values() {
+                if let Known::Repeated(response) = cx.machine.known(&request) {
+                    cx.answer(response);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,150 @@
+use alloc::sync::Arc;
+use core::fmt;
+
+use serde::{Deserialize, Serialize};
+use strum::{IntoStaticStr, VariantNames};
+
+use super::view::PrimaryView;
+use crate::process::Label;
+use crate::process::Payload;
+use crate::request::{Request, Write};
+use crate::storage::MachineSnapshot;
+use crate::time::Instant;
+
+/// A message between servers and the view service. Each message names the view it belongs to.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr, VariantNames)]
+pub enum Message {
+    /// Server to view service: a heartbeat.
+    Ping {
+        /// The newest view for which the server has the complete state; for a primary, one that all its backups have as
+        /// well. 0 if it has none: the server is new or has lost its state.
+        view: u32,
+        /// How often the server has crashed.
+        incarnation: u32,
+        /// The server's monotonic clock. The service returns the value unchanged.
+        at: Instant,
+    },
+    /// The current view. With external views: all views newer than the one in the request.
+    ViewReply {
+        /// The views, in order.
+        views: Arc<[Arc<PrimaryView>]>,
+        /// Whether all members of the last view have its state, as its primary has reported.
+        acked: bool,
+        /// If this answers a ping: the clock value in the ping.
+        asked_at: Option<Instant>,
+    },
+    /// With external views: asks for all views after this one.
+    GetView {
+        /// The view.
+        view: u32,
+    },
+    /// Primary to backup: the next operation.
+    Replicate {
+        /// The view.
+        view: u32,
+        /// The number of the operation.
+        opn: u64,
+        /// The client's request.
+        request: Arc<Request>,
+    },
+    /// Backup to primary: it has applied everything up to this operation.
+    ReplicateAck {
+        /// The view.
+        view: u32,
+        /// The number of the last operation.
+        opn: u64,
+    },
+    /// Backup to primary: asks for the operations after this one.
+    GetOperations {
+        /// The view.
+        view: u32,
+        /// The number of the last operation that the backup has.
+        opn: u64,
+    },
+    /// Rejects a message from an older view, and names the views after it.
+    OldView {
+        /// The views.
+        views: Arc<[Arc<PrimaryView>]>,
+    },
+    /// The state with which a view starts.
+    StateTransfer {
+        /// The view.
+        view: u32,
+        /// The number of the last operation that the state includes.
+        opn: u64,
+        /// The values, and the last response to each client; None if the state is not transferred.
+        state: Option<Arc<MachineSnapshot>>,
+    },
+    /// Backup to primary: it has the state with which the view starts.
+    StateTransferAck {
+        /// The view.
+        view: u32,
+    },
+    /// With external views, from a primary that lacks the state: asks for the state before this view.
+    GetViewState {
+        /// The view.
+        view: u32,
+    },
+}
+
+impl Payload for Message {
+    fn carries(&self, write: &Write) -> bool {
+        match self {
+            Self::Replicate { request, .. } => write.is_among(core::slice::from_ref(request)),
+            Self::StateTransfer { state: Some(machine), .. } => machine.carries(write),
+            _ => false,
+        }
+    }
+}
+
+impl fmt::Display for Message {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Ping { view: 0, .. } => f.write_str("no view yet"),
+            Self::Ping { view, .. } => write!(f, "in view {view}"),
+            Self::ViewReply { views, .. } => match views.last() {
+                Some(view) => write!(f, "view {}", view.number),
+                None => f.write_str("no newer view"),
+            },
+            Self::GetView { view } => write!(f, "send views after {view}"),
+            Self::Replicate { view, opn, request } => write!(f, "{view}.{opn}: {}", request.op),
+            Self::ReplicateAck { view, opn } => write!(f, "stored {view}.{opn}"),
+            Self::GetOperations { view, opn } => write!(f, "resend after {view}.{opn}"),
+            Self::OldView { views } => match views.last() {
+                Some(view) => write!(f, "rejected: the current view is {}", view.number),
+                None => f.write_str("rejected"),
+            },
+            Self::StateTransfer { view, state: Some(state), .. } => match state.core.iter().count() {
+                1 => write!(f, "state of view {view}: 1 key"),
+                keys => write!(f, "state of view {view}: {keys} keys"),
+            },
+            Self::StateTransfer { view, state: None, .. } => write!(f, "view {view} starts"),
+            Self::StateTransferAck { view } => write!(f, "state of view {view} received"),
+            Self::GetViewState { view } => write!(f, "send the state of view {view}"),
+        }
+    }
+}
+
+/// The timers of servers and the view service.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, IntoStaticStr, VariantNames)]
+pub enum Timer {
+    /// Server: time to ping the view service.
+    Ping,
+    /// View service: time to check which servers have pinged.
+    PingCheck,
+    /// Primary: time to resend what backups have not acknowledged.
+    #[strum(serialize = "ReplicateAgain")]
+    Resend,
+}
+
+impl Timer {
+    /// Describes what happens when the timer fires.
+    pub fn label(&self) -> Label<'_> {
+        let words = match self {
+            Self::Ping => "sends a ping",
+            Self::PingCheck => "checks for pings",
+            Self::Resend => "resends unacknowledged operations",
+        };
+        Label::new(self.into(), words)
+    }
+}

@@ -1,0 +1,487 @@
+//! Primary-backup replication: the primary orders requests, and replies once all its backups have applied them.
+//!
+//! Alsberg and Day, *A Principle for Resilient Sharing of Distributed Resources*, ICSE 1976: the primary replies when a
+//! second host has the update, and a failed host is replaced. Numbered views name the primary and its backups, as in
+//! van Renesse and Guerraoui's *Replication Techniques for Availability* (2010) and many courses since. Views come
+//! either from a [`ViewService`] that receives pings, or from an administrator, who numbers them by epochs.
+//!
+//! **Guarantee**: linearizable, whatever messages are lost, late or repeated, whichever links are cut, and whichever
+//! servers crash. A crash of the primary or of a backup costs one view change. The store stops if all servers with the
+//! state are gone, or if a primary crashes before all its backups have the state. No server can take over then, and the
+//! store **stops rather than return wrong values**. (With a journal, it waits until one of these servers restarts.) In
+//! a partition, a side that lacks the primary or one of its backups answers no requests until there is a view without
+//! the missing servers.
+//!
+//! The rules behind the guarantee:
+//! - A primary leads its view only if it has every operation done in earlier views. It transfers its state to every
+//!   backup before it replies to any request in the new view.
+//! - A backup only acknowledges operations from the primary of its own view. A replaced primary gets no
+//!   acknowledgments.
+//! - Every backup applies an operation before the primary applies it and replies. Reads take the same path.
+//! - A view names incarnations of servers. A server that restarts is idle until a later view names it.
+//! - An administrator can name a primary that never gets the state, because it is down. No request is answered in such
+//!   a view, and its members know that. So the next view can name another primary.
+//!
+//! **Damaged disks**: a server with a damaged journal begins without its state, as every server does that has no
+//! journal. A later view names it, and it gets the state from the primary. A view service with a damaged disk refuses
+//! to start.
+//!
+//! There is one file each for the primary, the backup, how both learn of views, and the view service. One struct holds
+//! the state of primary and backup, because a server can be either over time. With [`Form::Chain`] the same servers,
+//! views and messages make a *chain*: see `chain.rs`.
+
+mod backup;
+mod chain;
+mod lease;
+mod message;
+mod options;
+mod primary;
+mod store;
+mod view;
+mod view_service;
+mod views;
+
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+
+pub use chain::FINISHED;
+pub use lease::{LEASED, NO_LEASE};
+pub use message::{Message, Timer};
+pub use options::{AnsweredBy, Form, Options, Reads, Resends, Views};
+use serde::{Deserialize, Serialize};
+pub use view::{Member, PrimaryView};
+pub use view_service::{STUCK, VIEW_CHANGED, ViewService};
+
+pub use self::store::store;
+use crate::command::KVStoreError;
+use crate::consensus::Unasked;
+use crate::consensus::{Agreement, Progress};
+use crate::consensus::{LogCommand, ReplicaContext};
+use crate::process::Label;
+use crate::process::{Event, Mark, NodeId, Protocol};
+use crate::request::{Request, Response};
+use crate::routing::view::View;
+use crate::sorted::SortedMap;
+use crate::status::{EntryState, LogEntry, ServerRole, ServerStatus, Term};
+use crate::storage::MachineSnapshot;
+use crate::storage::journal::Journal;
+use crate::time::Instant;
+
+/// The server enters a new view.
+pub const ENTERED: Mark = Mark("enters a new view");
+/// All backups have the primary's state, so the primary starts to reply.
+pub const IN_PLACE: Mark = Mark("becomes primary: all backups have the state");
+/// The view names this server as primary, but it lacks the state and does not lead.
+pub const WITHOUT_STATE: Mark = Mark("named primary, but has no state: does not lead");
+/// A backup has installed the primary's state.
+pub const INSTALLED: Mark = Mark("installs the primary's state");
+/// A message was rejected because its sender is in an older view.
+pub const REFUSED: Mark = Mark("rejected: the sender is in an older view");
+/// A message is from a newer view; the server asks for that view first.
+pub const BEHIND: Mark = Mark("a newer view exists: asks for it first");
+/// An operation has arrived before its predecessor.
+pub const GAP: Mark = Mark("an operation is missing: asks for it");
+/// The server is no longer primary.
+pub const DEPOSED: Mark = Mark("no longer primary: forwards requests");
+/// The table of clients had the reply to a retried request.
+pub const REPEATED: Mark = Mark("repeated request: sends the known reply");
+/// The journal is damaged.
+pub const LOST_STATE: Mark = Mark("its disk is damaged: begins without its state");
+/// The primary gave up an operation. Its number stays unused.
+pub const BURNT: Mark = Mark("gave up an operation that a backup had not acknowledged");
+
+/// A journal record between checkpoints.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct Record {
+    opn: u64,
+    request: Arc<Request>,
+}
+
+/// The content of a checkpoint.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+struct Durable {
+    complete_in: u32,
+    last_op: u64,
+    state: MachineSnapshot,
+}
+
+const CHECKPOINT_AFTER_RECORDS: u32 = 64;
+
+/// The context of a step.
+type Cx<'a> = ReplicaContext<'a, PrimaryBackup>;
+
+/// The state of a server that is primary, backup or idle.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct PrimaryBackup {
+    #[serde(skip)]
+    options: Arc<Options>,
+    #[serde(skip)]
+    servers: Arc<[NodeId]>,
+    #[serde(skip)]
+    service: Option<NodeId>,
+    me: NodeId,
+    // With a journal, these are also on disk, together with the machine:
+    /// The newest view for which this server has the complete state.
+    complete_in: u32,
+    /// The number of the last operation applied here.
+    last_op: u64,
+    // In memory:
+    /// The number of crashes so far.
+    incarnation: u32,
+    view: Arc<PrimaryView>,
+    /// With external views: all known views, in order. The server enters them one by one.
+    known: Vec<Arc<PrimaryView>>,
+    /// With external views: the last view announced before this incarnation started. The incarnation is not a member of
+    /// this view or earlier ones. None after a restart, until the first announcement arrives.
+    born_in: Option<u32>,
+    /// With external views: no operation was done in the views after `complete_in`, up to and including this one. The
+    /// server knows that because it was a member of each of them and never got the state: no request is answered in a
+    /// view before all its members have the state.
+    idle_until: u32,
+    /// At the primary: whether all backups have the state. In a chain: whether all later servers have it.
+    is_in_place: bool,
+    /// At the primary: the number of the next operation.
+    next_op: u64,
+    /// At the primary: requests that are not applied here yet. In a chain: operations applied here that are not known
+    /// to have reached the tail; the paper's *Sent*.
+    pending: SortedMap<u64, Arc<Request>>,
+    /// At the primary: the last operation that each backup has applied. Backups without the state are missing. In a
+    /// chain: the last operation that the tail is known to have, under the next server's ID.
+    has: SortedMap<NodeId, u64>,
+    /// With leases: when this server sent the ping that last renewed its lease. None without a lease in this view.
+    leased_at: Option<Instant>,
+    /// At a backup: the last operation it had when it asked for missing ones, so that it asks for them only once.
+    asked_after: Option<u64>,
+    /// The last operations applied: number, view, request.
+    recent: Vec<(u64, u32, Arc<Request>)>,
+    journal: Journal<Durable, Record>,
+}
+
+impl Protocol for PrimaryBackup {
+    type Message = Message;
+    type Timer = Timer;
+}
+
+impl Agreement for PrimaryBackup {
+    fn step(&mut self, event: Event<Message, Timer>, cx: &mut Cx<'_>) {
+        match event {
+            Event::Boot => self.on_boot(cx),
+            Event::Timer(Timer::Ping) => self.on_ping_timer(cx),
+            Event::Timer(Timer::Resend) => self.on_resend(cx),
+            // For the view service.
+            Event::Timer(Timer::PingCheck) => {}
+            Event::Receive { from, message } if self.options.form == Form::Chain => {
+                if let Some(message) = self.on_chain_message(from, message, cx) {
+                    self.on_message(from, message, cx);
+                }
+            }
+            Event::Receive { from, message } => self.on_message(from, message, cx),
+        }
+    }
+
+    fn submit(&mut self, request: &Arc<Request>, cx: &mut Cx<'_>) {
+        self.on_request(request, cx);
+    }
+
+    fn announce(&mut self, views: &[Arc<View>], cx: &mut Cx<'_>) {
+        self.on_announced(views, cx);
+    }
+
+    fn describe(message: &Message) -> Label<'_> {
+        Label::lazy(message.into(), message)
+    }
+
+    fn describe_timer(timer: &Timer) -> Label<'_> {
+        timer.label()
+    }
+}
+
+impl Progress for PrimaryBackup {
+    fn status(&self) -> ServerStatus {
+        let role = if self.options.form == Form::Chain {
+            self.role_in_chain()
+        } else if self.leads() {
+            ServerRole::Primary
+        } else if self.follows() {
+            ServerRole::Backup
+        } else {
+            ServerRole::Idle
+        };
+        let open_state = match self.options.form {
+            Form::PrimaryBackup => EntryState::Proposed,
+            // Applied here, but not known to be applied at all servers.
+            Form::Chain => EntryState::Accepted,
+        };
+        let entry = |index: u64, view: u32, request: &Arc<Request>, state| {
+            LogEntry::new(index, &LogCommand::Op(request.clone()), Some(Term::View(view)), state)
+        };
+        let is_done = |index: u64| self.options.form == Form::PrimaryBackup || !self.pending.contains_key(&index);
+        let done = self.recent.iter().filter(|(index, ..)| is_done(*index));
+        let done = done.map(|(index, view, request)| entry(*index, *view, request, EntryState::Applied));
+        let open = self.pending.iter().map(|(index, request)| entry(*index, self.view.number, request, open_state));
+        let mut log: Vec<LogEntry> = done.chain(open).collect();
+        log.drain(..log.len().saturating_sub(ServerStatus::LOG_MAX));
+        let term = (self.view.number > 0).then_some(Term::View(self.view.number));
+        ServerStatus {
+            leads: self.is_in_place(),
+            term,
+            log,
+            next_to_apply: self.last_op + 1,
+            ..ServerStatus::new(role)
+        }
+    }
+
+    fn applied(&self) -> Option<u64> {
+        None
+    }
+
+    fn orders_requests(&self) -> bool {
+        self.is_in_place()
+    }
+
+    /// In a chain, the tail hands keys over, because the head executes requests that a crash can still undo.
+    fn hands_over(&self) -> bool {
+        self.completes()
+    }
+
+    fn head(&self) -> Option<NodeId> {
+        self.view.primary.filter(|_| !self.leads()).map(|head| head.node)
+    }
+
+    fn is_idle(&self) -> bool {
+        !self.is_member()
+    }
+
+    fn unasked(&self) -> Unasked<'_> {
+        if self.answers_for_others() { Unasked::Client } else { Unasked::Discarded }
+    }
+}
+
+impl PrimaryBackup {
+    /// Creates a server that has not booted. `service` is the view service, if there is one.
+    pub fn new(options: Arc<Options>, servers: Arc<[NodeId]>, service: Option<NodeId>, me: NodeId) -> Self {
+        Self {
+            options,
+            servers,
+            service,
+            me,
+            complete_in: 0,
+            last_op: 0,
+            incarnation: 0,
+            view: Arc::new(PrimaryView::none()),
+            known: Vec::new(),
+            born_in: None,
+            idle_until: 0,
+            is_in_place: false,
+            next_op: 1,
+            pending: SortedMap::new(),
+            has: SortedMap::new(),
+            leased_at: None,
+            asked_after: None,
+            recent: Vec::new(),
+            journal: Journal::default(),
+        }
+    }
+
+    fn on_message(&mut self, from: NodeId, message: Message, cx: &mut Cx<'_>) {
+        match message {
+            Message::ViewReply { views, asked_at, .. } => self.on_view_reply(&views, asked_at, cx),
+            Message::GetView { view } => self.on_get_view(from, view, cx),
+            Message::Replicate { view, opn, request } => self.on_replicate(from, view, opn, &request, cx),
+            Message::ReplicateAck { view, opn } => self.on_replicate_ack(from, view, opn, cx),
+            Message::GetOperations { view, opn } => self.on_get_operations(from, view, opn, cx),
+            Message::OldView { views } => self.on_old_view(&views, cx),
+            Message::StateTransfer { view, opn, state } => {
+                self.on_state_transfer(from, view, opn, state.as_deref(), cx);
+            }
+            Message::StateTransferAck { view } => self.on_state_transfer_ack(from, view, cx),
+            Message::GetViewState { view } => self.on_get_view_state(from, view, cx),
+            // For the view service.
+            Message::Ping { .. } => {}
+        }
+    }
+
+    /// Starts the server. Its first incarnation is in the first view, with an empty state. After a restart it is idle,
+    /// because views name incarnations; with a journal it recovers its state, but not its place in the view.
+    fn on_boot(&mut self, cx: &mut Cx<'_>) {
+        self.incarnation = cx.incarnation();
+        if self.options.journal {
+            self.recover(cx);
+        }
+        if self.incarnation == 0 {
+            let members = match self.options.views {
+                Views::Service => self.servers.get(..=self.options.backups as usize).unwrap_or(&self.servers),
+                Views::External => &self.servers,
+            };
+            self.view = Arc::new(PrimaryView::first(members));
+            self.known = [self.view.clone()].into();
+            self.born_in = Some(0);
+            self.is_in_place = self.leads();
+            self.complete_in = u32::from(self.is_in_place || self.follows());
+            if self.options.form == Form::Chain {
+                self.is_in_place |= self.follows();
+            }
+            let is_in_place = self.is_in_place;
+            self.has = self.receivers().filter(|_| is_in_place).map(|receiver| (receiver, 0)).collect();
+        }
+        if self.options.journal {
+            self.checkpoint(cx);
+        }
+        self.on_ping_timer(cx);
+    }
+
+    fn recover(&mut self, cx: &mut Cx<'_>) {
+        // A server with a damaged journal has lost its state, as every server without a journal has after a crash. It
+        // is idle until a later view names it, and then gets the state from the primary.
+        let recovered = self.journal.recover(cx.disk()).unwrap_or_else(|_| {
+            cx.mark(LOST_STATE, 0);
+            None
+        });
+        let Some((Durable { complete_in, last_op, state }, records)) = recovered else { return };
+        (self.complete_in, self.last_op) = (complete_in, last_op);
+        cx.machine.install(&state);
+        for Record { opn, request } in records {
+            self.last_op = opn;
+            cx.machine.execute(&request);
+        }
+    }
+
+    fn checkpoint(&mut self, cx: &mut Cx<'_>) {
+        if self.options.journal {
+            let Self { complete_in, last_op, .. } = *self;
+            let durable = Durable { complete_in, last_op, state: cx.machine.snapshot() };
+            self.journal.checkpoint(cx.disk(), &durable);
+        }
+    }
+
+    /// Applies the next operation. Messages that reveal it must be sent with `durably()`.
+    fn apply(&mut self, opn: u64, request: &Arc<Request>, cx: &mut Cx<'_>) {
+        self.last_op = opn;
+        if let Some(response) = cx.machine.execute(request)
+            && self.answers(&response)
+        {
+            cx.answer(response);
+        }
+        if self.recent.len() >= ServerStatus::LOG_MAX {
+            self.recent.remove(0);
+        }
+        self.recent.push((opn, self.view.number, request.clone()));
+        if self.options.journal {
+            self.journal.append(cx.disk(), &Record { opn, request: request.clone() });
+            if self.journal.is_due(self.options.limits.records(CHECKPOINT_AFTER_RECORDS), cx.disk()) {
+                self.checkpoint(cx);
+            }
+        }
+    }
+
+    // ---- status
+
+    /// Returns the view that the server is in.
+    pub fn view(&self) -> &PrimaryView {
+        &self.view
+    }
+
+    /// Returns the newest view for which the server has the complete state; 0 if it has lost its state.
+    pub fn complete_in(&self) -> u32 {
+        self.complete_in
+    }
+
+    /// Returns the number of the last operation applied here.
+    pub fn last_op(&self) -> u64 {
+        self.last_op
+    }
+
+    /// Returns the last operations applied: number, view, request.
+    pub fn recent(&self) -> &[(u64, u32, Arc<Request>)] {
+        &self.recent
+    }
+
+    /// Whether this incarnation of the server is the primary of its view.
+    pub fn leads(&self) -> bool {
+        self.view.primary.is_some_and(|primary| self.is_me(primary))
+    }
+
+    /// Whether this incarnation of the server is a backup of its view.
+    pub fn follows(&self) -> bool {
+        self.view.backups.iter().any(|backup| self.is_me(*backup))
+    }
+
+    /// Whether this incarnation of the server is in its view. Otherwise it is idle, and its state may be old.
+    pub fn is_member(&self) -> bool {
+        self.leads() || self.follows()
+    }
+
+    /// Whether the server is primary and all its backups have the state, so that it replies to clients.
+    pub fn is_in_place(&self) -> bool {
+        self.leads() && self.is_in_place
+    }
+
+    /// Returns the servers to which this one sends operations: all backups, if it is primary; in a chain, the next
+    /// server.
+    fn receivers(&self) -> impl Iterator<Item = NodeId> + use<> {
+        let view = self.view.clone();
+        let (from, upto) = match self.options.form {
+            Form::Chain => self.position().map_or((0, 0), |index| (index, (index + 1).min(view.backups.len()))),
+            Form::PrimaryBackup if self.leads() => (0, view.backups.len()),
+            Form::PrimaryBackup => (0, 0),
+        };
+        (from..upto).map(move |index| view.backups[index].node)
+    }
+
+    /// Whether the server sends the response to a request that it applies.
+    fn answers(&self, response: &Response) -> bool {
+        match (self.options.form, self.options.answered_by) {
+            // A client goes to another shard only if the server that it has asked says so.
+            _ if response.result.refusal() == Some(KVStoreError::WrongShard) => self.leads(),
+            (Form::PrimaryBackup, _) | (Form::Chain, AnsweredBy::Head) => self.leads(),
+            (Form::Chain, AnsweredBy::Tail) => self.is_tail(),
+        }
+    }
+
+    /// Whether all members have applied every operation that this server has applied. True for a primary in place and
+    /// for the tail of a chain, because they apply last.
+    pub fn completes(&self) -> bool {
+        match self.options.form {
+            Form::PrimaryBackup => self.is_in_place(),
+            Form::Chain => self.is_tail() && self.complete_in == self.view.number,
+        }
+    }
+
+    /// Whether the server replies to clients that sent their request to another server.
+    pub fn answers_for_others(&self) -> bool {
+        self.options.form == Form::Chain
+    }
+
+    /// Returns the last view whose operations this server has completely.
+    pub fn has_all_until(&self) -> u32 {
+        self.complete_in.max(self.idle_until)
+    }
+
+    /// Whether the server has the state with which a view starts.
+    pub fn has_state_for(&self, view: &PrimaryView) -> bool {
+        self.has_all_until() >= view.from
+    }
+
+    /// Returns the external view with this number, if the server knows it.
+    pub fn known(&self, number: u32) -> Option<&PrimaryView> {
+        self.known.iter().find(|view| view.number == number).map(|view| &**view)
+    }
+
+    /// Whether this incarnation of the server was running when an external view was announced.
+    pub fn was_there_before(&self, number: u32) -> bool {
+        self.born_in.is_some_and(|born_in| born_in < number)
+    }
+
+    fn is_me(&self, member: Member) -> bool {
+        member.node == self.me
+            && match self.options.views {
+                Views::Service => member.incarnation == self.incarnation,
+                Views::External => self.was_there_before(self.view.number),
+            }
+    }
+
+    /// Whether to accept a message from this view.
+    fn is_of_this_view(&self, view: u32) -> bool {
+        view == self.view.number || !self.options.fences_views
+    }
+}

@@ -1,0 +1,230 @@
+//! The primary: transfers its state, forwards operations, and replies once all its backups have them.
+
+use alloc::sync::Arc;
+
+use super::options::{PING_INTERVAL, READ_FROM_MEMORY};
+use super::{
+    BURNT, Cx, DEPOSED, Form, IN_PLACE, Message, PrimaryBackup, REFUSED, REPEATED, Resends, Timer, Views, WITHOUT_STATE,
+};
+use crate::op::RequestId;
+use crate::process::NodeId;
+use crate::request::Request;
+use crate::storage::Known;
+
+impl PrimaryBackup {
+    /// Handles a client's request. Answers a read from this server's own state if the options allow that. Otherwise
+    /// orders the request if this server is primary, or redirects the client to the primary.
+    ///
+    /// Only a primary in place answers retried requests from the table of clients. A backup's table may include
+    /// operations that are not applied everywhere.
+    pub(super) fn on_request(&mut self, request: &Arc<Request>, cx: &mut Cx<'_>) {
+        if !request.op.is_write() && self.may_read(cx) {
+            cx.mark(READ_FROM_MEMORY, u64::from(request.id.sequence));
+            cx.read(request);
+            return;
+        }
+        if self.options.form == Form::Chain {
+            self.submit_to_chain(request, cx);
+            return;
+        }
+        if !self.leads() || !self.may_lead() {
+            self.redirect(request.id, cx);
+            return;
+        }
+        if self.is_in_place {
+            match cx.machine.known(request) {
+                Known::Repeated(response) => {
+                    cx.mark(REPEATED, u64::from(request.id.sequence));
+                    cx.answer(response);
+                    return;
+                }
+                Known::Outdated => return,
+                Known::New => {}
+            }
+        }
+        if self.pending.values().all(|pending| pending.id != request.id) {
+            let opn = self.next_op;
+            self.next_op += 1;
+            self.pending.insert(opn, request.clone());
+            if self.is_in_place {
+                self.receivers().for_each(|receiver| self.forward(receiver, opn - 1, cx));
+                self.complete(cx);
+                self.wait(cx);
+            }
+        }
+    }
+
+    /// Starts to lead the view that the server has entered. Pending requests are kept and get new numbers. Without the
+    /// state, the server does not lead: it redirects waiting clients and, with external views, asks for the state.
+    pub(super) fn take_over(&mut self, cx: &mut Cx<'_>) {
+        if !self.may_lead() {
+            cx.mark(WITHOUT_STATE, u64::from(self.view.number));
+            self.redirect_pending(cx);
+            if self.options.views == Views::External {
+                self.ask_for_state(cx);
+                cx.set_timer(Timer::Resend, PING_INTERVAL);
+            }
+            return;
+        }
+        self.complete_in = self.view.number;
+        self.checkpoint(cx);
+        if self.options.form == Form::PrimaryBackup {
+            let pending = core::mem::take(&mut self.pending);
+            self.pending = (self.last_op + 1..).zip(pending.into_values()).collect();
+            self.next_op = self.last_op + 1 + self.pending.len() as u64;
+        }
+        self.transfer(cx);
+        self.begin(cx);
+        self.wait(cx);
+    }
+
+    /// Whether the server has the state with which its view starts.
+    pub(super) fn may_lead(&self) -> bool {
+        self.has_state_for(&self.view) || !self.options.transfers_state
+    }
+
+    /// Sends the state to the backups that lack it. No request is answered in this view until all have it, so it is the
+    /// state with which the view starts.
+    pub(super) fn transfer(&self, cx: &mut Cx<'_>) {
+        let state = self.options.transfers_state.then(|| Arc::new(cx.machine.snapshot()));
+        for receiver in self.receivers().filter(|receiver| !self.has.contains_key(receiver)) {
+            let transfer = Message::StateTransfer { view: self.view.number, opn: self.last_op, state: state.clone() };
+            cx.durably().send(receiver, transfer);
+        }
+    }
+
+    /// Handles a backup's confirmation that it has the state.
+    pub(super) fn on_state_transfer_ack(&mut self, from: NodeId, view: u32, cx: &mut Cx<'_>) {
+        if view == self.view.number && self.leads() && self.view.is_backup(from) && !self.is_in_place {
+            self.has.insert(from, self.last_op);
+            self.begin(cx);
+        }
+    }
+
+    /// Puts the view in place once all backups have the state: forwards the waiting operations and tells the view
+    /// service.
+    pub(super) fn begin(&mut self, cx: &mut Cx<'_>) {
+        if self.is_in_place || self.has.len() < self.receivers().count() {
+            return;
+        }
+        self.is_in_place = true;
+        if self.leads() {
+            cx.mark(IN_PLACE, u64::from(self.view.number));
+        }
+        self.ping(cx);
+        if self.options.form == Form::Chain {
+            self.begin_chain(cx);
+            return;
+        }
+        for receiver in self.receivers() {
+            self.forward(receiver, self.last_op, cx);
+        }
+        self.complete(cx);
+    }
+
+    /// Sends a server all pending operations after `after`.
+    pub(super) fn forward(&self, to: NodeId, after: u64, cx: &mut Cx<'_>) {
+        for (opn, request) in self.pending.range(after.saturating_add(1)..) {
+            let next = Message::Replicate { view: self.view.number, opn: *opn, request: request.clone() };
+            cx.durably().send(to, next);
+        }
+    }
+
+    /// Handles a backup's acknowledgment of all operations up to `opn`.
+    pub(super) fn on_replicate_ack(&mut self, from: NodeId, view: u32, opn: u64, cx: &mut Cx<'_>) {
+        if !self.is_of_this_view(view) || !self.is_in_place() {
+            return;
+        }
+        if let Some(has) = self.has.get_mut(&from) {
+            *has = opn.max(*has);
+            self.complete(cx);
+        }
+    }
+
+    /// Resends operations that a backup is missing.
+    pub(super) fn on_get_operations(&mut self, from: NodeId, view: u32, opn: u64, cx: &mut Cx<'_>) {
+        if self.is_of_this_view(view) && self.is_in_place() && self.has.contains_key(&from) {
+            self.forward(from, opn, cx);
+        }
+    }
+
+    /// Applies the operations that all backups have applied, and replies to the clients.
+    fn complete(&mut self, cx: &mut Cx<'_>) {
+        let all_have = self.has.values().min().copied().unwrap_or(u64::MAX);
+        while self.pending.first_key_value().is_some_and(|(opn, _)| *opn <= all_have)
+            && let Some((opn, request)) = self.pending.pop_first()
+        {
+            self.apply(opn, &request, cx);
+        }
+    }
+
+    /// Handles a rejection: another server is in a newer view, so this server's view is over.
+    pub(super) fn on_old_view(&mut self, views: &[Arc<super::PrimaryView>], cx: &mut Cx<'_>) {
+        self.on_views(views, cx);
+        if self.options.views == Views::External
+            && views.first().is_some_and(|next| next.number == self.view.number + 1)
+        {
+            self.enter_views(true, cx);
+        }
+        self.ping(cx);
+    }
+
+    /// Resends what has not been acknowledged. With [`Resends::Never`], gives up the pending operations instead.
+    pub(super) fn on_resend(&mut self, cx: &mut Cx<'_>) {
+        if !self.leads() && (self.options.form == Form::PrimaryBackup || self.complete_in < self.view.number) {
+            return;
+        }
+        if self.leads() && !self.may_lead() {
+            self.ask_for_state(cx);
+        } else if !self.is_in_place {
+            self.transfer(cx);
+        } else if self.options.resends == Resends::Never {
+            for opn in core::mem::take(&mut self.pending).into_keys() {
+                cx.mark(BURNT, opn);
+            }
+        } else {
+            for (backup, has) in self.has.clone() {
+                self.forward(backup, has, cx);
+            }
+        }
+        self.wait(cx);
+    }
+
+    /// Sets the resend timer if a backup may lack the state or an operation.
+    pub(super) fn wait(&self, cx: &mut Cx<'_>) {
+        if !self.is_in_place || !self.pending.is_empty() {
+            cx.set_timer(Timer::Resend, PING_INTERVAL);
+        }
+    }
+
+    /// Stops leading and redirects waiting clients to the new primary.
+    pub(super) fn step_down(&mut self, cx: &mut Cx<'_>) {
+        cx.mark(DEPOSED, u64::from(self.view.number));
+        self.redirect_pending(cx);
+    }
+
+    /// Redirects the clients of all pending requests. Not in a chain, where the tail may already have replied; these
+    /// clients find out when they retry.
+    fn redirect_pending(&mut self, cx: &mut Cx<'_>) {
+        if self.options.form == Form::Chain {
+            return;
+        }
+        for request in core::mem::take(&mut self.pending).into_values() {
+            self.redirect(request.id, cx);
+        }
+    }
+
+    /// Redirects a client to the primary.
+    #[track_caller]
+    pub(super) fn redirect(&self, id: RequestId, cx: &mut Cx<'_>) {
+        let to = self.view.primary.map(|primary| primary.node).filter(|primary| *primary != self.me);
+        cx.redirect(id, to);
+    }
+
+    /// Rejects a message from an older view, and sends the views that its sender does not know.
+    #[track_caller]
+    pub(super) fn refuse(&self, to: NodeId, view: u32, cx: &mut Cx<'_>) {
+        cx.mark(REFUSED, u64::from(view));
+        cx.durably().send(to, Message::OldView { views: self.views_after(view) });
+    }
+}

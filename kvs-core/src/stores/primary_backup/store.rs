@@ -1,0 +1,85 @@
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+
+use strum::VariantNames;
+
+use super::{Form, Message, Options, PrimaryBackup, Reads, Timer, ViewService, Views};
+use crate::fault::Fault;
+use crate::process::{NodeId, Server};
+use crate::routing::RoutingOptions;
+use crate::zoo::{
+    Architecture, Claim, Guarantee, OptionError, Part, Properties, Role, Store, StoreInfo, StoreProtocol, check, part,
+};
+
+const INFO: StoreInfo = StoreInfo {
+    title: "Primary-backup",
+    summary: "The primary puts requests in order and replies when its backups have stored them. A view service \
+              replaces servers that crash.",
+    promise: "Linearizable, whatever the network does, as long as no disk is lost. After a crash, another server takes \
+              over. If every server with the latest data has crashed, the data is lost and the store stops.",
+    try_this: "Crash S1: S2 takes over, S3 becomes its backup, and waiting clients get their replies. Then crash S2 \
+               and S3 at once: the store stops.",
+    picture: "put x=1 expect ok\ntraffic every 300ms\nrun 480ms",
+    ..StoreInfo::named("primary-backup")
+};
+
+/// Returns the store with its default options.
+pub fn store() -> Store {
+    let primary_backup = Architecture::new(Options::default());
+    Store::new(INFO, Architecture { servers: 4, routing: RoutingOptions::Leader, ..primary_backup })
+}
+
+impl StoreProtocol for Options {
+    fn part(&self) -> Part {
+        match self.form {
+            Form::PrimaryBackup => part("primary-backup", "Primary and backups"),
+            Form::Chain => part("chain", "Chain"),
+        }
+    }
+
+    fn build(&self, store: &Architecture, servers: &Arc<[NodeId]>) -> Vec<Server> {
+        let options = Arc::new(self.clone());
+        let service = servers.last().copied().filter(|_| self.views == Views::Service);
+        let replicas: Arc<[NodeId]> = servers.iter().copied().filter(|server| Some(*server) != service).collect();
+        let replica = |me: &NodeId| {
+            store.replicated_log(*me, servers, PrimaryBackup::new(options.clone(), replicas.clone(), service, *me))
+        };
+        let service = service.map(|_| Server::new::<ViewService, _>(options.clone(), servers.clone()).without_values());
+        replicas.iter().map(replica).chain(service).collect()
+    }
+
+    fn claims(&self, _store: &Architecture) -> Vec<Claim> {
+        // When all servers with the current state have lost it, the store stops answering: writes are lost, but no reply is
+        // wrong.
+        let lost_by: &[Fault] = if self.journal { &[Fault::Wipe] } else { &[Fault::LostMemory, Fault::Wipe] };
+        let has_leases = self.reads == Reads::Lease;
+        let ended_by: &[Fault] = if has_leases { &[Fault::Wipe, Fault::Drift] } else { &[Fault::Wipe] };
+        vec![Claim::new(Guarantee::Linearizability, ended_by), Claim::new(Guarantee::Durability, lost_by)]
+    }
+
+    fn properties(&self) -> Properties {
+        Properties {
+            has_replies_from_others: self.passes_reads_on(),
+            nodes_without_copies: u32::from(self.views == Views::Service),
+            takes_views: self.views == Views::External,
+            messages: Message::VARIANTS,
+            timers: Timer::VARIANTS,
+            ..Properties::of_log(self.patience())
+        }
+    }
+
+    fn role(&self, index: u32, servers: u32) -> Role {
+        if self.views == Views::Service && index + 1 == servers { Role::ViewService } else { Role::Server }
+    }
+
+    fn validate(&self, store: &Architecture) -> Result<(), OptionError> {
+        let has_service = self.views == Views::Service;
+        check(self.reads != Reads::Lease || has_service, || {
+            "primary-reads=lease needs views=service: only the view service grants leases".into()
+        })?;
+        let servers = store.group_size() - u32::from(has_service);
+        check((2..=5).contains(&servers), || {
+            format!("a primary-backup store needs 2 to 5 replicas besides the view service, not {servers}")
+        })
+    }
+}

@@ -1,0 +1,262 @@
+//! The view service: a single node that receives pings, decides on views, and stores the current one on disk.
+
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+
+use serde::{Deserialize, Serialize};
+
+use super::options::PING_CHECK;
+use super::{Form, Member, Message, Options, PrimaryView, Reads, Timer};
+use crate::process::{Context, Inspect, Label, Mark, NodeId, Process};
+use crate::request::Request;
+use crate::sorted::SortedMap;
+use crate::status::{ServerRole, ServerStatus};
+use crate::storage::journal::Journal;
+use crate::time::Instant;
+
+/// The view service has announced a new view.
+pub const VIEW_CHANGED: Mark = Mark("announces a new view");
+/// The primary is dead, and no other server is known to have the latest state.
+pub const STUCK: Mark = Mark("no server can become primary: the latest data may be lost");
+
+/// The view service's knowledge of a server.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+struct LastPing {
+    /// How often the server has crashed.
+    incarnation: u32,
+    /// The newest view for which the server has the complete state, by its own report.
+    complete_in: u32,
+    /// How many checks in a row the server has missed.
+    missed: u32,
+    /// Whether the server has pinged since the last check.
+    has_pinged: bool,
+    /// When the last ping arrived.
+    heard_at: Instant,
+}
+
+/// The state on disk.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct Durable {
+    view: Arc<PrimaryView>,
+    acked: bool,
+}
+
+/// The view service. It names a new primary only after the current one has confirmed that all members have the state.
+/// So the next primary always has every operation done before. An unconfirmed view changes in two cases only: a backup
+/// that died during the state transfer is removed, and a primary that has restarted with its state is named again.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct ViewService {
+    #[serde(skip)]
+    options: Arc<Options>,
+    #[serde(skip)]
+    servers: Arc<[NodeId]>,
+    // On disk:
+    view: Arc<PrimaryView>,
+    acked: bool,
+    journal: Journal<Durable, ()>,
+    // In memory:
+    heard: SortedMap<NodeId, LastPing>,
+}
+
+impl Process for ViewService {
+    type Message = Message;
+    type Timer = Timer;
+    type Options = Options;
+
+    fn boot(cx: &mut Context<'_, Self>) -> Self {
+        let servers = cx.servers().iter().copied().filter(|server| *server != cx.me()).collect();
+        let mut service = Self::new(Arc::new(cx.options().clone()), servers);
+        service.on_boot(cx);
+        service
+    }
+
+    fn on_request(&mut self, request: Request, cx: &mut Context<'_, Self>) {
+        cx.redirect(request.id, self.view.primary.map(|primary| primary.node));
+    }
+
+    fn on_message(&mut self, from: NodeId, message: Message, cx: &mut Context<'_, Self>) {
+        if let Message::Ping { view, incarnation, at } = message {
+            self.on_ping(from, view, incarnation, at, cx);
+        }
+    }
+
+    fn on_timer(&mut self, timer: Timer, cx: &mut Context<'_, Self>) {
+        debug_assert_eq!(timer, Timer::PingCheck);
+        self.on_ping_check(cx);
+    }
+
+    fn status(&self) -> Option<ServerStatus> {
+        // A question mark follows the number until the primary has confirmed the view.
+        Some(ServerStatus {
+            activity: format!("view {}{}", self.view.number, if self.acked { "" } else { "?" }),
+            timer: Some((Timer::PingCheck.into(), PING_CHECK)),
+            ..ServerStatus::new(ServerRole::ViewService)
+        })
+    }
+
+    fn inspect(&self) -> Option<&dyn Inspect> {
+        Some(self)
+    }
+
+    fn describe(message: &Message) -> Label<'_> {
+        Label::lazy(message.into(), message)
+    }
+
+    fn describe_timer(timer: &Timer) -> Label<'_> {
+        timer.label()
+    }
+}
+
+impl ViewService {
+    /// Creates a view service for these servers that has not booted.
+    fn new(options: Arc<Options>, servers: Arc<[NodeId]>) -> Self {
+        let members = servers.get(..=options.backups as usize).unwrap_or(&servers);
+        let view = Arc::new(PrimaryView::first(members));
+        Self { options, servers, view, acked: true, journal: Journal::default(), heard: SortedMap::new() }
+    }
+
+    /// Returns the current view.
+    pub fn view(&self) -> &PrimaryView {
+        &self.view
+    }
+
+    /// Whether the primary has confirmed the current view.
+    pub fn acked(&self) -> bool {
+        self.acked
+    }
+
+    /// Starts the service. All members of the view count as alive at first, so that they have time to ping.
+    fn on_boot(&mut self, cx: &mut Context<'_, Self>) {
+        // Another view service could name a second primary, so nothing can replace its view.
+        let recovered = match self.journal.recover(cx.disk()) {
+            Ok(recovered) => recovered,
+            Err(damaged) => return cx.refuse_to_start(damaged.fault),
+        };
+        if let Some((Durable { view, acked }, _)) = recovered {
+            (self.view, self.acked) = (view, acked);
+        }
+        self.persist(cx);
+        let heard_at = cx.now();
+        let heard = |incarnation| LastPing { incarnation, complete_in: 0, missed: 0, has_pinged: true, heard_at };
+        self.heard = self.view.members().map(|member| (member.node, heard(member.incarnation))).collect();
+        cx.set_timer(Timer::PingCheck, PING_CHECK);
+    }
+
+    fn persist(&mut self, cx: &mut Context<'_, Self>) {
+        self.journal.checkpoint(cx.disk(), &Durable { view: self.view.clone(), acked: self.acked });
+    }
+
+    /// Handles a server's ping. Information from earlier incarnations of the server is dropped.
+    fn on_ping(&mut self, from: NodeId, view: u32, incarnation: u32, at: Instant, cx: &mut Context<'_, Self>) {
+        let new = LastPing { incarnation, complete_in: view, missed: 0, has_pinged: true, heard_at: cx.now() };
+        if !self.servers.contains(&from) {
+            return;
+        }
+        let heard = self.heard.entry(from).or_insert(new);
+        if incarnation < heard.incarnation {
+            return;
+        }
+        let complete_in = if incarnation == heard.incarnation { heard.complete_in.max(view) } else { view };
+        *heard = LastPing { complete_in, ..new };
+        if !self.acked && view == self.view.number && self.view.primary == Some(Member { node: from, incarnation }) {
+            self.acked = true;
+            self.persist(cx);
+        }
+        let reply = Message::ViewReply { views: Arc::new([self.view.clone()]), acked: self.acked, asked_at: Some(at) };
+        cx.durably().send(from, reply);
+    }
+
+    /// Checks which servers have pinged, and announces a new view if one is needed. A server that has missed two checks
+    /// in a row is considered dead.
+    fn on_ping_check(&mut self, cx: &mut Context<'_, Self>) {
+        for heard in self.heard.values_mut() {
+            heard.missed = if heard.has_pinged { 0 } else { heard.missed.saturating_add(1) };
+            heard.has_pinged = false;
+        }
+        if self.waits_for_lease(cx.now()) {
+            cx.mark(super::LEASED, u64::from(self.view.number));
+            cx.set_timer(Timer::PingCheck, PING_CHECK);
+            return;
+        }
+        match self.next_view() {
+            Ok(Some(view)) => {
+                cx.mark(VIEW_CHANGED, u64::from(view.number));
+                (self.view, self.acked) = (Arc::new(view), false);
+                self.persist(cx);
+            }
+            Ok(None) => {}
+            Err(()) => cx.mark(STUCK, u64::from(self.view.number)),
+        }
+        cx.set_timer(Timer::PingCheck, PING_CHECK);
+    }
+
+    /// Whether a member that no longer pings may still hold a lease to answer reads. There is no new view until the
+    /// lease ends. A restarted server holds no lease from before the crash.
+    fn waits_for_lease(&self, now: Instant) -> bool {
+        if self.options.reads != Reads::Lease || !self.options.leases_bind {
+            return false;
+        }
+        // In a chain, a server that was the tail of an earlier view may not know yet that this has changed.
+        let holders = match self.options.form {
+            Form::PrimaryBackup => 1,
+            Form::Chain => usize::MAX,
+        };
+        self.view.members().take(holders).filter(|holder| !self.is_alive(*holder)).any(|holder| {
+            let heard = self.heard.get(&holder.node).filter(|heard| heard.incarnation == holder.incarnation);
+            heard.is_some_and(|heard| now < heard.heard_at + self.options.lease)
+        })
+    }
+
+    /// Returns the next view, or None if the current one can stay. Fails if the view has to change but no server can
+    /// become primary.
+    fn next_view(&self) -> Result<Option<PrimaryView>, ()> {
+        let Some(primary) = self.view.primary else { return Ok(None) };
+        let alive: Vec<Member> = self.view.backups.iter().copied().filter(|backup| self.is_alive(*backup)).collect();
+        let primary = if self.is_alive(primary) {
+            if !self.acked && alive.len() == self.view.backups.len() {
+                return Ok(None);
+            }
+            primary
+        } else {
+            self.successor(&alive).ok_or(())?
+        };
+        let mut backups: Vec<Member> = alive.into_iter().filter(|backup| *backup != primary).collect();
+        if self.acked {
+            let is_new = |member: &Member| *member != primary && !backups.contains(member);
+            let room = (self.options.backups as usize).saturating_sub(backups.len());
+            let idle: Vec<Member> =
+                self.servers.iter().filter_map(|node| self.live_incarnation(*node)).filter(is_new).collect();
+            backups.extend(idle.into_iter().take(room));
+        }
+        let is_same = self.view.primary == Some(primary) && *self.view.backups == *backups;
+        let from = if self.acked { self.view.number } else { self.view.from };
+        let next =
+            || PrimaryView { number: self.view.number + 1, primary: Some(primary), backups: backups.into(), from };
+        Ok((!is_same).then(next))
+    }
+
+    /// Returns the server that replaces a dead primary. If the view was confirmed, all its members had the complete
+    /// state: the first live backup takes over, or else a restarted member that still has the state. If it was not
+    /// confirmed, only the primary is known to have the state, so it must have kept it through its crash.
+    fn successor(&self, alive: &[Member]) -> Option<Member> {
+        let (needed, others) =
+            if self.acked { (self.view.number, &*self.view.backups) } else { (self.view.from, &[][..]) };
+        let has_kept = |member: &Member| {
+            let now = self.live_incarnation(member.node)?;
+            self.heard.get(&member.node).filter(|heard| heard.complete_in >= needed && needed > 0).map(|_| now)
+        };
+        let backup = alive.first().filter(|_| self.acked).copied();
+        backup.or_else(|| self.view.primary.iter().chain(others).find_map(has_kept))
+    }
+
+    /// Returns the current incarnation of a server, if it has pinged recently.
+    fn live_incarnation(&self, node: NodeId) -> Option<Member> {
+        let heard = self.heard.get(&node).filter(|heard| heard.missed < 2)?;
+        Some(Member { node, incarnation: heard.incarnation })
+    }
+
+    /// Whether this incarnation of a server still runs, judging by its pings.
+    fn is_alive(&self, member: Member) -> bool {
+        self.live_incarnation(member.node) == Some(member)
+    }
+}

@@ -1,0 +1,169 @@
+use alloc::sync::Arc;
+use core::fmt;
+
+use serde::{Deserialize, Serialize};
+use strum::{IntoStaticStr, VariantNames};
+
+use super::Said;
+use crate::consensus::LogCommand;
+use crate::process::Label;
+use crate::process::Payload;
+use crate::request::Write;
+use crate::storage::MachineSnapshot;
+
+/// A message between replicas.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr, VariantNames)]
+pub enum Message {
+    /// Proxy to all other replicas: a client's request.
+    Forward {
+        /// The request, or a batch of them.
+        command: LogCommand,
+    },
+    /// The sender's proposal for a slot.
+    Proposal {
+        /// The slot.
+        slot: u64,
+        /// The request.
+        command: LogCommand,
+    },
+    /// The first round of a phase: the sender's current estimate of the outcome.
+    State {
+        /// The slot.
+        slot: u64,
+        /// The phase, from 1.
+        phase: u32,
+        /// Whether the request goes into the slot.
+        value: bool,
+    },
+    /// The second round of a phase: the estimate that a majority has sent.
+    Vote {
+        /// The slot.
+        slot: u64,
+        /// The phase, from 1.
+        phase: u32,
+        /// None, written `?`: no majority has sent the same estimate.
+        vote: Option<bool>,
+    },
+    /// The final content of a slot.
+    Decision {
+        /// The slot.
+        slot: u64,
+        /// The request; a no-op if the slot stays empty.
+        command: LogCommand,
+    },
+    /// Asks for the request of a slot. The sender knows that the slot gets a request, but not which one.
+    AskProposal {
+        /// The slot.
+        slot: u64,
+    },
+    /// The reply to `AskProposal`: the request that a majority has proposed.
+    GiveProposal {
+        /// The slot.
+        slot: u64,
+        /// The request.
+        command: LogCommand,
+    },
+    /// Asks for all decisions from a slot on.
+    CatchUp {
+        /// The first slot that the sender has not decided.
+        from: u64,
+    },
+    /// The reply to `CatchUp`.
+    CatchUpReply {
+        /// The first slot that the sender of the reply has not decided.
+        until: u64,
+        /// The decisions that the asking replica lacks.
+        missed: Missed,
+    },
+}
+
+/// The decisions that a replica lacks.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Missed {
+    /// The decisions themselves, in slot order; empty if there are none.
+    Decisions {
+        /// The first slot.
+        from: u64,
+        /// The contents of the slots.
+        commands: Arc<[LogCommand]>,
+    },
+    /// A snapshot of the state after all decided slots, because the decisions are no longer available.
+    Snapshot(Arc<MachineSnapshot>),
+}
+
+/// A replica's timers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, IntoStaticStr, VariantNames)]
+pub enum Timer {
+    /// Time to resend messages about the open slot, and to find out which replicas are ahead or behind.
+    #[strum(serialize = "ResendStage")]
+    Resend,
+    /// Time to send a batch that is not full.
+    SendBatch,
+}
+
+impl Timer {
+    /// Describes what happens when the timer fires.
+    pub fn label(&self) -> Label<'_> {
+        let words = match self {
+            Self::Resend => "resends its messages about the slot",
+            Self::SendBatch => "stops waiting for more requests",
+        };
+        Label::new(self.into(), words)
+    }
+}
+
+impl Message {
+    /// Makes a message of a replica's proposal, state or vote.
+    pub(super) fn of(slot: u64, said: &Said) -> Self {
+        match said {
+            Said::Proposal(command) => Self::Proposal { slot, command: command.clone() },
+            Said::State { phase, value } => Self::State { slot, phase: *phase, value: *value },
+            Said::Vote { phase, vote } => Self::Vote { slot, phase: *phase, vote: *vote },
+        }
+    }
+}
+
+impl Payload for Message {
+    fn carries(&self, write: &Write) -> bool {
+        match self {
+            Self::Forward { command }
+            | Self::Proposal { command, .. }
+            | Self::Decision { command, .. }
+            | Self::GiveProposal { command, .. } => command.carries(write),
+            Self::CatchUpReply { missed: Missed::Decisions { commands, .. }, .. } => {
+                commands.iter().any(|command| command.carries(write))
+            }
+            Self::CatchUpReply { missed: Missed::Snapshot(machine), .. } => machine.carries(write),
+            _ => false,
+        }
+    }
+}
+
+fn bit(value: bool) -> char {
+    if value { '1' } else { '0' }
+}
+
+impl fmt::Display for Message {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Forward { command } => command.fmt(f),
+            Self::Proposal { slot, command } | Self::GiveProposal { slot, command } => {
+                write!(f, "slot {slot}: {command}")
+            }
+            Self::State { slot, phase, value } => write!(f, "slot {slot}, phase {phase}: {}", bit(*value)),
+            Self::Vote { slot, phase, vote } => write!(f, "slot {slot}, phase {phase}: {}", vote.map_or('?', bit)),
+            Self::Decision { slot, command: LogCommand::Noop } => write!(f, "slot {slot} stays empty"),
+            Self::Decision { slot, command } => write!(f, "slot {slot} is {command}"),
+            Self::AskProposal { slot } => write!(f, "slot {slot}: send the request"),
+            Self::CatchUp { from } => write!(f, "send decisions from slot {from} on"),
+            Self::CatchUpReply { until, missed: Missed::Snapshot(_) } => {
+                write!(f, "snapshot of all slots before {until}")
+            }
+            Self::CatchUpReply { until, missed: Missed::Decisions { commands, .. } } => match commands.len() {
+                0 => write!(f, "nothing new before slot {until}"),
+                1 => f.write_str("1 decision"),
+                some => write!(f, "{some} decisions"),
+            },
+        }
+    }
+}

@@ -1,0 +1,529 @@
+//! Rabia: replicas agree on the order of requests without a leader.
+//!
+//! Pan, Tuglu, Zhou, Wang, Shen, Zheng, Tassarotti, Tseng, Palmieri: *Rabia: Simplifying State-Machine Replication
+//! Through Randomization*, SOSP 2021. For each slot, every replica proposes the oldest request it knows. The replicas
+//! then agree ([`agreement`]) either on the request that a majority has proposed, or on leaving the slot empty. A
+//! common coin, which shows the same result at every replica, breaks ties that could otherwise go on forever. Since
+//! there is no leader, a failure needs no failover.
+//!
+//! **Guarantee**: of `n` replicas, `f < n / 2` may fail, and messages may be lost, late, repeated and out of order.
+//! Replicas never decide differently, and they decide with probability 1 while `n - f` of them are connected. In the
+//! paper, a crashed replica stops for good. Here it can restart, so every proposal, state and vote is on disk before it
+//! is sent.
+//!
+//! A replica can learn that a request goes into a slot without having that request, and asks the others for it. If all
+//! replicas that have it are down, the slot waits until one of them restarts.
+//!
+//! **Damaged disks**: each record repeats which slot the replica was working on. If it may have lost votes about that
+//! slot, it sends no new ones, and waits until the others have decided. It counts as failed until then. After Alagappan
+//! et al., *Protocol-Aware Recovery for Consensus-Based Storage*, FAST 2018: a node must keep its promises even if it
+//! loses data.
+//!
+//! Limits: replicas that are behind are noticed slowly, and the set of replicas cannot change.
+
+pub mod agreement;
+mod coin;
+mod durable;
+mod message;
+mod pending;
+mod store;
+mod stragglers;
+
+use alloc::string::String;
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+
+use serde::Serialize;
+
+use self::agreement::{Awaited, Parameters, Said, SlotAgreement, Turn};
+pub use self::coin::{Coin, common_coin};
+use self::durable::{Checkpoint, Record};
+pub use self::message::{Message, Missed, Timer};
+use self::pending::Pending;
+pub use self::store::store;
+use crate::consensus::READ_ALONE;
+use crate::consensus::{Agreement, Progress};
+use crate::consensus::{LogCommand, READS, ReadMode, ReplicaContext};
+use crate::op::{KVSOperation, RequestId};
+use crate::options::{LIMITS, Limits, ORDER, SAFETY, choices, options};
+use crate::process::Label;
+use crate::process::{Event, Mark, NodeId, Protocol};
+use crate::request::Request;
+use crate::sorted::SortedMap;
+use crate::status::{EntryState, LogEntry, ServerRole, ServerStatus};
+use crate::storage::journal::Journal;
+use crate::time::{Span, Time};
+
+/// How long a replica waits for more requests before it proposes a batch.
+const BATCH_WAIT: Span = Span::from_ms(20);
+
+options! {
+    /// Options of Rabia. Changing a safety option from its default breaks a guarantee.
+    pub struct RabiaOptions {
+        /// How long a replica waits before it resends its messages about a slot.
+        #[option(ORDER.named("resend-after", "Resend after").between(10, 10_000))]
+        pub resend_after: Span = Span::from_ms(300),
+        /// How many requests a replica proposes together, at most.
+        #[option(ORDER.named("batch", "Requests per batch").between(1, 16))]
+        pub batch_max: u32 = 1,
+        /// How reads are answered: in the log, or by the contacted replica from its own state.
+        #[option(READS)]
+        pub reads: ReadMode = ReadMode::Log,
+        /// For how many slots and phases ahead a replica keeps messages.
+        #[option(LIMITS)]
+        pub limits: Limits = Limits::Usual,
+        /// Common: all replicas get the same result. Private: each replica tosses its own coin, which can delay a
+        /// decision.
+        #[option(SAFETY.named("coin", "Coin"))]
+        pub coin: Coin = Coin::Common,
+        /// A replica that received no majority must vote “?”. If it votes by coin instead, replicas can decide
+        /// differently.
+        #[option(SAFETY.named("without-majority", "Without a majority"))]
+        pub without_majority: WithoutMajority = WithoutMajority::Question,
+        /// On: a replica never changes its vote. Off: later messages can change it, and replicas can decide
+        /// differently.
+        #[option(SAFETY.named("frozen-votes", "Votes are final"))]
+        pub votes_are_frozen: bool = true,
+        /// The request itself; or only on whether the slot has one, and then each replica takes its own.
+        #[option(SAFETY.named("agree-on", "Replicas agree on"))]
+        pub agree_on: AgreeOn = AgreeOn::Request,
+        /// On: a replica writes its votes to disk before it sends them. Off: after a crash it can vote differently.
+        #[option(SAFETY.named("persist-votes", "Votes on disk"))]
+        pub persists_votes: bool = true,
+        /// On: a replica that is behind gets the decisions that it missed. Off: it stays behind.
+        #[option(SAFETY.named("answer-stragglers", "Help slow replicas"))]
+        pub answers_stragglers: bool = true,
+    }
+}
+
+choices! {
+    /// The vote of a replica that has received no majority of equal states.
+    pub enum WithoutMajority {
+        /// `?`: no majority.
+        Question = ("question", "Vote ?"),
+        /// 0 or 1, by the replica's own coin.
+        Random = ("random", "Vote by coin"),
+    }
+}
+
+choices! {
+    /// What the replicas agree on.
+    pub enum AgreeOn {
+        /// The request that a majority has proposed.
+        Request = ("request", "The request"),
+        /// Only whether the slot gets a request. Each replica then executes its own proposal.
+        Bit = ("bit", "Yes or no"),
+    }
+}
+
+/// An idle replica proposes a request that it learned from another replica's proposal.
+pub const ADOPTED: Mark = Mark("idle: proposes the same request as another replica");
+/// No request was proposed by a majority, so the slot stays empty.
+pub const FORFEITED: Mark = Mark("proposals differ: the slot stays empty");
+/// This replica's proposal was not chosen.
+pub const PUSHED_BACK: Mark = Mark("its proposal lost: proposes it again");
+/// All votes received were `?`, so the coin decides.
+pub const TOSSED: Mark = Mark("received only votes of ?: tosses the coin");
+/// The slot gets a request that this replica does not have.
+pub const ASKED: Mark = Mark("decided, but the request is missing: asks for it");
+/// Another replica is behind.
+pub const STRAGGLER_TOLD: Mark = Mark("sends decisions to a replica that is behind");
+/// The disk is damaged: the replica may have lost votes.
+pub const SILENT: Mark = Mark("its disk is damaged: doesn't vote until the others have decided this slot");
+/// This replica has installed another replica's snapshot.
+pub const CAUGHT_UP: Mark = Mark("catches up with a snapshot");
+/// Decisions that a majority has were deleted.
+pub const COMPACTED: Mark = Mark("deletes decisions that a majority has");
+/// A restarted replica resends its messages about the open slot.
+pub const RESUMED: Mark = Mark("continues the slot after the crash");
+/// A message is about a slot or phase too far ahead.
+pub const TOO_FAR: Mark = Mark("ignored: too far ahead");
+
+/// How many slots and phases ahead a replica usually stores messages.
+const AHEAD_MAX: u32 = 64;
+
+/// The context of a step.
+type Cx<'a> = ReplicaContext<'a, Rabia>;
+
+/// A Rabia replica.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Rabia {
+    #[serde(skip)]
+    options: Arc<RabiaOptions>,
+    #[serde(skip)]
+    replicas: Arc<[NodeId]>,
+    #[serde(skip)]
+    me: NodeId,
+    // On disk:
+    journal: Journal<Checkpoint, Record, 1>,
+    /// The first slot that is not decided here. All earlier slots are executed.
+    slot: u64,
+    /// Past decisions, kept for replicas that lack them.
+    decided: SortedMap<u64, LogCommand>,
+    /// This replica's own messages about the open slot.
+    said: Vec<Said>,
+    /// The disk was damaged: the replica sends no messages about slots before this one, because it may have sent
+    /// others.
+    #[serde(skip)]
+    silent_until: u64,
+    // In memory:
+    pending: Pending,
+    /// The messages received about the open slot.
+    agreement: SlotAgreement,
+    /// The messages received about later slots.
+    later: SortedMap<u64, SlotAgreement>,
+    /// Decisions received for slots that are not executed yet.
+    early: SortedMap<u64, LogCommand>,
+    /// The open slot of each other replica, as far as known.
+    levels: SortedMap<NodeId, u64>,
+    /// Requests that wait for the batch to fill.
+    gathering: Vec<Arc<Request>>,
+    /// Whether this replica has asked the others for the slot's request.
+    has_asked: bool,
+    resend_is_set: bool,
+}
+
+impl Protocol for Rabia {
+    type Message = Message;
+    type Timer = Timer;
+}
+
+impl Agreement for Rabia {
+    fn step(&mut self, event: Event<Message, Timer>, cx: &mut Cx<'_>) {
+        match event {
+            Event::Boot => self.on_boot(cx),
+            Event::Timer(Timer::SendBatch) => self.send_batch(cx),
+            Event::Timer(Timer::Resend) => self.on_resend(cx),
+            Event::Receive { from, .. } if from == self.me || !self.replicas.contains(&from) => {}
+            Event::Receive { from, message } => match message {
+                Message::Forward { command } => self.on_forward(&command, cx),
+                Message::Proposal { slot, command } => self.on_proposal(from, slot, command, cx),
+                Message::State { slot, phase, value } => self.on_state(from, slot, phase, value, cx),
+                Message::Vote { slot, phase, vote } => self.on_said(from, slot, Said::Vote { phase, vote }, cx),
+                Message::Decision { slot, command } => self.on_decision(from, slot, command, cx),
+                Message::AskProposal { slot } => self.on_ask_proposal(from, slot, cx),
+                Message::GiveProposal { slot, command } => self.on_give_proposal(from, slot, command, cx),
+                Message::CatchUp { from: slot } => self.on_catch_up(from, slot, cx),
+                Message::CatchUpReply { until, missed } => self.on_catch_up_reply(from, until, &missed, cx),
+            },
+        }
+        self.make_progress(cx);
+        self.set_resend(cx);
+    }
+
+    fn submit(&mut self, request: &Arc<Request>, cx: &mut Cx<'_>) {
+        // A read in the log is linearizable; a local read may be stale.
+        let is_read = !request.op.is_write() && !matches!(request.op, KVSOperation::Batch(_));
+        if is_read && self.options.reads == ReadMode::Local {
+            cx.mark(READ_ALONE, u64::from(request.id.sequence));
+            cx.read(request);
+            return;
+        }
+        if !self.is_pending(request.id) {
+            self.gathering.push(request.clone());
+            if self.gathering.len() >= self.options.batch_max as usize {
+                self.send_batch(cx);
+            } else if self.gathering.len() == 1 {
+                cx.set_timer(Timer::SendBatch, BATCH_WAIT);
+            }
+        }
+        self.make_progress(cx);
+        self.set_resend(cx);
+    }
+
+    fn describe(message: &Message) -> Label<'_> {
+        Label::lazy(message.into(), message)
+    }
+
+    fn describe_timer(timer: &Timer) -> Label<'_> {
+        timer.label()
+    }
+}
+
+impl Progress for Rabia {
+    fn status(&self) -> ServerStatus {
+        let decided = self.decided.iter().rev().take(ServerStatus::LOG_MAX - 1).rev();
+        let mut log: Vec<LogEntry> =
+            decided.map(|(slot, command)| LogEntry::new(*slot, command, None, EntryState::Applied)).collect();
+        let phase = self.agreement.phase();
+        if let Some(Said::Proposal(command)) = self.said.first() {
+            let state = if phase == 0 { EntryState::Proposed } else { EntryState::Accepted };
+            log.push(LogEntry::new(self.slot, command, None, state));
+        }
+        let activity = match phase {
+            _ if self.said.is_empty() => String::new(),
+            0 => format!("slot {}", self.slot),
+            _ => format!("phase {phase}"),
+        };
+        ServerStatus { activity, log, next_to_apply: self.slot, ..ServerStatus::new(ServerRole::Replica) }
+    }
+
+    fn applied(&self) -> Option<u64> {
+        Some(Self::applied(self))
+    }
+}
+
+impl Rabia {
+    /// Creates a replica that has not booted.
+    pub fn new(options: Arc<RabiaOptions>, replicas: Arc<[NodeId]>, me: NodeId) -> Self {
+        Self {
+            options,
+            replicas,
+            me,
+            journal: Journal::default(),
+            slot: 0,
+            decided: SortedMap::new(),
+            said: Vec::new(),
+            silent_until: 0,
+            pending: Pending::default(),
+            agreement: SlotAgreement::default(),
+            later: SortedMap::new(),
+            early: SortedMap::new(),
+            levels: SortedMap::new(),
+            gathering: Vec::new(),
+            has_asked: false,
+            resend_is_set: false,
+        }
+    }
+
+    /// Returns how many slots are decided and executed here.
+    pub fn applied(&self) -> u64 {
+        self.slot
+    }
+
+    /// Returns the state of the agreement on the open slot.
+    pub fn agreement(&self) -> &SlotAgreement {
+        &self.agreement
+    }
+
+    /// Whether a request waits for a slot.
+    fn is_pending(&self, id: RequestId) -> bool {
+        self.pending.includes(id) || self.gathering.iter().any(|known| known.id == id)
+    }
+
+    fn send_batch(&mut self, cx: &mut Cx<'_>) {
+        let command = LogCommand::of(&core::mem::take(&mut self.gathering));
+        if self.pending.add(&command, cx.machine) {
+            self.send_to_all(&Message::Forward { command }, cx);
+        }
+    }
+
+    fn on_forward(&mut self, command: &LogCommand, cx: &Cx<'_>) {
+        self.pending.add(command, cx.machine);
+    }
+
+    // ---- messages about a slot
+
+    /// Handles a proposal. An idle replica proposes the same request, because a slot needs the proposals of `n - f`
+    /// replicas.
+    fn on_proposal(&mut self, from: NodeId, slot: u64, command: LogCommand, cx: &mut Cx<'_>) {
+        if slot >= self.slot {
+            let is_idle = self.pending.is_empty() && self.said.is_empty();
+            if self.pending.add(&command, cx.machine) && is_idle && slot == self.slot {
+                cx.mark(ADOPTED, slot);
+            }
+        }
+        self.on_said(from, slot, Said::Proposal(command), cx);
+    }
+
+    fn on_state(&mut self, from: NodeId, slot: u64, phase: u32, value: bool, cx: &mut Cx<'_>) {
+        self.on_said(from, slot, Said::State { phase, value }, cx);
+        if slot == self.slot && !self.options.votes_are_frozen {
+            let again = self.agreement.vote_again(self.me, self.rules());
+            if let Some(Turn::Say { said, .. }) = again {
+                self.send_durably(said, cx);
+            }
+        }
+    }
+
+    fn on_said(&mut self, from: NodeId, slot: u64, said: Said, cx: &mut Cx<'_>) {
+        self.record_slot(from, slot);
+        let phase = match said {
+            Said::Proposal(_) => 0,
+            Said::State { phase, .. } | Said::Vote { phase, .. } => phase,
+        };
+        let here = if slot == self.slot { self.agreement.phase() } else { 0 };
+        if slot < self.slot {
+            self.send_decision(from, slot, cx);
+        } else if slot - self.slot > u64::from(self.ahead_max()) || phase > here.saturating_add(self.ahead_max()) {
+            cx.mark(TOO_FAR, slot);
+        } else {
+            let rules = Parameters { options: &self.options, slot, ..self.rules() };
+            let is_open = slot == self.slot;
+            let agreement = if is_open { &mut self.agreement } else { self.later.entry(slot).or_default() };
+            agreement.hear(from, said, rules);
+        }
+    }
+
+    fn on_decision(&mut self, from: NodeId, slot: u64, command: LogCommand, cx: &mut Cx<'_>) {
+        self.record_slot(from, slot.saturating_add(1));
+        if slot >= self.slot {
+            self.store_early_decision(slot, command, cx);
+        }
+    }
+
+    fn on_ask_proposal(&mut self, from: NodeId, slot: u64, cx: &mut Cx<'_>) {
+        self.record_slot(from, slot);
+        if slot < self.slot {
+            self.send_decision(from, slot, cx);
+        } else if slot == self.slot
+            && let Some(command) = self.agreement.most_proposed(self.rules()).cloned()
+        {
+            cx.durably().send(from, Message::GiveProposal { slot, command });
+        }
+    }
+
+    fn on_give_proposal(&mut self, from: NodeId, slot: u64, command: LogCommand, cx: &mut Cx<'_>) {
+        self.record_slot(from, slot);
+        if slot == self.slot && self.agreement.stage() == Awaited::Decided(true) {
+            self.store_early_decision(slot, command, cx);
+        }
+    }
+
+    fn store_early_decision(&mut self, slot: u64, command: LogCommand, cx: &mut Cx<'_>) {
+        if slot - self.slot > u64::from(self.ahead_max()) {
+            cx.mark(TOO_FAR, slot);
+            return;
+        }
+        self.early.entry(slot).or_insert(command);
+    }
+
+    // ---- progress
+
+    /// Sends, decides and executes everything that is possible now, slot by slot.
+    fn make_progress(&mut self, cx: &mut Cx<'_>) {
+        loop {
+            if let Some(command) = self.early.remove(&self.slot) {
+                let is_own = matches!(self.agreement.stage(), Awaited::Decided(_));
+                self.decide(&command, is_own, cx);
+                continue;
+            }
+            if self.is_silent() {
+                return;
+            }
+            if self.said.is_empty() {
+                let Some(command) = self.pending.first().cloned() else { return };
+                cx.set_timer(Timer::Resend, self.options.resend_after);
+                self.resend_is_set = true;
+                self.send_durably(Said::Proposal(command), cx);
+            }
+            let rules = Parameters { options: &self.options, ..self.rules() };
+            let turn = self.agreement.turn(rules, &mut || cx.random_below(2) == 1);
+            match turn {
+                Some(Turn::Say { said, by_coin }) => {
+                    if by_coin {
+                        cx.mark(TOSSED, self.slot);
+                    }
+                    self.send_durably(said, cx);
+                }
+                Some(Turn::Decide(_)) => {}
+                None => match self.outcome() {
+                    Some(command) => self.decide(&command, true, cx),
+                    None => {
+                        if matches!(self.agreement.stage(), Awaited::Decided(_)) && !self.has_asked {
+                            self.has_asked = true;
+                            cx.mark(ASKED, self.slot);
+                            self.send_to_all(&Message::AskProposal { slot: self.slot }, cx);
+                        }
+                        return;
+                    }
+                },
+            }
+        }
+    }
+
+    /// Returns the command that the votes have decided, if this replica has it.
+    fn outcome(&self) -> Option<LogCommand> {
+        match self.agreement.stage() {
+            Awaited::Decided(false) => Some(LogCommand::Noop),
+            Awaited::Decided(true) => self.agreement.request(self.me, self.rules()).cloned(),
+            Awaited::Proposals | Awaited::States(_) | Awaited::Votes(_) => None,
+        }
+    }
+
+    /// Writes a message about the open slot to disk and sends it to all.
+    #[track_caller]
+    fn send_durably(&mut self, said: Said, cx: &mut Cx<'_>) {
+        if self.options.persists_votes {
+            // A replica that sends state 1 in phase 1 has the request that a majority proposed. It stores the request,
+            // because after a crash it may be the only replica that still has it.
+            if let Said::State { phase: 1, value: true } = said
+                && let Some(command) = self.agreement.most_proposed(self.rules()).cloned()
+            {
+                self.journal.append(cx.disk(), &Record::Held { slot: self.slot, command });
+            }
+            self.journal.append(cx.disk(), &Record::Said { slot: self.slot, said: said.clone() });
+        }
+        self.send_to_all(&Message::of(self.slot, &said), cx);
+        let rules = Parameters { options: &self.options, ..self.rules() };
+        self.agreement.hear(self.me, said.clone(), rules);
+        self.said.push(said);
+    }
+
+    /// Stores a slot's decision, executes it and moves to the next slot. Tells the other replicas if this one decided
+    /// by votes.
+    fn decide(&mut self, command: &LogCommand, by_votes: bool, cx: &mut Cx<'_>) {
+        let slot = self.slot;
+        self.journal.append(cx.disk(), &Record::Decided { slot, command: command.clone() });
+        if by_votes {
+            self.send_to_all(&Message::Decision { slot, command: command.clone() }, cx);
+        }
+        if *command == LogCommand::Noop {
+            cx.mark(FORFEITED, slot);
+        }
+        let proposed = self.said.first().cloned();
+        self.execute(command.clone(), cx);
+        if let Some(Said::Proposal(mine)) = proposed
+            && mine != *command
+        {
+            self.pending.add(&mine, cx.machine);
+            if self.pending.first().is_some() {
+                cx.mark(PUSHED_BACK, slot);
+            }
+        }
+        self.compact(cx);
+    }
+
+    /// Executes the command of the open slot and moves to the next one. The slot's time is that of its newest request.
+    fn execute(&mut self, command: LogCommand, cx: &mut Cx<'_>) {
+        let logged = command.requests().iter().map(|request| request.called).max().unwrap_or(Time::ZERO);
+        cx.machine.begin_slot(logged, cx.wall_clock());
+        cx.execute(&command);
+        self.pending.remove(&command, cx.machine);
+        self.decided.insert(self.slot, command);
+        self.move_to_slot(self.slot + 1);
+    }
+
+    /// Moves to a slot; all earlier ones are decided.
+    fn move_to_slot(&mut self, slot: u64) {
+        self.slot = slot;
+        self.promise_slot();
+        self.said.clear();
+        self.has_asked = false;
+        self.later = self.later.split_off(&slot);
+        self.early = self.early.split_off(&slot);
+        self.agreement = self.later.remove(&slot).unwrap_or_default();
+    }
+
+    // ---- helpers
+
+    fn ahead_max(&self) -> u32 {
+        self.options.limits.records(AHEAD_MAX)
+    }
+
+    fn rules(&self) -> Parameters<'_> {
+        let replicas = u32::try_from(self.replicas.len()).unwrap_or(u32::MAX);
+        Parameters { options: &self.options, replicas, slot: self.slot }
+    }
+
+    fn others(&self) -> impl Iterator<Item = NodeId> + use<'_> {
+        self.replicas.iter().copied().filter(|node| *node != self.me)
+    }
+
+    #[track_caller]
+    fn send_to_all(&self, message: &Message, cx: &mut Cx<'_>) {
+        for other in self.others() {
+            cx.durably().send(other, message.clone());
+        }
+    }
+}

@@ -1,0 +1,77 @@
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+
+use strum::VariantNames;
+
+use super::{Message, Rabia, RabiaOptions, Timer};
+use crate::consensus::ReadMode;
+use crate::fault::Fault;
+use crate::process::{NodeId, Server};
+use crate::storage::smr::KVStoreConfig;
+use crate::zoo::{
+    Architecture, Claim, Guarantee, OptionError, Part, Properties, Role, StorageOptions, Store, StoreInfo,
+    StoreProtocol, check, part,
+};
+
+const INFO: StoreInfo = StoreInfo {
+    other_names: &["rabia"],
+    title: "Rabia",
+    summary: "Three replicas fill one slot of the log after another, without a leader. If no request has a majority, \
+              the slot stays empty.",
+    promise: "Linearizable and durable, even if servers crash or the network fails, as long as no disk is lost. A \
+              majority is enough to reply, without an election. A batch happens completely or not at all.",
+    try_this: "Let three clients put at once: the proposals differ, the slot stays empty, and the replicas agree in \
+               the next one. Then subscribe to changes, and put a value that expires.",
+    picture: "put x=1 expect ok\ntraffic every 400ms\nrun 450ms",
+    letter: 'N',
+    ..StoreInfo::named("smr")
+};
+
+/// Returns the store with its default options.
+pub fn store() -> Store {
+    let storage = StorageOptions::Smr(KVStoreConfig { snapshot_every: 16, ..KVStoreConfig::default() });
+    Store::new(INFO, Architecture { servers: 3, clients: 3, storage, ..Architecture::new(RabiaOptions::default()) })
+}
+
+impl StoreProtocol for RabiaOptions {
+    fn part(&self) -> Part {
+        part("rabia", "Rabia")
+    }
+
+    fn build(&self, store: &Architecture, servers: &Arc<[NodeId]>) -> Vec<Server> {
+        let options = Arc::new(self.clone());
+        let server =
+            |me: &NodeId| store.replicated_log(*me, servers, Rabia::new(options.clone(), servers.clone(), *me));
+        servers.iter().map(server).collect()
+    }
+
+    fn claims(&self, _store: &Architecture) -> Vec<Claim> {
+        let durability = Claim::new(Guarantee::Durability, &[Fault::Wipe]);
+        match self.reads {
+            ReadMode::Local => vec![durability],
+            _ => vec![Claim::new(Guarantee::Linearizability, &[Fault::Wipe]), durability],
+        }
+    }
+
+    fn properties(&self) -> Properties {
+        Properties {
+            reads: Some(self.reads),
+            messages: Message::VARIANTS,
+            timers: Timer::VARIANTS,
+            ..Properties::of_log(self.resend_after)
+        }
+    }
+
+    fn role(&self, _index: u32, _servers: u32) -> Role {
+        Role::Replica
+    }
+
+    fn validate(&self, store: &Architecture) -> Result<(), OptionError> {
+        check((3..=7).contains(&store.group_size()), || {
+            format!("Rabia needs 3 to 7 replicas, not {}", store.group_size())
+        })?;
+        check(matches!(self.reads, ReadMode::Log | ReadMode::Local), || {
+            "Rabia has no leader and no leases: reads must be log or local".into()
+        })
+    }
+}

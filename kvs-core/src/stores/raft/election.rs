@@ -1,0 +1,247 @@
+//! Leader election: sections 5.2 and 5.4.1. Pre-votes: thesis, section 9.6.
+
+use alloc::boxed::Box;
+
+use super::log::Position;
+use super::options::{IGNORED_LOG, VOTED_TWICE};
+use super::replication::Leadership;
+use super::{
+    Cx, DEPOSED, ELECTED, LEADER_HEARD, LOST_ENTRIES, Message, OLD_TERM, OUTDATED_LOG, REFUSED_VOTE, Raft, RaftRole,
+    Timer,
+};
+use crate::consensus::{LogCommand, ReadMode};
+use crate::process::NodeId;
+use crate::quorum::Votes;
+use crate::time::{Instant, Span};
+
+impl Raft {
+    /// Starts the election timer with a random timeout, so that usually one server's timer fires before the others'.
+    pub(super) fn await_leader(&self, cx: &mut Cx<'_>) {
+        let least = self.options.election_timeout;
+        let more = cx.random_below(u32::try_from(least.as_us()).unwrap_or(u32::MAX));
+        cx.set_timer(Timer::Election, least + Span::from_us(u64::from(more)));
+    }
+
+    /// "If RPC request or response contains term T > currentTerm: set currentTerm = T, convert to follower." Two kinds
+    /// of messages don't count: pre-vote messages about a term that has not started, and vote requests that this server
+    /// must ignore.
+    pub(super) fn observe_term(&mut self, from: NodeId, message: &Message, cx: &mut Cx<'_>) {
+        let has_begun = match message {
+            Message::PreVote { .. } | Message::PreVoteReply { granted: true, .. } => false,
+            Message::RequestVote { .. } => !self.ignores_candidate(from, cx),
+            _ => true,
+        };
+        if has_begun && message.term() > self.term {
+            let leads = matches!(message, Message::AppendEntries { .. } | Message::InstallSnapshot { .. });
+            self.step_down(message.term(), leads.then_some(from), cx);
+        }
+    }
+
+    /// Becomes a follower of `leader`, if that is known. Adopts and persists `term` if it is newer.
+    pub(super) fn step_down(&mut self, term: u64, leader: Option<NodeId>, cx: &mut Cx<'_>) {
+        if term > self.term {
+            self.term = term;
+            self.voted_for = None;
+            self.keep_vote(cx);
+        }
+        self.leader = leader;
+        if let RaftRole::Leader(leadership) = core::mem::replace(&mut self.role, RaftRole::Follower) {
+            cx.mark(DEPOSED, self.term);
+            cx.cancel_timer(Timer::Heartbeat);
+            for read in leadership.reads {
+                cx.redirect(read.request.id, leader);
+            }
+            self.await_leader(cx);
+        }
+    }
+
+    /// Whether this server leads or has heard from a leader within the minimum election timeout.
+    fn hears_leader(&self, now: Instant) -> bool {
+        let is_recent = |heard_at| now < heard_at + self.options.election_timeout;
+        self.leads() || self.heard_at.is_some_and(is_recent)
+    }
+
+    /// Whether a lease binds this server: it has recently replied to a leader and must not vote for anyone else. `now`
+    /// is its monotonic clock.
+    pub fn is_bound_by_lease(&self, now: Instant) -> bool {
+        self.options.reads == ReadMode::Lease && self.options.rules.heed_leader && self.hears_leader(now)
+    }
+
+    /// Whether to ignore a candidate: this server hears from a leader, and either a lease binds it or the candidate is
+    /// not a member. A removed server may not know that it was removed. Thesis, section 4.2.3. A new member may not be
+    /// in this server's log yet; its vote requests count once the leader is silent.
+    fn ignores_candidate(&self, candidate: NodeId, cx: &Cx<'_>) -> bool {
+        self.is_bound_by_lease(cx.now()) || (!self.members().has(candidate) && self.hears_leader(cx.now()))
+    }
+
+    pub(super) fn on_election_timeout(&mut self, cx: &mut Cx<'_>) {
+        let members = self.members().clone();
+        if let RaftRole::Leader(leadership) = &mut self.role {
+            // A leader without contact to a majority can commit nothing, and clients should not wait for it. Thesis,
+            // section 6.2.
+            if leadership.take_responsive(&members) < members.majority() {
+                self.step_down(self.term, None, cx);
+            } else {
+                cx.set_timer(Timer::Election, self.options.election_timeout);
+            }
+            return;
+        }
+        if !self.may_start_election() {
+            // A non-member (a learner or spare) whose leader no longer sends anything.
+            self.leader = None;
+            return;
+        }
+        self.await_leader(cx);
+        if self.is_bound_by_lease(cx.now()) {
+            cx.mark(LEADER_HEARD, self.term);
+            return;
+        }
+        self.leader = None;
+        if self.log.last() < self.lost {
+            cx.mark(LOST_ENTRIES, self.log.last().index + 1);
+            return;
+        }
+        if self.options.pre_vote {
+            self.ask_for_pre_votes(cx);
+        } else {
+            self.start_election(cx);
+        }
+    }
+
+    fn ask_for_pre_votes(&mut self, cx: &mut Cx<'_>) {
+        let votes = self.own_vote();
+        let count = votes.count();
+        self.role = RaftRole::PreCandidate(votes);
+        if count >= self.majority() {
+            self.start_election(cx);
+            return;
+        }
+        let (term, last) = (self.term.saturating_add(1), self.log.last());
+        for peer in self.peers() {
+            cx.durably().send(peer, Message::PreVote { term, last });
+        }
+    }
+
+    /// Returns the candidate's vote for itself; no vote if it is no longer a member.
+    fn own_vote(&self) -> Votes {
+        let mut votes = Votes::default();
+        if self.is_member() {
+            votes.add(self.me);
+        }
+        votes
+    }
+
+    /// Replies whether this server would vote for the sender. Changes no state and promises nothing.
+    pub(super) fn on_pre_vote(&mut self, from: NodeId, term: u64, last: Position, cx: &mut Cx<'_>) {
+        let granted = if term <= self.term {
+            cx.mark(OLD_TERM, term);
+            false
+        } else if self.hears_leader(cx.now()) {
+            cx.mark(LEADER_HEARD, term);
+            false
+        } else {
+            self.is_up_to_date(last, cx)
+        };
+        let term = if granted { term } else { self.term };
+        cx.durably().send(from, Message::PreVoteReply { term, granted });
+    }
+
+    pub(super) fn on_pre_vote_reply(&mut self, from: NodeId, term: u64, granted: bool, cx: &mut Cx<'_>) {
+        let needed = self.majority();
+        let is_next = granted && term == self.term.saturating_add(1) && self.members().has(from);
+        if let RaftRole::PreCandidate(votes) = &mut self.role
+            && is_next
+            && votes.add(from) >= needed
+        {
+            self.start_election(cx);
+        }
+    }
+
+    /// "On conversion to candidate, start election: increment currentTerm, vote for self, reset election timer, send
+    /// RequestVote RPCs to all other servers."
+    fn start_election(&mut self, cx: &mut Cx<'_>) {
+        self.term = self.term.saturating_add(1);
+        self.voted_for = Some(cx.me());
+        self.keep_vote(cx);
+        self.leader = None;
+        self.await_leader(cx);
+        let votes = self.own_vote();
+        let count = votes.count();
+        self.role = RaftRole::Candidate(votes);
+        if count >= self.majority() {
+            self.become_leader(cx);
+            return;
+        }
+        let (term, last) = (self.term, self.log.last());
+        for peer in self.peers() {
+            cx.durably().send(peer, Message::RequestVote { term, last });
+        }
+    }
+
+    /// "1. Reply false if term < currentTerm. 2. If votedFor is null or candidateId, and candidate's log is at least as
+    /// up-to-date as receiver's log, grant vote."
+    pub(super) fn on_request_vote(&mut self, from: NodeId, term: u64, last: Position, cx: &mut Cx<'_>) {
+        if self.ignores_candidate(from, cx) {
+            cx.mark(LEADER_HEARD, term);
+            return;
+        }
+        let granted = if term < self.term {
+            cx.mark(OLD_TERM, term);
+            false
+        } else if self.options.rules.vote_once && self.voted_for.is_some_and(|candidate| candidate != from) {
+            cx.mark(REFUSED_VOTE, term);
+            false
+        } else {
+            self.is_up_to_date(last, cx)
+        };
+        if granted {
+            if self.voted_for != Some(from) {
+                if self.voted_for.is_some() {
+                    cx.mark(VOTED_TWICE, term);
+                }
+                self.voted_for = Some(from);
+                self.keep_vote(cx);
+            }
+            if !self.leads() {
+                self.await_leader(cx);
+            }
+        }
+        cx.durably().send(from, Message::VoteReply { term: self.term, granted });
+    }
+
+    /// Whether a candidate's log is at least as up to date as this server's. Then it has all committed entries that
+    /// this server has.
+    fn is_up_to_date(&self, last: Position, cx: &mut Cx<'_>) -> bool {
+        let has = last >= self.last_known() || !self.options.rules.vote_for_whole_logs;
+        if !has {
+            cx.mark(OUTDATED_LOG, last.index);
+        } else if last < self.last_known() {
+            cx.mark(IGNORED_LOG, last.index);
+        }
+        has
+    }
+
+    pub(super) fn on_vote_reply(&mut self, from: NodeId, term: u64, granted: bool, cx: &mut Cx<'_>) {
+        let needed = self.majority();
+        let is_now = granted && term == self.term && self.members().has(from);
+        if let RaftRole::Candidate(votes) = &mut self.role
+            && is_now
+            && votes.add(from) >= needed
+        {
+            self.become_leader(cx);
+        }
+    }
+
+    /// Becomes leader and appends a no-op: once that is committed, the leader knows which entries are. Section 8.
+    fn become_leader(&mut self, cx: &mut Cx<'_>) {
+        cx.mark(ELECTED, self.term);
+        let last = self.log.last().index;
+        self.role = RaftRole::Leader(Box::new(Leadership::new(self.me, self.peers(), last, cx.now())));
+        self.leader = Some(cx.me());
+        cx.set_timer(Timer::Election, self.options.election_timeout);
+        self.append(LogCommand::Noop, cx);
+        self.advance_commit(cx);
+        self.on_heartbeat(cx);
+        self.change_members(cx);
+    }
+}

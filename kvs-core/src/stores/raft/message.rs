@@ -1,0 +1,172 @@
+use alloc::sync::Arc;
+use core::fmt;
+
+use serde::{Deserialize, Serialize};
+use strum::{IntoStaticStr, VariantNames};
+
+use super::log::{Entry, Position};
+use crate::consensus::Members;
+use crate::process::Label;
+use crate::process::Payload;
+use crate::request::Write;
+use crate::storage::MachineSnapshot;
+
+/// A message between servers. Requests and replies are separate messages, unlike the remote procedure calls of figure
+/// 2, because a reply can get lost on its own.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr, VariantNames)]
+pub enum Message {
+    /// Asks whether the receiver would vote for the sender. Thesis, section 9.6.
+    PreVote {
+        /// The term that the sender would start.
+        term: u64,
+        /// The last position of the sender's log.
+        last: Position,
+    },
+    /// The reply to a pre-vote request.
+    PreVoteReply {
+        /// If granted, the term that the candidate would start; otherwise the replying server's term.
+        term: u64,
+        /// Whether the server would vote for the candidate.
+        granted: bool,
+    },
+    /// Asks for a vote. Section 5.2.
+    RequestVote {
+        /// The candidate's term.
+        term: u64,
+        /// The last position of the candidate's log.
+        last: Position,
+    },
+    /// The reply to a vote request.
+    VoteReply {
+        /// The voter's term.
+        term: u64,
+        /// Whether the vote is granted.
+        granted: bool,
+    },
+    /// The next log entries; without entries, a heartbeat. Section 5.3.
+    AppendEntries {
+        /// The leader's term.
+        term: u64,
+        /// The position right before the entries.
+        prev: Position,
+        /// The entries.
+        entries: Arc<[Entry]>,
+        /// The leader's commit index.
+        commit: u64,
+        /// The number of the leader's heartbeat round. A reply to it proves that the follower still followed this
+        /// leader after the round started.
+        round: u64,
+    },
+    /// The reply to `AppendEntries` and to `InstallSnapshot`.
+    AppendReply {
+        /// The follower's term.
+        term: u64,
+        /// The round that the reply belongs to.
+        round: u64,
+        /// The result of the log consistency check.
+        result: Appended,
+    },
+    /// A snapshot of the state after all entries up to a position, sent in one piece. Section 7.
+    InstallSnapshot {
+        /// The leader's term.
+        term: u64,
+        /// The last position that the snapshot covers.
+        last: Position,
+        /// The values, and the last response to each client.
+        machine: Arc<MachineSnapshot>,
+        /// The members at that position.
+        members: Members,
+        /// The number of the leader's heartbeat round.
+        round: u64,
+    },
+}
+
+/// The result of AppendEntries at a follower.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Appended {
+    /// Success: the follower's log matches the leader's up to this index.
+    UpTo(u64),
+    /// The entry before the new ones is missing or has another term. Section 5.3, last but one paragraph.
+    Refused {
+        /// The term of the follower's conflicting entry, if it has one at that index.
+        term: Option<u64>,
+        /// The first index of that term in the follower's log; if the entry is missing, the index after the end of the
+        /// log.
+        index: u64,
+    },
+    /// Rejected without a check: the sender's term is outdated.
+    TermIsOver,
+}
+
+impl Message {
+    /// Returns the sender's term. For a [`PreVote`](Self::PreVote) and a granted reply to one, returns the term that
+    /// would start.
+    pub fn term(&self) -> u64 {
+        match self {
+            Self::PreVote { term, .. }
+            | Self::PreVoteReply { term, .. }
+            | Self::RequestVote { term, .. }
+            | Self::VoteReply { term, .. }
+            | Self::AppendEntries { term, .. }
+            | Self::AppendReply { term, .. }
+            | Self::InstallSnapshot { term, .. } => *term,
+        }
+    }
+}
+
+impl Payload for Message {
+    fn carries(&self, write: &Write) -> bool {
+        match self {
+            Self::AppendEntries { entries, .. } => entries.iter().any(|entry| entry.command.carries(write)),
+            Self::InstallSnapshot { machine, .. } => machine.carries(write),
+            _ => false,
+        }
+    }
+}
+
+impl fmt::Display for Message {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::PreVote { term, .. } => write!(f, "term {term}: would you vote for me?"),
+            Self::PreVoteReply { term, granted: true } => write!(f, "term {term}: would vote for you"),
+            Self::PreVoteReply { term, granted: false } => write!(f, "would not vote for you: term {term}"),
+            Self::RequestVote { term, .. } => write!(f, "term {term}: vote for me"),
+            Self::VoteReply { term, granted: true } => write!(f, "term {term}: vote granted"),
+            Self::VoteReply { term, granted: false } => write!(f, "no vote: term {term}"),
+            Self::AppendEntries { term, prev, entries, commit, .. } => match &entries[..] {
+                [] => write!(f, "term {term}: heartbeat, committed up to slot {commit}"),
+                [one] => write!(f, "term {term}, slot {}: {}", prev.index + 1, one.command),
+                several => {
+                    let last = prev.index + several.len() as u64;
+                    write!(f, "term {term}, slots {} to {last}", prev.index + 1)
+                }
+            },
+            Self::AppendReply { result: Appended::UpTo(index), .. } => write!(f, "stored up to slot {index}"),
+            Self::AppendReply { result: Appended::Refused { index, .. }, .. } => {
+                write!(f, "entries don't match: send from slot {index} on")
+            }
+            Self::AppendReply { term, result: Appended::TermIsOver, .. } => write!(f, "rejected: term is {term}"),
+            Self::InstallSnapshot { last, .. } => write!(f, "snapshot up to slot {}", last.index),
+        }
+    }
+}
+
+/// A server's timers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, IntoStaticStr, VariantNames)]
+pub enum Timer {
+    /// Election timeout: no heartbeat from a leader. At a leader: time to check that a majority still replies.
+    Election,
+    /// Time to send heartbeats.
+    Heartbeat,
+}
+
+impl Timer {
+    /// Describes what happens when the timer fires.
+    pub fn label(&self) -> Label<'_> {
+        let words = match self {
+            Self::Election => "election timeout fires",
+            Self::Heartbeat => "time to send heartbeats",
+        };
+        Label::new(self.into(), words)
+    }
+}

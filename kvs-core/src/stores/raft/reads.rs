@@ -1,0 +1,107 @@
+//! Client requests: writes get a slot; reads may be answered without one. Section 8; thesis, sections 6.3 and 6.4.
+
+use alloc::sync::Arc;
+
+use serde::Serialize;
+
+use super::{ALREADY_THERE, Cx, READ_WAITS, Raft, RaftRole};
+use crate::consensus::READ_ALONE;
+use crate::consensus::{LogCommand, ReadMode};
+use crate::request::Request;
+use crate::time::Instant;
+
+/// A read that waits until a majority has answered a heartbeat round.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub(super) struct WaitingRead {
+    pub(super) request: Arc<Request>,
+    pub(super) round: u64,
+}
+
+impl Raft {
+    /// Takes a client's request: replies to it, appends it to the log, or redirects the client to the leader.
+    pub(super) fn on_request(&mut self, request: &Arc<Request>, cx: &mut Cx<'_>) {
+        let reads = if request.op.is_write() { ReadMode::Log } else { self.options.reads };
+        if reads == ReadMode::Local {
+            cx.mark(READ_ALONE, u64::from(request.id.sequence));
+            cx.read(request);
+            return;
+        }
+        if !self.leads() {
+            cx.redirect(request.id, self.leader);
+            return;
+        }
+        match reads {
+            ReadMode::Lease if self.has_lease(cx.now()) => cx.read(request),
+            ReadMode::Lease | ReadMode::ReadIndex => self.await_round(request, cx),
+            // Drops a retry. If each retry were appended, slow replies would cause retries that slow down all replies.
+            _ if self.is_in_log(request) => cx.mark(ALREADY_THERE, u64::from(request.id.sequence)),
+            _ => {
+                self.append(LogCommand::Op(request.clone()), cx);
+                self.advance_commit(cx);
+                self.replicate(cx);
+            }
+        }
+    }
+
+    /// Whether this request is in the log and not committed yet.
+    fn is_in_log(&self, request: &Request) -> bool {
+        let waiting = self.log.iter().rev().take_while(|(index, _)| *index > self.commit);
+        waiting.flat_map(|(_, entry)| entry.command.requests()).any(|known| known.id == request.id)
+    }
+
+    /// Whether this leader has committed an entry of its own term. Only then does it know which earlier entries are
+    /// committed.
+    pub fn knows_commit(&self) -> bool {
+        self.log.term_at(self.commit) == Some(self.term)
+    }
+
+    /// Whether a majority has answered a round so recently that no other server can have been elected. `now` is this
+    /// server's monotonic clock.
+    pub fn has_lease(&self, now: Instant) -> bool {
+        let RaftRole::Leader(leadership) = &self.role else { return false };
+        let confirmed = leadership.confirmed_round(self.members());
+        let began = match self.options.rules.lease_from_request {
+            true => leadership.rounds.iter().find(|(round, _)| *round == confirmed).map(|(_, began)| *began),
+            false => Some(leadership.confirmed.1).filter(|_| confirmed > 0),
+        };
+        self.knows_commit() && began.is_some_and(|began| now < began + self.options.lease())
+    }
+
+    /// Queues a read until a majority has answered a heartbeat round that starts after the read arrived. Reads that
+    /// arrive during a round wait for the next one.
+    fn await_round(&mut self, request: &Arc<Request>, cx: &mut Cx<'_>) {
+        let members = self.members().clone();
+        let RaftRole::Leader(leadership) = &mut self.role else { return };
+        cx.mark(READ_WAITS, u64::from(request.id.sequence));
+        let is_round_open = leadership.confirmed_round(&members) < leadership.round;
+        let joins = is_round_open && !self.options.rules.reads_start_round;
+        let round = leadership.round + u64::from(!joins);
+        // A retry keeps its original round. Otherwise a client that retries often would never get a reply.
+        if leadership.reads.iter().all(|read| read.request.id != request.id) {
+            leadership.reads.push(WaitingRead { request: request.clone(), round });
+        }
+        if !is_round_open {
+            self.begin_round(cx);
+        }
+        self.serve_reads(cx);
+    }
+
+    /// Answers the reads whose round is confirmed. This server has executed everything it has committed, so there is
+    /// nothing else to wait for.
+    pub(super) fn serve_reads(&mut self, cx: &mut Cx<'_>) {
+        let (members, knows_commit) = (self.members().clone(), self.knows_commit());
+        let RaftRole::Leader(leadership) = &mut self.role else { return };
+        let confirmed = leadership.confirmed_round(&members);
+        leadership.reads.retain(|read| {
+            let is_confirmed = knows_commit && read.round <= confirmed;
+            if is_confirmed {
+                cx.read(&read.request);
+            }
+            !is_confirmed
+        });
+        let round = leadership.round;
+        if confirmed == round && leadership.reads.iter().any(|read| read.round > round) {
+            self.begin_round(cx);
+        }
+    }
+}

@@ -1,0 +1,80 @@
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+
+use strum::VariantNames;
+
+use super::{Message, Raft, RaftOptions, Timer};
+use crate::consensus::ReadMode;
+use crate::fault::Fault;
+use crate::process::{NodeId, Server};
+use crate::routing::RoutingOptions;
+use crate::zoo::{
+    Architecture, Claim, Guarantee, OptionError, Part, Properties, Store, StoreInfo, StoreProtocol, check, part,
+};
+
+const INFO: StoreInfo = StoreInfo {
+    title: "Raft",
+    summary: "Servers elect a leader, and the others copy its log of requests. They execute a request when every later \
+              leader is sure to have it.",
+    promise: "Linearizable and durable, even if servers crash or the network fails, as long as no disk is lost. It \
+              replies as long as a majority of servers is up and connected.",
+    try_this: "Crash the leader and put a value: another server takes over. Then crash two of the three servers: \
+               requests get no reply.",
+    picture: "put x=1 expect ok\ntraffic every 300ms\nrun 480ms",
+    ..StoreInfo::named("raft")
+};
+
+/// Returns the store with its default options.
+pub fn store() -> Store {
+    let raft = Architecture::new(RaftOptions::default());
+    Store::new(INFO, Architecture { servers: 3, routing: RoutingOptions::Leader, ..raft })
+}
+
+impl StoreProtocol for RaftOptions {
+    fn part(&self) -> Part {
+        part("raft", "Raft")
+    }
+
+    fn build(&self, store: &Architecture, servers: &Arc<[NodeId]>) -> Vec<Server> {
+        let options = Arc::new(self.clone());
+        let server = |me: &NodeId| store.replicated_log(*me, servers, Raft::new(options.clone(), servers.clone(), *me));
+        servers.iter().map(server).collect()
+    }
+
+    fn claims(&self, _store: &Architecture) -> Vec<Claim> {
+        let durability = Claim::new(Guarantee::Durability, &[Fault::Wipe]);
+        match self.reads {
+            // A local read may be stale, and older than an earlier read from another server.
+            ReadMode::Local => vec![durability],
+            ReadMode::Lease => {
+                vec![Claim::new(Guarantee::Linearizability, &[Fault::Wipe, Fault::Drift]), durability]
+            }
+            _ => vec![Claim::new(Guarantee::Linearizability, &[Fault::Wipe]), durability],
+        }
+    }
+
+    fn properties(&self) -> Properties {
+        Properties {
+            reads: Some(self.reads),
+            spares: Some(self.spares),
+            takes_views: self.spares > 0,
+            messages: Message::VARIANTS,
+            timers: Timer::VARIANTS,
+            ..Properties::of_log(self.longest_election_timeout())
+        }
+    }
+
+    fn validate(&self, store: &Architecture) -> Result<(), OptionError> {
+        const SERVERS_MAX: u32 = 9;
+        let (servers, heartbeat, timeout) = (store.group_size(), self.heartbeat, self.election_timeout);
+        check(self.spares < servers, || {
+            "spares must be fewer than all servers: Raft needs at least one member".into()
+        })?;
+        check(servers <= SERVERS_MAX, || {
+            format!("{servers} servers are too many: Raft supports at most {SERVERS_MAX}")
+        })?;
+        check(heartbeat < timeout, || {
+            format!("heartbeat ({heartbeat}) must be shorter than election-timeout ({timeout})")
+        })
+    }
+}

@@ -1,0 +1,131 @@
+//! Replicas that gossip.
+
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+
+use strum::VariantNames;
+
+use crate::crdt::Values;
+use crate::fault::Fault;
+use crate::gossip::{Delivery, GossipConfig, Message, Timer};
+use crate::process::{NodeId, Server};
+use crate::routing::RoutingOptions;
+use crate::storage::Timestamps;
+use crate::zoo::{
+    Architecture, Claim, Guarantee, Names, OptionError, Part, Properties, Role, StorageOptions, Store, StoreInfo,
+    StoreProtocol, check, part,
+};
+
+const INFO: StoreInfo = StoreInfo {
+    other_names: &["gossip"],
+    title: "Gossip replication",
+    summary: "Every replica stores a copy and replies at once. Replicas send each other their changes by gossip.",
+    promise: "Eventually consistent: every replica replies, even when it is cut off, and connected replicas end up \
+              with equal data. Until then, reads can be stale, and a crash can lose a write.",
+    try_this: "Cut the links of one replica, put a value on one side and read it on the other. Then heal the links and \
+               watch.",
+    picture: "put x=1 expect ok\ncut R1 | R2\ntraffic every 400ms\nrun 560ms",
+    letter: 'R',
+    ..StoreInfo::named("replicated")
+};
+
+/// Returns the store with its default options.
+pub fn store() -> Store {
+    let storage = StorageOptions::Lattice(Values::MvRegister);
+    Store::new(INFO, Architecture { servers: 3, storage, ..Architecture::new(GossipConfig::default()) })
+}
+
+impl StoreProtocol for GossipConfig {
+    fn part(&self) -> Part {
+        part("gossip", "Gossip")
+    }
+
+    fn build(&self, store: &Architecture, _servers: &Arc<[NodeId]>) -> Vec<Server> {
+        store.direct_servers(Some(self))
+    }
+
+    fn claims(&self, store: &Architecture) -> Vec<Claim> {
+        // Without a journal, a crash loses the writes that only the crashed replica had.
+        let crashes: &[Fault] = if store.server.journal { &[Fault::Wipe] } else { &[Fault::Crash, Fault::Wipe] };
+        // A write with the timestamp of a slow clock loses to older writes, and one with an equal timestamp can.
+        let clocks: &[Fault] = if store.trusts_clocks() { &[Fault::Skew, Fault::Tie] } else { &[] };
+        // A replica with a damaged disk stays down, with the writes that only it has.
+        let lost_by = [crashes, clocks, &[Fault::DamagedDisk]].concat();
+        let mut claims = vec![Claim::new(Guarantee::Convergence, &[]), Claim::new(Guarantee::Durability, &lost_by)];
+        if store.is_causal() {
+            claims.push(Claim::new(Guarantee::CausalConvergence, crashes));
+        } else if store.routing == RoutingOptions::Sticky {
+            // A client that stays with one replica reads at least what that replica has shown before.
+            let ended_by = [&[Fault::Crash, Fault::Wipe, Fault::Roaming, Fault::Resharding], clocks].concat();
+            claims.push(Claim::new(Guarantee::ReadYourWrites, &ended_by));
+            claims.push(Claim::new(Guarantee::MonotonicReads, &ended_by));
+        }
+        claims
+    }
+
+    fn properties(&self) -> Properties {
+        Properties {
+            has_server_options: true,
+            messages: Message::VARIANTS,
+            timers: Timer::VARIANTS,
+            ..Properties::default()
+        }
+    }
+
+    fn role(&self, _index: u32, _servers: u32) -> Role {
+        Role::Replica
+    }
+
+    fn validate(&self, store: &Architecture) -> Result<(), OptionError> {
+        let is_causal = self.delivery == Delivery::Causal;
+        check(!store.server.journal || !is_causal, || {
+            "delivery=causal needs journal=off: the journal doesn't include updates from other replicas".into()
+        })?;
+        let others = store.sharding.as_ref().map_or(store.servers, |shards| shards.replicas).saturating_sub(1);
+        let fanout = self.gossip_fanout;
+        check(!self.rumor_mongering || fanout <= others.max(1), || {
+            let first = Names::new(store);
+            let first = first.name(NodeId(0));
+            format!("fanout ({fanout}) must not exceed the number of other replicas: {first} has {others}")
+        })?;
+        if !self.certificates.is_limited() {
+            return Ok(());
+        }
+        check(!is_causal, || {
+            "certificates=limited needs delivery=eventual: causal delivery keeps every update".into()
+        })?;
+        check(store.storage == StorageOptions::Lattice(Values::Lww), || {
+            "certificates=limited needs values=lww: tombstones are compared by timestamp".into()
+        })?;
+        let age = self.certificates.age;
+        let rounds = [(self.rumor_mongering, self.gossip_interval), (self.anti_entropy, self.anti_entropy_interval)];
+        let slowest = rounds.into_iter().filter(|(is_on, _)| *is_on).map(|(_, interval)| interval).max();
+        slowest.map_or(Ok(()), |round| {
+            check(age >= round, || {
+                format!("certificate-age ({age}) must be at least as long as one round of gossip ({round})")
+            })
+        })
+    }
+}
+
+impl Architecture {
+    /// Whether wall clocks alone decide which of two values is newer.
+    pub fn trusts_clocks(&self) -> bool {
+        // With causal delivery, a replica has seen everything that its client has seen, and assigns a later timestamp.
+        let is_delivered_so = self.gossip().is_some_and(|config| config.delivery == Delivery::Causal);
+        self.storage == StorageOptions::Lattice(Values::Lww)
+            && self.server.timestamps == Timestamps::WallClock
+            && !is_delivered_so
+    }
+
+    /// Whether clients never see a write without the writes that it depends on.
+    fn is_causal(&self) -> bool {
+        if self.storage == StorageOptions::Lattice(Values::CausalWrapper) {
+            return true;
+        }
+        // Updates of other shards are not delivered, so causal delivery works only without shards.
+        let is_delivered_so = self.gossip().is_some_and(|config| config.delivery == Delivery::Causal);
+        let is_whole = self.sharding.is_none();
+        is_delivered_so && is_whole && matches!(self.storage, StorageOptions::Lattice(Values::MvRegister | Values::Lww))
+    }
+}

@@ -1,0 +1,20 @@
+//! Servers that each store a part of the keys.
+
+use crate::zoo::{Shards, Store, StoreInfo};
+
+const INFO: StoreInfo = StoreInfo {
+    title: "Sharded",
+    summary: "Each key is stored on one of several servers, chosen by a hash. Servers can join and leave, and keys \
+              move between them.",
+    promise: "Linearizable until a server crashes, because each key has one owner. A read of several keys can mix old \
+              and new values. A crash loses the keys of that server.",
+    try_this: "Put many keys and let a spare server join: about a quarter of the keys move. Then do the same with \
+               “Hash modulo shards”: about three quarters move.",
+    picture: "fill 12\nrun 900ms\ntraffic every 300ms\njoin S4\nrun 130ms",
+    ..StoreInfo::named("sharded")
+};
+
+/// Returns the store with its default options.
+pub fn store() -> Store {
+    Store::new(INFO, super::local::store().architecture().sharded(Shards::default()))
+}

@@ -1,0 +1,57 @@
+//! Shards whose servers each agree on an order.
+
+use super::paxos::PaxosConfig;
+use super::primary_backup::{self, Form};
+use super::rabia::RabiaOptions;
+use super::raft::RaftOptions;
+use super::vr::VrOptions;
+use crate::options::{Setting, choices, option};
+use crate::zoo::{AnyProtocol, ProtocolChoice, Shards, Store, StoreInfo};
+
+const INFO: StoreInfo = StoreInfo {
+    protocols: Some(&ORDERING),
+    title: "Sharded Raft",
+    summary: "Each key belongs to one shard, and the servers of each shard agree on an order of its requests with \
+              Raft. Keys move between shards through their logs.",
+    promise: "Linearizable and durable, even if servers crash, the network fails or keys move, as long as no disk is \
+              lost. A shard replies as long as a majority of its servers is up and connected. A read of several keys \
+              can mix old and new values.",
+    try_this: "Put many keys and let shard E join: some keys of each shard move to it. Then crash two of the three \
+               servers of one shard: only its keys are unavailable.",
+    picture: "put x=1 expect ok\ntraffic every 300ms\nrun 480ms",
+    ..StoreInfo::named("sharded-raft")
+};
+
+/// Returns the store with its default options.
+pub fn store() -> Store {
+    Store::new(INFO, super::raft::store().architecture().sharded(Shards { replicas: 3, ..Shards::default() }))
+}
+
+/// The protocols that the servers of a shard can use to agree on an order.
+pub(super) const ORDERING: ProtocolChoice = ProtocolChoice {
+    option: option("ordering", "Ordering").of_field::<Ordering>("How the servers of each shard agree on an order."),
+    protocol,
+};
+
+choices! {
+    enum Ordering {
+        Raft = ("raft", "Raft"),
+        Vr = ("vr", "Viewstamped Replication"),
+        MultiPaxos = ("multi-paxos", "Multi-Paxos"),
+        Rabia = ("rabia", "Rabia"),
+        PrimaryBackup = ("primary-backup", "Primary and backups"),
+        Chain = ("chain", "Chain"),
+    }
+}
+
+fn protocol(name: &str) -> Option<AnyProtocol> {
+    Some(match Ordering::from_value(Ordering::KIND.parse(name)?)? {
+        Ordering::Raft => AnyProtocol::new(RaftOptions::default()),
+        Ordering::Vr => AnyProtocol::new(VrOptions::default()),
+        // Two proposers are enough, and leave room in the picture.
+        Ordering::MultiPaxos => AnyProtocol::new(PaxosConfig { proposers: 2, ..Default::default() }),
+        Ordering::Rabia => AnyProtocol::new(RabiaOptions::default()),
+        Ordering::PrimaryBackup => AnyProtocol::new(primary_backup::Options::default()),
+        Ordering::Chain => AnyProtocol::new(primary_backup::Options { form: Form::Chain, ..Default::default() }),
+    })
+}

@@ -1,0 +1,24 @@
+//! Transactions over several shards. Clients run the protocol.
+
+use crate::storage::transactions::TransactionOptions;
+use crate::zoo::{Architecture, Shards, StorageOptions, Store, StoreInfo};
+
+const INFO: StoreInfo = StoreInfo {
+    protocols: Some(&super::sharded_raft::ORDERING),
+    title: "Transactions",
+    summary: "A client reads and writes several keys as one transaction. It locks the keys that it writes, gets a \
+              timestamp, and commits all of them or none.",
+    promise: "Snapshot isolation, even if servers or clients crash or the network fails, as long as no disk is lost. \
+              Two transactions that read what the other one changes can still both commit.",
+    try_this: "Begin a transaction at each of two clients, read x in both, and then write x in both. Commit both: the \
+               second one is refused.",
+    picture: "C1: begin\nC1: put x=1\nC1: put y=2\nC1: commit\nrun 560ms",
+    ..StoreInfo::named("transactions")
+};
+
+/// Returns the store with its default options.
+pub fn store() -> Store {
+    let storage = StorageOptions::Transactions(TransactionOptions::default());
+    let raft = Architecture { storage, ..super::raft::store().architecture() };
+    Store::new(INFO, raft.sharded(Shards { spares: 0, replicas: 1, ..Shards::default() }))
+}

@@ -1,0 +1,141 @@
+//! The server of versioned values. It handles requests from clerks: an engine checks the version and stores the value.
+
+use alloc::collections::VecDeque;
+use alloc::sync::Arc;
+
+use serde::Serialize;
+
+use crate::command::KVStoreError;
+use crate::custom::Part;
+use crate::op::{KVSOperation, KVSResponse};
+use crate::process::{Context, Inspect, Label, Mark, NodeId, Process};
+use crate::request::{Request, Response, Seen};
+use crate::server::{ClerkMessage, Message, PacketLossWrapper, RECOVERED};
+use crate::sorted::SortedMap;
+use crate::storage::StorageRef;
+use crate::storage::engine::CustomEngine;
+use crate::storage::versioned::{Insert, KeyValueServer, VersionedOptions};
+use crate::time::Span;
+
+/// The server has executed a request and dropped its own response.
+pub const ANSWER_DROPPED: Mark = Mark("executed, but the reply is dropped");
+/// The server has ignored a duplicate request.
+pub const COPY_DROPPED: Mark = Mark("duplicate request: ignored");
+/// Not safe: the version was checked, but the value will be stored in a later step.
+pub const CHECKED: Mark = Mark("version checked: stores the value later");
+
+/// The delay between checking the version and storing the value, if these are two steps.
+const INSERTED_AFTER: Span = Span::from_ms(5);
+
+/// A server of versioned values. A crash loses everything but the engine's files.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct VersionedServer {
+    #[serde(skip)]
+    options: VersionedOptions,
+    store: KeyValueServer,
+    /// The newest request received from each client: session, sequence number, attempt.
+    heard: SortedMap<NodeId, (u32, u32, u32)>,
+    /// The puts whose versions have been checked and whose values are not stored yet, oldest first.
+    checked: VecDeque<(NodeId, Arc<Request>)>,
+}
+
+impl Process for VersionedServer {
+    type Message = ();
+    type Timer = ();
+    /// The options, and a user's engine in place of the one that they name.
+    type Options = (VersionedOptions, Option<Part<dyn CustomEngine>>);
+
+    fn boot(cx: &mut Context<'_, Self>) -> Self {
+        let ((options, custom), incarnation) = (cx.options(), cx.incarnation());
+        let store = KeyValueServer::open_with(custom.as_deref(), options, cx.disk(), incarnation);
+        let store = store.unwrap_or_else(|fault| {
+            cx.refuse_to_start(fault);
+            KeyValueServer::default()
+        });
+        if !store.is_empty() {
+            cx.mark(RECOVERED, store.iter().len() as u64);
+        }
+        Self { options: *options, store, heard: SortedMap::new(), checked: VecDeque::new() }
+    }
+
+    /// Takes the request of a client without a clerk as a first attempt.
+    fn on_request(&mut self, request: Request, cx: &mut Context<'_, Self>) {
+        self.serve(request.id.client.node, &Arc::new(request), 1, cx);
+    }
+
+    fn on_message(&mut self, _from: NodeId, (): (), _cx: &mut Context<'_, Self>) {}
+
+    fn on_timer(&mut self, (): (), cx: &mut Context<'_, Self>) {
+        self.on_insert(cx);
+    }
+
+    fn on_common_message(&mut self, from: NodeId, message: Message, cx: &mut Context<'_, Self>) {
+        match message {
+            Message::Clerk(ClerkMessage::Ask { request, attempt }) => self.serve(from, &request, attempt, cx),
+            Message::PacketLoss(loss) => self.options.reply_loss = loss.replies,
+            _ => {}
+        }
+    }
+
+    fn storage(&self) -> Option<StorageRef<'_>> {
+        Some(StorageRef::Versioned(&self.store))
+    }
+
+    fn inspect(&self) -> Option<&dyn Inspect> {
+        Some(self)
+    }
+
+    fn describe_timer((): &()) -> Label<'_> {
+        Label::new("Insert", "stores the value that it checked before")
+    }
+}
+
+impl VersionedServer {
+    /// Handles a request from a clerk.
+    fn serve(&mut self, from: NodeId, request: &Arc<Request>, attempt: u32, cx: &mut Context<'_, Self>) {
+        let heard = (request.id.client.session, request.id.sequence, attempt);
+        if self.options.drops_copies && self.heard.get(&from).is_some_and(|newest| heard <= *newest) {
+            cx.mark(COPY_DROPPED, u64::from(request.id.sequence));
+            return;
+        }
+        self.heard.insert(from, heard);
+        let result = match &request.op {
+            KVSOperation::PutIf(key, _, version) if self.options.insert == Insert::AfterCheck => {
+                let Some(refused) = self.store.check(cx.disk(), key, *version) else {
+                    cx.mark(CHECKED, u64::from(request.id.sequence));
+                    self.checked.push_back((from, request.clone()));
+                    cx.set_timer((), INSERTED_AFTER);
+                    return;
+                };
+                refused
+            }
+            KVSOperation::PutIf(key, value, version) => self.store.put(cx.disk(), key, value, *version),
+            KVSOperation::Get(key) => self.store.get(cx.disk(), key),
+            _ => KVSResponse::Refused(KVStoreError::Unsupported),
+        };
+        self.respond(from, request, result, cx);
+    }
+
+    /// Stores the values whose versions have been checked.
+    fn on_insert(&mut self, cx: &mut Context<'_, Self>) {
+        for (from, request) in core::mem::take(&mut self.checked) {
+            if let KVSOperation::PutIf(key, value, _) = &request.op {
+                let result = self.store.insert(cx.disk(), key, value);
+                self.respond(from, &request, result, cx);
+            }
+        }
+    }
+
+    /// Sends a response, unless the server drops it. The response waits for synced writes, so that a crash can't undo
+    /// what it says.
+    fn respond(&self, to: NodeId, request: &Arc<Request>, result: KVSResponse, cx: &mut Context<'_, Self>) {
+        if PacketLossWrapper::new(self.options.reply_loss).drops(cx) {
+            cx.mark(ANSWER_DROPPED, u64::from(request.id.sequence));
+            return;
+        }
+        let (id, incarnation) = (request.id, cx.incarnation());
+        let response = Arc::new(Response { id, result, seen: Seen::default() });
+        // Waits only for what the engine has synced. An engine that forgets to sync can lose acknowledged writes.
+        cx.when_synced().send_common(to, ClerkMessage::Answer { response, incarnation });
+    }
+}

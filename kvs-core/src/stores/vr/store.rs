@@ -1,0 +1,69 @@
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+
+use strum::VariantNames;
+
+use super::{LONGEST_SILENCE, Message, Timer, Vr, VrOptions};
+use crate::fault::Fault;
+use crate::process::{NodeId, Server};
+use crate::routing::RoutingOptions;
+use crate::zoo::{
+    Architecture, Claim, Guarantee, OptionError, Part, Properties, Role, Store, StoreInfo, StoreProtocol, check, part,
+};
+
+const INFO: StoreInfo = StoreInfo {
+    title: "Viewstamped Replication",
+    summary: "A primary puts requests in order and replies when a majority has stored them. If it stops sending \
+              heartbeats, the next replica takes over.",
+    promise: "Linearizable, even if servers crash or the network fails, as long as no disk is lost. It replies as long \
+              as a majority is up, connected and has its state. If a majority loses its memory at once, the store \
+              stops.",
+    try_this: "Crash the primary S1: S2 takes over. Restart S1: it recovers its state from the others. Then crash two \
+               replicas at once: requests get no reply.",
+    picture: "put x=1 expect ok\ntraffic every 300ms\nrun 470ms",
+    ..StoreInfo::named("vr")
+};
+
+/// Returns the store with its default options.
+pub fn store() -> Store {
+    let vr = Architecture::new(VrOptions::default());
+    Store::new(INFO, Architecture { servers: 3, routing: RoutingOptions::Leader, ..vr })
+}
+
+impl StoreProtocol for VrOptions {
+    fn part(&self) -> Part {
+        part("vr", "Viewstamped Replication")
+    }
+
+    fn build(&self, store: &Architecture, servers: &Arc<[NodeId]>) -> Vec<Server> {
+        let options = Arc::new(self.clone());
+        let server = |me: &NodeId| store.replicated_log(*me, servers, Vr::new(options.clone(), servers.clone(), *me));
+        servers.iter().map(server).collect()
+    }
+
+    fn claims(&self, _store: &Architecture) -> Vec<Claim> {
+        // When a majority has lost its state in memory, the store stops answering.
+        let lost_by = [Fault::LostMemory, Fault::Wipe];
+        vec![Claim::new(Guarantee::Linearizability, &[Fault::Wipe]), Claim::new(Guarantee::Durability, &lost_by)]
+    }
+
+    fn properties(&self) -> Properties {
+        Properties {
+            has_own_journal: false,
+            messages: Message::VARIANTS,
+            timers: Timer::VARIANTS,
+            ..Properties::of_log(LONGEST_SILENCE)
+        }
+    }
+
+    fn role(&self, _index: u32, _servers: u32) -> Role {
+        Role::Replica
+    }
+
+    fn validate(&self, store: &Architecture) -> Result<(), OptionError> {
+        // With fewer than three replicas, none could recover from a crash.
+        check((3..=9).contains(&store.group_size()), || {
+            format!("Viewstamped Replication needs 3 to 9 replicas, not {}", store.group_size())
+        })
+    }
+}

@@ -1,0 +1,231 @@
+//! The protocol of a store: its options, its servers, and what follows from them.
+
+use alloc::boxed::Box;
+use alloc::string::{String, ToString};
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+use core::any::Any;
+use core::fmt::{self, Debug};
+use core::ops::{Deref, DerefMut};
+
+use serde::{Serialize, Serializer};
+
+use super::{Architecture, Claim, OptionError, Part, Role};
+use crate::consensus::ReadMode;
+use crate::options::{OptionSpec, Options};
+use crate::process::{NodeId, Server};
+use crate::routing::Retries;
+use crate::time::Span;
+
+/// All that the simulator, the page and `kvs` know about a protocol. Its options implement this trait.
+pub trait StoreProtocol: Options + ErasedOptions {
+    /// Returns the name and the label of the protocol.
+    fn part(&self) -> Part;
+
+    /// Creates the servers of one instance of the protocol: all servers, or those of one shard.
+    fn build(&self, store: &Architecture, servers: &Arc<[NodeId]>) -> Vec<Server>;
+
+    /// Returns the guarantees with these options, without those that follow from them.
+    fn claims(&self, store: &Architecture) -> Vec<Claim>;
+
+    /// Returns what follows from the options for clients, checks and the search.
+    fn properties(&self) -> Properties {
+        Properties::default()
+    }
+
+    /// Returns the role of the server with this index among the `servers` of an instance.
+    fn role(&self, index: u32, servers: u32) -> Role {
+        let _ = (index, servers);
+        Role::Server
+    }
+
+    /// Takes the number of replicas that each shard has, if the protocol has an option for that, too.
+    fn set_replicas(&mut self, replicas: u32) {
+        let _ = replicas;
+    }
+
+    /// Checks that the options fit together.
+    fn validate(&self, store: &Architecture) -> Result<(), OptionError> {
+        let _ = store;
+        Ok(())
+    }
+}
+
+impl StoreProtocol for () {
+    fn part(&self) -> Part {
+        Part { name: "nothing", label: "None" }
+    }
+
+    fn build(&self, _store: &Architecture, _servers: &Arc<[NodeId]>) -> Vec<Server> {
+        Vec::new()
+    }
+
+    fn claims(&self, _store: &Architecture) -> Vec<Claim> {
+        Vec::new()
+    }
+}
+
+/// The properties of a protocol with its present options. The default has none of them.
+#[derive(Clone, Copy, Debug)]
+pub struct Properties {
+    /// Whether servers agree on an order of requests before they execute them.
+    pub is_ordered: bool,
+    /// Whether the servers act as a single copy: only several of them together confirm a request.
+    pub is_one_copy: bool,
+    /// Whether servers keep their values in a journal, unless the protocol has an option for that.
+    pub has_own_journal: bool,
+    /// Whether servers follow the [`ServerOptions`](crate::server::ServerOptions), such as `dedupe`.
+    pub has_server_options: bool,
+    /// The longest time until servers react to the failure of one of them. None if they don't have to.
+    pub reacts_within: Option<Span>,
+    /// The read mode, if the protocol has several.
+    pub reads: Option<ReadMode>,
+    /// Where clients may retry a request.
+    pub retries: Retries,
+    /// Whether the reply to a request can come from another server than the one that took it.
+    pub has_replies_from_others: bool,
+    /// The number of nodes of an instance, if it follows from the protocol's own options.
+    pub nodes: Option<u32>,
+    /// How many nodes an instance needs besides the replicas.
+    pub nodes_without_copies: u32,
+    /// How many servers are no members at first. None if the members never change.
+    pub spares: Option<u32>,
+    /// Whether an administrator announces the members or their roles.
+    pub takes_views: bool,
+    /// The kinds of its messages. If there are none, schedules may name any.
+    pub messages: &'static [&'static str],
+    /// The names of its timers. If there are none, schedules may name any.
+    pub timers: &'static [&'static str],
+}
+
+impl Default for Properties {
+    fn default() -> Self {
+        Self {
+            is_ordered: false,
+            is_one_copy: false,
+            has_own_journal: false,
+            has_server_options: false,
+            reacts_within: None,
+            reads: None,
+            retries: Retries::SameServer,
+            has_replies_from_others: false,
+            nodes: None,
+            nodes_without_copies: 0,
+            spares: None,
+            takes_views: false,
+            messages: &[],
+            timers: &[],
+        }
+    }
+}
+
+impl Properties {
+    /// Returns the properties that the protocols of a [`ReplicatedLog`](crate::server::ReplicatedLog) share.
+    pub fn of_log(reacts_within: Span) -> Self {
+        Self {
+            is_ordered: true,
+            is_one_copy: true,
+            has_own_journal: true,
+            has_server_options: true,
+            reacts_within: Some(reacts_within),
+            retries: Retries::Anywhere,
+            ..Self::default()
+        }
+    }
+}
+
+/// Copies and compares options whose type is erased. A type has it after `#[derive(Clone, Debug, PartialEq)]`.
+pub trait ErasedOptions: Any + Debug + Send + Sync {
+    #[doc(hidden)]
+    fn duplicate(&self) -> AnyProtocol;
+    #[doc(hidden)]
+    fn equals(&self, other: &dyn Any) -> bool;
+}
+
+impl<P: StoreProtocol + Any + Clone + Debug + PartialEq + Send + Sync> ErasedOptions for P {
+    fn duplicate(&self) -> AnyProtocol {
+        AnyProtocol::new(self.clone())
+    }
+
+    fn equals(&self, other: &dyn Any) -> bool {
+        other.downcast_ref() == Some(self)
+    }
+}
+
+/// Any protocol with its options.
+pub struct AnyProtocol(Box<dyn StoreProtocol>);
+
+impl AnyProtocol {
+    /// Erases the type of a protocol's options.
+    pub fn new(options: impl StoreProtocol) -> Self {
+        Self(Box::new(options))
+    }
+
+    /// Returns a protocol without servers. It stands in an architecture that is being decoded.
+    pub(super) fn none() -> Self {
+        Self::new(())
+    }
+
+    /// Returns the options if they have the type `P`.
+    pub fn downcast_ref<P: StoreProtocol>(&self) -> Option<&P> {
+        (&*self.0 as &dyn Any).downcast_ref()
+    }
+
+    /// Returns the options for changes if they have the type `P`.
+    pub fn downcast_mut<P: StoreProtocol>(&mut self) -> Option<&mut P> {
+        (&mut *self.0 as &mut dyn Any).downcast_mut()
+    }
+}
+
+impl Deref for AnyProtocol {
+    type Target = dyn StoreProtocol;
+
+    fn deref(&self) -> &Self::Target {
+        &*self.0
+    }
+}
+
+impl DerefMut for AnyProtocol {
+    fn deref_mut(&mut self) -> &mut Self::Target {
+        &mut *self.0
+    }
+}
+
+impl Clone for AnyProtocol {
+    fn clone(&self) -> Self {
+        self.0.duplicate()
+    }
+}
+
+impl PartialEq for AnyProtocol {
+    fn eq(&self, other: &Self) -> bool {
+        self.0.equals(&*other.0)
+    }
+}
+
+impl Eq for AnyProtocol {}
+
+impl Debug for AnyProtocol {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
+/// Writes the name, and the value of each option as text. To be read back, the protocol must be in the
+/// [catalog](crate::catalog).
+impl Serialize for AnyProtocol {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let value = |spec: &'static OptionSpec| Some((spec.name, self.get(spec.name)?.to_string()));
+        let values: Vec<(&str, String)> = self.specs().into_iter().filter_map(value).collect();
+        (self.part().name, values).serialize(serializer)
+    }
+}
+
+/// An option that chooses among protocols.
+#[derive(Debug)]
+pub struct ProtocolChoice {
+    /// The option. Its values are the names of the protocols' [parts](StoreProtocol::part).
+    pub option: OptionSpec,
+    /// Returns the protocol with this name, with its default options.
+    pub protocol: fn(&str) -> Option<AnyProtocol>,
+}

@@ -1,0 +1,121 @@
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+use core::fmt::{self, Debug};
+use core::marker::PhantomData;
+
+use super::error::check;
+use super::{Architecture, Claim, OptionError, Part, Properties, StoreProtocol};
+use crate::machine::{KeyValue, StateMachine};
+use crate::options::{OptionSpec, OptionValue, Options};
+use crate::process::{NodeId, Process, Server};
+use crate::server::ClientOptions;
+use crate::time::Span;
+
+/// The options that a [`Process`] needs to be a store by itself: `()`, or a struct of [`options!`](crate::options!).
+pub trait ProcessOptions: Options + Clone + Debug + Default + PartialEq + Send + Sync + 'static {}
+
+impl<T: Options + Clone + Debug + Default + PartialEq + Send + Sync + 'static> ProcessOptions for T {}
+
+/// The protocol whose servers `S1`, `S2`, … all run the [`Process`] `P`.
+pub struct Servers<P: Process<M>, M: StateMachine = KeyValue> {
+    options: P::Options,
+    claims: Vec<Claim>,
+    types: PhantomData<fn() -> (P, M)>,
+}
+
+impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
+    /// Creates the protocol with its default options.
+    pub fn new() -> Self {
+        Self { options: P::Options::default(), claims: Vec::new(), types: PhantomData }
+    }
+
+    /// Adds a guarantee, which the page and `kvs` then check.
+    #[must_use]
+    pub fn claiming(mut self, claim: Claim) -> Self {
+        self.claims.push(claim);
+        self
+    }
+}
+
+impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> StoreProtocol for Servers<P, M> {
+    fn part(&self) -> Part {
+        Part { name: "process", label: "Its own protocol" }
+    }
+
+    fn build(&self, store: &Architecture, servers: &Arc<[NodeId]>) -> Vec<Server> {
+        store.servers_running::<P, M>(self.options.clone(), servers)
+    }
+
+    fn claims(&self, _store: &Architecture) -> Vec<Claim> {
+        self.claims.clone()
+    }
+
+    fn properties(&self) -> Properties {
+        Properties { has_own_journal: true, ..Properties::default() }
+    }
+
+    fn validate(&self, store: &Architecture) -> Result<(), OptionError> {
+        const SERVERS_MAX: u32 = 25;
+        let servers = store.group_size();
+        check(servers <= SERVERS_MAX, || {
+            format!("`replicas` must be a number from 1 to {SERVERS_MAX}, not `{servers}`")
+        })
+    }
+}
+
+impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Options for Servers<P, M> {
+    fn specs(&self) -> Vec<&'static OptionSpec> {
+        self.options.specs()
+    }
+
+    fn get(&self, option: &str) -> Option<OptionValue> {
+        self.options.get(option)
+    }
+
+    fn set(&mut self, option: &str, value: OptionValue) {
+        self.options.set(option, value);
+    }
+}
+
+impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Default for Servers<P, M> {
+    fn default() -> Self {
+        Self::new()
+    }
+}
+
+impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Clone for Servers<P, M> {
+    fn clone(&self) -> Self {
+        Self { options: self.options.clone(), claims: self.claims.clone(), types: PhantomData }
+    }
+}
+
+impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> PartialEq for Servers<P, M> {
+    fn eq(&self, other: &Self) -> bool {
+        self.options == other.options && self.claims == other.claims
+    }
+}
+
+impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Debug for Servers<P, M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Servers").field(&self.options).finish()
+    }
+}
+
+impl Architecture {
+    /// Creates a store of three servers, whose clients wait for a second and don't retry. Its protocol then needs no
+    /// client table.
+    pub fn without_retries(protocol: impl StoreProtocol) -> Self {
+        let client = ClientOptions { retries: 0, retry_after: Span::from_secs(1), ..ClientOptions::default() };
+        Self { servers: 3, client, ..Self::new(protocol) }
+    }
+
+    /// Creates servers that all run `P`. If clients don't retry, each gets a request at most once.
+    pub fn servers_running<P: Process<M>, M: StateMachine>(
+        &self,
+        options: P::Options,
+        servers: &Arc<[NodeId]>,
+    ) -> Vec<Server> {
+        let server = Server::new::<P, M>(Arc::new(options), servers.clone());
+        vec![if self.client.retries == 0 { server.dropping_duplicates() } else { server }; servers.len()]
+    }
+}

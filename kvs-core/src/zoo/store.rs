@@ -1,0 +1,124 @@
+//! A store as a value: its texts, and its components with their default options.
+
+use alloc::sync::Arc;
+use core::fmt;
+use core::ops::Deref;
+
+use serde::{Serialize, Serializer};
+
+use super::{Architecture, Properties, ProtocolChoice};
+
+/// A store that has a name, so that links, schedules, the page and `kvs` can refer to it. Stores with equal names are
+/// equal, and copies are cheap.
+#[derive(Clone)]
+pub struct Store(Arc<(StoreInfo, Architecture)>);
+
+/// The names and texts of a store.
+#[derive(Clone, Copy, Debug)]
+pub struct StoreInfo {
+    /// The name in links, schedules and examples.
+    pub name: &'static str,
+    /// More names for the store, the best known first.
+    pub other_names: &'static [&'static str],
+    /// The title on the page.
+    pub title: &'static str,
+    /// What the store is, in a sentence or two.
+    pub summary: &'static str,
+    /// What the store guarantees, in a few sentences. If it is empty, the guarantees are listed.
+    pub promise: &'static str,
+    /// A first experiment for newcomers, in a few sentences.
+    pub try_this: &'static str,
+    /// The schedule that leads to the picture on the card.
+    pub picture: &'static str,
+    /// The letter in the names of servers, such as `S1`.
+    pub letter: char,
+    /// The protocols among which users can choose, if there are several.
+    pub protocols: Option<&'static ProtocolChoice>,
+}
+
+impl StoreInfo {
+    /// Creates the texts of a store that has only a name.
+    pub const fn named(name: &'static str) -> Self {
+        Self {
+            name,
+            other_names: &[],
+            title: name,
+            summary: "",
+            promise: "",
+            try_this: "",
+            picture: "put x=1\ntraffic every 300ms\nrun 420ms",
+            letter: 'S',
+            protocols: None,
+        }
+    }
+
+    /// Returns the best known name, for messages: `paxos`, not `linearizable`.
+    pub fn common_name(&self) -> &'static str {
+        self.other_names.first().unwrap_or(&self.name)
+    }
+}
+
+impl Store {
+    /// Creates a store whose default options are those of this architecture.
+    pub fn new(info: StoreInfo, defaults: Architecture) -> Self {
+        Self(Arc::new((info, Architecture { store: None, ..defaults })))
+    }
+
+    /// Returns the store's components with the default options.
+    pub fn architecture(&self) -> Architecture {
+        Architecture { store: Some(self.clone()), ..self.0.1.clone() }
+    }
+
+    /// Returns the properties of the store's protocol with the default options.
+    pub fn properties(&self) -> Properties {
+        self.0.1.properties()
+    }
+}
+
+impl Deref for Store {
+    type Target = StoreInfo;
+
+    fn deref(&self) -> &StoreInfo {
+        &self.0.0
+    }
+}
+
+impl PartialEq for Store {
+    fn eq(&self, other: &Self) -> bool {
+        self.name == other.name
+    }
+}
+
+impl Eq for Store {}
+
+impl fmt::Debug for Store {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.name)
+    }
+}
+
+/// Writes the name. To be read back, the store must be in the [catalog](crate::catalog).
+impl Serialize for Store {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(self.name)
+    }
+}
+
+impl Architecture {
+    /// Returns the names and texts of the store that this architecture is a variant of.
+    pub fn info(&self) -> &StoreInfo {
+        const UNNAMED: StoreInfo = StoreInfo::named("unnamed");
+        self.store.as_deref().unwrap_or(&UNNAMED)
+    }
+
+    /// Returns the name of the store.
+    pub fn name(&self) -> &'static str {
+        self.info().name
+    }
+
+    /// Returns the store with its default options. Those of a store without a name are its present ones.
+    #[must_use]
+    pub fn with_defaults(&self) -> Self {
+        self.store.as_ref().map_or_else(|| self.clone(), Store::architecture)
+    }
+}

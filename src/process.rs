@@ -1,0 +1,109 @@
+//! The door for a whole protocol.
+
+use std::marker::PhantomData;
+
+use kvs_core::zoo::{AnyProtocol, ProcessOptions};
+use kvs_sim::Runner;
+use kvs_sim::check::invariants::Violation;
+use kvs_sim::explore::CustomCheck;
+
+use crate::blueprint::Blueprint;
+use crate::violation::violation;
+use crate::{Backend, StateMachine, machine};
+
+pub use kvs_core::op::{Key, RequestId, Value};
+pub use kvs_core::options::{option, options};
+/// Your own protocol: the state of one server, and what it does on each event.
+///
+/// Every server runs the same type. [`Servers`] makes it the backend of a [`KVSServer`](crate::KVSServer). Clients send
+/// the commands of the machine `M`, by default [puts and gets](crate::KVSOperation). With `impl Process<Lock> for …`,
+/// they send those of your [`StateMachine`] `Lock`, which is then the specification of the protocol.
+///
+/// **A step may depend only on the state, the event and its [`Context`].** Then a run can be repeated and shrunk.
+///
+/// # What a server must expect
+///
+/// - Messages between servers take 20 to 60 ms without faults. They can be lost, late, reordered and duplicated.
+/// - A request can reach any server, and arrives at most once. Any server may reply to it, so a server can forward it
+///   with its [`RequestId`]. The client waits for one second. Then the outcome is unknown, which breaks no guarantee.
+/// - A crash loses the state and the timers. Only what was [saved](Context::save) can survive.
+///
+/// To leave out faults that your protocol isn't meant to survive, use [`Hunt::without`](crate::Hunt::without). The
+/// option `retry-after` changes how long clients wait. With the option `retries`, they send a request again, and
+/// servers get every copy.
+///
+/// # How far to trust a pass
+///
+/// A hunt samples runs, and proves nothing. Without an [`invariant`](Process::invariant), it sees a mistake only if
+/// that reaches a client, which can take several faults in a row. An invariant such as "servers that have decided a
+/// key agree" shows it at once. To learn how many [runs](crate::Hunt::runs) your protocol needs, plant a bug, such as a
+/// missing `save`, and see when it is found.
+///
+/// # Example
+///
+/// ```
+/// use kvs_zoo::prelude::*;
+///
+/// /// Each server replies at once, and sends writes on to the others.
+/// #[derive(Clone, Debug)]
+/// struct Eager { data: KeyValue }
+///
+/// #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+/// enum Message { Replicate(KVSOperation) }
+///
+/// impl Process for Eager {
+///     type Message = Message;
+///     type Timer = ();
+///     type Options = ();
+///
+///     fn boot(_cx: &mut Context<'_, Self>) -> Self {
+///         Self { data: KeyValue::default() }
+///     }
+///
+///     fn on_request(&mut self, Request { id, op, .. }: Request, cx: &mut Context<'_, Self>) {
+///         cx.reply(id, self.data.apply_command(&op));
+///         if let KVSOperation::Put(..) = op {
+///             cx.broadcast(Message::Replicate(op));
+///         }
+///     }
+///
+///     fn on_message(&mut self, _from: NodeId, Message::Replicate(op): Message, _cx: &mut Context<'_, Self>) {
+///         self.data.apply_command(&op);
+///     }
+/// }
+///
+/// let store = KVSServer::<KeyValue, _, _>::new(Servers::<Eager>::new(), Sticky).replicas(3);
+/// let error = hunt(&store).without(Fault::Crash).check(Guarantee::Linearizability).unwrap_err();
+/// println!("{error}"); // A get overtakes `Replicate`.
+/// ```
+#[doc(inline)]
+pub use kvs_core::process::Process;
+pub use kvs_core::process::{Context, Label};
+pub use kvs_core::request::Request;
+pub use kvs_core::status::{ServerRole, ServerStatus};
+pub use kvs_core::time::{Instant, Span, Time};
+pub use kvs_core::zoo::Servers;
+
+impl<M: StateMachine, P: Process<M, Options: ProcessOptions>> Backend<M> for Servers<P, M> {
+    fn into_blueprint(self) -> Blueprint {
+        let mut blueprint = machine::specify::<M>(Blueprint::of("local"));
+        blueprint.protocol = Some(AnyProtocol::new(self));
+        blueprint.invariants = Some(new_check::<P, M>);
+        blueprint
+    }
+}
+
+/// Checks a user's invariant.
+struct Invariant<P, M>(PhantomData<(P, M)>);
+
+fn new_check<P: Process<M>, M: StateMachine>() -> Box<dyn CustomCheck> {
+    Box::new(Invariant::<P, M>(PhantomData))
+}
+
+impl<P: Process<M>, M: StateMachine> CustomCheck for Invariant<P, M> {
+    fn after_step(&mut self, runner: &Runner) -> Result<(), Violation> {
+        let process = |node| runner.world().node(node).get::<P>();
+        let servers: Vec<&P> = runner.architecture().server_ids().filter_map(process).collect();
+        P::invariant(&servers).map_err(|why| violation("Invariant", format!("the invariant is broken: {why}"), runner))
+    }
+}
