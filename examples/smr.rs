@@ -9,9 +9,10 @@ fn main() -> Result<(), Error> {
     cluster.client("Bob").at("N2").subscribe("user:")?;
     cluster.settle()?;
 
-    let put = |key: &str, value: &str| KVSOperation::Put(Key::abridged(key), Value::abridged(value));
-    let batch = [put("user:1", "alice"), put("motd", "hello"), KVSOperation::Get(Key::new("user:1")?)];
-    println!("A batch returns {:?}.", cluster.client("Alice").batch(batch)?);
+    let put = |key: &str, value: &str| BatchOperation::Put(Key::abridged(key), Value::abridged(value));
+    let batch = [put("user:1", "alice"), put("motd", "hello"), BatchOperation::Get(Key::new("user:1")?)];
+    let results = cluster.client("Alice").batch(batch)?;
+    println!("A batch returns {}, {} and {}.", results[0], results[1], results[2]);
 
     if let Err(error) = cluster.client("Alice").batch([put("user:1", "mallory"), put("", "no key")]) {
         println!("Another one is {error}. user:1 is still {:?}.", cluster.client("Alice").get("user:1")?);

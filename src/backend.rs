@@ -2,8 +2,8 @@
 
 use crate::blueprint::Blueprint;
 #[cfg(doc)]
-use crate::{Causal, LastWriteWins, Siblings};
-use crate::{Crdt, KVStoreSMR, KeyValue, StateMachine, Versioned, crdt, machine};
+use crate::{Causal, KVStoreSMR, LastWriteWins, Siblings};
+use crate::{Crdt, KeyValue, StateMachine, Versioned, crdt, machine};
 
 /// A way to store and replicate values `V`: the `S` of a [`KVSServer`](crate::KVSServer).
 ///
@@ -11,10 +11,10 @@ use crate::{Crdt, KVStoreSMR, KeyValue, StateMachine, Versioned, crdt, machine};
 /// |---|---|---|
 /// | [`Local`] | [`KeyValue`] | `S1` |
 /// | [`Gossip`] | [`Siblings`], [`LastWriteWins`], [`Causal`], your [`Crdt`] | `R1`, `R2`, … |
-/// | [`Raft`], [`Viewstamped`], [`PrimaryBackup`], [`Chain`] | [`KeyValue`], your [`StateMachine`] | `S1`, `S2`, … |
+/// | [`Raft`], [`Viewstamped`], [`PrimaryBackup`], [`Chain`] | any [`StateMachine`] | `S1`, `S2`, … |
 /// | [`MultiPaxos`] | the same | `R1`, `R2`, … |
-/// | [`Rabia`] | the same, and [`KVStoreSMR`] | `N1`, `N2`, … |
-/// | [`Sharded`] around one of the above | those of that backend | `A1`, `A2`, …, `B1`, … |
+/// | [`Rabia`] | the same | `N1`, `N2`, … |
+/// | [`Sharded`] around one of the above | those of that backend but [`KVStoreSMR`] | `A1`, `A2`, …, `B1`, … |
 /// | [`Abd`] | [`KeyValue`] | `R1`, `R2`, … |
 /// | [`InMemory`], [`FlatFile`], [`EmbeddedDb`], [`OnDisk`](crate::engine::OnDisk) with your engine | [`Versioned`] | `S1` |
 /// | [`Servers`](crate::Servers) with your protocol | [`KeyValue`], your [`StateMachine`] | `S1`, `S2`, … |
@@ -108,12 +108,6 @@ ordered! {
     ///
     /// Van Renesse and Schneider, *Chain Replication for Supporting High Throughput and Availability*, OSDI 2004.
     Chain = Blueprint::of("primary-backup").with("form", "chain");
-}
-
-impl Backend<KVStoreSMR> for Rabia {
-    fn into_blueprint(self) -> Blueprint {
-        Blueprint::of("smr")
-    }
 }
 
 /// Registers that a majority keeps: linearizable reads and writes without an order of requests.

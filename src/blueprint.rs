@@ -7,6 +7,7 @@ use kvs_core::catalog;
 use kvs_core::custom::Part;
 use kvs_core::op::KVSOperation as Op;
 use kvs_core::routing::RoutingOptions;
+use kvs_core::storage::smr::KVStoreConfig;
 use kvs_core::zoo::{AnyProtocol, OptionError};
 use kvs_core::zoo::{Architecture, CustomParts, DistinctOptions, Guarantee, StorageOptions};
 use kvs_sim::explore::CustomCheck;
@@ -29,6 +30,8 @@ pub struct Blueprint {
     pub(crate) options: Vec<(String, String)>,
     pub(crate) routing: RoutingOptions,
     pub(crate) custom: CustomParts,
+    /// Whether the machine is a [`KVStoreSMR`](crate::KVStoreSMR).
+    pub(crate) is_smr: bool,
     /// A user's protocol, in place of that of the catalog.
     pub(crate) protocol: Option<AnyProtocol>,
     /// Draws a request for a user's type.
@@ -48,6 +51,7 @@ impl Blueprint {
             options: Vec::new(),
             routing: RoutingOptions::Sticky,
             custom: CustomParts::default(),
+            is_smr: false,
             protocol: None,
             request: None,
             invariants: None,
@@ -62,7 +66,8 @@ impl Blueprint {
 
     /// Whether all parts are built in, so that the page can run the store.
     pub(crate) fn is_built_in(&self) -> bool {
-        self.custom == CustomParts::default() && self.protocol.is_none()
+        // The catalog has a `KVStoreSMR` only on Rabia.
+        self.custom == CustomParts::default() && self.protocol.is_none() && (!self.is_smr || self.kind == "smr")
     }
 
     /// Returns the store for the simulator, with this number of clients.
@@ -74,6 +79,8 @@ impl Blueprint {
         let mut store = Architecture { clients, routing: self.routing, ..defaults };
         if self.custom.machine.is_some() {
             store.storage = StorageOptions::Core;
+        } else if self.is_smr {
+            store.storage = StorageOptions::Smr(KVStoreConfig::default());
         }
         self.presets.iter().try_for_each(|(name, value)| store.set(name, value)).map_err(Error::invalid)?;
         let mut given = DistinctOptions::default();

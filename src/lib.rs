@@ -135,6 +135,7 @@ mod machine;
 mod process;
 mod routing;
 mod server;
+pub mod smr;
 mod values;
 mod violation;
 
@@ -177,6 +178,8 @@ pub mod prelude {
     pub use crate::engine::*;
     #[doc(no_inline)]
     pub use crate::lattice::*;
+    #[doc(no_inline)]
+    pub use crate::smr::*;
     #[doc(no_inline)]
     pub use crate::{
         Abd, Backend, Causal, Chain, Client, Cluster, Context, Crdt, Data, Dot, EmbeddedDb, Error, Failure, Fault,

@@ -1,4 +1,4 @@
-//! The door for replicated state machines.
+//! Composes a store with a user's state machine, and checks that machine.
 
 use std::collections::BTreeMap;
 use std::marker::PhantomData;
@@ -7,19 +7,19 @@ use std::sync::Arc;
 use kvs_check::linearizable::Linearizability;
 use kvs_check::model::Model;
 use kvs_check::{Budget, Undecided, Verdict};
-use kvs_core::custom::{CustomMachine, Encoded, Part};
-use kvs_core::machine::is_key_value;
+use kvs_core::machine::{MachineState, takes_operations};
 pub(crate) use kvs_core::machine::{from_answer, to_op};
-use kvs_core::op::{KVSOperation as Op, KVSResponse as Answer, Key, Outcome};
+use kvs_core::op::{KVSOperation as Op, KVSResponse as Answer, Key, Outcome, Value};
 use kvs_sim::check::invariants::Violation;
 use kvs_sim::explore::CustomCheck;
 use kvs_sim::{HistoryEvent, Runner};
+use serde::{Deserialize, Serialize};
 
 use crate::blueprint::Blueprint;
-use crate::data::{decode, decode_or_default, encode, encode_state, to_bytes};
+use crate::data::{decode, encode, to_bytes};
 use crate::guard::{catch, fail};
 use crate::violation::{operations_text, violation};
-use crate::{Guarantee, Random};
+use crate::{Guarantee, KVStoreSMR, KeyValue, Random};
 
 /// Your own state machine, for [`Raft`](crate::Raft), [`MultiPaxos`](crate::MultiPaxos), [`Rabia`](crate::Rabia) and
 /// the other backends that order requests.
@@ -77,15 +77,20 @@ pub use kvs_core::machine::StateMachine;
 
 /// Makes a store that orders requests execute them on this machine.
 pub(crate) fn add_to<M: StateMachine>(mut blueprint: Blueprint) -> Blueprint {
-    if !is_key_value::<M>() {
-        blueprint.custom.machine = Some(Part(Arc::new(Erased::<M>(PhantomData))));
+    let machine = MachineState::new(M::default());
+    if machine.get::<KVStoreSMR>().is_some() {
+        blueprint.is_smr = true;
+    } else if !takes_operations::<M>() {
+        blueprint.custom.machine = Some(MachineState::new(PerKey::<M>::default()));
+    } else if machine.get::<KeyValue>().is_none() {
+        blueprint.custom.machine = Some(machine);
     }
     specify::<M>(blueprint)
 }
 
 /// Makes clients send the commands of this machine, and makes it the model for their responses.
 pub(crate) fn specify<M: StateMachine>(mut blueprint: Blueprint) -> Blueprint {
-    if !is_key_value::<M>() {
+    if !takes_operations::<M>() {
         blueprint.request = Some(random_request::<M>);
         blueprint.guarantee = Some((Guarantee::Linearizability, Some(|| Box::new(OneCopy::<M>::new()))));
     }
@@ -96,40 +101,79 @@ fn random_request<M: StateMachine>(random: &mut Random<'_>) -> Op {
     to_op::<M>(M::random_command(random)).unwrap_or_else(|why| fail(why.to_string()))
 }
 
-#[derive(Clone)]
-struct Erased<M>(PhantomData<M>);
+/// A user's machine for each key. It executes the commands that travel as custom operations, and checks each step.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+struct PerKey<M>(BTreeMap<Key, Arc<M>>);
 
-impl<M: StateMachine> CustomMachine for Erased<M> {
-    fn apply(&self, state: Option<&Encoded>, command: &Encoded) -> (Encoded, Encoded) {
-        let command: M::Command = decode(&command.bytes);
-        // Each execution decodes the state anew, so that hash maps get another order, as at another replica.
-        let execute = || {
-            let mut machine: M = decode_or_default(state);
-            let response = machine.apply_command(&command);
-            (machine, response)
-        };
-        let before = || decode_or_default::<M>(state);
-        let ((machine, response), (twin, twins_response)) = catch(|| (execute(), execute()))
-            .unwrap_or_else(|why| fail(format!("{why}\n  state:   {:?}\n  command: {command:?}", before())));
-        if machine != twin || response != twins_response {
-            fail(format!(
-                "the state machine is not deterministic: does it read a clock, a random number or the order of a \
-                 HashMap?\n  state:   {:?}\n  command: {command:?}\n  once:    {response:?}, {machine:?}\n  \
-                 again:   {twins_response:?}, {twin:?}",
-                before()
-            ));
+impl<M: StateMachine> StateMachine for PerKey<M> {
+    type Command = Op;
+    type Response = Answer;
+
+    fn apply_command(&mut self, op: &Op) -> Answer {
+        let Op::Custom(op) = op else { return Answer::UNSUPPORTED };
+        let before = self.0.get(&op.key).cloned().unwrap_or_default();
+        let (after, response) = checked_step(&*before, &decode(&op.data.bytes));
+        if op.is_write {
+            self.0.insert(op.key.clone(), Arc::new(after));
         }
-        let next = encode_state(&machine);
-        let step = || format!("\n  before:  {:?}\n  command: {command:?}\n  after:   {machine:?}", before());
-        if M::is_read(&command) && machine != before() {
-            fail(format!("`is_read` is true for a command that changes the state{}", step()));
-        }
-        if let Err(why) = machine.invariant() {
-            fail(format!("the invariant is broken: {why}{}", step()));
-        }
-        (next, encode(&response))
+        Answer::Custom(encode(&response))
+    }
+
+    fn random_command(random: &mut Random<'_>) -> Op {
+        random_request::<M>(random)
+    }
+
+    fn stored_keys(&self) -> Vec<Key> {
+        self.0.keys().cloned().collect()
+    }
+
+    fn stored_value(&self, key: &Key) -> Option<Value> {
+        Some(Value::abridged(&format!("{:?}", self.0.get(key)?)))
+    }
+
+    fn describe(&self, key: &Key) -> Option<String> {
+        Some(format!("{key} = {:?}", self.0.get(key)?))
+    }
+
+    fn retain_keys(&mut self, keeps: &dyn Fn(&Key) -> bool) {
+        self.0.retain(|key, _| keeps(key));
+    }
+
+    fn take_over(&mut self, moved: &Self) {
+        self.0.extend(moved.0.clone());
     }
 }
+
+/// Executes a command, and returns the next state and the response. Fails the run if the machine breaks its contract.
+fn checked_step<M: StateMachine>(before: &M, command: &M::Command) -> (M, M::Response) {
+    // In the decoded twin, hash maps have another order, as at another replica.
+    let (mut after, mut twin): (M, M) = (before.clone(), decode(&to_bytes(before)));
+    let (response, twins_response) = catch(|| (after.apply_command(command), twin.apply_command(command)))
+        .unwrap_or_else(|why| fail(format!("{why}\n  state:   {before:?}\n  command: {command:?}")));
+    if after != twin || response != twins_response {
+        fail(format!(
+            "the state machine is not deterministic: does it read a clock, a random number or the order of a \
+             HashMap?\n  state:   {before:?}\n  command: {command:?}\n  once:    {response:?}, {after:?}\n  \
+             again:   {twins_response:?}, {twin:?}"
+        ));
+    }
+    let restored: M = decode(&to_bytes(&after));
+    if restored != after {
+        fail(format!("the state doesn't survive serialization:\n  before: {after:?}\n  after:  {restored:?}"));
+    }
+    let step = || format!("\n  before:  {before:?}\n  command: {command:?}\n  after:   {after:?}");
+    if M::is_read(command) && after != *before {
+        fail(format!("`is_read` is true for a command that changes the state{}", step()));
+    }
+    if let Err(why) = after.invariant() {
+        fail(format!("the invariant is broken: {why}{}", step()));
+    }
+    (after, response)
+}
+
+/// The machine `M` as the model of the search for a linearization.
+#[derive(Clone)]
+struct MachineModel<M>(PhantomData<M>);
 
 /// A command, and what is known about its outcome.
 #[derive(Clone, Hash)]
@@ -148,7 +192,7 @@ enum Step {
     Refused,
 }
 
-impl<M: StateMachine> Model for Erased<M> {
+impl<M: StateMachine> Model for MachineModel<M> {
     type State = Arc<[u8]>;
     type Op = Step;
 
@@ -177,7 +221,7 @@ impl<M: StateMachine> Model for Erased<M> {
 
 /// Checks that one copy of a machine could have given all responses.
 struct OneCopy<M: StateMachine> {
-    search: Linearizability<Erased<M>>,
+    search: Linearizability<MachineModel<M>>,
     /// The number of each key's part in the search.
     parts: BTreeMap<Key, u32>,
     /// The number of calls and returns that the search has.
@@ -188,7 +232,12 @@ struct OneCopy<M: StateMachine> {
 
 impl<M: StateMachine> OneCopy<M> {
     fn new() -> Self {
-        Self { search: Linearizability::new(Erased(PhantomData)), parts: BTreeMap::new(), fed: 0, undecided: None }
+        Self {
+            search: Linearizability::new(MachineModel(PhantomData)),
+            parts: BTreeMap::new(),
+            fed: 0,
+            undecided: None,
+        }
     }
 
     /// Passes an event to the search. All operations of the run are commands, so their numbers there are the same.

@@ -3,7 +3,4 @@
 pub use kvs_core::crdt::{Causal, LastWriteWins, Siblings};
 pub use kvs_core::machine::KeyValue;
 pub use kvs_core::op::{KVSOperation, KVSResponse};
-
-/// Strings in a replicated state machine that also has atomic batches, expiry, subscriptions and snapshots.
-#[derive(Clone, Copy, Debug)]
-pub enum KVStoreSMR {}
+pub use kvs_core::storage::smr::KVStoreSMR;

@@ -46,12 +46,6 @@ impl fmt::Display for CustomOp {
     }
 }
 
-/// A type of state machines. Each key has a machine of its own.
-pub trait CustomMachine: Send + Sync {
-    /// Executes a command, and returns the next state and the response. `state` is None before the first write.
-    fn apply(&self, state: Option<&Encoded>, command: &Encoded) -> (Encoded, Encoded);
-}
-
 /// Catches panics, which needs `std`.
 pub trait Guard: Send + Sync {
     /// Calls `step` once. Returns the message of its panic, if it panics.

@@ -74,6 +74,21 @@ impl<T: AnyData + ?Sized> Erased<T> {
     }
 }
 
+impl Erased<dyn AnyData> {
+    /// Erases the type of a value.
+    pub fn of(value: impl Data) -> Self {
+        Self::Typed(Arc::new(value))
+    }
+
+    /// Returns a copy of the value, decoded if it is encoded. None if it is no `V`.
+    pub fn to<V: Data>(&self) -> Option<V> {
+        match self {
+            Self::Typed(_) => self.get().cloned(),
+            Self::Encoded(bytes) => postcard::from_bytes(bytes).ok(),
+        }
+    }
+}
+
 impl<T: ?Sized> Clone for Erased<T> {
     fn clone(&self) -> Self {
         match self {

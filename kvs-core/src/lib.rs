@@ -32,6 +32,7 @@ extern crate self as kvs_zoo;
 
 pub mod catalog;
 pub mod choice;
+mod chunked;
 pub mod command;
 pub mod consensus;
 pub mod crdt;

@@ -7,8 +7,8 @@ use std::sync::Arc;
 use kvs_core::op::{Key, Value};
 use kvs_core::storage::smr::{
     BatchData, BatchOperation, BatchResult, Batches, Cause, ChangeNotification, ChangePosition, ENTRY_OVERHEAD,
-    Eviction, Expiry, KVStoreConfig, KVStoreError, KVStoreSMR, PublishedChange, Queued, SnapshotError, StateMachine,
-    SubscriptionId, Touch, room,
+    Eviction, Expiry, KVStoreConfig, KVStoreError, KVStoreSMR, PublishedChange, Queued, SnapshotError, SubscriptionId,
+    Touch, room,
 };
 use kvs_core::time::{Span, Time};
 use proptest::prelude::*;
@@ -58,18 +58,18 @@ fn changes(deliveries: &[Queued]) -> Vec<PublishedChange> {
 fn every_command_has_its_result() {
     let mut store = store(KVStoreConfig::default());
     store.begin_slot(1, at(5), Time::ZERO);
-    assert_eq!(store.apply_command(&BatchOperation::Get(key("k"))), BatchResult::NotFound);
+    assert_eq!(store.apply(&BatchOperation::Get(key("k"))), BatchResult::NotFound);
     assert_eq!(store.set(key("k"), value("x")), BatchResult::DONE);
-    assert_eq!(store.apply_command(&BatchOperation::Get(key("k"))), BatchResult::success(value("x")));
-    assert_eq!(store.apply_command(&BatchOperation::Exists(key("k"))), BatchResult::success(true));
-    assert_eq!(store.apply_command(&BatchOperation::Exists(key("j"))), BatchResult::success(false));
-    assert_eq!(store.apply_command(&set("a", "")), BatchResult::DONE);
+    assert_eq!(store.apply(&BatchOperation::Get(key("k"))), BatchResult::success(value("x")));
+    assert_eq!(store.apply(&BatchOperation::Exists(key("k"))), BatchResult::success(true));
+    assert_eq!(store.apply(&BatchOperation::Exists(key("j"))), BatchResult::success(false));
+    assert_eq!(store.apply(&set("a", "")), BatchResult::DONE);
     let keys = BatchData::Keys([key("a"), key("k")].into());
-    assert_eq!(store.apply_command(&BatchOperation::ListKeys), BatchResult::Success(keys));
-    assert_eq!(store.apply_command(&BatchOperation::Size), BatchResult::success(2));
+    assert_eq!(store.apply(&BatchOperation::ListKeys), BatchResult::Success(keys));
+    assert_eq!(store.apply(&BatchOperation::Size), BatchResult::success(2));
     assert_eq!(store.delete(key("k")), BatchResult::DONE);
     assert_eq!(store.delete(key("k")), BatchResult::NotFound);
-    assert_eq!(store.apply_command(&BatchOperation::Clear), BatchResult::DONE);
+    assert_eq!(store.apply(&BatchOperation::Clear), BatchResult::DONE);
     assert_eq!(store.size(), 0);
     assert_eq!(store.state().operation_count, 11);
     assert_eq!((store.state().created_at, store.state().last_modified), (at(5), at(5)));
@@ -92,15 +92,15 @@ fn size_limits_are_enforced() {
         store(KVStoreConfig { max_entries: 3, max_memory_bytes: two, max_value_bytes: 3, ..KVStoreConfig::default() });
     store.begin_slot(1, at(1), Time::ZERO);
     let refused = |error| BatchResult::Error(error);
-    assert_eq!(store.apply_command(&set("a", "1")), BatchResult::DONE);
-    assert_eq!(store.apply_command(&set("bb", "22")), BatchResult::DONE);
+    assert_eq!(store.apply(&set("a", "1")), BatchResult::DONE);
+    assert_eq!(store.apply(&set("bb", "22")), BatchResult::DONE);
     assert_eq!(store.room(), two);
-    assert_eq!(store.apply_command(&set("c", "")), refused(KVStoreError::StoreFull));
-    assert_eq!(store.apply_command(&set("bb", "333")), refused(KVStoreError::StoreFull), "one byte too much");
-    assert_eq!(store.apply_command(&set("a", "")), BatchResult::DONE);
-    assert_eq!(store.apply_command(&set("bb", "333")), BatchResult::DONE, "there is room now");
-    assert_eq!(store.apply_command(&set("a", "4444")), refused(KVStoreError::ValueTooLarge));
-    assert_eq!(store.apply_command(&set("", "x")), refused(KVStoreError::InvalidKey));
+    assert_eq!(store.apply(&set("c", "")), refused(KVStoreError::StoreFull));
+    assert_eq!(store.apply(&set("bb", "333")), refused(KVStoreError::StoreFull), "one byte too much");
+    assert_eq!(store.apply(&set("a", "")), BatchResult::DONE);
+    assert_eq!(store.apply(&set("bb", "333")), BatchResult::DONE, "there is room now");
+    assert_eq!(store.apply(&set("a", "4444")), refused(KVStoreError::ValueTooLarge));
+    assert_eq!(store.apply(&set("", "x")), refused(KVStoreError::InvalidKey));
     assert_eq!(store.metrics().refused, 4);
     assert_eq!(names(&store), ["a", "bb"]);
 }
@@ -129,7 +129,7 @@ fn lru_eviction_counts_only_reads_in_the_log() {
     for (slot, command) in (1..).zip([set("a", "1"), set("b", "1"), BatchOperation::Get(key("a")), set("c", "1")]) {
         store.begin_slot(slot, at(slot), Time::ZERO);
         store.read_here(&key("b"));
-        store.apply_command(&command);
+        store.apply(&command);
     }
     assert_eq!(names(&store), ["a", "c"], "a local read of b does not count as a use");
     store.begin_slot(5, at(5), Time::ZERO);
@@ -151,12 +151,12 @@ fn eviction_frees_enough_space_and_keeps_the_written_key() {
     store.apply_commands(&[set("a", ""), set("b", ""), set("c", "")]);
     let all = store.subscribe_to_changes(None).expect("there are notifications");
     store.begin_slot(2, at(2), Time::ZERO);
-    assert_eq!(store.apply_command(&set("a", &"x".repeat(50))), BatchResult::DONE);
+    assert_eq!(store.apply(&set("a", &"x".repeat(50))), BatchResult::DONE);
     assert_eq!(names(&store), ["a"]);
     let deliveries = taken(&mut store, all);
     let causes: Vec<Cause> = changes(&deliveries).iter().map(|published| published.cause).collect();
     assert_eq!(causes, [Cause::Evict, Cause::Evict, Cause::Client]);
-    assert_eq!(store.apply_command(&set("b", &"x".repeat(200))), BatchResult::Error(KVStoreError::StoreFull));
+    assert_eq!(store.apply(&set("b", &"x".repeat(200))), BatchResult::Error(KVStoreError::StoreFull));
     assert_eq!(names(&store), ["a"], "nothing is evicted for a value that can never fit");
 }
 
@@ -183,11 +183,11 @@ fn next_slot_removes_expired_entries_in_order() {
         .collect();
     assert_eq!(gone, [(3, 0, "c".into()), (3, 1, "a".into()), (3, 2, "b".into())]);
     // A write without a TTL removes the earlier TTL.
-    store.apply_command(&set("d", "2"));
+    store.apply(&set("d", "2"));
     store.begin_slot(4, at(9_000), Time::ZERO);
     assert_eq!(names(&store), ["d"]);
     // An entry with a TTL of zero expires with the next slot.
-    store.apply_command(&set_for("e", "1", 0));
+    store.apply(&set_for("e", "1", 0));
     assert_eq!(names(&store), ["d", "e"]);
     store.begin_slot(5, Time::ZERO, Time::ZERO);
     assert_eq!(names(&store), ["d"]);
@@ -198,7 +198,7 @@ fn next_slot_removes_expired_entries_in_order() {
 fn without_expiration_values_stay() {
     let mut store = store(KVStoreConfig { key_expiration_enabled: false, ..KVStoreConfig::default() });
     store.begin_slot(1, at(1), Time::ZERO);
-    store.apply_command(&set_for("k", "x", 1));
+    store.apply(&set_for("k", "x", 1));
     store.begin_slot(2, at(9_000), at(9_000));
     assert_eq!(names(&store), ["k"]);
 }
@@ -277,7 +277,7 @@ fn notifications_contain_old_values_and_skip_no_ops() {
     }
     assert_eq!(changes(&taken(&mut store, some)).iter().map(|c| c.position.i).collect::<Vec<_>>(), [0, 1, 3, 4]);
     assert!(store.unsubscribe(all) && !store.unsubscribe(all));
-    store.apply_command(&set("z", "1"));
+    store.apply(&set("z", "1"));
     assert_eq!(store.take_notification(all), None);
 }
 
@@ -287,7 +287,7 @@ fn slow_subscribers_learn_how_many_changes_they_missed() {
     let slow = store.subscribe_to_changes(None).expect("there are notifications");
     for slot in 1..=8 {
         store.begin_slot(slot, at(slot), Time::ZERO);
-        store.apply_command(&set("k", "x"));
+        store.apply(&set("k", "x"));
     }
     let deliveries = taken(&mut store, slow);
     assert_eq!(deliveries[0], Queued::Lagged { n: 5 });
@@ -329,16 +329,16 @@ fn snapshot_replaces_the_state_and_resyncs_subscribers() {
     other.begin_slot(1, at(1), Time::ZERO);
     other.apply_commands(&[set("gone", "z"), set_for("gone too", "z", 1)]);
     let watcher = other.subscribe_to_changes(None).expect("there are notifications");
-    other.apply_command(&set("gone", "z"));
+    other.apply(&set("gone", "z"));
     other.deserialize_state(&one.serialize_state().expect("bytes")).expect("a snapshot");
-    assert_eq!(other.get_state(), one.get_state());
+    assert_eq!(other.state(), one.state());
     assert_eq!(other.room(), one.room());
     assert_eq!(taken(&mut other, watcher), [Queued::Resync { slot: 4 }]);
     for store in [&mut one, &mut other] {
         store.begin_slot(5, at(200), Time::ZERO);
     }
     assert_eq!(names(&other), ["k"]);
-    assert_eq!(other.get_state(), one.get_state());
+    assert_eq!(other.state(), one.state());
     assert_eq!(changes(&taken(&mut other, watcher)).len(), 1);
 }
 
@@ -372,14 +372,14 @@ fn compressed_snapshots_are_shorter_and_compatible() {
     for store in [&mut plain, &mut compressed] {
         store.begin_slot(1, at(1), Time::ZERO);
         for number in 0..50 {
-            store.apply_command(&set(&format!("key {number}"), "one and the same value"));
+            store.apply(&set(&format!("key {number}"), "one and the same value"));
         }
     }
     let (long, short) = (plain.serialize_state().expect("bytes"), compressed.serialize_state().expect("bytes"));
     assert!(short.len() * 2 < long.len(), "{} and {}", short.len(), long.len());
     plain.deserialize_state(&short).expect("a snapshot");
     compressed.deserialize_state(&long).expect("a snapshot");
-    assert_eq!(plain.get_state(), compressed.get_state());
+    assert_eq!(plain.state(), compressed.state());
 }
 
 /// M34: two replicas with different clocks, and entries that expire.
@@ -390,10 +390,10 @@ fn expiration_by_local_clocks_makes_replicas_diverge() {
         for (slot, command) in [(1, set_for("k", "x", 2_000)), (2, BatchOperation::Size)] {
             one.begin_slot(slot, at(slot), at(slot));
             other.begin_slot(slot, at(slot), at(5_000 + slot));
-            one.apply_command(&command);
-            other.apply_command(&command);
+            one.apply(&command);
+            other.apply(&command);
         }
-        assert_eq!(one.get_state() == other.get_state(), agree);
+        assert_eq!(one.state() == other.state(), agree);
         assert_eq!(one.is_deterministic(), agree);
     }
 }
@@ -407,11 +407,11 @@ fn lru_with_local_reads_makes_replicas_diverge() {
         for (slot, command) in (1..).zip([set("a", "1"), set("b", "1"), BatchOperation::Size, set("c", "1")]) {
             for store in [&mut one, &mut other] {
                 store.begin_slot(slot, at(slot), Time::ZERO);
-                store.apply_command(&command);
+                store.apply(&command);
             }
             other.read_here(&key("a"));
         }
-        assert_eq!(one.get_state() == other.get_state(), agree);
+        assert_eq!(one.state() == other.state(), agree);
         assert_eq!(names(&one) == names(&other), agree);
         assert_eq!(one.is_deterministic(), agree);
     }
@@ -558,7 +558,7 @@ proptest! {
                     prop_assert_eq!(&results, &late.apply_commands(batch));
                 }
             }
-            prop_assert_eq!(one.get_state(), other.get_state());
+            prop_assert_eq!(one.state(), other.state());
             prop_assert_eq!(one.serialize_state().unwrap(), other.serialize_state().unwrap());
             if number >= half {
                 prop_assert_eq!(one.serialize_state().unwrap(), late.serialize_state().unwrap());

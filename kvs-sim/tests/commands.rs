@@ -7,11 +7,12 @@ use kvs_check::{Budget, Verdict};
 use kvs_core::catalog;
 use kvs_core::command::{BatchResult, KVStoreError};
 use kvs_core::lattice::VectorClock;
+use kvs_core::machine::{MachineState, StateMachine};
 use kvs_core::op::{BatchOperation, ClientId, KVSOperation, KVSResponse, Key, Outcome, RequestId, Value};
 use kvs_core::process::NodeId;
 use kvs_core::server::{Message, Request, Return, Seen};
-use kvs_core::storage::smr::{Batches, Eviction, KVStoreConfig, KVStoreSMR, execute};
-use kvs_core::storage::{Machine, MachineState};
+use kvs_core::storage::Machine;
+use kvs_core::storage::smr::{Batches, Eviction, KVStoreConfig, KVStoreSMR};
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::{Architecture, Guarantee, StorageOptions};
 use kvs_sim::check::{Judge, Run};
@@ -59,7 +60,7 @@ fn request(client: u32, sequence: u32, op: KVSOperation) -> Request {
 // ---- the state machine
 
 fn machine(config: KVStoreConfig) -> Machine {
-    Machine::new(MachineState::Smr(KVStoreSMR::new(config.into()).into()), true, None)
+    Machine::new(MachineState::new(KVStoreSMR::new(config.into())), true, None)
 }
 
 #[test]
@@ -307,7 +308,7 @@ fn partially_executed_batch_is_detected() {
     for batches in [Batches::Atomic, Batches::StopAtError] {
         let mut store = KVStoreSMR::new(KVStoreConfig { batches, ..KVStoreConfig::default() }.into());
         let ops = [put("a", "1"), op.clone(), KVSOperation::Get(key("a")), KVSOperation::Size];
-        let steps: Vec<_> = ops.into_iter().map(|op| (op.clone(), execute(&mut store, &op))).collect();
+        let steps: Vec<_> = ops.into_iter().map(|op| (op.clone(), store.apply_command(&op))).collect();
         assert_eq!(HistoryBuilder::of(&steps).holds(), batches == Batches::Atomic);
     }
 }
@@ -392,9 +393,9 @@ proptest! {
                 }
                 let id = builder.call(*client + 1, sequence, op.clone());
                 let response = if *luck == 0 && !is_good {
-                    execute(&mut store.clone(), op)
+                    store.clone().apply_command(op)
                 } else {
-                    execute(&mut store, op)
+                    store.apply_command(op)
                 };
                 if *at_once {
                     builder.reply(id, response);

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use kvs_core::command::{BatchData, BatchResult};
+use kvs_core::command::BatchResult;
 use kvs_core::crdt::Change;
 use kvs_core::custom::{CustomOp, Encoded};
 use kvs_core::op::{BatchOperation, KVSOperation as Op, KVSResponse as Answer, Key, Value};
@@ -12,9 +12,10 @@ use kvs_sim::Input;
 use crate::Span;
 use crate::data::decode;
 use crate::machine::{from_answer, to_op};
+use crate::smr::Notice;
 use crate::{
-    Causal, Cluster, Crdt, Error, KVSOperation, KVSResponse, KVStoreSMR, KeyValue, LastWriteWins, NodeId, Siblings,
-    StateMachine, Version, Versioned,
+    Causal, Cluster, Crdt, Error, KVStoreSMR, KeyValue, LastWriteWins, NodeId, Siblings, StateMachine, Version,
+    Versioned,
 };
 
 /// A client of a [`Cluster`]. Its requests depend on the values `V`.
@@ -141,22 +142,39 @@ impl Client<'_, KVStoreSMR> {
         self.write(Op::PutFor(Key::new(key)?, Value::new(value)?, Span::from(ttl)))
     }
 
-    /// Executes 1 to 16 operations atomically: if the store refuses one, none takes effect.
-    pub fn batch(&mut self, operations: impl IntoIterator<Item = KVSOperation>) -> Result<Vec<KVSResponse>, Error> {
-        let command = |operation| match operation {
-            KVSOperation::Put(key, value) => Ok(BatchOperation::Put(key, value)),
-            KVSOperation::Get(key) => Ok(BatchOperation::Get(key)),
-            other => Err(Error::Invalid(format!("a batch takes puts and gets, not `{other}`"))),
-        };
-        let response = |result: &BatchResult| match result {
-            BatchResult::Success(BatchData::Done) => Some(KVSResponse::PutOk),
-            BatchResult::Success(BatchData::Value(value)) => Some(KVSResponse::found(Some(value.clone()))),
-            BatchResult::NotFound => Some(KVSResponse::nothing()),
+    /// Returns whether a key has a value.
+    pub fn exists(&mut self, key: &str) -> Result<bool, Error> {
+        self.send(Op::Exists(Key::new(key)?), |answer| match answer {
+            Answer::Exists(exists) => Some(*exists),
             _ => None,
-        };
-        let commands = operations.into_iter().map(command).collect::<Result<_, Error>>()?;
-        self.send(Op::Batch(commands), |answer| match answer {
-            Answer::Batch(results) => results.iter().map(response).collect(),
+        })
+    }
+
+    /// Returns all keys, in order.
+    pub fn list_keys(&mut self) -> Result<Vec<String>, Error> {
+        self.send(Op::ListKeys, |answer| match answer {
+            Answer::Keys(keys) => Some(keys.iter().map(|key| key.as_str().into()).collect()),
+            _ => None,
+        })
+    }
+
+    /// Returns the number of keys.
+    pub fn size(&mut self) -> Result<u64, Error> {
+        self.send(Op::Size, |answer| match answer {
+            Answer::Size(size) => Some(*size),
+            _ => None,
+        })
+    }
+
+    /// Deletes all keys.
+    pub fn clear(&mut self) -> Result<(), Error> {
+        self.write(Op::Clear)
+    }
+
+    /// Executes 1 to 16 operations atomically: if the store refuses one, none takes effect.
+    pub fn batch(&mut self, operations: impl IntoIterator<Item = BatchOperation>) -> Result<Vec<BatchResult>, Error> {
+        self.send(Op::Batch(operations.into_iter().collect()), |answer| match answer {
+            Answer::Batch(results) => Some(results.to_vec()),
             _ => None,
         })
     }
@@ -169,8 +187,8 @@ impl Client<'_, KVStoreSMR> {
         self.cluster.act(Input::Watch { client: self.node.clone()?, watch: watch.into() })
     }
 
-    /// Returns the notifications that have arrived since the last call, such as `x = 2, was 1`. No time passes.
-    pub fn notifications(&mut self) -> Result<Vec<String>, Error> {
+    /// Returns the notifications that have arrived since the last call, in order. No time passes.
+    pub fn notifications(&mut self) -> Result<Vec<Notice>, Error> {
         Ok(self.cluster.take_notices(self.node.clone()?))
     }
 }

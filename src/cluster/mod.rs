@@ -8,8 +8,6 @@ use std::time::Duration;
 
 use kvs_core::op::{KVSResponse as Answer, Outcome};
 use kvs_core::server::{Call, Message};
-use kvs_core::storage::StorageRef;
-use kvs_core::storage::smr::StateMachine as _;
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::Names;
 use kvs_sim::check::{Run, catching_up_time, have_caught_up, states};
@@ -21,6 +19,7 @@ pub use self::client::Client;
 use crate::blueprint::Blueprint;
 use crate::hunt::calm::RECOVERY;
 use crate::hunt::{Search, contents};
+use crate::smr::{Metrics, Notice};
 use crate::{Error, Failure, Guarantee, KVSServer, KVStoreSMR, NodeId, Seed};
 
 const CLIENTS_MAX: u32 = 8;
@@ -217,7 +216,7 @@ impl<V> Cluster<V> {
     }
 
     /// Returns the notifications that a client has got since the last call.
-    pub(crate) fn take_notices(&mut self, client: NodeId) -> Vec<String> {
+    pub(crate) fn take_notices(&mut self, client: NodeId) -> Vec<Notice> {
         self.notices.0.extract_if(.., |(node, _)| *node == client).map(|(_, notice)| notice).collect()
     }
 
@@ -246,25 +245,34 @@ impl<V> Cluster<V> {
 
 impl Cluster<KVStoreSMR> {
     /// Returns a replica's state as it would send it to another one. Equal states have equal bytes.
+    /// [`KVStoreSMR::deserialize_state`] restores it.
     pub fn snapshot(&self, server: &str) -> Result<Vec<u8>, Error> {
+        self.store(server)?.serialize_state().map_err(Error::invalid)
+    }
+
+    /// Returns what a replica has counted since it started.
+    pub fn metrics(&self, server: &str) -> Result<Metrics, Error> {
+        Ok(self.store(server)?.metrics())
+    }
+
+    fn store(&self, server: &str) -> Result<&KVStoreSMR, Error> {
         let node = self.server(server)?;
-        match self.runner.world().node(node).as_server().map(|server| server.storage()) {
-            Some(StorageRef::Smr(store)) if self.runner.world().is_up(node) => {
-                store.serialize_state().map_err(Error::invalid)
-            }
-            _ => Err(Error::Invalid(format!("{server} is down"))),
+        if !self.runner.world().is_up(node) {
+            return Err(Error::Invalid(format!("{server} is down")));
         }
+        let store = self.runner.world().node(node).as_server().and_then(|server| server.storage().machine());
+        store.ok_or_else(|| Error::Invalid(format!("{server} is no replica")))
     }
 }
 
 /// The notifications that clients have got.
 #[derive(Default)]
-struct Notices(Vec<(NodeId, String)>);
+struct Notices(Vec<(NodeId, Notice)>);
 
 impl Observer for Notices {
     fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
         if let WorldEvent::Told { node, message: Message::Noticed(noticed) } = event {
-            self.0.push((node, noticed.notice.to_string()));
+            self.0.push((node, noticed.notice.clone()));
         }
     }
 }

@@ -128,3 +128,36 @@ fn panic_fails_the_call_of_a_cluster() {
     let error = cluster.client("Alice").call(('a', Command::Pop)).unwrap_err();
     assert!(error.failure().is_some_and(|failure| failure.reason().contains("panicked at")), "{error}");
 }
+
+/// A machine that takes the operations of the built-in stores, as `KeyValue` does.
+#[test]
+fn users_key_value_machine_is_judged_like_the_built_in_one() {
+    #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+    struct Mine<const IGNORES_DELETES: bool>(KeyValue);
+
+    impl<const IGNORES_DELETES: bool> StateMachine for Mine<IGNORES_DELETES> {
+        type Command = KVSOperation;
+        type Response = KVSResponse;
+
+        fn apply_command(&mut self, op: &KVSOperation) -> KVSResponse {
+            match op {
+                KVSOperation::Delete(_) if IGNORES_DELETES => KVSResponse::DeleteOk,
+                _ => self.0.apply_command(op),
+            }
+        }
+
+        fn random_command(random: &mut Random<'_>) -> KVSOperation {
+            KeyValue::random_command(random)
+        }
+
+        fn stored_keys(&self) -> Vec<Key> {
+            self.0.stored_keys()
+        }
+
+        fn stored_value(&self, key: &Key) -> Option<Value> {
+            self.0.stored_value(key)
+        }
+    }
+    passes(check::<Mine<false>>(Raft, 15));
+    fails(check::<Mine<true>>(Raft, 100), "", 4);
+}

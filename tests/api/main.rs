@@ -11,6 +11,7 @@ mod paxos;
 mod protocols;
 mod reports;
 mod settings;
+mod smr;
 mod values;
 
 use kvs_zoo::prelude::*;

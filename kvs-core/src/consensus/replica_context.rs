@@ -7,6 +7,7 @@ use crate::op::RequestId;
 use crate::process::{Context, NodeId, Protocol, SourceLine};
 use crate::request::{Request, Response};
 use crate::storage::Machine;
+use crate::time::Time;
 
 /// The context of a replica: everything that a [`Context`] offers, and the machine that executes the requests.
 pub struct ReplicaContext<'a, R: Protocol> {
@@ -42,11 +43,18 @@ impl<'a, R: Protocol> ReplicaContext<'a, R> {
     #[track_caller]
     pub fn execute(&mut self, command: &LogCommand) {
         self.changed(!command.requests().is_empty());
+        self.begin_slot(command.requests());
         for request in command.requests() {
             if let Some(response) = self.machine.execute(request) {
                 self.answer(response);
             }
         }
+    }
+
+    /// Begins the machine's next slot, for these requests. Its time is that of the newest one.
+    pub fn begin_slot(&mut self, requests: &[Arc<Request>]) {
+        let logged = requests.iter().map(|request| request.called).max().unwrap_or(Time::ZERO);
+        self.machine.begin_slot(logged, self.node.wall_clock());
     }
 
     /// Answers a read from the machine's current state.

@@ -6,11 +6,12 @@ use alloc::vec::Vec;
 use super::{Agreement, ReplicaContext, Reply};
 use crate::choice::Choose;
 use crate::disk::{Disk, Honesty};
+use crate::machine::MachineState;
 use crate::message::Message;
 use crate::op::{ClientId, KVSOperation, Key, RequestId, Value};
 use crate::process::{Clocks, Detached, Effect, Host, Leaves, NodeId, PeerMessage, Timer};
 use crate::request::Request;
-use crate::storage::{KVSCore, Machine, MachineState};
+use crate::storage::{KVSCore, Machine};
 use crate::time::Instant;
 
 /// A source of choices that always picks 0.
@@ -40,7 +41,7 @@ pub(crate) struct TestHost {
 impl Default for TestHost {
     fn default() -> Self {
         Self {
-            machine: Machine::new(MachineState::Core(KVSCore::default()), true, None),
+            machine: Machine::new(MachineState::new(KVSCore::default()), true, None),
             disk: Arc::new(Disk::new(Honesty::Honest)),
             now: Instant::START,
             incarnation: 0,

@@ -91,7 +91,7 @@ impl Server {
     pub fn storage(&self) -> StorageRef<'_> {
         match self.hosted.storage() {
             Some(storage) => storage,
-            None => StorageRef::Core(self.values.get_or_init(|| Box::new(self.hosted.values()))),
+            None => StorageRef::Machine(self.values.get_or_init(|| Box::new(self.hosted.values()))),
         }
     }
 }

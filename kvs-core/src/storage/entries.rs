@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{KVSCore, LatticeKVSCore, StorageRef};
 use crate::crdt::{Replica, Stored};
+use crate::machine::StateMachine;
 use crate::op::{KVSOperation, KVSResponse, Key, Value};
 
 /// The keys and values of a server that executes requests as they arrive. They can move to another server, key by key.
@@ -38,7 +39,7 @@ impl Entries {
     /// Returns the entries for reading.
     pub fn as_storage(&self) -> StorageRef<'_> {
         match self {
-            Self::Core(core) => StorageRef::Core(core),
+            Self::Core(core) => StorageRef::Machine(core),
             Self::Lattice(store) => StorageRef::Lattice(store),
         }
     }
@@ -47,7 +48,7 @@ impl Entries {
     pub fn write(&mut self, op: &KVSOperation, replica: Replica<'_>) -> (KVSResponse, bool) {
         match self {
             Self::Core(core) => {
-                let response = core.apply(op);
+                let response = core.apply_command(op);
                 let has_changed = response.refusal().is_none();
                 (response, has_changed)
             }
@@ -71,7 +72,7 @@ impl Entries {
     pub fn unpack(&mut self, key: &Key, parcel: &Parcel) -> bool {
         match (self, parcel) {
             (Self::Core(core), Parcel::Value(value)) => {
-                core.apply(&KVSOperation::Put(key.clone(), value.clone()));
+                core.apply_command(&KVSOperation::Put(key.clone(), value.clone()));
                 true
             }
             (Self::Lattice(store), Parcel::Stored(stored)) => store.merge(key, stored),
@@ -83,7 +84,7 @@ impl Entries {
     pub fn forget(&mut self, key: &Key) {
         match self {
             Self::Core(core) => {
-                core.apply(&KVSOperation::Delete(key.clone()));
+                core.apply_command(&KVSOperation::Delete(key.clone()));
             }
             Self::Lattice(store) => {
                 store.forget(key);

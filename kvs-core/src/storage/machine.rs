@@ -3,16 +3,16 @@ use alloc::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use super::StorageRef;
 use super::group::{Group, GroupSnapshot};
-use super::smr::{KVStoreError, KVStoreSMR, Snapshot};
-use super::transactions::{Records, TransactionOptions};
-use super::{KVSCore, StorageRef, smr};
-use crate::custom::{CustomMachine, Encoded, Part};
-use crate::op::{ClientId, KVSOperation, KVSResponse, Key, RequestId};
+use super::smr::{self, KVStoreError};
+use super::transactions::Records;
+use crate::data::fail;
+use crate::machine::{KeyValue, MachineState, Snapshot};
+use crate::op::{ClientId, KVSOperation, KVSResponse, RequestId};
 use crate::request::{Request, Response, Seen, Write};
 use crate::sorted::SortedMap;
 use crate::time::Time;
-use crate::transaction::{Action, ShardCommand, TransactionOp};
 
 /// The client table: the last response to each client. It lets a retried request take effect only once.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -56,19 +56,6 @@ impl Sessions {
     }
 }
 
-/// The values of a state machine.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub enum MachineState {
-    /// One value per key. Supports puts, deletes and reads.
-    Core(KVSCore),
-    /// Supports all commands.
-    Smr(Arc<KVStoreSMR>),
-    /// Versions and locks. Supports the commands of transactions.
-    Transactions(Records, #[serde(skip)] TransactionOptions),
-    /// A user's state machine for each key. Supports the commands of that machine.
-    Custom(SortedMap<Key, Encoded>, #[serde(skip)] Part<dyn CustomMachine>),
-}
-
 /// A state machine: the values and the last response to each client. Replicas that execute the same requests in the
 /// same order stay equal.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -88,38 +75,31 @@ pub struct Machine {
 /// A snapshot of a machine for totally ordered operations, to be sent to another server or written to disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MachineSnapshot {
-    /// The values.
-    pub core: KVSCore,
+    /// The values; None in the snapshot of a server that has not taken one yet.
+    pub state: Option<Snapshot>,
     /// The client table.
     pub served: Sessions,
-    /// The parts that only some machines have.
-    pub extra: ExtraState,
-}
-
-/// The part of a snapshot that only some machines have.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub enum ExtraState {
-    /// Nothing.
-    #[default]
-    Nothing,
-    /// The state of a [`KVStoreSMR`]. Then `core` is empty.
-    Smr(Snapshot),
-    /// The keys that the replicas own.
-    Group(GroupSnapshot),
-    /// The versions and locks of transactions, and the keys that the replicas own. Then `core` is empty.
-    Transactions(Records, Option<GroupSnapshot>),
-    /// The states of a user's machines, and the keys that the replicas own. Then `core` is empty.
-    Custom(SortedMap<Key, Encoded>, Option<GroupSnapshot>),
+    /// The keys that the replicas own, if the keys are divided into shards.
+    pub group: Option<GroupSnapshot>,
 }
 
 impl MachineSnapshot {
-    /// Whether the value of a key is the result of this write.
+    /// Returns the number of keys, if the machine is a [`KeyValue`].
+    pub fn key_count(&self) -> Option<usize> {
+        Some(self.state.as_ref()?.get::<KeyValue>()?.iter().count())
+    }
+
+    /// Whether the value of a key is the result of this write. False for a user's machine.
     pub fn carries(&self, write: &Write) -> bool {
-        let value = match &self.extra {
-            ExtraState::Smr(smr) => smr.state.data.get(&write.key).map(|entry| &entry.value),
-            ExtraState::Nothing | ExtraState::Group(_) => self.core.get(&write.key),
-            ExtraState::Transactions(records, _) => records.newest(&write.key),
-            ExtraState::Custom(..) => return false,
+        let Some(state) = &self.state else { return write.value.is_none() };
+        let value = if let Some(values) = state.get::<KeyValue>() {
+            values.get(&write.key)
+        } else if let Some(smr) = state.get::<smr::Snapshot>() {
+            smr.state.data.get(&write.key).map(|entry| &entry.value)
+        } else if let Some(records) = state.get::<Records>() {
+            records.newest(&write.key)
+        } else {
+            return false;
         };
         value == write.value.as_ref()
     }
@@ -139,12 +119,7 @@ impl Machine {
 
     /// Returns the values for reading.
     pub fn storage(&self) -> StorageRef<'_> {
-        match &self.state {
-            MachineState::Core(core) => StorageRef::Core(core),
-            MachineState::Smr(store) => StorageRef::Smr(store),
-            MachineState::Transactions(records, _) => StorageRef::Transactions(records),
-            MachineState::Custom(states, _) => StorageRef::Custom(states),
-        }
+        StorageRef::Machine(&*self.state)
     }
 
     /// Looks up a request in the client table. Always [`Known::New`] without deduplication.
@@ -180,25 +155,8 @@ impl Machine {
         if !self.accepts(request) {
             return Some(answer(request, KVSResponse::Refused(KVStoreError::WrongShard)));
         }
-        let response = match &mut self.state {
-            MachineState::Smr(store) => answer(request, smr::execute(Arc::make_mut(store), &request.op)),
-            MachineState::Core(core) if request.op.written().is_some() => answer(request, core.apply(&request.op)),
-            MachineState::Transactions(records, options) => match &request.op {
-                KVSOperation::Transaction(TransactionOp::Command(command)) => {
-                    answer(request, records.execute(command, *options))
-                }
-                _ => self.read(request),
-            },
-            MachineState::Custom(states, machine)
-                if let KVSOperation::Custom(op) = &request.op
-                    && op.is_write =>
-            {
-                let (state, response) = machine.apply(states.get(&op.key), &op.data);
-                states.insert(op.key.clone(), state);
-                answer(request, KVSResponse::Custom(response))
-            }
-            MachineState::Core(_) | MachineState::Custom(..) => self.read(request),
-        };
+        let result = self.state.to_mut().execute(&request.op);
+        let response = self.respond(request, result);
         if self.remembers(request) {
             self.served.remember(response.clone());
         }
@@ -213,19 +171,7 @@ impl Machine {
     /// Begins the next decided slot. `logged` is the time decided with it, `here` the server's own clock. A
     /// deterministic state machine ignores `here`.
     pub fn begin_slot(&mut self, logged: Time, here: Time) {
-        if let MachineState::Smr(store) = &mut self.state {
-            let slot = store.state().slot.map_or(0, |last| last.saturating_add(1));
-            Arc::make_mut(store).begin_slot(slot, logged, here);
-        }
-    }
-
-    /// Returns the number of slots between two snapshots.
-    pub fn snapshot_every(&self) -> u32 {
-        const OTHERWISE: u32 = 16;
-        match &self.state {
-            MachineState::Smr(store) => store.config().snapshot_every.max(1),
-            MachineState::Core(_) | MachineState::Transactions(..) | MachineState::Custom(..) => OTHERWISE,
-        }
+        self.state.to_mut().next_slot(logged, here);
     }
 
     /// Answers a read from the local state.
@@ -233,110 +179,41 @@ impl Machine {
         if !self.accepts(request) {
             return answer(request, KVSResponse::Refused(KVStoreError::WrongShard));
         }
-        if let (MachineState::Smr(store), Some(key)) = (&mut self.state, request.op.key()) {
-            Arc::make_mut(store).read_here(key);
-        }
-        if let (
-            MachineState::Transactions(records, options),
-            KVSOperation::Transaction(TransactionOp::Command(command)),
-        ) = (&self.state, &request.op)
-            && let ShardCommand { key, start, action: Action::Read } = &**command
-        {
-            return answer(request, records.read(key, *start, *options));
-        }
-        if let (MachineState::Custom(states, machine), KVSOperation::Custom(op)) = (&self.state, &request.op) {
-            let (_, response) = machine.apply(states.get(&op.key), &op.data);
-            return answer(request, KVSResponse::Custom(response));
-        }
-        let storage = self.storage();
-        let result = match &request.op {
-            KVSOperation::GetAll => self.read_all(),
-            KVSOperation::MGet(keys) => storage.read_several(keys),
-            KVSOperation::Get(key) => storage.read(key),
-            KVSOperation::Exists(key) => KVSResponse::Exists(!storage.kept(key).values.is_empty()),
-            KVSOperation::ListKeys => KVSResponse::Keys(storage.keys().into()),
-            KVSOperation::Size => KVSResponse::Size(storage.keys().len() as u64),
-            KVSOperation::Put(..)
-            | KVSOperation::PutIf(..)
-            | KVSOperation::PutFor(..)
-            | KVSOperation::Delete(_)
-            | KVSOperation::Clear
-            | KVSOperation::Batch(_)
-            | KVSOperation::Cas(..)
-            | KVSOperation::Keyless(_)
-            | KVSOperation::Move(_)
-            | KVSOperation::Transaction(_)
-            | KVSOperation::Custom(_) => KVSResponse::Refused(KVStoreError::Unsupported),
-        };
-        answer(request, result)
+        let result = self.state.to_mut().execute_locally(&request.op);
+        self.respond(request, result)
     }
 
-    fn read_all(&self) -> KVSResponse {
-        let all = self.storage().all();
-        match &self.group {
-            None => KVSResponse::All { shard: "all".into(), epoch: 1, items: all },
-            Some(group) => {
-                let items = all.iter().filter(|kept| group.owns(&kept.key)).cloned().collect();
-                KVSResponse::All { shard: group.name().as_str().into(), epoch: group.epoch(), items }
-            }
+    /// Completes the result of the state machine: answers the reads that it doesn't support from its stored values, and
+    /// leaves out the keys of other shards.
+    fn respond(&self, request: &Request, mut result: KVSResponse) -> Arc<Response> {
+        if matches!(result, KVSResponse::Refused(KVStoreError::Unsupported)) {
+            result = self.storage().look_up(&request.op);
         }
+        if let (KVSResponse::All { items, .. }, Some(group)) = (&result, &self.group) {
+            let items = items.iter().filter(|kept| group.owns(&kept.key)).cloned().collect();
+            result = KVSResponse::All { shard: group.name().as_str().into(), epoch: group.epoch(), items };
+        }
+        answer(request, result)
     }
 
     /// Takes a snapshot.
     pub fn snapshot(&self) -> MachineSnapshot {
-        let (core, extra) = match &self.state {
-            MachineState::Core(core) => (
-                core.clone(),
-                self.group.as_ref().map_or(ExtraState::Nothing, |group| ExtraState::Group(group.snapshot())),
-            ),
-            MachineState::Smr(store) => {
-                let (state, is_compressed) = (Arc::new(store.state().clone()), store.config().snapshot_compression);
-                (KVSCore::default(), ExtraState::Smr(Snapshot { state, is_compressed }))
-            }
-            MachineState::Transactions(records, _) => {
-                let group = self.group.as_ref().map(|group| group.snapshot());
-                (KVSCore::default(), ExtraState::Transactions(records.clone(), group))
-            }
-            MachineState::Custom(states, _) => {
-                let group = self.group.as_ref().map(|group| group.snapshot());
-                (KVSCore::default(), ExtraState::Custom(states.clone(), group))
-            }
-        };
-        MachineSnapshot { core, served: self.served.clone(), extra }
+        let group = self.group.as_ref().map(|group| group.snapshot());
+        MachineSnapshot { state: Some(self.state.save()), served: self.served.clone(), group }
     }
 
     /// Replaces the whole state with a snapshot.
+    ///
+    /// # Panics
+    ///
+    /// Panics if the snapshot is that of another type of machine. To go on without it would lose data.
     pub fn install(&mut self, snapshot: &MachineSnapshot) {
-        match &mut self.state {
-            MachineState::Smr(store) => {
-                let state = if let ExtraState::Smr(snapshot) = &snapshot.extra {
-                    (*snapshot.state).clone()
-                } else {
-                    Default::default()
-                };
-                Arc::make_mut(store).set_state(state);
-            }
-            MachineState::Transactions(records, _) => {
-                *records = match &snapshot.extra {
-                    ExtraState::Transactions(records, _) => records.clone(),
-                    _ => Records::default(),
-                };
-            }
-            MachineState::Custom(states, _) => {
-                *states = match &snapshot.extra {
-                    ExtraState::Custom(states, _) => states.clone(),
-                    _ => SortedMap::new(),
-                };
-            }
-            MachineState::Core(core) => core.clone_from(&snapshot.core),
-        }
-        if let (
-            Some(group),
-            ExtraState::Group(snapshot)
-            | ExtraState::Transactions(_, Some(snapshot))
-            | ExtraState::Custom(_, Some(snapshot)),
-        ) = (&mut self.group, &snapshot.extra)
+        if let Some(state) = &snapshot.state
+            && self.state.to_mut().load(state).is_none()
         {
+            fail("the state machine can't restore its snapshot".into());
+        }
+        if let (Some(group), Some(snapshot)) = (&mut self.group, &snapshot.group) {
             group.install(snapshot);
         }
         self.served = snapshot.served.clone();

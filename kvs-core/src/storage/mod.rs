@@ -1,7 +1,5 @@
 //! The storage layer: the stores that hold a server's values, and the engines and journal below them.
 
-mod chunked;
-mod core;
 pub mod engine;
 mod entries;
 mod frame;
@@ -22,36 +20,48 @@ pub use entries::{Entries, Parcel};
 pub use frame::records;
 pub use group::{Group, GroupSnapshot, MoveRules};
 pub use lattice_core::{LatticeKVSCore, Timestamps};
-pub use machine::{ExtraState, Known, Machine, MachineSnapshot, MachineState, Sessions};
+pub use machine::{Known, Machine, MachineSnapshot, Sessions};
 
-pub use self::core::KVSCore;
-use self::smr::KVStoreSMR;
-use self::transactions::{KeyRecord, Records};
 use self::versioned::KeyValueServer;
 use crate::crdt::Stored;
-use crate::custom::Encoded;
 use crate::lattice::VectorClock;
-use crate::op::{KVSResponse, Kept, Key, Value};
-use crate::sorted::SortedMap;
+use crate::machine::{AnyMachine, KeyValue, StateMachine};
+use crate::op::{KVSOperation, KVSResponse, Kept, Key};
+
+/// The name of [`KeyValue`] in the original KVS Zoo.
+pub type KVSCore = KeyValue;
 
 /// What a server stores, for reading.
 #[derive(Clone, Copy, Debug)]
 pub enum StorageRef<'a> {
-    /// One value per key.
-    Core(&'a KVSCore),
+    /// A state machine, such as [`KeyValue`].
+    Machine(&'a dyn AnyMachine),
     /// Values that replicas merge.
     Lattice(&'a LatticeKVSCore),
-    /// The state of a replicated state machine with all commands.
-    Smr(&'a KVStoreSMR),
     /// Versioned values, kept by an engine.
     Versioned(&'a KeyValueServer),
-    /// Versions and locks.
-    Transactions(&'a Records),
-    /// The states of a user's state machines.
-    Custom(&'a SortedMap<Key, Encoded>),
 }
 
-impl StorageRef<'_> {
+impl<'a> StorageRef<'a> {
+    /// Returns the state machine if it is an `M`.
+    pub fn machine<M: StateMachine>(self) -> Option<&'a M> {
+        let Self::Machine(machine) = self else { return None };
+        machine.as_any().downcast_ref()
+    }
+
+    /// Answers a read from the stored values. Refuses all other operations.
+    fn look_up(self, op: &KVSOperation) -> KVSResponse {
+        match op {
+            KVSOperation::Get(key) => self.read(key),
+            KVSOperation::MGet(keys) => self.read_several(keys),
+            KVSOperation::GetAll => KVSResponse::All { shard: "all".into(), epoch: 1, items: self.all() },
+            KVSOperation::Exists(key) => KVSResponse::Exists(self.holds(key)),
+            KVSOperation::ListKeys => KVSResponse::Keys(self.keys().into()),
+            KVSOperation::Size => KVSResponse::Size(self.keys().len() as u64),
+            _ => KVSResponse::UNSUPPORTED,
+        }
+    }
+
     /// Reads a key.
     pub fn read(self, key: &Key) -> KVSResponse {
         if let Self::Versioned(store) = self {
@@ -78,17 +88,9 @@ impl StorageRef<'_> {
     /// Returns the values of a key as a reader gets them.
     pub fn kept(self, key: &Key) -> Kept {
         let (values, context, version) = match self {
-            Self::Core(core) => (core.get(key).cloned().into_iter().collect(), VectorClock::default(), None),
-            Self::Smr(store) => (store.get(key).cloned().into_iter().collect(), VectorClock::default(), None),
-            Self::Transactions(records) => {
-                (records.newest(key).cloned().into_iter().collect(), VectorClock::default(), None)
-            }
+            Self::Machine(machine) => (machine.value(key).into_iter().collect(), VectorClock::default(), None),
             Self::Versioned(store) => {
                 let value = store.shown(key).map(|versioned| versioned.value.clone());
-                (value.into_iter().collect(), VectorClock::default(), None)
-            }
-            Self::Custom(states) => {
-                let value = states.get(key).map(|state| Value::abridged(&state.text));
                 (value.into_iter().collect(), VectorClock::default(), None)
             }
             Self::Lattice(store) => {
@@ -103,21 +105,8 @@ impl StorageRef<'_> {
     /// Returns the keys that have a value, as text: `x = 1`, or `x = {1, 2}`.
     pub fn lines(self) -> Vec<String> {
         match self {
-            Self::Core(core) => core.iter().map(|(key, value)| format!("{key} = {value}")).collect(),
-            Self::Smr(store) => {
-                store.state().data.iter().map(|(key, entry)| format!("{key} = {}", entry.value)).collect()
-            }
+            Self::Machine(machine) => machine.keys().iter().filter_map(|key| machine.line(key)).collect(),
             Self::Versioned(store) => store.iter().map(|(key, versioned)| format!("{key} = {versioned}")).collect(),
-            Self::Transactions(records) => {
-                let line = |(key, record): (&Key, &KeyRecord)| {
-                    let value = record.version(u64::MAX).map(|(at, value)| format!(" = {value} @{at}"));
-                    let lock = record.lock.as_ref().map(|lock| format!(" 🔒{}", lock.start));
-                    (value.is_some() || lock.is_some())
-                        .then(|| format!("{key}{}{}", value.unwrap_or_default(), lock.unwrap_or_default()))
-                };
-                records.iter().filter_map(line).collect()
-            }
-            Self::Custom(states) => states.iter().map(|(key, state)| format!("{key} = {state}")).collect(),
             Self::Lattice(store) => {
                 let read = store.iter().map(|(key, stored)| (key, stored.read()));
                 let present = read.filter(|(_, read)| read.values() != Some(&[]));
@@ -129,24 +118,18 @@ impl StorageRef<'_> {
     /// Whether the key is stored. In a lattice store, also if only its tombstone is.
     pub fn holds(self, key: &Key) -> bool {
         match self {
-            Self::Core(core) => core.get(key).is_some(),
+            Self::Machine(machine) => machine.value(key).is_some(),
             Self::Lattice(store) => store.get(key).is_some(),
-            Self::Smr(store) => store.get(key).is_some(),
             Self::Versioned(store) => store.shown(key).is_some(),
-            Self::Transactions(records) => records.newest(key).is_some(),
-            Self::Custom(states) => states.contains_key(key),
         }
     }
 
     /// Returns all keys in order. In a lattice store, deleted keys that still have a tombstone are included.
     pub fn keys(self) -> Vec<Key> {
         match self {
-            Self::Core(core) => core.iter().map(|(key, _)| key.clone()).collect(),
+            Self::Machine(machine) => machine.keys(),
             Self::Lattice(store) => store.iter().map(|(key, _)| key.clone()).collect(),
-            Self::Smr(store) => store.state().data.keys().cloned().collect(),
             Self::Versioned(store) => store.iter().map(|(key, _)| key.clone()).collect(),
-            Self::Transactions(records) => records.iter().map(|(key, _)| key.clone()).collect(),
-            Self::Custom(states) => states.keys().cloned().collect(),
         }
     }
 }

@@ -16,8 +16,9 @@ use alloc::sync::Arc;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::{ExtraState, KVSCore, Machine, MachineSnapshot, MachineState, StorageRef};
-use crate::op::{KVSOperation, KVSResponse, Key, KeyMove, MoveStep};
+use super::{Machine, Sessions};
+use crate::machine::Snapshot;
+use crate::op::{KVSOperation, KVSResponse, KeyMove, MoveStep};
 use crate::routing::view::{ShardName, View};
 
 /// Encodes the content of a step, which is plain data.
@@ -39,26 +40,10 @@ impl Machine {
     /// Returns the step with which the group of a shard stores the keys that it receives from this one.
     pub fn step_to_install(&self, receiver: &ShardName) -> Option<KVSOperation> {
         let group = self.group.as_deref()?;
-        let moves = |key: &Key| group.map().shard_of(key).name == *receiver;
-        let (core, extra) = match self.storage() {
-            StorageRef::Core(all) => {
-                let moved = all.iter().filter(|(key, _)| moves(key));
-                (moved.map(|(key, value)| (key.clone(), value.clone())).collect(), ExtraState::Nothing)
-            }
-            StorageRef::Transactions(records) => {
-                let mut moved = records.clone();
-                moved.retain(moves);
-                (KVSCore::default(), ExtraState::Transactions(moved, None))
-            }
-            StorageRef::Custom(states) => {
-                let mut moved = states.clone();
-                moved.retain(|key, _| moves(key));
-                (KVSCore::default(), ExtraState::Custom(moved, None))
-            }
-            _ => return None,
-        };
-        let served = if group.rules.responses_move { self.served.clone() } else { Default::default() };
-        let content = encoded(&(group.name(), MachineSnapshot { core, served, extra }));
+        let mut moved = self.state.clone();
+        moved.to_mut().retain(&|key| group.map().shard_of(key).name == *receiver);
+        let served = if group.rules.responses_move { self.served.clone() } else { Sessions::default() };
+        let content = encoded(&(group.name(), moved.save(), served));
         Some(KVSOperation::Move(KeyMove { step: MoveStep::Install, epoch: group.epoch(), content }))
     }
 
@@ -94,44 +79,21 @@ impl Machine {
             // This group has not entered that shard map yet.
             MoveStep::Install | MoveStep::Forget if step.epoch > group.epoch() => return None,
             MoveStep::Install => {
-                let (giver, moved): (ShardName, MachineSnapshot) = decoded(step)?;
+                let (giver, moved, served): (ShardName, Snapshot, Sessions) = decoded(step)?;
+                self.state.to_mut().extend(&moved)?;
                 group.waiting_for.remove(&giver);
-                self.merge(&moved);
+                for response in served.iter() {
+                    if self.served.last_sequence(response.id.client) < response.id.sequence {
+                        self.served.remember(response.clone());
+                    }
+                }
             }
             MoveStep::Forget => {
                 let receiver: ShardName = decoded(step)?;
                 group.leaving.remove(&receiver);
-                let stays = |key: &Key| group.map().shard_of(key).name != receiver;
-                match &mut self.state {
-                    MachineState::Core(core) => core.retain(stays),
-                    MachineState::Transactions(records, _) => records.retain(stays),
-                    MachineState::Custom(states, _) => states.retain(|key, _| stays(key)),
-                    MachineState::Smr(_) => {}
-                }
+                self.state.to_mut().retain(&|key| group.map().shard_of(key).name != receiver);
             }
         }
         Some(KVSResponse::PutOk)
-    }
-
-    /// Adds the keys and the last responses to clients that another group hands over.
-    fn merge(&mut self, moved: &MachineSnapshot) {
-        if let MachineState::Core(core) = &mut self.state {
-            for (key, value) in moved.core.iter() {
-                core.apply(&KVSOperation::Put(key.clone(), value.clone()));
-            }
-        }
-        if let (MachineState::Transactions(records, _), ExtraState::Transactions(moved, _)) =
-            (&mut self.state, &moved.extra)
-        {
-            records.merge(moved);
-        }
-        if let (MachineState::Custom(states, _), ExtraState::Custom(moved, _)) = (&mut self.state, &moved.extra) {
-            states.extend(moved.iter().map(|(key, state)| (key.clone(), state.clone())));
-        }
-        for response in moved.served.iter() {
-            if self.served.last_sequence(response.id.client) < response.id.sequence {
-                self.served.remember(response.clone());
-            }
-        }
     }
 }

@@ -3,15 +3,20 @@
 //! Each command is atomic, because the shard's log orders them. Servers read no clock here, so all replicas stay equal.
 //! The client (`server/client/transaction.rs`) has the other half of the protocol.
 
+use alloc::string::String;
+use alloc::vec::Vec;
+
 use serde::{Deserialize, Serialize};
 
-use super::chunked::ChunkedMap;
+use crate::chunked::ChunkedMap;
+use crate::data::Random;
+use crate::machine::{Snapshot, StateMachine};
 use crate::mark::Mark;
-use crate::op::{KVSResponse, Key, Value};
+use crate::op::{KVSOperation, KVSResponse, Key, Value};
 use crate::options::{CLIENTS, Condition, SAFETY, STORE, choices, options};
 use crate::sorted::{SortedMap, SortedSet};
 use crate::time::Span;
-use crate::transaction::{Action, Answer, Lock, Mutation, ShardCommand, Timestamp};
+use crate::transaction::{Action, Answer, Lock, Mutation, ShardCommand, Timestamp, TransactionOp};
 use crate::version::{Version, Versioned};
 
 const SNAPSHOTS: &[Condition] = &[Condition::IsNot("isolation", "read-committed")];
@@ -95,29 +100,87 @@ pub struct KeyRecord {
 /// The keys of a shard.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
-pub struct Records(ChunkedMap<Key, KeyRecord>);
+pub struct Records {
+    keys: ChunkedMap<Key, KeyRecord>,
+    #[serde(skip)]
+    options: TransactionOptions,
+}
+
+impl StateMachine for Records {
+    type Command = KVSOperation;
+    type Response = KVSResponse;
+
+    fn apply_command(&mut self, command: &KVSOperation) -> KVSResponse {
+        match command {
+            KVSOperation::Transaction(TransactionOp::Command(command)) => self.execute(command),
+            _ => KVSResponse::UNSUPPORTED,
+        }
+    }
+
+    /// Returns a read. Only a client that runs the whole protocol can write.
+    fn random_command(random: &mut Random<'_>) -> KVSOperation {
+        let read = ShardCommand { key: Key::abridged("k1"), start: random.unique().into(), action: Action::Read };
+        KVSOperation::Transaction(TransactionOp::Command(read.into()))
+    }
+
+    fn stored_keys(&self) -> Vec<Key> {
+        self.iter().map(|(key, _)| key.clone()).collect()
+    }
+
+    fn stored_value(&self, key: &Key) -> Option<Value> {
+        self.newest(key).cloned()
+    }
+
+    fn describe(&self, key: &Key) -> Option<String> {
+        let record = self.get(key)?;
+        match (record.version(Timestamp::MAX), &record.lock) {
+            (Some((at, value)), Some(lock)) => Some(format!("{key} = {value} @{at} 🔒{}", lock.start)),
+            (Some((at, value)), None) => Some(format!("{key} = {value} @{at}")),
+            (None, Some(lock)) => Some(format!("{key} 🔒{}", lock.start)),
+            (None, None) => None,
+        }
+    }
+
+    fn restore(&mut self, snapshot: &Snapshot) -> Option<()> {
+        self.keys = snapshot.to::<Self>()?.keys;
+        Some(())
+    }
+
+    fn retain_keys(&mut self, keeps: &dyn Fn(&Key) -> bool) {
+        self.keys.retain(keeps);
+    }
+
+    fn take_over(&mut self, moved: &Self) {
+        moved.iter().for_each(|(key, record)| self.keys.insert(key.clone(), record.clone()));
+    }
+}
 
 impl Records {
+    /// Creates a shard without keys.
+    pub fn new(options: TransactionOptions) -> Self {
+        Self { keys: ChunkedMap::default(), options }
+    }
+
     /// Iterates over all keys, in order.
     pub fn iter(&self) -> impl Iterator<Item = (&Key, &KeyRecord)> {
-        self.0.iter()
+        self.keys.iter()
     }
 
     /// Returns the versions and the lock of a key.
     pub fn get(&self, key: &Key) -> Option<&KeyRecord> {
-        self.0.get(key)
+        self.keys.get(key)
     }
 
     /// Returns the newest committed value of a key.
     pub fn newest(&self, key: &Key) -> Option<&Value> {
-        self.0.get(key)?.version(Timestamp::MAX).map(|(_, value)| value)
+        self.keys.get(key)?.version(Timestamp::MAX).map(|(_, value)| value)
     }
 
     /// Reads a key as of a timestamp.
-    pub fn read(&self, key: &Key, at: Timestamp, options: TransactionOptions) -> KVSResponse {
-        let Some(record) = self.0.get(key) else { return KVSResponse::nothing() };
+    fn read(&self, key: &Key, at: Timestamp) -> KVSResponse {
+        let Some(record) = self.keys.get(key) else { return KVSResponse::nothing() };
         match &record.lock {
-            Some(lock) if lock.is_write && lock.start <= at && options.heeds_locks => {
+            Some(lock) if lock.is_write && lock.start <= at && self.options.heeds_locks => {
                 KVSResponse::Transaction(Answer::Locked(lock.clone()))
             }
             _ => record.version(at).map_or_else(KVSResponse::nothing, |(committed, value)| {
@@ -126,26 +189,16 @@ impl Records {
         }
     }
 
-    /// Removes the keys that don't meet a condition.
-    pub(super) fn retain(&mut self, keeps: impl Fn(&Key) -> bool) {
-        self.0.retain(keeps);
-    }
-
-    /// Adds the keys that another shard hands over.
-    pub(super) fn merge(&mut self, moved: &Self) {
-        moved.iter().for_each(|(key, record)| self.0.insert(key.clone(), record.clone()));
-    }
-
-    /// Executes a command.
-    pub fn execute(&mut self, command: &ShardCommand, options: TransactionOptions) -> KVSResponse {
+    fn execute(&mut self, command: &ShardCommand) -> KVSResponse {
+        let options = self.options;
         let ShardCommand { key, start, action } = command;
         if *action == Action::Read {
-            return self.read(key, *start, options);
+            return self.read(key, *start);
         }
-        if self.0.get(key).is_none() {
-            self.0.insert(key.clone(), KeyRecord::default());
+        if self.keys.get(key).is_none() {
+            self.keys.insert(key.clone(), KeyRecord::default());
         }
-        let Some(record) = self.0.get_mut(key) else { return KVSResponse::nothing() };
+        let Some(record) = self.keys.get_mut(key) else { return KVSResponse::nothing() };
         KVSResponse::Transaction(match action {
             Action::Prewrite { primary, change } => record.prewrite(*start, primary, change, options),
             Action::Commit { at } => record.commit(*start, *at),

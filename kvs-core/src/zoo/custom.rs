@@ -1,7 +1,8 @@
 //! The places in a store where a user's parts can go.
 
 use crate::crdt::Stored;
-use crate::custom::{CustomMachine, Guard, Part};
+use crate::custom::{Guard, Part};
+use crate::machine::MachineState;
 use crate::routing::CustomRouter;
 use crate::storage::engine::CustomEngine;
 
@@ -10,8 +11,8 @@ use crate::storage::engine::CustomEngine;
 pub struct CustomParts {
     /// The initial value of the keys of replicas that gossip.
     pub values: Option<Stored>,
-    /// The state machine of servers that agree on an order.
-    pub machine: Option<Part<dyn CustomMachine>>,
+    /// The initial state of the machine of servers that agree on an order.
+    pub machine: Option<MachineState>,
     /// The engine of a server of versioned values.
     pub engine: Option<Part<dyn CustomEngine>>,
     /// How clients choose a server.

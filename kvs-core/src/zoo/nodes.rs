@@ -6,6 +6,7 @@ use alloc::vec::Vec;
 use super::{Architecture, StorageOptions};
 use crate::consensus::Agreement;
 use crate::gossip::{EpidemicGossip, GossipConfig};
+use crate::machine::MachineState;
 use crate::process::{NodeId, Server};
 use crate::routing::Router;
 use crate::routing::hash::HashOf;
@@ -14,10 +15,9 @@ use crate::routing::view::{Shard, ShardName, View};
 use crate::server::program::{ProgramCluster, Task};
 use crate::server::{Client, DirectServer, Node, Program, ProgramServer, ReplicatedLog, TimestampServer};
 use crate::sharding::Sharding;
-use crate::sorted::SortedMap;
 use crate::storage::smr::KVStoreSMR;
 use crate::storage::transactions::Records;
-use crate::storage::{Entries, Group, KVSCore, LatticeKVSCore, Machine, MachineState};
+use crate::storage::{Entries, Group, KVSCore, LatticeKVSCore, Machine};
 
 impl Architecture {
     /// Creates the nodes: servers first, then clients.
@@ -94,10 +94,10 @@ impl Architecture {
     /// Creates a server that executes requests in the order on which a protocol agrees.
     pub fn replicated_log<A: Agreement>(&self, me: NodeId, servers: &Arc<[NodeId]>, agreement: A) -> Server {
         let state = match self.storage {
-            _ if let Some(machine) = &self.custom.machine => MachineState::Custom(SortedMap::new(), machine.clone()),
-            StorageOptions::Smr(config) => MachineState::Smr(Arc::new(KVStoreSMR::new(Arc::new(config)))),
-            StorageOptions::Transactions(options) => MachineState::Transactions(Records::default(), options),
-            _ => MachineState::Core(KVSCore::default()),
+            _ if let Some(machine) = &self.custom.machine => machine.clone(),
+            StorageOptions::Smr(config) => MachineState::new(KVStoreSMR::new(Arc::new(config))),
+            StorageOptions::Transactions(options) => MachineState::new(Records::new(options)),
+            _ => MachineState::new(KVSCore::default()),
         };
         let machine = Machine::new(state, self.server.dedupe, self.first_group(me));
         Server::new::<ReplicatedLog<A>, _>(Arc::new(ReplicatedLog::new(machine, agreement)), servers.clone())

@@ -29,6 +29,9 @@ impl Architecture {
     fn validate_shards(&self) -> Result<(), OptionError> {
         const SERVERS_MAX: u32 = 48;
         let (Some(shards), Some(servers)) = (&self.sharding, self.servers_of_shards()) else { return Ok(()) };
+        check(self.smr().is_none(), || {
+            "KVStoreSMR can't be sharded: a batch, a clear or a count can use any keys".into()
+        })?;
         check(servers <= SERVERS_MAX, || {
             format!(
                 "this needs {servers} servers, and the maximum is {SERVERS_MAX}: use fewer shards, spares or replicas"

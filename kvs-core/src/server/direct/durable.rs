@@ -10,6 +10,7 @@ use crate::crdt::Stored;
 use crate::disk::Disk;
 use crate::gossip::Dormant;
 use crate::lattice::HybridTimestamp;
+use crate::machine::StateMachine;
 use crate::op::{KVSOperation, Key, RequestId, Value};
 use crate::process::{Context, NodeId};
 use crate::request::{Request, Response, Seen};
@@ -179,7 +180,7 @@ fn replayed(recovered: Option<(Checkpoint, Vec<Record>)>) -> Checkpoint {
     for record in records {
         match record {
             Record::Write { id, op } => {
-                let result = snapshot.core.apply(&op);
+                let result = snapshot.core.apply_command(&op);
                 snapshot.served.remember(Response { id, result, seen: Seen::default() }.into());
             }
             Record::Changed { entries, response, clock } => {

@@ -23,7 +23,7 @@ use crate::sharding;
 use crate::sorted::SortedMap;
 use crate::status::ServerStatus;
 use crate::storage::smr::SubscriptionId;
-use crate::storage::{Known, Machine, MachineState, StorageRef};
+use crate::storage::{Known, Machine, StorageRef};
 
 /// A server that executes requests in an agreed order. A crash loses everything but what the protocol keeps on disk.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -87,8 +87,8 @@ impl<A: Agreement> Process for ReplicatedLog<A> {
     fn on_common_message(&mut self, from: NodeId, message: Message, cx: &mut Context<'_, Self>) {
         match message {
             Message::Subscription(message) => {
-                if let MachineState::Smr(store) = &mut self.machine.state {
-                    self.subscribers.on_message(from, message, Arc::make_mut(store), cx);
+                if let Some(store) = self.machine.state.get_mut() {
+                    self.subscribers.on_message(from, message, store, cx);
                 }
             }
             Message::Sharding(sharding::Message::View { views }) if self.machine.group().is_some() => {
@@ -164,10 +164,10 @@ impl<A: Agreement> ReplicatedLog<A> {
     /// Acts on what the machine has executed in this step.
     fn end_step(&mut self, cx: &mut Context<'_, Self>) {
         self.move_keys(false, cx);
-        if let MachineState::Smr(store) = &mut self.machine.state
-            && !self.subscribers.is_empty()
+        if !self.subscribers.is_empty()
+            && let Some(store) = self.machine.state.get_mut()
         {
-            self.subscribers.notify(Arc::make_mut(store), cx);
+            self.subscribers.notify(store, cx);
         }
     }
 

@@ -42,9 +42,6 @@ options! {
         /// subscriber is told how many.
         #[option(STORE.named("notification-buffer", "Notification buffer").between(1, 1_000).only_with(NOTIFICATIONS))]
         pub notification_buffer_size: u32 = 64,
-        /// After how many slots a replica writes a snapshot and drops decisions that most replicas have.
-        #[option(STORE.named("snapshot-every", "Slots per snapshot").between(1, 1_000))]
-        pub snapshot_every: u32 = 64,
         /// On: snapshots take less space on disks and links.
         #[option(STORE.named("snapshot-compression", "Compressed snapshots"))]
         pub snapshot_compression: bool = false,

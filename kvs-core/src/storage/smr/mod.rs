@@ -7,7 +7,7 @@
 //!
 //! ```
 //! use kvs_core::op::{Key, Value};
-//! use kvs_core::storage::smr::{Queued, BatchData, BatchOperation, BatchResult, KVStoreConfig, KVStoreSMR, StateMachine};
+//! use kvs_core::storage::smr::{Queued, BatchData, BatchOperation, BatchResult, KVStoreConfig, KVStoreSMR};
 //! use kvs_core::time::{Span, Time};
 //!
 //! let mut store = KVStoreSMR::new_with_notifications(KVStoreConfig::default());
@@ -22,13 +22,12 @@
 //!
 //! // The value expires when a slot with a later time begins.
 //! store.begin_slot(2, Time::from_us(3_000_000), Time::ZERO);
-//! assert_eq!(store.apply_command(&BatchOperation::Size), BatchResult::success(0));
+//! assert_eq!(store.apply(&BatchOperation::Size), BatchResult::success(0));
 //! # Ok::<(), kvs_core::op::TooLong>(())
 //! ```
 
 mod limits;
 mod notifications;
-mod operations;
 mod smr_impl;
 mod snapshot;
 mod state;
@@ -38,9 +37,8 @@ pub use self::limits::{Batches, Dates, ENTRY_OVERHEAD, Eviction, Expiry, KVStore
 pub use self::notifications::{
     Cause, ChangeNotification, ChangePosition, NotificationBus, PublishedChange, Queued, SubscriptionId,
 };
-pub use self::operations::execute;
-pub use self::smr_impl::StateMachine;
-pub use self::snapshot::{Snapshot, SnapshotError};
+pub(super) use self::snapshot::Snapshot;
+pub use self::snapshot::SnapshotError;
 pub use self::state::{KVStoreState, ValueEntry};
 pub use self::store::{KVStoreSMR, Metrics};
 pub use crate::command::{BatchData, BatchResult, KVStoreError};

@@ -93,7 +93,7 @@ pub enum Queued {
 pub struct SubscriptionId(pub u64);
 
 /// A subscription with its queue.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct SubscriberQueue {
     /// Only changes of keys with this prefix are delivered.
     prefix: Arc<str>,
@@ -105,7 +105,7 @@ struct SubscriberQueue {
 }
 
 /// The subscriptions of one replica. They are not part of the replicated state.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NotificationBus {
     is_on: bool,
     buffer: u32,

@@ -1,80 +1,127 @@
-//! The interface between the store and the replication protocol.
+//! The store as a [`StateMachine`]: it executes the operations of clients, and takes snapshots.
 
+use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use super::limits::{Batches, Dates, Expiry, Touch};
-use super::snapshot;
-use super::snapshot::SnapshotError;
-use super::state::KVStoreState;
+use super::snapshot::{self, Snapshot, SnapshotError};
 use super::store::KVStoreSMR;
-use crate::command::BatchResult;
-use crate::op::BatchOperation;
-
-/// A deterministic state machine, replicated by executing the same commands in the same order (Schneider, *Implementing
-/// Fault-Tolerant Services Using the State Machine Approach*, ACM Computing Surveys 1990, section 2).
-pub trait StateMachine {
-    /// The type of commands.
-    type Command;
-    /// The type of results.
-    type Response;
-    /// The type of the replicated state.
-    type State;
-
-    /// Executes the next command.
-    fn apply_command(&mut self, command: &Self::Command) -> Self::Response;
-
-    /// Executes a batch of commands.
-    fn apply_commands(&mut self, commands: &[Self::Command]) -> Vec<Self::Response>;
-
-    /// Returns the state.
-    fn get_state(&self) -> &Self::State;
-
-    /// Replaces the state.
-    fn set_state(&mut self, state: Self::State);
-
-    /// Encodes the state. Equal states have equal bytes.
-    fn serialize_state(&self) -> Result<Vec<u8>, SnapshotError>;
-
-    /// Replaces the state with an encoded one. Changes nothing on an error.
-    fn deserialize_state(&mut self, bytes: &[u8]) -> Result<(), SnapshotError>;
-
-    /// Whether replicas that execute equal commands have equal states. Options that use local clocks or count local
-    /// reads break this.
-    fn is_deterministic(&self) -> bool;
-}
+use crate::command::{BatchData, BatchResult, KVStoreError};
+use crate::data::Random;
+use crate::lattice::VectorClock;
+use crate::machine::{self, KeyValue, StateMachine};
+use crate::op::{BatchOperation, KVSOperation, KVSResponse, Kept, Key, Value};
+use crate::time::Time;
 
 impl StateMachine for KVStoreSMR {
-    type Command = BatchOperation;
-    type Response = BatchResult;
-    type State = KVStoreState;
+    type Command = KVSOperation;
+    type Response = KVSResponse;
 
-    fn apply_command(&mut self, command: &BatchOperation) -> BatchResult {
-        self.apply(command)
+    fn apply_command(&mut self, op: &KVSOperation) -> KVSResponse {
+        match op {
+            KVSOperation::Batch(commands) => KVSResponse::Batch(self.apply_commands(commands).into()),
+            KVSOperation::MGet(keys) => KVSResponse::Items(self.read_all(keys)),
+            KVSOperation::GetAll => {
+                let keys: Vec<Key> = self.state().data.keys().cloned().collect();
+                KVSResponse::All { shard: "all".into(), epoch: 1, items: self.read_all(&keys) }
+            }
+            KVSOperation::Cas(key, expected, value) => match self.get(key) {
+                Some(kept) if kept == expected => self.apply_command(&KVSOperation::Put(key.clone(), value.clone())),
+                Some(_) => KVSResponse::Refused(KVStoreError::ValueMismatch),
+                None => KVSResponse::Refused(KVStoreError::KeyNotFound),
+            },
+            _ => match (op, self.apply(op)) {
+                (_, BatchResult::Error(error)) => KVSResponse::Refused(error),
+                (KVSOperation::Put(..) | KVSOperation::PutFor(..), _) => KVSResponse::PutOk,
+                (KVSOperation::Delete(_), _) => KVSResponse::DeleteOk,
+                (KVSOperation::Clear, _) => KVSResponse::Cleared,
+                (_, BatchResult::NotFound) => KVSResponse::nothing(),
+                (_, BatchResult::Success(data)) => match data {
+                    BatchData::Value(value) => KVSResponse::found(Some(value)),
+                    BatchData::Answer(is_there) => KVSResponse::Exists(is_there),
+                    BatchData::Keys(keys) => KVSResponse::Keys(keys),
+                    BatchData::Count(count) => KVSResponse::Size(count),
+                    BatchData::Done => KVSResponse::UNSUPPORTED,
+                },
+            },
+        }
     }
 
-    fn apply_commands(&mut self, commands: &[BatchOperation]) -> Vec<BatchResult> {
+    fn random_command(random: &mut Random<'_>) -> KVSOperation {
+        KeyValue::random_command(random)
+    }
+
+    fn begin_next_slot(&mut self, logged: Time, local: Time) {
+        self.begin_slot(self.state.slot.map_or(0, |last| last.saturating_add(1)), logged, local);
+    }
+
+    fn read_locally(&mut self, op: &KVSOperation) -> KVSResponse {
+        match op {
+            KVSOperation::Get(key) => KVSResponse::found(self.read_here(key).cloned()),
+            KVSOperation::Exists(key) => KVSResponse::Exists(self.read_here(key).is_some()),
+            _ => self.clone().apply_command(op),
+        }
+    }
+
+    fn stored_keys(&self) -> Vec<Key> {
+        self.state.data.keys().cloned().collect()
+    }
+
+    fn stored_value(&self, key: &Key) -> Option<Value> {
+        self.get(key).cloned()
+    }
+
+    /// Leaves out the subscriptions and the metrics, which belong to one replica.
+    fn snapshot(&self) -> machine::Snapshot {
+        machine::Snapshot::of(Snapshot { state: self.state.clone(), is_compressed: self.config.snapshot_compression })
+    }
+
+    fn restore(&mut self, snapshot: &machine::Snapshot) -> Option<()> {
+        self.set_state(snapshot.to::<Snapshot>()?.state);
+        Some(())
+    }
+}
+
+impl KVStoreSMR {
+    /// Executes a batch in the current slot, and returns the result of each command. It is atomic, unless
+    /// [`Batches`] says otherwise.
+    pub fn apply_commands(&mut self, commands: &[BatchOperation]) -> Vec<BatchResult> {
         self.apply_all(commands, self.config.batches == Batches::Atomic)
     }
 
-    fn get_state(&self) -> &KVStoreState {
-        self.state()
-    }
-
-    fn set_state(&mut self, state: KVStoreState) {
-        Self::set_state(self, state);
-    }
-
-    fn serialize_state(&self) -> Result<Vec<u8>, SnapshotError> {
+    /// Encodes the replicated state. Equal states have equal bytes.
+    pub fn serialize_state(&self) -> Result<Vec<u8>, SnapshotError> {
         snapshot::encode(&self.state, self.config.snapshot_compression)
     }
 
-    fn deserialize_state(&mut self, bytes: &[u8]) -> Result<(), SnapshotError> {
-        let state = snapshot::decode(bytes)?;
-        Self::set_state(self, state);
+    /// Replaces the replicated state with an encoded one. Changes nothing on an error.
+    pub fn deserialize_state(&mut self, bytes: &[u8]) -> Result<(), SnapshotError> {
+        self.set_state(snapshot::decode(bytes)?);
         Ok(())
     }
 
-    fn is_deterministic(&self) -> bool {
+    /// Whether replicas that execute equal commands have equal states. Options that use local clocks or count local
+    /// reads break this.
+    pub fn is_deterministic(&self) -> bool {
         self.config.expiry == Expiry::Log && self.config.touch == Touch::Logged && self.config.dates == Dates::Log
+    }
+
+    /// Reads several keys in one batch.
+    fn read_all(&mut self, keys: &[Key]) -> Arc<[Kept]> {
+        let commands: Vec<BatchOperation> = keys.iter().cloned().map(BatchOperation::Get).collect();
+        let results = self.apply_commands(&commands);
+        let kept = |(key, result): (&Key, BatchResult)| {
+            let found = match result {
+                BatchResult::Success(BatchData::Value(value)) => Some(value),
+                _ => None,
+            };
+            Kept {
+                key: key.clone(),
+                values: found.into_iter().collect(),
+                context: VectorClock::default(),
+                version: None,
+            }
+        };
+        keys.iter().zip(results).map(kept).collect()
     }
 }

@@ -3,7 +3,6 @@
 //! `KVS` and the format version (1 byte); whether the body is compressed (1); the length of the uncompressed body (8,
 //! little endian); its XXH64 (8, little endian); the body: the state in postcard's encoding, raw or deflated.
 
-use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use miniz_oxide::deflate::compress_to_vec;
@@ -42,11 +41,10 @@ pub enum SnapshotError {
 /// A state to be sent to another server or written to disk. Binary formats encode it as in this module, human-readable
 /// ones as the plain state.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Snapshot {
-    /// The state.
-    pub state: Arc<KVStoreState>,
+pub(crate) struct Snapshot {
+    pub(crate) state: KVStoreState,
     /// Whether the encoded bytes are compressed.
-    pub is_compressed: bool,
+    pub(super) is_compressed: bool,
 }
 
 impl Serialize for Snapshot {
@@ -61,11 +59,11 @@ impl Serialize for Snapshot {
 impl<'de> Deserialize<'de> for Snapshot {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         if deserializer.is_human_readable() {
-            return Ok(Self { state: Arc::new(KVStoreState::deserialize(deserializer)?), is_compressed: false });
+            return Ok(Self { state: KVStoreState::deserialize(deserializer)?, is_compressed: false });
         }
         let bytes = Vec::<u8>::deserialize(deserializer)?;
         let state = decode(&bytes).map_err(serde::de::Error::custom)?;
-        Ok(Self { state: Arc::new(state), is_compressed: bytes.get(FORMAT.len()) == Some(&1) })
+        Ok(Self { state, is_compressed: bytes.get(FORMAT.len()) == Some(&1) })
     }
 }
 

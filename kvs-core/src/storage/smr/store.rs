@@ -3,7 +3,7 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::limits::{Dates, Eviction, Expiry, Index, KVStoreConfig, Touch, room};
 use super::notifications::{
@@ -15,7 +15,7 @@ use crate::op::{BatchOperation, Commands, Key, OperationOf, Value};
 use crate::time::{Span, Time};
 
 /// Counters of one replica. They are not part of the replicated state.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Metrics {
     /// Executed commands.
     pub done: u64,
@@ -35,8 +35,9 @@ pub struct Metrics {
     pub lagged: u64,
 }
 
-/// A key-value store that executes commands in log order.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+/// Strings in a replicated state machine that also has atomic batches, expiry, subscriptions, metrics and snapshots.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "Serialized")]
 pub struct KVStoreSMR {
     #[serde(skip)]
     pub(super) config: Arc<KVStoreConfig>,
@@ -48,6 +49,28 @@ pub struct KVStoreSMR {
     /// The replica's own clock when the current slot began.
     #[serde(skip)]
     local_time: Time,
+}
+
+impl Default for KVStoreSMR {
+    fn default() -> Self {
+        Self::new(Arc::default())
+    }
+}
+
+/// The serialized fields of a store. It gets the default configuration, and its index is rebuilt.
+#[derive(Deserialize)]
+struct Serialized {
+    state: KVStoreState,
+    bus: NotificationBus,
+    metrics: Metrics,
+}
+
+impl From<Serialized> for KVStoreSMR {
+    fn from(Serialized { state, bus, metrics }: Serialized) -> Self {
+        let mut store = Self::default();
+        store.set_state(state);
+        Self { bus, metrics, ..store }
+    }
 }
 
 /// The undo log of a batch, with its notifications.
@@ -205,8 +228,8 @@ impl KVStoreSMR {
                 }
                 BatchResult::DONE
             }
-            // Values have no versions in this store, reads of several keys are batches, and `execute` turns a
-            // compare-and-set into a put.
+            // Values have no versions in this store, reads of several keys are batches, and `apply_command` turns
+            // a compare-and-set into a put.
             OperationOf::Keyless(_)
             | OperationOf::Move(_)
             | OperationOf::PutIf(..)

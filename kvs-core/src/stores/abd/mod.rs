@@ -205,7 +205,7 @@ impl Process for Abd {
     }
 
     fn storage(&self) -> Option<StorageRef<'_>> {
-        Some(StorageRef::Core(self.registers.values()))
+        Some(StorageRef::Machine(self.registers.values()))
     }
 
     fn inspect(&self) -> Option<&dyn Inspect> {

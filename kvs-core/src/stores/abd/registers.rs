@@ -6,6 +6,7 @@ use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 
 use super::{Register, RegisterList, Tag};
+use crate::machine::StateMachine;
 use crate::op::{ClientId, KVSOperation, Key, RequestId};
 use crate::sorted::SortedMap;
 use crate::storage::KVSCore;
@@ -33,7 +34,7 @@ impl Registers {
     /// Returns the registers after a change.
     pub(super) fn after(mut self, record: &Record) -> Self {
         let Record { entry: Register { key, tag, value }, given_to } = record;
-        self.values.apply(&match value {
+        self.values.apply_command(&match value {
             Some(value) => KVSOperation::Put(key.clone(), value.clone()),
             None => KVSOperation::Delete(key.clone()),
         });

@@ -222,7 +222,7 @@ impl Replica {
         let snapshot = cx.machine.snapshot();
         match self.config.safety.table_in_snapshot {
             true => snapshot,
-            false => MachineSnapshot { core: snapshot.core, ..MachineSnapshot::default() },
+            false => MachineSnapshot { state: snapshot.state, ..MachineSnapshot::default() },
         }
     }
 

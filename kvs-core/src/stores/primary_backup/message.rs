@@ -114,9 +114,10 @@ impl fmt::Display for Message {
                 Some(view) => write!(f, "rejected: the current view is {}", view.number),
                 None => f.write_str("rejected"),
             },
-            Self::StateTransfer { view, state: Some(state), .. } => match state.core.iter().count() {
-                1 => write!(f, "state of view {view}: 1 key"),
-                keys => write!(f, "state of view {view}: {keys} keys"),
+            Self::StateTransfer { view, state: Some(state), .. } => match state.key_count() {
+                Some(1) => write!(f, "state of view {view}: 1 key"),
+                Some(keys) => write!(f, "state of view {view}: {keys} keys"),
+                None => write!(f, "state of view {view}"),
             },
             Self::StateTransfer { view, state: None, .. } => write!(f, "view {view} starts"),
             Self::StateTransferAck { view } => write!(f, "state of view {view} received"),

@@ -342,6 +342,7 @@ impl PrimaryBackup {
         cx.machine.install(&state);
         for Record { opn, request } in records {
             self.last_op = opn;
+            cx.begin_slot(core::slice::from_ref(&request));
             cx.machine.execute(&request);
         }
     }
@@ -357,6 +358,7 @@ impl PrimaryBackup {
     /// Applies the next operation. Messages that reveal it must be sent with `durably()`.
     fn apply(&mut self, opn: u64, request: &Arc<Request>, cx: &mut Cx<'_>) {
         self.last_op = opn;
+        cx.begin_slot(core::slice::from_ref(request));
         if let Some(response) = cx.machine.execute(request)
             && self.answers(&response)
         {

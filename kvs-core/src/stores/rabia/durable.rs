@@ -111,7 +111,7 @@ impl Rabia {
     /// Writes a snapshot every `snapshot_every` slots, and deletes decisions that a majority has executed. A replica
     /// that lacks one of them can get a snapshot from that majority.
     pub(super) fn compact(&mut self, cx: &mut Cx<'_>) {
-        if !self.slot.is_multiple_of(u64::from(cx.machine.snapshot_every())) {
+        if !self.slot.is_multiple_of(u64::from(self.options.snapshot_every)) {
             return;
         }
         let kept = self.decided.split_off(&self.level_of_quorum());

@@ -45,14 +45,14 @@ use crate::consensus::READ_ALONE;
 use crate::consensus::{Agreement, Progress};
 use crate::consensus::{LogCommand, READS, ReadMode, ReplicaContext};
 use crate::op::{KVSOperation, RequestId};
-use crate::options::{LIMITS, Limits, ORDER, SAFETY, choices, options};
+use crate::options::{LIMITS, Limits, Needs, ORDER, SAFETY, choices, options};
 use crate::process::Label;
 use crate::process::{Event, Mark, NodeId, Protocol};
 use crate::request::Request;
 use crate::sorted::SortedMap;
 use crate::status::{EntryState, LogEntry, ServerRole, ServerStatus};
 use crate::storage::journal::Journal;
-use crate::time::{Span, Time};
+use crate::time::Span;
 
 /// How long a replica waits for more requests before it proposes a batch.
 const BATCH_WAIT: Span = Span::from_ms(20);
@@ -69,6 +69,9 @@ options! {
         /// How reads are answered: in the log, or by the contacted replica from its own state.
         #[option(READS)]
         pub reads: ReadMode = ReadMode::Log,
+        /// After how many slots a replica writes a snapshot and drops decisions that most replicas have.
+        #[option(ORDER.named("snapshot-every", "Slots per snapshot").between(1, 1_000).needs(Needs::NoGroups))]
+        pub snapshot_every: u32 = 16,
         /// For how many slots and phases ahead a replica keeps messages.
         #[option(LIMITS)]
         pub limits: Limits = Limits::Usual,
@@ -484,10 +487,8 @@ impl Rabia {
         self.compact(cx);
     }
 
-    /// Executes the command of the open slot and moves to the next one. The slot's time is that of its newest request.
+    /// Executes the command of the open slot and moves to the next one.
     fn execute(&mut self, command: LogCommand, cx: &mut Cx<'_>) {
-        let logged = command.requests().iter().map(|request| request.called).max().unwrap_or(Time::ZERO);
-        cx.machine.begin_slot(logged, cx.wall_clock());
         cx.execute(&command);
         self.pending.remove(&command, cx.machine);
         self.decided.insert(self.slot, command);

@@ -29,7 +29,7 @@ const INFO: StoreInfo = StoreInfo {
 
 /// Returns the store with its default options.
 pub fn store() -> Store {
-    let storage = StorageOptions::Smr(KVStoreConfig { snapshot_every: 16, ..KVStoreConfig::default() });
+    let storage = StorageOptions::Smr(KVStoreConfig::default());
     Store::new(INFO, Architecture { servers: 3, clients: 3, storage, ..Architecture::new(RabiaOptions::default()) })
 }
 

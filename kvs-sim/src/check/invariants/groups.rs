@@ -6,7 +6,8 @@ use kvs_core::routing::view::ShardName;
 use kvs_core::server::{Message, Server};
 use kvs_core::sharding;
 use kvs_core::sorted::{SortedMap, SortedSet};
-use kvs_core::storage::{Group, Sessions, StorageRef};
+use kvs_core::storage::transactions::Records;
+use kvs_core::storage::{Group, Sessions};
 use kvs_core::stores::raft::Raft;
 use kvs_core::zoo::Architecture;
 
@@ -195,11 +196,10 @@ impl GroupInvariants {
             };
             let mut servers = world.node_ids().filter_map(|node| world.node(node).as_server());
             let Some(other) = servers.find(hands_over) else { continue };
-            let is_whole = |key: &Key| match (server.storage(), other.storage()) {
-                (StorageRef::Transactions(mine), StorageRef::Transactions(theirs)) => {
-                    theirs.get(key).is_none_or(|record| mine.get(key) == Some(record))
-                }
-                (mine, theirs) => !theirs.holds(key) || mine.kept(key) == theirs.kept(key),
+            let (mine, theirs) = (server.storage(), other.storage());
+            let is_whole = |key: &Key| match (mine.machine::<Records>(), theirs.machine::<Records>()) {
+                (Some(mine), Some(theirs)) => theirs.get(key).is_none_or(|record| mine.get(key) == Some(record)),
+                _ => !theirs.holds(key) || mine.kept(key) == theirs.kept(key),
             };
             if let Some(key) = self.keys.iter().find(|key| group.owns(key) && !is_whole(key)) {
                 return Err(("S5", format!("it got {key} from shard {giver}, but not all that was stored there")));

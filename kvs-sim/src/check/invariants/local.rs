@@ -10,7 +10,7 @@ use kvs_core::op::{ClientId, KVSOperation, KVSResponse, Key, RequestId, Value};
 use kvs_core::process::NodeId;
 use kvs_core::server::{Message, Request, Response, Server};
 use kvs_core::sorted::SortedMap;
-use kvs_core::storage::StorageRef;
+use kvs_core::storage::KVSCore;
 use kvs_core::stores::local::Unreplicated;
 use kvs_core::zoo::Architecture;
 
@@ -111,7 +111,7 @@ impl LocalInvariants {
     }
 
     fn compare(&mut self, server: &Server, disk: &Disk) -> Found {
-        let StorageRef::Core(core) = server.storage() else { return Ok(()) };
+        let Some(core) = server.storage().machine::<KVSCore>() else { return Ok(()) };
         let held: ReferenceMap = core.iter().map(|(key, value)| (key.clone(), value.clone())).collect();
         if self.has_crashed {
             self.has_crashed = false;

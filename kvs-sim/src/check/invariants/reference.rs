@@ -3,8 +3,9 @@
 use alloc::vec::Vec;
 
 use kvs_core::consensus::LogCommand;
+use kvs_core::machine::MachineState;
 use kvs_core::server::Server;
-use kvs_core::storage::{Group, KVSCore, Machine, MachineState, StorageRef};
+use kvs_core::storage::{Group, KVSCore, Machine};
 
 use super::{Found, check};
 
@@ -26,7 +27,7 @@ impl Reference {
     /// Creates a machine that has executed nothing. `group`: the keys that the servers own, if the keys are divided
     /// into shards.
     pub(super) fn new(group: Option<Group>) -> Self {
-        let machine = Machine::new(MachineState::Core(KVSCore::default()), true, group);
+        let machine = Machine::new(MachineState::new(KVSCore::default()), true, group);
         Self { machine, states: [KVSCore::default()].into() }
     }
 
@@ -40,12 +41,14 @@ impl Reference {
         for request in command.requests() {
             self.machine.execute(request);
         }
-        self.states.push(self.machine.snapshot().core);
+        self.states.extend(self.machine.state.get().cloned());
     }
 
     /// Checks that a server's data equals that of the reference after the same number of slots (P7).
     pub(super) fn look(&self, server: &Server) -> Found {
-        let (Some(applied), StorageRef::Core(core)) = (server.applied(), server.storage()) else { return Ok(()) };
+        let (Some(applied), Some(core)) = (server.applied(), server.storage().machine::<KVSCore>()) else {
+            return Ok(());
+        };
         let expected = usize::try_from(applied).ok().and_then(|applied| self.states.get(applied));
         check(expected.is_none_or(|expected| expected == core), "P7", || {
             format!("after {applied} slots, its state differs from executing each request once and in order")

@@ -8,7 +8,6 @@ use kvs_core::process::NodeId;
 use kvs_core::request::{Request, Response};
 use kvs_core::server::Message;
 use kvs_core::sorted::{SortedMap, SortedSet};
-use kvs_core::storage::StorageRef;
 use kvs_core::storage::transactions::{Isolation, Records};
 use kvs_core::stores::primary_backup::PrimaryBackup;
 use kvs_core::transaction::{Action, Answer, Mutation, ShardCommand, Timestamp, TransactionOp};
@@ -127,7 +126,7 @@ impl Invariant for TransactionInvariants {
     /// Checks that locks end only by their own transactions (X7), and that rollbacks are kept (X8).
     fn look(&mut self, change: &SteppedNode<'_>) -> Found {
         let Some(server) = change.server() else { return Ok(()) };
-        let StorageRef::Transactions(records) = server.storage() else { return Ok(()) };
+        let Some(records) = server.storage().machine::<Records>() else { return Ok(()) };
         let view = server.primary_backup().map(PrimaryBackup::complete_in);
         // This comparison is quick if nothing has changed, because then both share their entries.
         if self.past.get(change.node).is_some_and(|before| before.0 == view && before.1 == *records) {
@@ -155,10 +154,7 @@ impl Invariant for TransactionInvariants {
         for (start, known) in self.transactions.iter().filter(|(_, known)| known.at.is_some()) {
             let is_kept = |key: &Key| {
                 let servers = world.node_ids().filter_map(|node| world.node(node).as_server());
-                let mut records = servers.filter_map(|server| match server.storage() {
-                    StorageRef::Transactions(records) => records.get(key),
-                    _ => None,
-                });
+                let mut records = servers.filter_map(|server| server.storage().machine::<Records>()?.get(key));
                 records.any(|record| record.has(*start))
             };
             if let Some(key) = known.written.iter().find(|key| !is_kept(key)) {

@@ -153,11 +153,9 @@ pub(super) fn agrees(world: &World) -> bool {
         }
         let first = first_of.entry(shard).or_insert(server.storage());
         let is_same = match (*first, server.storage()) {
-            (StorageRef::Core(first), StorageRef::Core(store)) => first == store,
+            (StorageRef::Machine(first), StorageRef::Machine(store)) => first.save() == store.save(),
             (StorageRef::Lattice(first), StorageRef::Lattice(store)) => first.iter().eq(store.iter()),
-            (StorageRef::Smr(first), StorageRef::Smr(store)) => first.state() == store.state(),
             (StorageRef::Versioned(first), StorageRef::Versioned(store)) => first.iter().eq(store.iter()),
-            (StorageRef::Transactions(first), StorageRef::Transactions(store)) => first == store,
             _ => false,
         };
         if !is_same {

@@ -2,7 +2,6 @@ use kvs_core::op::{KVSResponse, Key, ShownValues};
 use kvs_core::process::NodeId;
 use kvs_core::server::{Node, Server};
 use kvs_core::sorted::{SortedMap, SortedSet};
-use kvs_core::storage::StorageRef;
 use kvs_core::zoo::OptionValue;
 use kvs_sim::world::{MessageStatus, Sequence};
 use kvs_sim::{Fate, Input, Links};
@@ -58,10 +57,11 @@ fn holdings(player: &Player, on_select: &Callback<Selection>) -> Html {
         .filter(|id| player.world().node(*id).as_server().is_some())
         .map(|id| (id, player.world().node(id).as_server().filter(|_| player.world().is_up(id))))
         .collect();
-    let keys: SortedSet<&Key> = servers.iter().filter_map(|(_, server)| *server).flat_map(keys_of).collect();
+    let keys: SortedSet<Key> =
+        servers.iter().filter_map(|(_, server)| *server).flat_map(|it| it.storage().keys()).collect();
     let count = keys.len();
     let rows: SortedMap<&Key, Vec<Cell>> = keys
-        .into_iter()
+        .iter()
         .take(ROWS_MAX)
         .map(|key| (key, servers.iter().map(|(id, server)| cell(key, *id, *server)).collect()))
         .collect();
@@ -145,17 +145,6 @@ fn is_agreed(row: &[Cell]) -> bool {
     let mut held = row.iter().filter(|cell| matches!(cell, Cell::Holds(_)));
     let first = held.next();
     held.all(|cell| Some(cell) == first)
-}
-
-fn keys_of(server: &Server) -> Vec<&Key> {
-    match server.storage() {
-        StorageRef::Core(core) => core.iter().map(|(key, _)| key).collect(),
-        StorageRef::Lattice(store) => store.iter().map(|(key, _)| key).collect(),
-        StorageRef::Smr(store) => store.state().data.keys().collect(),
-        StorageRef::Versioned(store) => store.iter().map(|(key, _)| key).collect(),
-        StorageRef::Custom(states) => states.keys().collect(),
-        StorageRef::Transactions(records) => records.iter().map(|(key, _)| key).collect(),
-    }
 }
 
 fn read(server: &Server, key: &Key) -> String {

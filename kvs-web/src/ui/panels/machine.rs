@@ -2,7 +2,7 @@
 
 use kvs_core::process::NodeId;
 use kvs_core::server::Server;
-use kvs_core::storage::StorageRef;
+use kvs_core::storage::smr::KVStoreSMR;
 use yew::prelude::*;
 
 use kvs_draw::player::Player;
@@ -10,7 +10,7 @@ use kvs_draw::player::Player;
 /// Returns the size, log position, metrics and subscribers of a server's store. Empty for nodes of other stores.
 pub fn inside(player: &Player, node: NodeId) -> Html {
     let Some(log) = player.world().node(node).as_server().and_then(Server::as_replicated_log) else { return html! {} };
-    let StorageRef::Smr(store) = log.machine().storage() else { return html! {} };
+    let Some(store) = log.machine().state.get::<KVStoreSMR>() else { return html! {} };
     let (state, config, metrics) = (store.state(), store.config(), store.metrics());
     let names = player.names();
     let kept = format!(

@@ -3,9 +3,10 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use kvs_core::machine::MachineState;
 use kvs_core::process::NodeId;
 use kvs_core::request::{Request, Response};
-use kvs_core::storage::{KVSCore, Machine, MachineState};
+use kvs_core::storage::{KVSCore, Machine};
 use raft::eraftpb::{ConfState, Entry, Message};
 use raft::storage::MemStorage;
 use raft::{Config, RawNode};
@@ -43,7 +44,7 @@ impl Cluster {
             let (max_size_per_msg, max_inflight_msgs, batch_append) = (1 << 30, 256, clients > 1);
             let config = Config { id: *id, max_size_per_msg, max_inflight_msgs, batch_append, ..Config::default() };
             let raft = RawNode::new(&config, storage, &logger).expect("it is a good configuration");
-            Member { raft, machine: Machine::new(MachineState::Core(KVSCore::default()), true, None), cut: 0 }
+            Member { raft, machine: Machine::new(MachineState::new(KVSCore::default()), true, None), cut: 0 }
         };
         let mut cluster = Self {
             members: ids.iter().map(member).collect(),

@@ -1,18 +1,31 @@
 //! State machines, and how their commands travel.
 
-use alloc::collections::BTreeMap;
+mod key_value;
+mod state;
+
 use alloc::string::String;
 use alloc::sync::Arc;
+use alloc::vec::Vec;
 use core::any::{Any, TypeId};
 
-use serde::{Deserialize, Serialize};
+pub use key_value::KeyValue;
+pub use state::{AnyMachine, MachineState};
 
 use crate::custom::CustomOp;
-use crate::data::{Data, Random, decode, encode};
+use crate::data::{Data, Random, decode, encode, fail};
+use crate::erased::{AnyData, Erased};
 use crate::op::{KVSOperation, KVSResponse, Key, TooLong, Value};
 use crate::request::Request;
+use crate::time::Time;
+
+/// The replicated state of a machine at one moment. It is encoded only for a disk or a real network.
+pub type Snapshot = Erased<dyn AnyData>;
 
 /// One value of this type is the state of one replica.
+///
+/// A machine with commands of its own needs only the methods up to [`invariant`](Self::invariant). A machine whose
+/// commands are [`KVSOperation`]s, such as [`KeyValue`], keeps all keys in one value. Servers call the further methods
+/// only on such a machine.
 pub trait StateMachine: Data + Default {
     /// A request of a client.
     type Command: Data;
@@ -31,8 +44,7 @@ pub trait StateMachine: Data + Default {
     /// Whether a command never changes the state. Such commands may take a faster path, such as
     /// `KVSServer::local_reads`, and make the check of linearizability faster.
     fn is_read(command: &Self::Command) -> bool {
-        let _ = command;
-        false
+        (command as &dyn Any).downcast_ref::<KVSOperation>().is_some_and(|op| !op.is_write())
     }
 
     /// Returns the key of a command, of at most 64 characters. By default, all commands have the same one.
@@ -41,8 +53,8 @@ pub trait StateMachine: Data + Default {
     /// `Sharded` can put them on different shards. A `Process` for this machine has
     /// to keep the keys apart, too.
     fn key(command: &Self::Command) -> String {
-        let _ = command;
-        String::new()
+        let key = (command as &dyn Any).downcast_ref::<KVSOperation>().and_then(KVSOperation::key);
+        key.map_or("", Key::as_str).into()
     }
 
     /// Checks the state after each command that a built-in backend executes.
@@ -53,11 +65,71 @@ pub trait StateMachine: Data + Default {
     fn invariant(&self) -> Result<(), String> {
         Ok(())
     }
+
+    /// Begins the next slot of the log. `logged` is the time of its newest request, and equal at all replicas. `local`
+    /// is the replica's own wall clock: a machine that depends on it is not deterministic.
+    fn begin_next_slot(&mut self, logged: Time, local: Time) {
+        let _ = (logged, local);
+    }
+
+    /// Answers a read that is not in the log. Other replicas don't see it, so it must not change the replicated state.
+    fn read_locally(&mut self, command: &Self::Command) -> Self::Response {
+        self.clone().apply_command(command)
+    }
+
+    /// Returns the keys in order, for pictures and checks.
+    fn stored_keys(&self) -> Vec<Key> {
+        Vec::new()
+    }
+
+    /// Returns the value of a key, for pictures and checks. Reads that the machine refuses as unsupported, such as
+    /// those of several keys, get these values.
+    fn stored_value(&self, key: &Key) -> Option<Value> {
+        let _ = key;
+        None
+    }
+
+    /// Describes a key in one line, such as `x = 1`. None if there is nothing to show.
+    fn describe(&self, key: &Key) -> Option<String> {
+        Some(format!("{key} = {}", self.stored_value(key)?))
+    }
+
+    /// Returns the replicated state. Replicas that have executed the same commands return equal ones.
+    fn snapshot(&self) -> Snapshot {
+        Snapshot::of(self.clone())
+    }
+
+    /// Replaces the replicated state with a [`snapshot`](Self::snapshot). Returns None, and changes nothing, if it is
+    /// that of another type of machine.
+    fn restore(&mut self, snapshot: &Snapshot) -> Option<()> {
+        *self = snapshot.to()?;
+        Some(())
+    }
+
+    /// Removes the keys that don't meet a condition. Shards need this and [`take_over`](Self::take_over) to move keys.
+    ///
+    /// # Panics
+    ///
+    /// Panics by default.
+    fn retain_keys(&mut self, keeps: &dyn Fn(&Key) -> bool) {
+        let _ = keeps;
+        fail("keys can't move: the state machine must implement `retain_keys`".into())
+    }
+
+    /// Adds the keys that another shard hands over.
+    ///
+    /// # Panics
+    ///
+    /// Panics by default.
+    fn take_over(&mut self, moved: &Self) {
+        let _ = moved;
+        fail("keys can't move: the state machine must implement `take_over`".into())
+    }
 }
 
-/// Whether a machine is [`KeyValue`]. Its commands travel as the operations that all stores and all judges know.
-pub fn is_key_value<M: StateMachine>() -> bool {
-    TypeId::of::<M>() == TypeId::of::<KeyValue>()
+/// Whether the commands of a machine are the operations that all stores and all judges know.
+pub fn takes_operations<M: StateMachine>() -> bool {
+    TypeId::of::<M::Command>() == TypeId::of::<KVSOperation>()
 }
 
 /// Returns a value as a `T` if that is its type. Otherwise returns it as it is.
@@ -106,47 +178,5 @@ pub fn from_answer<M: StateMachine>(answer: &KVSResponse) -> Option<M::Response>
         Ok(response) => Some(response),
         Err(KVSResponse::Custom(response)) => Some(decode(&response.bytes)),
         Err(_) => None,
-    }
-}
-
-/// One value under each key. It supports puts, gets and deletes.
-///
-/// It is also a [`StateMachine`], so a [`Process`](crate::process::Process) can keep its data in one.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct KeyValue(pub BTreeMap<Key, Value>);
-
-impl StateMachine for KeyValue {
-    type Command = KVSOperation;
-    type Response = KVSResponse;
-
-    fn apply_command(&mut self, command: &KVSOperation) -> KVSResponse {
-        match command {
-            KVSOperation::Put(key, value) => {
-                self.0.insert(key.clone(), value.clone());
-                KVSResponse::PutOk
-            }
-            KVSOperation::Delete(key) => {
-                self.0.remove(key);
-                KVSResponse::DeleteOk
-            }
-            KVSOperation::Get(key) => KVSResponse::found(self.0.get(key).cloned()),
-            _ => KVSResponse::UNSUPPORTED,
-        }
-    }
-
-    fn random_command(random: &mut Random<'_>) -> KVSOperation {
-        let key = Key::abridged(random.pick(&["k1", "k2"]));
-        match random.below(2) {
-            0 => KVSOperation::Get(key),
-            _ => KVSOperation::Put(key, Value::abridged(&format!("v{}", random.unique()))),
-        }
-    }
-
-    fn is_read(command: &KVSOperation) -> bool {
-        !command.is_write()
-    }
-
-    fn key(command: &KVSOperation) -> String {
-        command.key().map_or("", Key::as_str).into()
     }
 }

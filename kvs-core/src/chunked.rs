@@ -15,14 +15,14 @@ const CHUNK_MAX: usize = 512;
 /// A sorted map in chunks. A change moves the entries of one chunk only, and so does the first change after a copy was
 /// made. In a [`SortedMap`], it would move or copy all entries.
 #[derive(Clone)]
-pub(super) struct ChunkedMap<K, V>(
+pub(crate) struct ChunkedMap<K, V>(
     /// Each chunk under a key that is not greater than its own keys. The first chunk may also have smaller ones.
     SortedMap<K, SortedMap<K, V>>,
 );
 
 impl<K, V> ChunkedMap<K, V> {
     /// Returns the entries, sorted by key.
-    pub(super) fn iter(&self) -> impl Iterator<Item = (&K, &V)> {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (&K, &V)> {
         self.0.values().flat_map(SortedMap::iter)
     }
 }
@@ -34,18 +34,18 @@ impl<K: Ord + Clone, V: Clone> ChunkedMap<K, V> {
     }
 
     /// Returns the value of a key.
-    pub(super) fn get(&self, key: &K) -> Option<&V> {
+    pub(crate) fn get(&self, key: &K) -> Option<&V> {
         self.chunk(key)?.1.get(key)
     }
 
     /// Returns the value of a key for mutation.
-    pub(super) fn get_mut(&mut self, key: &K) -> Option<&mut V> {
+    pub(crate) fn get_mut(&mut self, key: &K) -> Option<&mut V> {
         let name = self.chunk(key)?.0.clone();
         self.0.get_mut(&name)?.get_mut(key)
     }
 
     /// Sets the value of a key.
-    pub(super) fn insert(&mut self, key: K, value: V) {
+    pub(crate) fn insert(&mut self, key: K, value: V) {
         let name = self.chunk(&key).map_or_else(|| key.clone(), |(name, _)| name.clone());
         let chunk = self.0.entry(name.clone()).or_default();
         chunk.insert(key, value);
@@ -62,7 +62,7 @@ impl<K: Ord + Clone, V: Clone> ChunkedMap<K, V> {
     }
 
     /// Removes a key.
-    pub(super) fn remove(&mut self, key: &K) {
+    pub(crate) fn remove(&mut self, key: &K) {
         let Some((name, chunk)) = self.chunk(key) else { return };
         if !chunk.contains_key(key) {
             return;
@@ -80,7 +80,7 @@ impl<K: Ord + Clone, V: Clone> ChunkedMap<K, V> {
 
 impl<K: Ord + Clone, V: Clone> ChunkedMap<K, V> {
     /// Removes the keys that don't meet a condition.
-    pub(super) fn retain(&mut self, keeps: impl Fn(&K) -> bool) {
+    pub(crate) fn retain(&mut self, keeps: impl Fn(&K) -> bool) {
         let removed: Vec<K> = self.iter().map(|(key, _)| key).filter(|key| !keeps(key)).cloned().collect();
         removed.iter().for_each(|key| self.remove(key));
     }

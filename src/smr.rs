@@ -1,0 +1,24 @@
+//! The types that belong to [`KVStoreSMR`](crate::KVStoreSMR): batches, notifications, metrics and snapshots.
+//!
+//! It runs on each backend that orders requests, but not on [`Sharded`](crate::Sharded) ones: a batch can use any keys.
+//! Its time advances with the requests in the log. So a read that bypasses the log can return a value that has expired.
+//!
+//! ```
+//! use kvs_zoo::prelude::*;
+//!
+//! let mut cluster = Cluster::new(&KVSServer::<KVStoreSMR, _, _>::new(Raft, Leader), Seed(1))?;
+//! cluster.client("Alice").put("x", "1")?;
+//! cluster.settle()?;
+//!
+//! let mut restored = KVStoreSMR::default();
+//! restored.deserialize_state(&cluster.snapshot("S1")?).unwrap();
+//! assert_eq!(restored.size(), 1);
+//! # Ok::<(), Error>(())
+//! ```
+
+pub use kvs_core::command::{BatchData, BatchResult};
+pub use kvs_core::op::BatchOperation;
+pub use kvs_core::server::Notice;
+pub use kvs_core::storage::smr::{
+    Cause, ChangeNotification, ChangePosition, Eviction, KVStoreConfig, Metrics, PublishedChange, Queued, SnapshotError,
+};

@@ -1,0 +1,132 @@
+//! The features of `KVStoreSMR`, on each protocol.
+
+use kvs_zoo::prelude::*;
+
+use crate::passes;
+
+fn cluster(backend: impl Backend<KVStoreSMR>) -> Cluster<KVStoreSMR> {
+    Cluster::new(&KVSServer::new(backend, Sticky), Seed(1)).unwrap()
+}
+
+/// Returns a cluster of each protocol, with the name of one of its replicas.
+fn clusters() -> [(Cluster<KVStoreSMR>, &'static str); 6] {
+    [
+        (cluster(Rabia), "N1"),
+        (cluster(Raft), "S1"),
+        (cluster(MultiPaxos), "R1"),
+        (cluster(Viewstamped), "S1"),
+        (cluster(PrimaryBackup), "S1"),
+        (cluster(Chain), "S1"),
+    ]
+}
+
+fn key(text: &str) -> Key {
+    Key::new(text).unwrap()
+}
+
+fn value(text: &str) -> Value {
+    Value::new(text).unwrap()
+}
+
+#[test]
+fn keys_are_listed_counted_and_cleared() -> Result<(), Error> {
+    for (mut cluster, _) in clusters() {
+        let mut alice = cluster.client("Alice");
+        alice.put("b", "1")?;
+        alice.put("a", "2")?;
+        assert_eq!((alice.exists("a")?, alice.exists("c")?, alice.size()?), (true, false, 2));
+        assert_eq!(alice.list_keys()?, ["a", "b"]);
+        alice.clear()?;
+        assert_eq!((alice.exists("a")?, alice.size()?), (false, 0));
+    }
+    Ok(())
+}
+
+#[test]
+fn batch_deletes_atomically() -> Result<(), Error> {
+    for (mut cluster, _) in clusters() {
+        let mut alice = cluster.client("Alice");
+        alice.put("old", "1")?;
+        let refused = alice.batch([BatchOperation::Delete(key("old")), BatchOperation::Put(key(""), value("no key"))]);
+        assert_eq!(refused, Err(Error::Refused(KVStoreError::InvalidKey)));
+        assert_eq!(alice.batch([BatchOperation::Get(key("old"))])?, [BatchResult::success(value("1"))]);
+        let results = alice.batch([
+            BatchOperation::Put(key("new"), value("1")),
+            BatchOperation::Delete(key("old")),
+            BatchOperation::Delete(key("old")),
+        ])?;
+        assert_eq!(results, [BatchResult::DONE, BatchResult::DONE, BatchResult::NotFound]);
+        assert_eq!(alice.list_keys()?, ["new"]);
+    }
+    Ok(())
+}
+
+#[test]
+fn values_expire_and_subscribers_get_typed_changes() -> Result<(), Error> {
+    for (mut cluster, replica) in clusters() {
+        cluster.client("Bob").at(replica).subscribe("user:")?;
+        cluster.settle()?;
+        cluster.client("Alice").put_for("user:1", "guest", Duration::from_secs(20))?;
+        cluster.run_for(Duration::from_secs(30))?;
+        cluster.client("Alice").put("motd", "hello")?;
+        cluster.client("Alice").clear()?;
+        cluster.settle()?;
+        let mut changes = Vec::new();
+        for notice in cluster.client("Bob").notifications()? {
+            if let Notice::Queued(Queued::Change(published)) = notice {
+                changes.push((published.cause, published.change.clone()));
+            }
+        }
+        let expected = [
+            (Cause::Client, ChangeNotification::KeySet { key: key("user:1"), value: value("guest"), old_value: None }),
+            (Cause::Ttl, ChangeNotification::KeyDeleted { key: key("user:1"), old_value: value("guest") }),
+            (Cause::Client, ChangeNotification::StoreCleared { key_count: 1 }),
+        ];
+        assert_eq!(changes, expected, "{:?}", cluster.servers());
+    }
+    Ok(())
+}
+
+#[test]
+fn snapshot_restores_a_store() -> Result<(), Error> {
+    let mut cluster = cluster(Raft);
+    cluster.client("Alice").put("x", "1")?;
+    cluster.settle()?;
+    let mut snapshot = cluster.snapshot("S2")?;
+    let mut restored = KVStoreSMR::default();
+    assert_eq!(restored.deserialize_state(&snapshot), Ok(()));
+    assert_eq!((restored.size(), restored.get(&key("x"))), (1, Some(&value("1"))));
+    *snapshot.last_mut().unwrap() ^= 1;
+    assert_eq!(restored.deserialize_state(&snapshot), Err(SnapshotError::Damaged));
+    Ok(())
+}
+
+#[test]
+fn replicas_count_their_commands() -> Result<(), Error> {
+    let mut cluster = cluster(Raft);
+    let mut alice = cluster.client("Alice");
+    alice.put("x", "1")?;
+    assert_eq!((alice.get("x")?.as_deref(), alice.get("y")?), (Some("1"), None));
+    assert!(alice.put("", "no key").is_err());
+    cluster.settle()?;
+    assert_eq!(cluster.metrics("S3")?, Metrics { done: 3, refused: 1, hits: 1, misses: 1, ..Metrics::default() });
+    Ok(())
+}
+
+#[test]
+fn it_is_linearizable_on_every_protocol() {
+    fn check(backend: impl Backend<KVStoreSMR>) {
+        passes(hunt(&KVSServer::new(backend, Sticky)).runs(15).check(Guarantee::Linearizability));
+    }
+    check(Raft);
+    check(MultiPaxos);
+    check(Viewstamped);
+    check(PrimaryBackup);
+    check(Chain);
+}
+
+#[test]
+fn shards_are_refused() {
+    let store = KVSServer::<KVStoreSMR, _, _>::new(Sharded::new(2, Rabia), Sticky);
+    assert!(matches!(Cluster::new(&store, Seed(1)), Err(Error::Invalid(why)) if why.contains("can't be sharded")));
+}
