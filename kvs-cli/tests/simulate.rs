@@ -63,6 +63,21 @@ fn run_explains_an_anomaly() {
 }
 
 #[test]
+fn run_shrinks_a_long_run_before_it_says_why() {
+    let mut run = Command::new(KVS);
+    let mut run = run.args(["run", "-q", "-"]).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("it runs");
+    let schedule = "zoo followers\ncut S1 | S2 S3\ntraffic every 100ms keys 1 reads 50%\nrun 3s\n";
+    run.stdin.take().expect("it listens").write_all(schedule.as_bytes()).expect("it reads all of it");
+    let told = out(&run.wait_with_output().expect("it ends"));
+    let (long, small) = told.split_once("are enough to break the same guarantee").unwrap_or_else(|| panic!("{told}"));
+    assert!(long.contains("The run is too long") && !long.contains("It did not have"), "{told}");
+    assert!(
+        small.contains("zoo followers") && !small.contains("traffic") && small.contains("No fault is needed"),
+        "{told}"
+    );
+}
+
+#[test]
 fn run_reports_success_failures_and_parse_errors() {
     let lesson = concat!(env!("CARGO_MANIFEST_DIR"), "/../book/lessons/lost_reply.kvs");
     let holds = kvs("run", &["--quiet", lesson]);

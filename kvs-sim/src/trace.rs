@@ -28,8 +28,8 @@ impl TraceEntry {
         Self { time, what, line: SourceLine::Unknown }
     }
 
-    /// Whether a short account of the run tells this entry: an operation of a client, an input, a fault or a mark. A cut
-    /// or crash has its own entry, so the messages that are lost because of it are left out.
+    /// Whether a short account of the run tells this entry: an operation of a client, an input, a fault or a mark. A
+    /// cut or crash has its own entry, so the messages that are lost because of it are left out.
     pub fn is_key_event(&self) -> bool {
         match self.what {
             TraceEvent::Lost { why, .. } => !matches!(why, Loss::Cut | Loss::Down),

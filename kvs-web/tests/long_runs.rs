@@ -213,6 +213,21 @@ fn a_worker_explains_a_long_run() {
 }
 
 #[test]
+fn a_run_with_random_traffic_links_to_a_small_run_that_is_explained() {
+    let mut player = player("replicated", &[]);
+    traffic(&mut player);
+    let anomaly = break_guarantee(&mut player);
+    let long = explained_by_worker(&player, &anomaly);
+    assert!(matches!(&long.reasons[..], [only] if only.text.contains("too long")), "{long:?}");
+    let (recording, at) = kvs_web::model::share::decode(&long.small_run.expect("it shrinks")).expect("a link");
+    let anomaly = kvs_draw::player::violations(&recording, at).pop().expect("the page stops there");
+    let mut small = Player::at(recording, at);
+    small.finish_seek();
+    let explained = explained_by_worker(&small, &anomaly);
+    assert!(explained.reasons.len() > 1 && explained.small_run.is_none(), "{explained:?}");
+}
+
+#[test]
 fn a_stale_read_is_explained_and_can_be_replayed() {
     let mut player = player("replicated", &[]);
     player.set_stops(true);

@@ -3,8 +3,10 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
+use kvs_core::op::RequestId;
 use kvs_core::process::NodeId;
 use kvs_core::server::{Call, ClientTimer, Message, Request, Traffic};
+use kvs_core::sorted::SortedMap;
 use kvs_core::time::Time;
 
 use super::is_open;
@@ -28,18 +30,48 @@ pub fn branch(recording: &Recording, from: Replay, added: Vec<(Moment, Input)>, 
     changed
 }
 
-/// Returns a run up to an instant, with calls in place of random traffic. Those of open traffic wait for each other.
+/// Returns a run up to an instant, with calls in place of random traffic.
+///
+/// Requests of open traffic overlap, and the calls of a client wait for each other. So further clients make these
+/// calls, as far as there are enough of them.
 pub(crate) fn without_traffic(recording: &Recording, until: Time) -> Recording {
+    const CLIENTS_MAX: u32 = 8;
     let mut inputs = later_inputs(Replay::new(recording, &mut ()), recording, until);
     inputs.retain(|(at, input)| at.time <= until && !matches!(input, Input::Traffic(_) | Input::OpenTraffic(_)));
-    for operation in Runner::until(recording.clone(), until).history().operations().iter().filter(|it| is_open(it)) {
-        let (at, call) = (Moment::from(operation.called), Call { op: operation.op().clone(), to: None });
+    let (mut store, mut servers) = (recording.architecture.clone(), FirstServers::default());
+    let mut runner = Runner::new(recording.clone(), &mut servers);
+    runner.advance_to(until, &mut servers);
+    // By further client: when its last call ends.
+    let mut busy_until = vec![Time::ZERO; CLIENTS_MAX.saturating_sub(store.clients) as usize];
+    let first = store.servers + store.clients;
+    for operation in runner.history().operations().iter().filter(|it| is_open(it)) {
+        let Some((client, end)) = (first..).zip(&mut busy_until).find(|(_, end)| **end <= operation.called) else {
+            continue;
+        };
+        *end = operation.ended.as_ref().map_or(Time::MAX, |ended| ended.at);
+        store.clients = store.clients.max(client + 1 - store.servers);
+        let call = Call { op: operation.op().clone(), to: servers.0.get(&operation.id).copied() };
+        let at = Moment::from(operation.called);
         let index = inputs.partition_point(|(other, _)| *other <= at);
-        inputs.insert(index, (at, Input::Call { client: operation.client(), call: call.into() }));
+        inputs.insert(index, (at, Input::Call { client: NodeId(client), call: call.into() }));
     }
-    let mut calls = recording.clone();
+    let mut calls = Recording::new(store, recording.seed);
     calls.swap_tail(0, inputs);
     calls
+}
+
+/// Finds the first server that each request reaches.
+#[derive(Default)]
+struct FirstServers(SortedMap<RequestId, NodeId>);
+
+impl Observer for FirstServers {
+    fn saw(&mut self, _: Time, event: WorldEvent<'_>) {
+        if let WorldEvent::Delivered { to, message, .. } = event
+            && let Some(request) = message.as_request()
+        {
+            self.0.entry(request.id).or_insert(to);
+        }
+    }
 }
 
 /// Returns the inputs that a replay has not reached, with calls in place of random traffic up to `until`.

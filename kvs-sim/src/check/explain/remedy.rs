@@ -86,7 +86,7 @@ fn changes(lab: &Lab<'_>, faulty: &[&OptionSpec], needs_more: bool) -> Vec<(&'st
     for suspect in &lab.suspects {
         let Suspect::Option(option, default) = *suspect else { continue };
         if is_count(option) && (needs_more || faulty.iter().any(|it| is_count(it))) {
-            // Numbers act together, as quorums do. The default of one may not be enough, and another can make up for it.
+            // Numbers act together, as quorums do. The default of one may be too small, and another can make up for it.
             let larger = alternatives(option).into_iter().skip_while(|it| Some(*it) != lab.store().option(option.name));
             changes.extend(larger.chain([default]).map(|value| (option, value, true)));
         } else if is_faulty(option) && option.kind != Kind::Percent {

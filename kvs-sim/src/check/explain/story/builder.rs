@@ -88,8 +88,8 @@ impl<'a> StoryBuilder<'a> {
         self.add(at, node, kind, messages);
     }
 
-    /// Returns the replies to the messages that a server sent while it served a read, if it had them by a moment. With a
-    /// log, such messages ask for no value.
+    /// Returns the replies to the messages that a server sent while it served a read, if it had them by a moment. With
+    /// a log, such messages ask for no value.
     fn replies_during(&self, read: usize, node: NodeId, until: Moment) -> Vec<&'a Passage> {
         let mut requests = self.arrivals(Content::Request(self.record.operations()[read].id), until);
         let Some((began, _)) = requests.find(|(_, request)| request.transit.to == node) else { return Vec::new() };

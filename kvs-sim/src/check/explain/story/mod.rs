@@ -157,6 +157,8 @@ fn of_stale_read(record: &Record, key: &Key, write: usize, known: KnownBy, read:
         }
     }
     let (answer, _) = record.seen.answer(operations[read].id, Some(key))?;
+    // A node that shows no values can't be said to lack one.
+    record.run.world().node(answer.server).as_server()?;
     let mut builder = StoryBuilder::new(record, &trail, answer.at);
     builder.add_read(read, &found, answer.server, answer.at);
     Some(builder.finish())

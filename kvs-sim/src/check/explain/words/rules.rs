@@ -24,7 +24,8 @@ impl Explanation {
             Input::ClockSpeed { percent: ..100, .. } => "With a slow clock, a server's timers fire late.",
             Input::ClockSpeed { .. } => "With a fast clock, a server's timers fire early.",
             Input::Wipe(node) if self.architecture.timestamp_server() == Some(node) => {
-                "Without its disk, the timestamp server counts from 1 again, and gives out old timestamps a second time."
+                "Without its disk, the timestamp server counts from 1 again, and gives out old timestamps a second \
+                 time."
             }
             Input::Wipe(node) if self.architecture.role(node) == Role::ViewService => {
                 "Without its disk, the view service no longer knows which servers have the newest data."
