@@ -363,7 +363,7 @@ fn mutant_comma_format_loses_a_value_without_a_crash() {
     disk.crash(CrashFate::Kept, &mut Given([], 0));
     let fault = run.fault(disk, 2, 2).expect("the value has a comma and two lines");
     // Half of the value was read as a key that no client has put.
-    assert!(!fault.contains("several") && fault.contains(r#"Key("lines")"#), "{fault}");
+    assert!(!fault.contains("several") && fault.contains(r#"("lines","#), "{fault}");
 }
 
 #[test]

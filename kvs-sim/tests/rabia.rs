@@ -145,6 +145,8 @@ impl Alone {
 fn messages_too_far_ahead_are_ignored() {
     let mut disk = Arc::new(Disk::new(Honesty::Honest));
     let mut replica = Alone::new(RabiaOptions::default());
+    // This boots the replica.
+    replica.hear(9, Message::Decision { slot: 0, command: LogCommand::Noop }, &mut disk);
     for message in [
         Message::State { slot: u64::MAX, phase: 1, value: true },
         Message::Vote { slot: 0, phase: u32::MAX, vote: None },

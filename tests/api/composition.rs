@@ -51,8 +51,12 @@ fn only_causal_gossip_is_causal() {
 fn mistakes_get_a_sentence() {
     let local = KVSServer::<KeyValue, _, _>::new(Local, Sticky);
     let new = |store| Cluster::new(&store, Seed(1));
-    assert_eq!(invalid(new(local.clone().replicas(3))), "the option `replicas` does not apply to the local store");
-    assert!(invalid(new(local.clone().option("colour", "red"))).starts_with("there is no option `colour`; this"));
+    assert!(
+        invalid(new(local.clone().replicas(3))).starts_with("this store has no option `replicas`; it has clients,")
+    );
+    assert!(
+        invalid(new(local.clone().option("colour", "red"))).starts_with("this store has no option `colour`; it has")
+    );
     assert!(invalid(hunt(&local).check(Guarantee::Convergence)).starts_with("this store can't be checked for Conv"));
 
     let mut cluster = new(local).unwrap();

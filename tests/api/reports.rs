@@ -69,5 +69,8 @@ fn settings_without_effect_are_errors_that_say_what_to_do() {
     assert!(error(hunt(&store).without_faults().with(Fault::Tie)).contains("can't inject `Fault::Tie`"));
     assert!(hunt(&store).without(Fault::Loss).runs(1).check(Guarantee::Linearizability).is_ok());
     let unknown = error(hunt(&store.option("timeout", "1s")));
-    assert!(unknown.starts_with("there is no option `timeout`") && unknown.contains(" election-timeout,"), "{unknown}");
+    assert!(
+        unknown.starts_with("this store has no option `timeout`") && unknown.contains(" election-timeout,"),
+        "{unknown}"
+    );
 }

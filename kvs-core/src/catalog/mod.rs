@@ -103,7 +103,14 @@ pub fn options() -> impl Iterator<Item = &'static OptionSpec> {
 
 /// Returns the kinds of the messages that the nodes of all stores send to each other.
 pub fn message_kinds() -> Vec<&'static str> {
-    distinct(Message::common_kinds().chain(all().flat_map(|store| store.properties().messages).copied()))
+    static KINDS: OnceBox<Vec<&str>> = OnceBox::new();
+    KINDS
+        .get_or_init(|| {
+            Box::new(distinct(
+                Message::common_kinds().chain(all().flat_map(|store| store.properties().messages).copied()),
+            ))
+        })
+        .clone()
 }
 
 /// Returns the names of the timers of all stores and their clients.

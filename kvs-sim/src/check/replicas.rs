@@ -13,6 +13,7 @@ use kvs_core::process::Host;
 use kvs_core::process::{Clocks, Event, NodeId, Process as _};
 use kvs_core::request::Write;
 use kvs_core::routing::view::Shard;
+use kvs_core::server::DirectServer;
 use kvs_core::server::{Message, Node, ReplicatedLog, Server};
 use kvs_core::sharding;
 use kvs_core::sharding::{Ownership, RESEND as HANDOFF_RESEND};
@@ -381,7 +382,7 @@ fn is_known_as_replaced(run: &Run<'_>, key: &Key, value: &Value) -> bool {
             };
             is_dormant || is_leaving || is_replaced_here
         }
-        Some(server) => architecture.server.journal && !recovers(server, world.disk(node), key, value),
+        Some(_) => architecture.server.journal && !recovers(world, node, key, value),
         None => false,
     };
     let is_on_its_way = || {
@@ -401,8 +402,8 @@ fn is_known_as_replaced(run: &Run<'_>, key: &Key, value: &Value) -> bool {
 }
 
 /// Whether a server will have this value after a restart.
-fn recovers(server: &Server, disk: &Disk, key: &Key, value: &Value) -> bool {
-    server.as_store().is_some_and(|store| store.replays_to(disk, key, value))
+fn recovers(world: &World, node: NodeId, key: &Key, value: &Value) -> bool {
+    restarted(world, node).get::<DirectServer>().is_some_and(|server| server.replays_to(world.disk(node), key, value))
 }
 
 /// Returns a server that is down as it would be right after a restart.
@@ -446,7 +447,7 @@ pub(super) fn is_kept(run: &Run<'_>, key: &Key, value: &Value) -> bool {
             let store = options.and_then(|options| KeyValueServer::open_with(custom, options, &mut disk, 0).ok());
             store.is_some_and(|store| store.shown(key).is_some_and(|versioned| versioned.value == *value))
         }
-        Some(server) if architecture.server.journal => recovers(server, world.disk(node), key, value),
+        Some(_) if architecture.server.journal => recovers(world, node, key, value),
         Some(_) if architecture.runs_process() => {
             restarted(world, node).as_server().is_some_and(|server| server.storage().kept(key).values.contains(value))
         }

@@ -113,6 +113,7 @@ mod tests {
 
     use kvs_core::choice::{Probability, Purpose, Stream};
     use kvs_core::environment::{DiskOptions, LinkOptions};
+    use kvs_core::op::{ClientId, KVSOperation, Key, RequestId};
     use kvs_core::process::{Context, Process};
     use kvs_core::server::Request;
     use kvs_core::time::Time;
@@ -256,14 +257,19 @@ mod tests {
     }
 
     impl Process for Worker {
-        type Message = String;
+        type Message = ();
         type Timer = ();
         type Options = [&'static str; 3];
 
         fn boot(cx: &mut Context<'_, Self>) -> Self {
             if cx.me() == NodeId(0) {
                 for request in cx.options() {
-                    cx.send(NodeId(1), (*request).into());
+                    let id = RequestId { client: ClientId { node: NodeId(0), session: 0 }, sequence: 1 };
+                    let (op, (called, context, seen)) = (KVSOperation::Get(Key::abridged(request)), Default::default());
+                    cx.send_common(
+                        NodeId(1),
+                        Message::Request(Request { id, op, called, context, seen, epoch: 1 }.into()),
+                    );
                 }
             } else {
                 cx.set_timer((), Span::from_ms(15));
@@ -271,9 +277,10 @@ mod tests {
             Self::default()
         }
 
-        fn on_request(&mut self, _request: Request, _cx: &mut Context<'_, Self>) {}
+        fn on_message(&mut self, _from: NodeId, (): (), _cx: &mut Context<'_, Self>) {}
 
-        fn on_message(&mut self, _from: NodeId, message: String, cx: &mut Context<'_, Self>) {
+        fn on_request(&mut self, request: Request, cx: &mut Context<'_, Self>) {
+            let message = String::from(request.op.key().unwrap().as_str());
             if message == "reset" {
                 cx.set_timer((), Span::from_ms(100));
             }
@@ -286,7 +293,7 @@ mod tests {
     }
 
     fn worker(requests: [&'static str; 3], load: LoadOptions) -> World {
-        let load = LoadOptions { message_time: Span::from_ms(10), ..load };
+        let load = LoadOptions { request_time: Span::from_ms(10), ..load };
         let nodes = servers::<Worker>(requests, 2);
         World::new(nodes, 1, NO_LATENCY, DiskOptions::default(), &mut ()).with_load(load)
     }

@@ -57,9 +57,9 @@ impl StoreProtocol for PaxosConfig {
             ReadMode::Local => vec![durability],
             // A lease ends by the clocks of the nodes that granted it.
             ReadMode::Lease => {
-                vec![durability, Claim::new(Guarantee::Linearizability, &[Fault::Wipe, Fault::Drift])]
+                vec![Claim::new(Guarantee::Linearizability, &[Fault::Wipe, Fault::Drift]), durability]
             }
-            _ => vec![durability, Claim::new(Guarantee::Linearizability, &[Fault::Wipe])],
+            _ => vec![Claim::new(Guarantee::Linearizability, &[Fault::Wipe]), durability],
         }
     }
 

@@ -63,7 +63,9 @@ impl Invariant for ShardingInvariants {
             WorldEvent::Crashed { node } => {
                 self.down.insert(*node, false);
             }
-            WorldEvent::Sent { from, to, message: Message::Peer(_), .. } => self.gossiped.push((*from, *to)),
+            WorldEvent::Sent { from, to, message, .. } if message.get::<kvs_core::gossip::Message>().is_some() => {
+                self.gossiped.push((*from, *to))
+            }
             WorldEvent::Sent { from, message: Message::Sharding(sharding::Message::Proxy(request)), .. } => {
                 if let Some(forwarded) = self.forwarded.as_mut().filter(|_| request.op.is_write()) {
                     let last = forwarded.entry((*from, request.id.client)).or_insert(request.id);
