@@ -1,6 +1,7 @@
-//! Runs the stores of [`kvs_core`] as real processes.
+//! The command `kvs` as a library: [`main`] starts it with a list of stores, which may include your own.
 //!
-//! A node is the same step function that the simulator runs. This crate replaces only what surrounds it:
+//! The other modules run stores as real processes. A node is the same step function that the simulator runs. This crate
+//! replaces only what surrounds it:
 //!
 //! | | in the simulator | here |
 //! |---|---|---|
@@ -13,15 +14,13 @@
 //! machine. [`survival`] says which of them must not die. [`session`] sends single requests, and [`load`] random ones,
 //! whose history the checkers judge. [`maelstrom`] replaces the network by standard input and output, for the test
 //! program of that name. [`text`] decodes the files that users write.
-//!
-//! The command `kvs` is built on this library. To run a store that is composed with `kvs-zoo`, see the example
-//! `serve_my_engine`.
 
 use std::fmt::Display;
 use std::io::{self, Write};
 
 pub mod client;
 pub mod cluster;
+mod command;
 pub mod connection;
 pub mod files;
 pub mod host;
@@ -35,7 +34,9 @@ mod store;
 pub mod survival;
 pub mod text;
 
-pub use store::{assign, find_store, parse_store, set_options, suggestion};
+pub use command::main;
+pub use store::{assign, parse_store};
+use store::{find_store, set_options, suggestion};
 
 /// An error in a sentence, for people.
 #[derive(Debug, thiserror::Error)]
@@ -57,19 +58,19 @@ pub fn error(sentence: impl Into<String>) -> Error {
 }
 
 /// Prints a result to standard output.
-pub fn print(text: impl Display) -> Result<()> {
+fn print(text: impl Display) -> Result<()> {
     let mut output = io::stdout();
     write!(output, "{text}").and_then(|()| output.flush()).map_err(Error::Output)
 }
 
 /// Prints a line to standard error. A node must continue when no program reads its output any more, so errors are
 /// ignored.
-pub fn log(line: impl Display) {
+fn log(line: impl Display) {
     let _ = writeln!(io::stderr(), "{line}");
 }
 
 /// Ends the process if one of its threads panics. Otherwise, the other threads would continue without it.
-pub fn end_on_panic() {
+fn end_on_panic() {
     let usual = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |info| {
         usual(info);

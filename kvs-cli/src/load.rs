@@ -7,11 +7,11 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use kvs_check::Verdict;
-use kvs_core::catalog;
 use kvs_core::choice::{Choose, Purpose, Stream};
 use kvs_core::op::{KVSOperation, KVSResponse, Key, Outcome, Value};
 use kvs_core::process::NodeId;
 use kvs_core::server::{Message, OpenTraffic, Traffic, open_traffic};
+use kvs_core::stores;
 use kvs_core::time::{Span, Time};
 use kvs_core::transaction::TransactionOp;
 use kvs_core::zoo::Architecture;
@@ -105,7 +105,7 @@ impl Load {
     pub fn to_jepsen(&self) -> String {
         let mut text = String::new();
         // The load has only puts and gets, so the model of the single server fits the histories of all stores.
-        let simplest = catalog::get("local").architecture();
+        let simplest = stores::local::store().architecture();
         // Writing to a string doesn't fail.
         let _ = export::jepsen(&mut text, &simplest, &self.history());
         text

@@ -382,7 +382,7 @@ fn greet(stream: TcpStream, secret: Option<&Secret>, nodes: Vec<NodeId>) -> io::
 }
 
 fn unexpected() -> io::Error {
-    io::Error::other("unexpected message: both sides must run the same version of kvs")
+    io::Error::other("unexpected message: both sides must run the same version of kvs, with the same stores")
 }
 
 fn write_frame(outgoing: &mut impl Write, frame: &Frame) -> io::Result<()> {

@@ -7,8 +7,8 @@ use kvs_core::zoo::{Architecture, DistinctOptions, OptionError, Sites};
 
 use crate::{Result, error};
 
-/// Returns the built-in store with this name. The error lists all names.
-pub fn find_store(name: &str) -> Result<&'static Store> {
+/// Returns the store with this name. The error lists all names.
+pub(crate) fn find_store(name: &str) -> Result<&'static Store> {
     // Not a user's own store: its program needs the page's engine.
     catalog::find(name).filter(|store| store.name != "own").ok_or_else(|| {
         let hint = suggestion(
@@ -22,14 +22,14 @@ pub fn find_store(name: &str) -> Result<&'static Store> {
 }
 
 /// Asks whether a mistyped name stands for the closest known one. None if all differ from it by more than a third.
-pub fn suggestion<'a>(typed: &str, known: impl IntoIterator<Item = &'a str>) -> Option<String> {
+pub(crate) fn suggestion<'a>(typed: &str, known: impl IntoIterator<Item = &'a str>) -> Option<String> {
     let distances = known.into_iter().map(|name| (strsim::osa_distance(&typed.to_lowercase(), name), name));
     let (_, name) = distances.filter(|(distance, name)| *distance <= name.len() / 3).min()?;
     Some(format!("did you mean `{name}`?"))
 }
 
 /// Sets options that are written as `NAME=VALUE`, and checks that they fit together.
-pub fn set_options(mut architecture: Architecture, words: &[String]) -> Result<Architecture> {
+pub(crate) fn set_options(mut architecture: Architecture, words: &[String]) -> Result<Architecture> {
     let hint = format!("`kvs stores {}` lists the options", architecture.info().common_name());
     let mut given = DistinctOptions::default();
     for word in words {

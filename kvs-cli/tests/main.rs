@@ -7,6 +7,7 @@ mod commands;
 mod damage;
 mod encodings;
 mod maelstrom;
+mod my_kvs;
 mod simulate;
 
 /// The path of the program.

@@ -212,7 +212,7 @@ fn errors_suggest_names_and_use_those_of_protocols() {
     for (words, expected) in [
         ("run rafft", "did you mean `raft`?"),
         ("run gosip", "did you mean `gossip`?"),
-        ("run zookeeper", "the built-in ones are local, "),
+        ("run zookeeper", "each store of `kvs stores` has a built-in one"),
         ("hunt pxaos", "did you mean `paxos`?"),
         ("hunt raft replica=5", "did you mean `replicas`?"),
         ("hunt paxos rumors=off", "the paxos store has no option `rumors`; `kvs stores paxos` lists"),

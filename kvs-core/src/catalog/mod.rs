@@ -45,19 +45,43 @@ pub fn built_in() -> Vec<Store> {
     ]
 }
 
-/// The error for a list of stores that comes too late.
+/// Why a list of stores can't be installed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("the catalog is already in use: install the list of stores once, when the program starts")]
-pub struct CatalogInUse;
+pub enum InstallError {
+    /// The catalog has been used or set before.
+    #[error("the catalog is already in use: install the list of stores once, when the program starts")]
+    InUse,
+    /// The list has no store.
+    #[error("the list of stores is empty")]
+    Empty,
+    /// Two stores have this name.
+    #[error("the list has two stores with the name `{0}`: rename one, or leave it out")]
+    SameName(&'static str),
+}
 
-/// Sets the list of stores for the whole program. Fails if the catalog has been used or set before.
-pub fn install(stores: Vec<Store>) -> Result<(), CatalogInUse> {
-    STORES.set(Box::new(stores)).map_err(|_| CatalogInUse)
+/// Sets the list of stores for the whole program.
+pub fn install(stores: Vec<Store>) -> Result<(), InstallError> {
+    if stores.is_empty() {
+        return Err(InstallError::Empty);
+    }
+    for (index, store) in stores.iter().enumerate() {
+        for name in store.other_names.iter().chain([&store.name]) {
+            if stores[..index].iter().any(|earlier| earlier.is_named(name)) {
+                return Err(InstallError::SameName(name));
+            }
+        }
+    }
+    STORES.set(Box::new(stores)).map_err(|_| InstallError::InUse)
 }
 
 /// Returns all stores that run without a program from outside.
 pub fn stores() -> &'static [Store] {
     STORES.get_or_init(|| Box::new(built_in()))
+}
+
+/// Returns the store of schedules and elements that name none: `replicated`, or else the first one.
+pub fn default_store() -> &'static Store {
+    find("replicated").unwrap_or(&stores()[0])
 }
 
 /// Returns the stores that are composed of the shared components. The survey measures these.
@@ -73,7 +97,7 @@ fn all() -> impl Iterator<Item = &'static Store> {
 
 /// Returns the store with this name or other name, in upper or lower case.
 pub fn find(name: &str) -> Option<&'static Store> {
-    all().find(|store| store.other_names.iter().chain([&store.name]).any(|it| it.eq_ignore_ascii_case(name)))
+    all().find(|store| store.is_named(name))
 }
 
 /// Returns the store with this name, for names that stand in the source code.
@@ -196,6 +220,13 @@ mod tests {
         }
         assert_eq!(find("Paxos").map(|found| found.name), Some("linearizable"));
         assert_eq!(find("rabia").map(|found| found.name), Some("smr"));
+    }
+
+    #[test]
+    fn a_list_needs_a_store_and_distinct_names() {
+        assert_eq!(install(Vec::new()), Err(InstallError::Empty));
+        let other = Store::new(crate::zoo::StoreInfo::named("Gossip"), stores::local::store().architecture());
+        assert_eq!(install([built_in(), vec![other]].concat()), Err(InstallError::SameName("Gossip")));
     }
 
     #[test]

@@ -296,7 +296,7 @@ impl Architecture {
     pub fn introduction(&self) -> (String, Option<&'static str>) {
         let store = self.info();
         if self.has_usual_ordering() {
-            return (store.summary.into(), Some(store.try_this));
+            return (store.summary.into(), Some(store.try_this).filter(|text| !text.is_empty()));
         }
         let (own, usual) = (self.protocol.part().label, self.with_defaults().protocol.part().label);
         (format!("{} Here, the shards use “{own}” instead of {usual}.", store.summary), None)

@@ -52,6 +52,11 @@ impl StoreInfo {
         }
     }
 
+    /// Whether this is one of the store's names, in upper or lower case.
+    pub fn is_named(&self, name: &str) -> bool {
+        self.other_names.iter().chain([&self.name]).any(|known| known.eq_ignore_ascii_case(name))
+    }
+
     /// Returns the best known name, for messages: `paxos`, not `linearizable`.
     pub fn common_name(&self) -> &'static str {
         self.other_names.first().unwrap_or(&self.name)

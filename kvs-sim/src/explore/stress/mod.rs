@@ -8,13 +8,13 @@ use alloc::vec::Vec;
 
 pub use config::{ConfigError, StressClient, StressConfig};
 use kvs_check::{Budget, Undecided, Verdict};
-use kvs_core::catalog;
 use kvs_core::choice::{Choose, Purpose, Stream};
 use kvs_core::environment::LinkOptions;
 use kvs_core::op::{KVSOperation, KVSResponse, Key, Outcome, Value};
 use kvs_core::process::NodeId;
 use kvs_core::server::{Call, ClerkOptions, ClientOptions};
 use kvs_core::storage::versioned::VersionedOptions;
+use kvs_core::stores::versioned;
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::{Architecture, Guarantee, OptionError, StorageOptions};
 
@@ -266,7 +266,7 @@ impl<'a> ServerRunner<'a> {
 }
 
 fn architecture(config: &StressConfig, engine: &str) -> Result<Architecture, OptionError> {
-    let defaults = catalog::get("versioned").architecture();
+    let defaults = versioned::store().architecture();
     let clerk = defaults.client.clerk.clone().unwrap_or_default();
     let of_client = |client: &StressClient| ClientOptions {
         retry_after: REPLY_TIMEOUT + client.error_sleep,

@@ -19,7 +19,7 @@ use super::{Front, Line, ParseError, ParseProblem, QuizAnswer, Schedule, Stateme
 /// Parses a schedule. With `store`, names belong to that one, and the `zoo` line changes nothing.
 pub(super) fn parse(text: &str, store: Option<Architecture>) -> Result<Schedule, ParseError> {
     let has_store = store.is_some();
-    let mut schedule = Schedule::new(store.unwrap_or_else(|| catalog::get("replicated").architecture()), 1);
+    let mut schedule = Schedule::new(store.unwrap_or_else(|| catalog::default_store().architecture()), 1);
     let mut front = Front::default();
     // The first half if there was a `fix`, and the line number of `level`.
     let (mut first, mut level_line) = (None::<Schedule>, 1);

@@ -2,7 +2,6 @@
 
 use std::ops::Range;
 
-use kvs_cli::{Result, find_store};
 use kvs_core::catalog;
 use kvs_core::zoo::Store;
 use kvs_sim::explore::after_ok::AfterOk;
@@ -10,7 +9,8 @@ use kvs_sim::explore::survey::{SURVEYED, Share, Trial, cost, worst};
 use kvs_sim::explore::{FaultScenario, Figures};
 use serde_json::json;
 
-use crate::output::{BOLD, DIM, Format, Status, paint, progress, say};
+use super::output::{BOLD, DIM, Format, Status, paint, progress, say};
+use crate::{Result, find_store};
 
 /// The number of runs for each store and scenario. The worst one counts.
 const RUNS: u64 = 3;
@@ -24,7 +24,7 @@ messages: for each operation, including heartbeats; as the latency, in the run o
 /// Compare stores under the same faults: consistency, availability and cost
 #[derive(clap::Args)]
 #[command(after_help = "Example:\n  kvs survey gossip raft")]
-pub(crate) struct Arguments {
+pub(super) struct Arguments {
     /// The stores to compare [default: all]
     #[arg(value_name = "STORE")]
     stores: Vec<String>,
@@ -34,7 +34,7 @@ pub(crate) struct Arguments {
 }
 
 impl Arguments {
-    pub(crate) fn execute(self, format: Format) -> Result<Status> {
+    pub(super) fn execute(self, format: Format) -> Result<Status> {
         let mut stores = self.stores.iter().map(|name| find_store(name)).collect::<Result<Vec<_>>>()?;
         if stores.is_empty() {
             stores.extend(catalog::composed());

@@ -5,23 +5,24 @@ use std::time::Duration;
 
 use clap::builder::PossibleValuesParser;
 use kvs_check::Verdict;
-use kvs_cli::{Result, error, print};
-use kvs_core::catalog::options;
 use kvs_core::choice::Probability;
+use kvs_core::options::OptionSpec;
+use kvs_core::stores::versioned;
 use kvs_core::time::Span;
 use kvs_core::zoo::Kind;
 use kvs_sim::explore::stress::{ClientReport, ServerRunner, StressConfig, StressReport};
 use kvs_sim::explore::{setting, shrink};
 use serde_json::json;
 
-use crate::output::{self, BAD, BOLD, DIM, Format, GOOD, Status, UNSURE, paint, progress, report, say};
+use super::output::{self, BAD, BOLD, DIM, Format, GOOD, Status, UNSURE, paint, progress, report, say};
+use crate::{Result, error, print};
 
-const DEFAULT_CONFIG: &str = include_str!("../../../stress.json");
+const DEFAULT_CONFIG: &str = include_str!("../../stress.json");
 
 /// Stress the versioned store with lost requests and replies, and check the history
 #[derive(clap::Args)]
 #[command(after_help = "Examples:\n  kvs stress --engine all\n  kvs stress --print-config > mine.json")]
-pub(crate) struct Arguments {
+pub(super) struct Arguments {
     /// A JSON file with the duration, the rates of loss and the clients [default: see --print-config]
     #[arg(value_hint = clap::ValueHint::FilePath)]
     config: Option<String>,
@@ -41,15 +42,15 @@ pub(crate) struct Arguments {
 
 /// Returns the names of the storage engines.
 fn engines() -> impl Iterator<Item = &'static str> {
-    let choices = match options().find(|option| option.name == "engine").map(|option| option.kind) {
-        Some(Kind::Choice(choices)) => choices,
+    let choices = match versioned::store().architecture().options().find(|(option, _)| option.name == "engine") {
+        Some((OptionSpec { kind: Kind::Choice(choices), .. }, _)) => *choices,
         _ => &[],
     };
     choices.iter().map(|(name, _)| *name)
 }
 
 impl Arguments {
-    pub(crate) fn execute(self, format: Format) -> Result<Status> {
+    pub(super) fn execute(self, format: Format) -> Result<Status> {
         if self.print_config {
             return print(DEFAULT_CONFIG).map(|()| Status::Success);
         }

@@ -5,15 +5,15 @@ use std::thread;
 use std::time::Duration;
 
 use clap::value_parser;
-use kvs_cli::client::{Client, connect, find};
-use kvs_cli::load::Load;
-use kvs_cli::{Result, error, log, print};
 use kvs_core::server::OpenTraffic;
 use kvs_sim::explore::Percentiles;
 use serde_json::json;
 
-use crate::output::{Format, Status, progress, say};
-use crate::request::Connection;
+use super::output::{Format, Status, progress, say};
+use super::request::Connection;
+use crate::client::{Client, connect, find};
+use crate::load::Load;
+use crate::{Result, error, log, print};
 
 /// The number of clients that send random requests.
 const CLIENTS: usize = 20;
@@ -31,7 +31,7 @@ Examples:
 /// Send random requests to a running cluster, and print their history for `kvs check`
 #[derive(clap::Args)]
 #[command(after_help = AFTER_HELP)]
-pub(crate) struct Arguments {
+pub(super) struct Arguments {
     /// For how long
     #[arg(default_value_t = 5, value_parser = value_parser!(u64).range(1..=86_400))]
     seconds: u64,
@@ -43,7 +43,7 @@ pub(crate) struct Arguments {
 }
 
 impl Arguments {
-    pub(crate) fn execute(self, before: Connection, format: Format) -> Result<Status> {
+    pub(super) fn execute(self, before: Connection, format: Format) -> Result<Status> {
         let (servers, secret) = self.connection.resolve(before)?;
         let store = find(&servers, secret.as_ref())?.0.architecture;
         if !store.workload().has_keys() {

@@ -1,17 +1,17 @@
 //! `kvs stores`: lists the stores, or describes one.
 
-use kvs_cli::{Result, find_store, set_options};
 use kvs_core::catalog::stores;
 use kvs_core::zoo::Architecture;
 use kvs_core::zoo::Store;
 use serde_json::{Value, json};
 
-use crate::output::{BOLD, DIM, Format, Status, paint, say};
+use super::output::{BOLD, DIM, Format, Status, paint, say};
+use crate::{Result, find_store, set_options};
 
 /// List the stores, or the guarantees and options of one
 #[derive(clap::Args)]
 #[command(after_help = "Examples:\n  kvs stores\n  kvs stores raft reads=local")]
-pub(crate) struct Arguments {
+pub(super) struct Arguments {
     /// The store to describe
     store: Option<String>,
     /// Its options, which can change its guarantees
@@ -20,7 +20,7 @@ pub(crate) struct Arguments {
 }
 
 impl Arguments {
-    pub(crate) fn execute(self, format: Format) -> Result<Status> {
+    pub(super) fn execute(self, format: Format) -> Result<Status> {
         match (self.store, format) {
             (None, Format::Text) => list()?,
             (None, Format::Json) => stores().iter().try_for_each(|store| say!("{}", to_json(store)))?,
@@ -39,7 +39,10 @@ fn names(store: &Store) -> Vec<&'static str> {
 
 fn list() -> Result<()> {
     for store in stores() {
-        say!("{}\n    {}", paint(BOLD, names(store).join(", ")), store.summary)?;
+        say!("{}", paint(BOLD, names(store).join(", ")))?;
+        if !store.summary.is_empty() {
+            say!("    {}", store.summary)?;
+        }
     }
     say!("\n`kvs stores NAME` lists the guarantees and options of a store, and `kvs run NAME` shows it at work.")
 }
@@ -64,7 +67,11 @@ fn describe(store: &Store, architecture: &Architecture, format: Format) -> Resul
         object["options"] = options.collect();
         return say!("{object}");
     }
-    say!("{}\n{}\n\n{}", paint(BOLD, store.title), store.summary, paint(BOLD, "Guarantees"))?;
+    say!("{}", paint(BOLD, store.title))?;
+    if !store.summary.is_empty() {
+        say!("{}", store.summary)?;
+    }
+    say!("\n{}", paint(BOLD, "Guarantees"))?;
     for claim in &claims {
         let conditions: Vec<_> = claim.ended_by.iter().map(|fault| fault.condition()).collect();
         let condition = if conditions.is_empty() { "" } else { ", as long as " };

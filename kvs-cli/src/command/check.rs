@@ -5,10 +5,10 @@ use std::error::Error;
 use kvs_check::foreign::{CheckOptions, Datum, ForeignHistory, KeySource, ModelName, Paragraph, Reader, Report};
 use kvs_check::transactions::IsolationLevel;
 use kvs_check::{Budget, Verdict};
-use kvs_cli::Result;
 use serde_json::json;
 
-use crate::output::{self, BAD, Format, GOOD, Status, UNSURE, paint, progress, say};
+use super::output::{self, BAD, Format, GOOD, Status, UNSURE, paint, progress, say};
+use crate::Result;
 
 const AFTER_HELP: &str = "\
 Reads the histories of Jepsen, Maelstrom and Porcupine, and those of `kvs load` and `kvs run --export jepsen`.
@@ -23,7 +23,7 @@ Exits with 1 if a history breaks the guarantee, and with 2 if one is invalid or 
 /// Check a recorded history for linearizability or isolation
 #[derive(clap::Args)]
 #[command(after_help = AFTER_HELP)]
-pub(crate) struct Arguments {
+pub(super) struct Arguments {
     /// A history, or - for standard input
     #[arg(required = true, value_name = "FILE", value_hint = clap::ValueHint::FilePath)]
     files: Vec<String>,
@@ -49,7 +49,7 @@ pub(crate) struct Arguments {
 }
 
 impl Arguments {
-    pub(crate) fn execute(self, format: Format) -> Result<Status> {
+    pub(super) fn execute(self, format: Format) -> Result<Status> {
         let mut worst = Status::Success;
         for file in &self.files {
             worst = worst.max(match self.judge(file) {

@@ -10,7 +10,6 @@ use std::thread;
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::value_parser;
-use kvs_cli::{Result, error, find_store, log, print, set_options};
 use kvs_core::fault::{Fault, Faults};
 use kvs_core::process::NodeId;
 use kvs_core::server::{Call, Traffic};
@@ -20,8 +19,9 @@ use kvs_sim::explore::{Finding, Hunt, RequestMix, Tally, setting, shrink};
 use kvs_sim::schedule::{Line, Schedule, Statement};
 use serde_json::{Value, json};
 
-use crate::output::{BAD, Format, Status, paint, progress, say};
-use crate::run;
+use super::output::{BAD, Format, Status, paint, progress, say};
+use super::run;
+use crate::{Result, error, find_store, log, print, set_options};
 
 const AFTER_HELP: &str = "\
 Prints the smallest run that it finds as a schedule, which `kvs run` replays.
@@ -37,7 +37,7 @@ Exits with 1 if it finds a violation.";
 /// Search random runs for one that breaks a guarantee, and shrink it
 #[derive(clap::Args)]
 #[command(after_help = AFTER_HELP)]
-pub(crate) struct Arguments {
+pub(super) struct Arguments {
     /// A store (see `kvs stores`), or a schedule FILE.kvs that names one
     store: String,
     /// Options of the store, such as replicas=5 (see `kvs stores STORE`)
@@ -120,7 +120,7 @@ struct EveryOrder {
 }
 
 impl Arguments {
-    pub(crate) fn execute(self, format: Format) -> Result<Status> {
+    pub(super) fn execute(self, format: Format) -> Result<Status> {
         let (architecture, calls) = self.target()?;
         let (found, mut summary) = match self.exhaustive.exhaustive {
             true => self.exhaustive.search(&architecture, &calls)?,

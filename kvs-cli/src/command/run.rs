@@ -4,7 +4,6 @@ use std::path::Path;
 
 use clap::ValueEnum;
 use kvs_check::Budget;
-use kvs_cli::{Result, error, print, set_options};
 use kvs_core::time::Time;
 use kvs_core::zoo::Architecture;
 use kvs_sim::check::explain::{Experiment, Explanation};
@@ -15,8 +14,9 @@ use kvs_sim::{Recording, Runner, Trace, describe, export};
 use serde::Serialize;
 use serde_json::json;
 
-use crate::output::{BAD, BOLD, DIM, Format, GOOD, Status, UNSURE, paint, progress, report, say};
-use crate::stories;
+use super::output::{BAD, BOLD, DIM, Format, GOOD, Status, UNSURE, paint, progress, report, say};
+use super::stories;
+use crate::{Result, error, print, set_options};
 
 /// Diagrams with more entries are too long to read.
 const DIAGRAM_ENTRIES_MAX: usize = 400;
@@ -42,7 +42,7 @@ Exits with 1 if an expectation doesn't hold, or at a violation that no line expe
 /// Simulate a schedule step by step, and explain the first anomaly
 #[derive(clap::Args)]
 #[command(after_help = AFTER_HELP)]
-pub(crate) struct Arguments {
+pub(super) struct Arguments {
     /// A schedule file, - for standard input, or the name of a store for its built-in schedule; NAME=VALUE sets an
     /// option of the store
     #[arg(required = true, value_name = "SCHEDULE", value_hint = clap::ValueHint::FilePath)]
@@ -72,7 +72,7 @@ enum Export {
 }
 
 impl Arguments {
-    pub(crate) fn execute(self, format: Format) -> Result<Status> {
+    pub(super) fn execute(self, format: Format) -> Result<Status> {
         let is_option = |word: &String| word.contains('=') && !Path::new(word).exists();
         let (options, schedules): (Vec<_>, Vec<_>) = self.schedules.iter().cloned().partition(is_option);
         if schedules.is_empty() || (self.source && !options.is_empty()) {
@@ -288,7 +288,7 @@ fn first_anomaly(ScheduleOutcome { recording, history, end, .. }: &ScheduleOutco
 }
 
 /// Parses the schedule in a file, or a built-in one, and sets these options of its store.
-pub(crate) fn parse(name: &str, options: &[String]) -> Result<Schedule> {
+pub(super) fn parse(name: &str, options: &[String]) -> Result<Schedule> {
     let (text, invalid) = (stories::read(name)?, |why| error(format!("{name}: {why}")));
     let schedule = Schedule::parse(&text).map_err(invalid)?;
     if options.is_empty() {

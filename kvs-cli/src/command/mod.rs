@@ -18,15 +18,12 @@ use std::process::ExitCode;
 
 use clap::{CommandFactory, Parser, Subcommand};
 use clap_complete::Shell;
-use kvs_cli::{Error, Result, end_on_panic, error, print};
-use mimalloc::MiMalloc;
+use kvs_core::catalog;
+use kvs_core::zoo::Store;
 
 use self::output::{Format, Status};
 use self::request::Connection;
-
-/// A quarter of the time of a search goes to memory management, which takes half as long with this allocator.
-#[global_allocator]
-static ALLOCATOR: MiMalloc = MiMalloc;
+use crate::{Error, Result, end_on_panic, error, print};
 
 /// The exit code that a shell reports for a program whose output pipe was closed.
 const CLOSED_PIPE: u8 = 141;
@@ -77,8 +74,15 @@ enum Command {
     },
 }
 
-fn main() -> ExitCode {
+/// Runs the command `kvs` with this list of stores, and with the arguments of the process.
+///
+/// Call it first in `main`: `kvs serve` starts the same executable again for each process of a cluster. The example
+/// `my_kvs` adds a store of its own to the built-in ones.
+pub fn main(stores: Vec<Store>) -> ExitCode {
     end_on_panic();
+    if let Err(why) = catalog::install(stores) {
+        return output::report(why).into();
+    }
     let arguments = Arguments::try_parse();
     let format = if arguments.as_ref().is_ok_and(|arguments| arguments.json) { Format::Json } else { Format::Text };
     match arguments.map_or_else(|usage| print_usage(&usage), |arguments| execute(arguments, format)) {

@@ -5,7 +5,7 @@ use kvs_core::op::{KVSResponse, Kept, Outcome, Value};
 use serde_json::{Map, Value as Json, json};
 
 /// Whether a read found that its key does not exist.
-pub(crate) fn is_missing(outcome: &Outcome) -> bool {
+pub(super) fn is_missing(outcome: &Outcome) -> bool {
     match outcome {
         Outcome::Ok(KVSResponse::Exists(is_there)) => !is_there,
         Outcome::Ok(response) => response.values().is_some_and(<[Value]>::is_empty),
@@ -15,7 +15,7 @@ pub(crate) fn is_missing(outcome: &Outcome) -> bool {
 
 /// Returns an outcome as JSON. `outcome` says whether the operation has taken effect; the other fields depend on the
 /// operation.
-pub(crate) fn to_json(outcome: &Outcome) -> Json {
+pub(super) fn to_json(outcome: &Outcome) -> Json {
     let name = match outcome {
         Outcome::Ok(_) if outcome.is_refused() => "refused",
         Outcome::Ok(_) => "ok",

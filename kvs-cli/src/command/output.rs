@@ -10,27 +10,28 @@ use anstream::{AutoStream, ColorChoice};
 use anstyle::{AnsiColor, Style};
 use clap::builder::Styles;
 use indicatif::{ProgressBar, ProgressStyle};
-use kvs_cli::{Result, error, log, text};
 use serde_json::json;
 
-pub(crate) const GOOD: Style = AnsiColor::Green.on_default().bold();
-pub(crate) const BAD: Style = AnsiColor::Red.on_default().bold();
-pub(crate) const UNSURE: Style = AnsiColor::Yellow.on_default().bold();
-pub(crate) const BOLD: Style = Style::new().bold();
-pub(crate) const DIM: Style = Style::new().dimmed();
-pub(crate) const HELP_STYLES: Styles = Styles::styled().header(GOOD).usage(GOOD).literal(AnsiColor::Cyan.on_default());
+use crate::{Result, error, log, text};
+
+pub(super) const GOOD: Style = AnsiColor::Green.on_default().bold();
+pub(super) const BAD: Style = AnsiColor::Red.on_default().bold();
+pub(super) const UNSURE: Style = AnsiColor::Yellow.on_default().bold();
+pub(super) const BOLD: Style = Style::new().bold();
+pub(super) const DIM: Style = Style::new().dimmed();
+pub(super) const HELP_STYLES: Styles = Styles::styled().header(GOOD).usage(GOOD).literal(AnsiColor::Cyan.on_default());
 
 /// Prints a line to standard output. Unlike `println!`, returns an error if that fails.
 macro_rules! say {
     ($($arguments:tt)*) => {
-        kvs_cli::print(format_args!("{}\n", format_args!($($arguments)*)))
+        crate::print(format_args!("{}\n", format_args!($($arguments)*)))
     };
 }
-pub(crate) use say;
+pub(super) use say;
 
 /// How results are printed.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Format {
+pub(super) enum Format {
     Text,
     /// One object a line.
     Json,
@@ -38,7 +39,7 @@ pub(crate) enum Format {
 
 impl Format {
     /// Prints an error in place of a result, which may be that of one file. As text, it goes to standard error.
-    pub(crate) fn fail(self, file: Option<&str>, why: impl Display) -> Status {
+    pub(super) fn fail(self, file: Option<&str>, why: impl Display) -> Status {
         match self {
             Self::Json if say!("{}", json!({ "file": file, "error": why.to_string() })).is_ok() => Status::Error,
             _ => report(why),
@@ -48,7 +49,7 @@ impl Format {
 
 /// The exit code. Of several files, the greatest counts.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Status {
+pub(super) enum Status {
     Success = 0,
     /// A guarantee or an expectation is broken, or a request has failed.
     Failure = 1,
@@ -58,7 +59,7 @@ pub(crate) enum Status {
 }
 
 impl Status {
-    pub(crate) fn success_if(is_success: bool) -> Self {
+    pub(super) fn success_if(is_success: bool) -> Self {
         if is_success { Self::Success } else { Self::Failure }
     }
 }
@@ -70,7 +71,7 @@ impl From<Status> for ExitCode {
 }
 
 /// Styles a text for standard output, unless that is no terminal or `NO_COLOR` is set.
-pub(crate) fn paint(style: Style, text: impl Display) -> String {
+pub(super) fn paint(style: Style, text: impl Display) -> String {
     paint_if(AutoStream::choice(&io::stdout()), style, text)
 }
 
@@ -79,18 +80,18 @@ fn paint_if(choice: ColorChoice, style: Style, text: impl Display) -> String {
 }
 
 /// Prints an error to standard error.
-pub(crate) fn report(why: impl Display) -> Status {
+pub(super) fn report(why: impl Display) -> Status {
     log(format_args!("{} {why}", paint_if(AutoStream::choice(&io::stderr()), BAD, "error:")));
     Status::Error
 }
 
 /// Prints a warning to standard error.
-pub(crate) fn warn(text: impl Display) {
+pub(super) fn warn(text: impl Display) {
     log(format_args!("{} {text}", paint_if(AutoStream::choice(&io::stderr()), UNSURE, "warning:")));
 }
 
 /// Shows a progress bar on standard error, if that is a terminal. It disappears when it is dropped.
-pub(crate) fn progress(length: u64, template: &str) -> ProgressBar {
+pub(super) fn progress(length: u64, template: &str) -> ProgressBar {
     let style = ProgressStyle::with_template(template).unwrap_or_else(|_| ProgressStyle::default_bar());
     let bar = ProgressBar::new(length).with_style(style);
     bar.enable_steady_tick(Duration::from_millis(100));
@@ -98,11 +99,11 @@ pub(crate) fn progress(length: u64, template: &str) -> ProgressBar {
 }
 
 /// Opens a text file, or standard input for `-`. The result is in UTF-8.
-pub(crate) fn open(file: &str) -> io::Result<Box<dyn Read>> {
+pub(super) fn open(file: &str) -> io::Result<Box<dyn Read>> {
     if file == "-" { text::decode(io::stdin()) } else { text::decode(File::open(file)?) }
 }
 
 /// Reads a text file, or standard input for `-`.
-pub(crate) fn read(file: &str) -> Result<String> {
+pub(super) fn read(file: &str) -> Result<String> {
     open(file).and_then(io::read_to_string).map_err(|why| error(format!("{file}: {why}")))
 }

@@ -6,18 +6,18 @@ use std::time::Duration;
 use std::{io, thread};
 
 use clap::value_parser;
-use kvs_cli::cluster::{Cluster, Settings};
-use kvs_cli::maelstrom::{self, Workload};
-use kvs_cli::network::ClusterConfig;
-use kvs_cli::seal::Secret;
-use kvs_cli::server::Server;
-use kvs_cli::survival::Availability;
-use kvs_cli::{Result, assign, error, files, log, parse_store, survival};
 use kvs_core::process::NodeId;
 use kvs_core::zoo::{Architecture, Names};
 use serde_json::json;
 
-use crate::output::{BOLD, Format, Status, paint, say, warn};
+use super::output::{BOLD, Format, Status, paint, say, warn};
+use crate::cluster::{Cluster, Settings};
+use crate::maelstrom::{self, Workload};
+use crate::network::ClusterConfig;
+use crate::seal::Secret;
+use crate::server::Server;
+use crate::survival::Availability;
+use crate::{Result, assign, error, files, log, parse_store, survival};
 
 const DEFAULT_PORT: u16 = 7001;
 
@@ -30,7 +30,7 @@ Examples:
 /// Run a store as real processes, with real disks and TCP
 #[derive(clap::Args)]
 #[command(after_help = AFTER_HELP)]
-pub(crate) struct Arguments {
+pub(super) struct Arguments {
     /// The store (see `kvs stores`)
     store: String,
     /// Options of the store, such as replicas=5 (see `kvs stores STORE`)
@@ -89,7 +89,7 @@ struct Member {
 }
 
 impl Arguments {
-    pub(crate) fn execute(self, format: Format) -> Result<Status> {
+    pub(super) fn execute(self, format: Format) -> Result<Status> {
         let words = [std::slice::from_ref(&self.store), &self.options].concat();
         let architecture = parse_store(&words)?;
         if let Some(workload) = self.maelstrom {

@@ -3,9 +3,6 @@
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
-use kvs_cli::seal::Secret;
-use kvs_cli::session::Session;
-use kvs_cli::{Result, error};
 use kvs_core::op::{KVSOperation, Key, Keyless, Outcome, Value};
 use kvs_core::time::Span;
 use kvs_core::version::Version;
@@ -13,8 +10,11 @@ use kvs_core::zoo::{Architecture, parse_span};
 use kvs_sim::schedule::{Schedule, Statement};
 use serde_json::json;
 
-use crate::answer;
-use crate::output::{Format, Status, say};
+use super::answer;
+use super::output::{Format, Status, say};
+use crate::seal::Secret;
+use crate::session::Session;
+use crate::{Result, error};
 
 /// The addresses at which `kvs serve` starts its processes by default.
 const DEFAULT_SERVERS: &str = "127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003";
@@ -22,7 +22,7 @@ const DEFAULT_SERVERS: &str = "127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003";
 /// Where the cluster is. These options can stand before or after the command.
 #[derive(Args)]
 #[command(about = None, long_about = None)]
-pub(crate) struct Connection {
+pub(super) struct Connection {
     /// For requests: addresses of servers, separated by commas; the first that is up is asked [default: $KVS_SERVER, or
     /// those of `kvs serve`]
     #[arg(long, value_name = "HOST:PORT")]
@@ -33,12 +33,12 @@ pub(crate) struct Connection {
 }
 
 impl Connection {
-    pub(crate) fn is_given(&self) -> bool {
+    pub(super) fn is_given(&self) -> bool {
         self.server.is_some() || self.secret.is_some()
     }
 
     /// Combines the options after the command with those before it. Returns the addresses and the secret.
-    pub(crate) fn resolve(self, before: Self) -> Result<(Vec<String>, Option<Secret>)> {
+    pub(super) fn resolve(self, before: Self) -> Result<(Vec<String>, Option<Secret>)> {
         let servers = once("--server", self.server, before.server)?.or_else(|| std::env::var("KVS_SERVER").ok());
         let servers = servers.as_deref().unwrap_or(DEFAULT_SERVERS).split(',').map(str::to_owned).collect();
         let secret = once("--secret", self.secret, before.secret)?;
@@ -56,7 +56,7 @@ fn once<T>(option: &str, after: Option<T>, before: Option<T>) -> Result<Option<T
 /// The arguments of a request, and where to send it.
 #[derive(Args)]
 #[command(about = None, long_about = None)]
-pub(crate) struct Request<T: Args> {
+pub(super) struct Request<T: Args> {
     #[command(flatten)]
     arguments: T,
     #[command(flatten)]
@@ -64,7 +64,7 @@ pub(crate) struct Request<T: Args> {
 }
 
 #[derive(Subcommand)]
-pub(crate) enum Command {
+pub(super) enum Command {
     /// Store a value in a running cluster
     Put(Request<Put>),
     /// Print the value of a key
@@ -96,7 +96,7 @@ pub(crate) enum Command {
 }
 
 #[derive(Args)]
-pub(crate) struct Put {
+pub(super) struct Put {
     /// The key, or KEY=VALUE
     key: String,
     /// The value
@@ -111,35 +111,35 @@ pub(crate) struct Put {
 }
 
 #[derive(Args)]
-pub(crate) struct OneKey {
+pub(super) struct OneKey {
     /// The key
     #[arg(value_parser = Key::new)]
     key: Key,
 }
 
 #[derive(Args)]
-pub(crate) struct Keys {
+pub(super) struct Keys {
     /// The keys
     #[arg(required = true, value_name = "KEY", value_parser = Key::new)]
     keys: Vec<Key>,
 }
 
 #[derive(Args)]
-pub(crate) struct Steps {
+pub(super) struct Steps {
     /// Steps such as `get x`, `put x=1` and `delete x`, separated by commas
     #[arg(required = true, value_name = "STEP")]
     words: Vec<String>,
 }
 
 #[derive(Args)]
-pub(crate) struct Prefix {
+pub(super) struct Prefix {
     /// Watch only the keys that begin with this
     #[arg(value_parser = Key::new)]
     prefix: Option<Key>,
 }
 
 #[derive(Args)]
-pub(crate) struct Addend {
+pub(super) struct Addend {
     /// A whole number for the counter, or an element for the set
     #[arg(allow_negative_numbers = true, value_parser = Value::new)]
     value: Value,
@@ -154,7 +154,7 @@ enum Order {
 }
 
 impl Command {
-    pub(crate) fn execute(self, before: Connection, format: Format) -> Result<Status> {
+    pub(super) fn execute(self, before: Connection, format: Format) -> Result<Status> {
         let (order, connection) = self.into_order()?;
         let (servers, secret) = connection.resolve(before)?;
         let mut session = Session::open(&servers, secret)?;

@@ -1,0 +1,59 @@
+//! The command `kvs` with a store of your own: S1 keeps all values, and the other servers forward requests to it.
+//!
+//! ```sh
+//! cargo run -p kvs-cli --example my_kvs -- hunt relay
+//! cargo run -p kvs-cli --example my_kvs -- serve relay
+//! cargo run -p kvs-cli --example my_kvs -- put x 1
+//! ```
+
+use std::process::ExitCode;
+
+use kvs_core::catalog;
+use kvs_core::zoo::{Claim, Store, StoreInfo};
+use kvs_zoo::prelude::*;
+
+const KEEPER: NodeId = NodeId(0);
+
+#[derive(Clone, Debug)]
+struct Relay {
+    data: KeyValue,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+enum Message {
+    Forward(Request),
+}
+
+impl Process for Relay {
+    type Message = Message;
+    type Timer = ();
+    type Options = ();
+
+    fn boot(cx: &mut Context<'_, Self>) -> Self {
+        Self { data: cx.load().unwrap_or_default() }
+    }
+
+    fn on_request(&mut self, request: Request, cx: &mut Context<'_, Self>) {
+        if cx.me() != KEEPER {
+            return cx.send(KEEPER, Message::Forward(request));
+        }
+        let reply = self.data.apply_command(&request.op);
+        if request.op.is_write() {
+            cx.save(&self.data);
+        }
+        cx.durably().reply(request.id, reply);
+    }
+
+    fn on_message(&mut self, _from: NodeId, Message::Forward(request): Message, cx: &mut Context<'_, Self>) {
+        self.on_request(request, cx);
+    }
+}
+
+fn main() -> Result<ExitCode, Error> {
+    // This claim is wrong, as `hunt relay` shows: the network can duplicate a forwarded write.
+    let servers = Servers::<Relay>::new().claiming(Claim::new(Guarantee::Linearizability, &[]));
+    let relay = Store::new(StoreInfo::named("relay"), KVSServer::<KeyValue, _, _>::new(servers, Sticky).try_into()?);
+    let mut stores = catalog::built_in();
+    stores.push(relay);
+    Ok(kvs_cli::main(stores))
+}

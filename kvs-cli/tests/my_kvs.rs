@@ -1,0 +1,61 @@
+//! The command with a user's store: the example `my_kvs`. Plain `cargo test` builds it first, and so does
+//! `cargo build --examples`.
+
+use std::io::{BufRead, BufReader};
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
+
+use crate::KVS;
+
+fn my_kvs() -> PathBuf {
+    Path::new(KVS).with_file_name("examples").join("my_kvs")
+}
+
+/// Runs a program, checks its exit code, and returns all that it has printed.
+#[track_caller]
+fn run(program: &Path, words: &str, code: i32) -> String {
+    let output = Command::new(program).args(words.split(' ')).output().expect("the example is built");
+    let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+    assert_eq!(output.status.code(), Some(code), "{words}: {printed}");
+    printed
+}
+
+/// The process of `serve`. Its children end with it.
+struct Serving(Child);
+
+impl Drop for Serving {
+    fn drop(&mut self) {
+        self.0.kill().unwrap();
+        self.0.wait().unwrap();
+    }
+}
+
+#[test]
+fn a_users_store_is_listed_simulated_and_searched() {
+    let run = |words, code| run(&my_kvs(), words, code);
+    assert!(run("stores", 0).contains("\nrelay\n\n`kvs stores NAME`"));
+    assert!(run("stores relay", 0).starts_with("relay\n\nGuarantees\n  linearizable\n"));
+    assert!(run("run relay replicas=2", 0).contains("all expectations hold"));
+    assert!(run("survey relay", 0).contains("median latency"));
+    let found = run("hunt relay --threads 1", 1);
+    assert!(found.contains("\nzoo relay") && found.contains("duplicate"), "{found}");
+    run("hunt relay --faults crash --runs 50", 0);
+}
+
+#[test]
+fn a_users_store_runs_as_real_processes() {
+    let data = tempfile::tempdir().unwrap();
+    let mut serve = Command::new(my_kvs());
+    serve.args(["serve", "relay", "--port", "0", "--json", "--data"]).arg(data.path());
+    let mut serving = Serving(serve.stdout(Stdio::piped()).spawn().expect("the example is built"));
+    let address = |line: String| serde_json::from_str::<serde_json::Value>(&line).unwrap()["address"].to_string();
+    let lines = BufReader::new(serving.0.stdout.take().unwrap()).lines().take(3);
+    let addresses: Vec<String> = lines.map(|line| address(line.unwrap()).replace('"', "")).collect();
+    let [_, second, third] = &addresses[..] else { panic!("the cluster has not started") };
+
+    // Both requests are forwarded to S1.
+    assert_eq!(run(&my_kvs(), &format!("put x 1 --server {second}"), 0), "ok\n");
+    assert_eq!(run(&my_kvs(), &format!("get x --server {third}"), 0), "1\n");
+    assert!(run(&my_kvs(), &format!("txn get x --server {third}"), 2).contains("no transactions"));
+    assert!(run(Path::new(KVS), &format!("get x --server {third}"), 2).contains("with the same stores"));
+}

@@ -1,0 +1,412 @@
+//! The playground's JavaScript API: create, change, read and observe a run, with or without a picture of it.
+//!
+//! Times are milliseconds of simulated time. Errors are thrown as an `Error` with a one-sentence message and leave the
+//! run unchanged.
+
+mod view;
+
+use std::cell::{Cell, RefCell};
+use std::rc::{Rc, Weak};
+
+use js_sys::{Function, Object, Reflect};
+use kvs_core::catalog;
+use kvs_core::time::{Span, Time};
+use kvs_draw::command::{Command, Speed};
+use kvs_draw::figure::{View, to_svg};
+use kvs_draw::picture::to_styled_svg_string;
+use kvs_draw::player::{Changes, Player, script};
+use kvs_web::model::embed::{ATTRIBUTES, Start, check_engine};
+use kvs_web::model::experiment::with_options;
+use kvs_web::model::guide::{Guide, GuidedPlayer};
+use kvs_web::model::{sentence, share, texts};
+use kvs_web::ui::app::{Embedded, Msg};
+use kvs_web::ui::element::Mounted;
+use kvs_web::ui::shared_player::SharedPlayer;
+use kvs_web::ui::{fetch, program};
+use serde::Serialize;
+use wasm_bindgen::prelude::*;
+use web_sys::Element;
+use yew::Callback;
+
+#[wasm_bindgen(typescript_custom_section)]
+const TYPES: &str = include_str!("js/types.d.ts");
+
+/// The latest instant that a script may seek to.
+const SEEK_MAX_MS: f64 = 24.0 * 3_600_000.0;
+/// The allowed width and height of a picture, in pixels.
+const PICTURE: std::ops::RangeInclusive<f64> = 100.0..=10_000.0;
+
+/// A run of a store.
+#[wasm_bindgen]
+pub struct Run {
+    inner: Rc<Inner>,
+}
+
+struct Inner {
+    store: RefCell<SharedPlayer>,
+    app: RefCell<Option<Mounted>>,
+    listeners: RefCell<Vec<(u32, Function)>>,
+    next_listener: Cell<u32>,
+    /// The number of trace entries already passed to listeners.
+    reported: Cell<usize>,
+}
+
+#[expect(
+    clippy::needless_pass_by_value,
+    reason = "JavaScript hands objects and texts over; there is nothing to borrow from"
+)]
+#[wasm_bindgen]
+impl Run {
+    /// Starts a run. Takes the attributes of a `<kvs-zoo>` element as an object.
+    #[wasm_bindgen(constructor)]
+    pub fn new(
+        #[wasm_bindgen(unchecked_optional_param_type = "Start")] start: Option<Object>,
+    ) -> Result<Self, JsError> {
+        let start = parse(start.as_ref())?;
+        let inner = Inner {
+            store: RefCell::new(SharedPlayer::new(GuidedPlayer::new(
+                Player::new(start.recording.clone()),
+                Guide::None,
+            ))),
+            app: RefCell::new(None),
+            listeners: RefCell::default(),
+            next_listener: Cell::new(1),
+            reported: Cell::new(0),
+        };
+        let run = Self { inner: Rc::new(inner) };
+        run.begin(start)?;
+        Ok(run)
+    }
+
+    /// Replaces the run by another one.
+    pub fn load(
+        &self,
+        #[wasm_bindgen(unchecked_optional_param_type = "Start")] start: Option<Object>,
+    ) -> Result<(), JsError> {
+        self.begin(parse(start.as_ref())?)
+    }
+
+    // ---- commands
+
+    /// Executes statements of a schedule at the present, such as `put k=x -> R1; run 200ms`.
+    pub fn input(&self, statements: &str) -> Result<(), JsError> {
+        let command = self.inner.read(|player| script::command(player, statements)).map_err(|error| wrong(&error))?;
+        self.apply(command)
+    }
+
+    /// Repeats the requests and faults of the run with other options, such as `replicas=5 loss=10%`.
+    #[wasm_bindgen(js_name = setOptions)]
+    pub fn set_options(&self, options: &str) -> Result<(), JsError> {
+        let store = self.inner.read(|player| with_options(player.architecture(), options));
+        self.apply(Command::Compose(Box::new(store.map_err(|error| wrong(&error.to_string()))?)))
+    }
+
+    /// Goes to an instant, in milliseconds from 0 to a day. One call goes at most 10 minutes beyond `horizon`.
+    pub fn seek(&self, ms: f64) -> Result<(), JsError> {
+        if !(0.0..=SEEK_MAX_MS).contains(&ms) {
+            return Err(wrong("a moment is a number of milliseconds, from 0 to a day"));
+        }
+        #[expect(
+            clippy::cast_possible_truncation,
+            clippy::cast_sign_loss,
+            reason = "no less than 0, no more than a day"
+        )]
+        let time = Time::from_us((ms * 1_000.0).round() as u64);
+        self.apply(Command::Seek(time))
+    }
+
+    /// Executes the next event.
+    pub fn step(&self) -> Result<(), JsError> {
+        self.apply(Command::StepForward)
+    }
+
+    /// Goes back by one event.
+    #[wasm_bindgen(js_name = stepBack)]
+    pub fn step_back(&self) -> Result<(), JsError> {
+        self.apply(Command::StepBack)
+    }
+
+    /// Starts playing. Time passes only while the run's picture is mounted and in the viewport.
+    pub fn play(&self) -> Result<(), JsError> {
+        self.apply(Command::Play)
+    }
+
+    /// Stops playing.
+    pub fn pause(&self) -> Result<(), JsError> {
+        self.apply(Command::Pause)
+    }
+
+    /// Undoes the last input.
+    pub fn undo(&self) -> Result<(), JsError> {
+        self.apply(Command::Undo)
+    }
+
+    /// Redoes the input undone last.
+    pub fn redo(&self) -> Result<(), JsError> {
+        self.apply(Command::Redo)
+    }
+
+    /// Starts again with the same store and seed, without inputs.
+    pub fn restart(&self) -> Result<(), JsError> {
+        self.apply(Command::Restart)
+    }
+
+    /// Highlights a node (`R1`), a link (`R1-R2`) or messages (`Rumor R1->R2`) in the mounted picture. Without a name,
+    /// ends the highlight.
+    pub fn light(&self, name: Option<String>) -> Result<(), JsError> {
+        let lit = self.inner.read(|player| script::lit(player, name.as_deref().unwrap_or_default()));
+        self.inner.send(Msg::Light(lit.map_err(|error| wrong(&error))?));
+        Ok(())
+    }
+
+    // ---- queries
+
+    /// The present, in milliseconds.
+    #[wasm_bindgen(getter)]
+    pub fn now(&self) -> f64 {
+        self.inner.read(|player| ms(player.now()))
+    }
+
+    /// The latest instant simulated, in milliseconds.
+    #[wasm_bindgen(getter)]
+    pub fn horizon(&self) -> f64 {
+        self.inner.read(|player| ms(player.horizon()))
+    }
+
+    /// Whether the run is playing.
+    #[wasm_bindgen(getter, js_name = isPlaying)]
+    pub fn is_playing(&self) -> bool {
+        self.inner.read(Player::is_playing)
+    }
+
+    /// The run at its present, as accepted by the `run` attribute of a `<kvs-zoo>` and as the fragment of a link.
+    #[wasm_bindgen(getter)]
+    pub fn link(&self) -> String {
+        self.inner.read(share::link)
+    }
+
+    /// The run as a schedule.
+    #[wasm_bindgen(getter)]
+    pub fn schedule(&self) -> String {
+        self.inner.read(|player| kvs_sim::schedule::Schedule::from_recording(player.recording()).to_string())
+    }
+
+    /// The state of all nodes, and the messages in flight.
+    #[wasm_bindgen(unchecked_return_type = "State")]
+    pub fn state(&self) -> Result<JsValue, JsError> {
+        js(&self.inner.read(view::state))
+    }
+
+    /// The guarantees, whether the store claims them, and whether the run up to the present violates them.
+    #[wasm_bindgen(unchecked_return_type = "Judgement[]")]
+    pub fn verdicts(&self) -> Result<JsValue, JsError> {
+        js(&self.inner.read(view::verdicts))
+    }
+
+    /// The events up to the present, in words.
+    #[wasm_bindgen(unchecked_return_type = "Entry[]")]
+    pub fn trace(&self) -> Result<JsValue, JsError> {
+        js(&self.inner.read(|player| view::entries(player, 0)))
+    }
+
+    /// The client operations up to the present, with their outcomes.
+    #[wasm_bindgen(unchecked_return_type = "Operation[]")]
+    pub fn history(&self) -> Result<JsValue, JsError> {
+        js(&self.inner.read(view::operations))
+    }
+
+    /// The picture of the present as an SVG image, with its colors. A figure may be higher than `height`.
+    pub fn svg(&self, width: f64, height: f64) -> Result<String, JsError> {
+        if !(PICTURE.contains(&width) && PICTURE.contains(&height)) {
+            return Err(wrong("a picture is from 100 to 10000 pixels wide and high"));
+        }
+        Ok(self.inner.store.borrow().guided(|run| match run.figure {
+            Some(figure) => to_svg(figure, &run.player, &View { hidden: run.hidden(), ..View::new(width, height) }),
+            None => to_styled_svg_string(&run.player, width, height),
+        }))
+    }
+
+    // ---- listeners
+
+    /// Calls a function after every change. Returns the number that `unsubscribe` takes.
+    pub fn subscribe(
+        &self,
+        #[wasm_bindgen(unchecked_param_type = "(change: Change) => void")] listener: Function,
+    ) -> u32 {
+        let number = self.inner.next_listener.get();
+        self.inner.next_listener.set(number.wrapping_add(1));
+        self.inner.listeners.borrow_mut().push((number, listener));
+        number
+    }
+
+    /// Removes a listener.
+    pub fn unsubscribe(&self, number: u32) {
+        self.inner.listeners.borrow_mut().retain(|(each, _)| *each != number);
+    }
+
+    // ---- the picture
+
+    /// Shows the run in an element, with controls. `page` is the address of the playground's own page.
+    pub fn mount(&self, root: Element, page: String) {
+        self.unmount();
+        // Weak, to avoid a reference cycle: the app keeps this callback, and `inner` keeps the app.
+        let inner = Rc::downgrade(&self.inner);
+        let on_change = Callback::from(move |changes| {
+            if let Some(inner) = Weak::upgrade(&inner) {
+                inner.notify_listeners(changes);
+            }
+        });
+        let store = self.inner.store.borrow().clone();
+        let mounted = Mounted::new(Embedded { store, page: page.into(), root, on_change });
+        self.inner.app.replace(Some(mounted));
+    }
+
+    /// Removes the run from its element.
+    pub fn unmount(&self) {
+        if let Some(mounted) = self.inner.app.take() {
+            mounted.unmount();
+        }
+    }
+
+    /// Reports whether the picture is in the viewport. Playback is suspended while it is not.
+    #[wasm_bindgen(js_name = inSight)]
+    pub fn in_sight(&self, is_in_sight: bool) {
+        self.inner.send(Msg::InSight(is_in_sight));
+    }
+
+    /// Reports that the element's size has changed.
+    pub fn resized(&self) {
+        self.inner.send(Msg::Resized);
+    }
+
+    fn begin(&self, start: Start) -> Result<(), JsError> {
+        let Start { recording, at, steps_back, lesson, level, speed, autoplay, figure, hidden, shows_code, .. } = start;
+        self.inner.store.borrow().guided_mut(|run| {
+            (run.guide, run.figure, run.hidden) = (Guide::in_chapter(lesson, level), figure, hidden);
+            run.shows_code = shows_code;
+        });
+        self.apply(Command::Load(Box::new(recording), at))?;
+        self.apply(Command::StepsBack(steps_back))?;
+        self.set_speed(speed)?;
+        if autoplay { self.play() } else { Ok(()) }
+    }
+
+    fn set_speed(&self, speed: Speed) -> Result<(), JsError> {
+        self.apply(Command::SetSpeed(speed))
+    }
+
+    fn apply(&self, command: Command) -> Result<(), JsError> {
+        let changes = self.inner.store.borrow().write(|player| {
+            let changes = player.apply(command);
+            // Scripts expect `seek` to be finished when it returns.
+            player.finish_seek();
+            changes
+        });
+        let changes = changes.map_err(|error| wrong(&error.to_string()))?;
+        // A mounted app reports the change itself.
+        if !self.inner.send(Msg::Changed(changes)) {
+            self.inner.notify_listeners(changes);
+        }
+        Ok(())
+    }
+}
+
+impl Inner {
+    fn read<T>(&self, look: impl FnOnce(&Player) -> T) -> T {
+        self.store.borrow().read(look)
+    }
+
+    /// Sends a message to the mounted app. Returns false if there is none.
+    fn send(&self, msg: Msg) -> bool {
+        let app = self.app.borrow();
+        if let Some(Mounted { app, .. }) = &*app {
+            app.send_message(msg);
+        }
+        app.is_some()
+    }
+
+    fn notify_listeners(&self, changes: Changes) {
+        let reported = if changes.run { usize::MAX } else { self.reported.get() };
+        let length = self.read(Player::entries);
+        self.reported.set(length);
+        let listeners = self.listeners.borrow().clone();
+        if listeners.is_empty() || !changes.any() {
+            return;
+        }
+        let change = self.read(|player| view::change(player, changes, reported));
+        match js(&change) {
+            Ok(change) => listeners.iter().for_each(|(_, listener)| {
+                if let Err(thrown) = listener.call1(&JsValue::NULL, &change) {
+                    web_sys::console::error_2(&JsValue::from_str("A listener of a run failed."), &thrown);
+                }
+            }),
+            Err(error) => web_sys::console::error_1(&error.into()),
+        }
+    }
+}
+
+/// Converts an object to attributes. Numbers and booleans become text; null and undefined are skipped.
+fn parse(start: Option<&Object>) -> Result<Start, JsError> {
+    let mut pairs = Vec::new();
+    for entry in start.map(Object::entries).unwrap_or_default().iter() {
+        let part = |index: u32| Reflect::get_u32(&entry, index).unwrap_or_default();
+        let (name, value) = (part(0).as_string().unwrap_or_default(), part(1));
+        let words = value.as_string().or_else(|| value.as_f64().map(|number| number.to_string()));
+        let words = words.or_else(|| value.as_bool().map(|is_so| is_so.to_string()));
+        match words {
+            Some(words) => pairs.push((name, words)),
+            None if value.is_undefined() || value.is_null() => {}
+            None => return Err(wrong(&format!("`{name}` must be a text, a number or true or false"))),
+        }
+    }
+    let pairs = pairs.iter().map(|(name, value)| (name.as_str(), value.as_str()));
+    let start = Start::parse(pairs).and_then(|start| check_engine(&start.recording.architecture).map(|()| start));
+    start.map_err(|error| wrong(&error.to_string()))
+}
+
+/// The attributes that a `<kvs-zoo>` element accepts.
+#[wasm_bindgen(js_name = attributes)]
+pub fn attributes() -> Vec<String> {
+    ATTRIBUTES.map(String::from).to_vec()
+}
+
+/// The names of the stores that the page was started with.
+#[wasm_bindgen]
+pub fn stores() -> Vec<String> {
+    catalog::stores().iter().map(|store| store.name.into()).collect()
+}
+
+/// Fetches the lessons unless they are loaded already. A run needs them for the attribute `lesson`.
+#[wasm_bindgen(js_name = fetchLessons)]
+pub async fn fetch_lessons() -> Result<(), JsError> {
+    fetch::texts().await.map_err(wrong)
+}
+
+/// Makes the lessons known without fetching them. The package for JavaScript has them in its script.
+#[wasm_bindgen(js_name = provideTexts, skip_typescript)]
+pub fn provide_texts(texts: String) {
+    texts::provide(texts);
+}
+
+/// Loads the engine and the editor for users' programs, unless they are loaded already. A run of the store `own` needs
+/// them.
+#[wasm_bindgen(js_name = loadEditor)]
+pub async fn load_editor() -> Result<(), JsError> {
+    program::load().await.map_err(wrong)
+}
+
+/// Returns an error with these words as a sentence.
+fn wrong(words: &str) -> JsError {
+    JsError::new(&sentence(words))
+}
+
+/// Converts a value to plain JavaScript: maps become objects, None becomes null. Integers beyond
+/// `Number.MAX_SAFE_INTEGER` are an error.
+fn js(value: &impl Serialize) -> Result<JsValue, JsError> {
+    let serializer = serde_wasm_bindgen::Serializer::json_compatible();
+    value.serialize(&serializer).map_err(|error| wrong(&error.to_string()))
+}
+
+fn ms(time: Time) -> f64 {
+    time.since(Time::ZERO).as_us() as f64 / Span::from_ms(1).as_us() as f64
+}

@@ -1,0 +1,112 @@
+/** How a run starts: the attributes of a `<kvs-zoo>` element. */
+export interface Start {
+  /** A store of the zoo, such as "replicated". */
+  store?: string;
+  /** The options that differ from their defaults: "replicas=5 loss=10%". */
+  options?: string;
+  seed?: number | string;
+  /** A lesson that comes with the playground, such as "stale_read". */
+  lesson?: string;
+  /** The text of a schedule. */
+  schedule?: string;
+  /** A run, as returned by `link`, or a whole link to one. It replaces the options above. */
+  run?: string;
+  /** The figure that is shown in place of the network, such as "logs" or "time". */
+  figure?: string;
+  /** Shows a run of a lesson at its end, without its text: 1 is the first one, 2 the one after `fix`. */
+  half?: string | number;
+  /** Whether the code that has just run is shown below the picture. */
+  code?: boolean;
+  /** The instant shown first: "1.5s". */
+  at?: string;
+  /** The playback speed: "1/10", "2". */
+  speed?: string | number;
+  autoplay?: boolean;
+}
+
+export interface State {
+  store: string;
+  seed: string;
+  /** The present, in milliseconds. */
+  now: number;
+  nodes: Node[];
+  messages: Message[];
+  /** Links that are cut, one direction each: ["R1", "R2"]. */
+  cuts: [string, string][];
+}
+
+export interface Node {
+  name: string;
+  isServer: boolean;
+  isUp: boolean;
+  isPaused: boolean;
+  /** Its complete state as text, as the inspector shows it. */
+  state: Part;
+}
+
+/** A part of a state: its name, its value as text, and its own parts. */
+export interface Part {
+  label: string;
+  value: string;
+  children: Part[];
+}
+
+export interface Message {
+  id: string;
+  kind: string;
+  from: string;
+  to: string;
+  says: string;
+  where: "travelling" | "held" | "parked";
+  /** When it arrives, in milliseconds. Null unless it is travelling. */
+  due: number | null;
+}
+
+export interface Judgement {
+  /** The name of the guarantee, such as "linearizable". */
+  guarantee: string;
+  isClaimed: boolean;
+  /** The faults in this run after which the store no longer claims the guarantee. */
+  endedBy: string[];
+  verdict: "holds" | "broken" | "undecided";
+  /** Whether the store breaks a guarantee that it claims. */
+  isBreach: boolean;
+  why: string | null;
+  /** The operations that prove the violation, as indices into `history()`. */
+  operations: number[];
+}
+
+export interface Entry {
+  time: number;
+  words: string;
+}
+
+export interface Operation {
+  client: string;
+  operation: string;
+  called: number;
+  /** When the client got the reply or gave up; null while the operation is pending. */
+  ended: number | null;
+  outcome: string | null;
+}
+
+export interface Change {
+  /** The present, in milliseconds. */
+  now: number;
+  /** The present moved. */
+  time: boolean;
+  /** Playing began or stopped, or the speed changed. */
+  playback: boolean;
+  /** The recorded inputs changed. */
+  recording: boolean;
+  /** Another run was loaded. */
+  run: boolean;
+  /** A guarantee broke, and the run has paused there. */
+  broken: boolean;
+  isPlaying: boolean;
+  /** The trace entries since the last change. Empty if the present did not move forward. */
+  happened: Entry[];
+}
+
+/** Executes users' programs: `startEngine` in `playground_engine.js` returns one. */
+export interface ProgramEngine {}

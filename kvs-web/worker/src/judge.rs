@@ -1,0 +1,56 @@
+//! Judges programs of users, for `kvs-zoo judge`.
+
+use kvs_sim::explore::{Finding, Hunt, LostValue, shrink};
+use kvs_sim::schedule::Schedule;
+use kvs_web::model::embed::program_store;
+use kvs_web::model::{sentence, share};
+use serde::Serialize;
+use serde_wasm_bindgen::Serializer;
+use wasm_bindgen::prelude::*;
+
+/// A run in which a program breaks a guarantee, in words for a terminal.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+struct FailedRun {
+    /// The seed of the run that was found first.
+    seed: u32,
+    /// The name of the guarantee, or of another rule.
+    name: String,
+    /// Sentences that say what happened, and why.
+    says: Vec<String>,
+    /// The smallest run, as a schedule.
+    schedule: String,
+    /// The smallest run, as a link to the moment at which a missing value was lost, or else to that of the violation.
+    link: String,
+}
+
+/// Runs a program on all servers, under random faults, once for each of `runs` seeds from `seed` on. Stops at the first
+/// run that breaks a guarantee, and with `shrinks` makes it smaller: returns a [`FailedRun`], or null. `options` are
+/// those of the store, such as `replicas=5`. Needs an engine: see `setEngine`.
+#[wasm_bindgen(js_name = judgeProgram)]
+pub fn judge_program(program: &str, options: &str, seed: u32, runs: u32, shrinks: bool) -> Result<JsValue, JsError> {
+    let architecture = program_store(program, options).map_err(|error| JsError::new(&sentence(&error.to_string())))?;
+    let hunt = Hunt::new(architecture);
+    let failed = (0..runs).map(|run| seed.wrapping_add(run)).find_map(|seed| {
+        let finding = hunt.world(u64::from(seed))?;
+        Some(FailedRun::new(seed, &if shrinks { shrink(&finding, &mut |_| true) } else { finding }))
+    });
+    Ok(failed.serialize(&Serializer::json_compatible())?)
+}
+
+impl FailedRun {
+    fn new(seed: u32, finding: &Finding) -> Self {
+        let mut says = match finding.explanation() {
+            Some(explanation) => explanation.sentences(),
+            None => vec![sentence(&finding.what())],
+        };
+        let LostValue { at, how } = finding.lost_value().unwrap_or(LostValue { at: finding.at, how: None });
+        says.extend(how);
+        Self {
+            seed,
+            name: finding.breach.name().into(),
+            says,
+            schedule: Schedule::from_recording(&finding.recording).to_string(),
+            link: share::encode(&finding.recording, at),
+        }
+    }
+}

@@ -1,0 +1,57 @@
+//! The worker's main loop: executes jobs from the page and reports progress. To cancel a job, the page terminates the
+//! worker.
+
+use kvs_web::model::share;
+use kvs_web::model::work::load::load_curves;
+use kvs_web::model::work::search::search;
+use kvs_web::model::work::{Checker, CrashAnswer, Job, Report};
+use kvs_web::ui::frame::elapsed_ms;
+use kvs_web::ui::worker::{decode, encode};
+use wasm_bindgen::prelude::*;
+use web_sys::{DedicatedWorkerGlobalScope, MessageEvent};
+
+/// The least time between two progress reports.
+const REPORT_EVERY_MS: f64 = 100.0;
+
+/// Starts listening for jobs, unless this is Node.js.
+pub(crate) fn serve() {
+    let Ok(scope) = js_sys::global().dyn_into::<DedicatedWorkerGlobalScope>() else { return };
+    let on_order = Closure::<dyn FnMut(MessageEvent)>::new({
+        let (scope, mut checker) = (scope.clone(), None);
+        move |event: MessageEvent| execute(&scope, &event, &mut checker)
+    });
+    scope.set_onmessage(Some(on_order.as_ref().unchecked_ref()));
+    // Leaks the closure on purpose: it is needed until the worker ends.
+    on_order.forget();
+    // The page sends no job before it gets this report.
+    send_report(&scope, &Report::Ready);
+}
+
+/// Executes a job.
+fn execute(scope: &DedicatedWorkerGlobalScope, event: &MessageEvent, checker: &mut Option<Checker>) {
+    let mut told_ms = elapsed_ms();
+    let mut report = |report: Report| {
+        let now_ms = elapsed_ms();
+        let is_on_the_way = matches!(report, Report::Searching(_) | Report::Shrinking { .. });
+        if !is_on_the_way || now_ms - told_ms >= REPORT_EVERY_MS {
+            told_ms = now_ms;
+            send_report(scope, &report);
+        }
+    };
+    match decode(&event.data()) {
+        Some(Job::Search(order)) => search(&order, &mut report),
+        Some(Job::AfterOk(run)) => report(match share::decode(&run) {
+            Ok((recording, _)) => Report::AfterOk(CrashAnswer::measure(&recording.architecture)),
+            Err(error) => Report::Refused(error.to_string()),
+        }),
+        Some(Job::Load(stores)) => load_curves(&stores, &mut report),
+        Some(Job::Check(order)) => report(Checker::check(checker, &order)),
+        Some(Job::Explain(order)) => report(order.execute()),
+        None => report(Report::Refused("the background worker doesn't know this task".into())),
+    }
+}
+
+fn send_report(scope: &DedicatedWorkerGlobalScope, report: &Report) {
+    // Fails only if the page is gone, and then the worker ends, too.
+    let _gone = scope.post_message(&encode(report));
+}
