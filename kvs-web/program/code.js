@@ -2,14 +2,13 @@
 // shows code, and sets these attributes:
 //
 // place    FILE:LINE
-// module   a user's module; FILE is then the index of a file within it
 // says     what the line has done
 // rules    the safety rules that are off, each in a line: `option=value`, a space, and the option's help
 // playing  present while the run plays
 
 // scripts/excerpts makes this when the page is built.
 import { files, rules } from "excerpts";
-import { around, functions, tokens } from "./rust.js";
+import { around, tokens } from "./rust.js";
 
 const KEYWORDS = new Set(
   `as async await break const continue crate dyn else enum false fn for if impl in let loop match move mut pub ref
@@ -54,23 +53,16 @@ function rulesOff(text) {
   });
 }
 
-/** The last module of a user, and its files. */
-let last = {};
-
-/** Returns the name and the functions of a file. */
-async function fileOf(name, module) {
-  if (module === null) {
-    const path = name.replaceAll("\\", "/").replace(/.*(?=kvs-core\/src\/)/, "");
-    return { path, functions: files[path] };
-  }
-  const { sourcesOf } = await import("./playground_engine.js");
-  if (last.module !== module)
-    last = { module, files: sourcesOf(module).map(([path, text]) => ({ path, functions: functions(text) })) };
-  return last.files[name] ?? { missing: "This line is in a file that the module doesn't contain. Name it in export!." };
+/** Returns the path and the functions of a file. The compiler names it relative to the workspace that it builds. */
+function fileOf(name) {
+  const compiled = `/${name.replaceAll("\\", "/")}`;
+  // An author's files come last.
+  const path = Object.keys(files).findLast((path) => compiled.endsWith(`/${path}`) || path.endsWith(compiled));
+  return path ? { path, functions: files[path] } : { missing: "The page was built without the text of this file." };
 }
 
 class KvsCode extends HTMLElement {
-  static observedAttributes = ["place", "module", "says", "rules"];
+  static observedAttributes = ["place", "says", "rules"];
 
   #says = element("p", "says");
   #file = element("p", "file");
@@ -109,10 +101,7 @@ class KvsCode extends HTMLElement {
     const rule = off.find(({ setting }) => setting === this.#rule);
     const place = rule?.places[0] ?? this.getAttribute("place");
     const [, name, line] = /^(.*):(\d+)$/.exec(place) ?? [];
-    const file = name
-      ? await fileOf(name, rule ? null : this.getAttribute("module"))
-      : { missing: "Send a request. The code that the servers run appears here." };
-    if (update !== this.#updates) return;
+    const file = name ? fileOf(name) : { missing: "Send a request. The code that the servers run appears here." };
     this.#says.textContent = this.#says.title = rule?.help ?? this.getAttribute("says") ?? "";
     const excerpt = around(file.functions ?? [], Number(line));
     this.#file.textContent = excerpt ? `fn ${excerpt.name} · ${file.path}:${line}` : "";

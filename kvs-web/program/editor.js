@@ -8,7 +8,7 @@ import { EditorView } from "@codemirror/view";
 import { tags } from "@lezer/highlight";
 import { challenges } from "./challenges.js";
 import { setEditors, setEngine } from "./playground.js";
-import { fromModule, isFile, isHere, isModule, keepFile, sourcesOf, startEngine } from "./playground_engine.js";
+import { fromModule, isFile, isHere, isModule, keepFile, startEngine } from "./playground_engine.js";
 
 const colors = HighlightStyle.define([
   { tag: [tags.keyword, tags.operatorKeyword, tags.controlKeyword], color: "var(--accent)", fontWeight: "600" },
@@ -253,7 +253,6 @@ const editors = {
   challenges,
   open: (place, text, onChange) => new Editor(place, text, onChange),
   recall: (name) => saved(name),
-  isExported: (program) => sourcesOf(program).length > 0,
   remember,
   typedLate,
   /** The name of the task that the user has begun last. With `name`, saves it. */

@@ -9,7 +9,6 @@ import * as own from "./module.js";
 import * as wasi from "./wasi.js";
 
 export { withArguments } from "./binary.js";
-export { sourcesOf } from "./module.js";
 export { isHere, isProgram as isFile, keepFile } from "./wasi.js";
 
 /** Returns the program that consists of a WebAssembly module, from the bytes of its file. */

@@ -28,19 +28,6 @@ function moduleOf(program) {
   return inflateSync(deflated, { out: new Uint8Array(BYTES_MAX) });
 }
 
-/** Returns the files of source code that a program contains, each as its name and its text. Only modules can have some. */
-export function sourcesOf(program) {
-  let section;
-  try {
-    if (isModule(program))
-      [section] = WebAssembly.Module.customSections(new WebAssembly.Module(moduleOf(program)), "kvs-zoo-sources");
-  } catch {
-    // `compile` says why a module is invalid.
-  }
-  const parts = new TextDecoder().decode(section).split("\0");
-  return parts.flatMap((name, index) => (index % 2 ? [[name, parts[index + 1] ?? ""]] : []));
-}
-
 /** Why a module can't run. */
 export class Refusal extends Error {}
 

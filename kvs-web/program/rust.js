@@ -1,5 +1,4 @@
-// Reads Rust as far as showing it needs: its tokens, and where its functions begin and end.
-// This runs in the browser, for colors and for the files in a user's module. scripts/excerpts reads kvs-core.
+// Splits Rust into tokens, for their colors. scripts/excerpts has cut out the functions.
 
 /** The kinds of tokens, in the order in which they are tried. */
 const KINDS = Object.entries({
@@ -34,31 +33,6 @@ function endOfComment(source, start) {
     if (depth === 0) return start + index + 2;
   }
   return source.length;
-}
-
-const DEPTHS = { "(": 1, "[": 1, "{": 1, ")": -1, "]": -1, "}": -1 };
-
-/**
- * Returns the functions that have a body, outer ones before those within them. Each has its `name`, the number of its
- * `first` line, and its `text` with its doc comment.
- */
-export function functions(source) {
-  const lines = source.split(/\r?\n/);
-  const code = tokens(source).filter(({ kind }) => kind !== "space" && kind !== "comment");
-  return code.flatMap(({ text, line }, start) => {
-    // `fn(u32)` is a type.
-    if (text !== "fn" || code[start + 1]?.kind !== "word") return [];
-    let [end, depth] = [start, 0];
-    for (; end < code.length; end++) {
-      if (code[end].kind === "sign") depth += DEPTHS[code[end].text] ?? 0;
-      if (depth <= 0 && ["}", ";"].includes(code[end].text)) break;
-    }
-    if (code[end]?.text !== "}") return [];
-    let first = line;
-    while (/^\s*(\/\/\/|#\[.*\]$)/.test(lines[first - 2] ?? "")) first--;
-    const whole = lines.slice(first - 1, code[end].line).join("\n");
-    return [{ name: code[start + 1].text, first, text: whole }];
-  });
 }
 
 /** Returns the innermost of these functions that contains a line. */

@@ -36,16 +36,12 @@ const sizeOf = (width) => [width - 2, Math.min(Math.max(260, 0.62 * width), 420)
  * several widths, and for each lesson its store. The program draws them itself.
  */
 export async function stills(script, program) {
-  const { default: init, Run } = await import(`data:text/javascript;base64,${script.toString("base64")}`);
+  const { default: init, Run, stores } = await import(`data:text/javascript;base64,${script.toString("base64")}`);
   await init({ module_or_path: program });
   const draw = (run) => Object.fromEntries(WIDTHS.map((width) => [width, shortened(run.svg(...sizeOf(width)))]));
   const all = {};
-  for (const [name, text] of Object.values(shelves()).flat()) {
-    const [, store] = /^zoo ([\w-]+)/m.exec(text);
-    all[name] = store;
-    // Each store has a lesson.
-    all[store] ??= draw(new Run({ store }));
-  }
+  for (const [name, text] of Object.values(shelves()).flat()) all[name] = /^zoo ([\w-]+)/m.exec(text)[1];
+  for (const store of stores()) all[store] = draw(new Run({ store }));
   return all;
 }
 

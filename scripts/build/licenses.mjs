@@ -1,7 +1,7 @@
 // The licenses of all code from others in the built program.
 import { readFileSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { packages as modules, run } from "./tools.mjs";
+import { crateOptions, packages as modules, run } from "./tools.mjs";
 
 /** For each text of a license, the packages that have it. */
 const texts = new Map();
@@ -14,10 +14,10 @@ function add(name, license, folder) {
   for (const text of read.length ? read : [`License: ${license}`]) texts.set(text, [...(texts.get(text) ?? []), name]);
 }
 
-/** Adds the crates that a crate of ours is compiled from. Macros and build scripts don't become part of it. */
-async function addCrates(root) {
+/** Adds the crates that the page is compiled from. Macros and build scripts don't become part of it. */
+async function addCrates() {
   const options = ["--format-version=1", "--locked", "--filter-platform=wasm32-unknown-unknown"];
-  const { packages, resolve } = JSON.parse(await run("cargo", "metadata", ...options, `--features=${root}/ui`));
+  const { packages, resolve } = JSON.parse(await run("cargo", "metadata", ...options, ...crateOptions));
   const crates = new Map(packages.map((crate) => [crate.id, crate]));
   const nodes = new Map(resolve.nodes.map((node) => [node.id, node]));
   const seen = new Set();
@@ -29,7 +29,7 @@ async function addCrates(root) {
       add(`${crate.name} ${crate.version}`, crate.license ?? "see its repository", dirname(crate.manifest_path));
     for (const { pkg, dep_kinds } of nodes.get(id).deps) if (dep_kinds.some(({ kind }) => kind === null)) visit(pkg);
   };
-  visit(packages.find(({ name }) => name === root).id);
+  visit(resolve.root);
 }
 
 /** Adds the packages from npm, except for those that only hold types. */
@@ -42,7 +42,7 @@ function addPackages() {
 }
 
 export async function licenses() {
-  await addCrates("kvs-web");
+  await addCrates();
   addPackages();
   const sections = [...texts].map(([text, names]) => `\n${"-".repeat(80)}\n${names.join(", ")}\n\n${text}\n`);
   return `The program contains code from these packages.\n${sections.join("")}`;

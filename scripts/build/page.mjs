@@ -8,7 +8,7 @@ import { collect, serviceWorker, withChecksum } from "./files.mjs";
 import { stills } from "./lessons.mjs";
 import { licenses } from "./licenses.mjs";
 import { fromRust } from "./rust.mjs";
-import { root, run, writeFiles } from "./tools.mjs";
+import { isOurCrate, root, run, writeFiles } from "./tools.mjs";
 
 const dist = process.env.TRUNK_STAGING_DIR;
 const isRelease = process.env.TRUNK_PROFILE === "release";
@@ -18,7 +18,8 @@ try {
   await Promise.all([buildPage(), buildBook()]);
   // Some hosts look for this page at the top, and others in the nearest folder.
   for (const folder of ["", "book"]) copyFileSync(join(root, "kvs-web/embed/404.html"), join(dist, folder, "404.html"));
-  if (isRelease) await run(process.execPath, join(dist, "add-stills.mjs"), join(dist, "book"));
+  // An author's list may lack the stores of the book's figures.
+  if (isRelease && isOurCrate) await run(process.execPath, join(dist, "add-stills.mjs"), join(dist, "book"));
 } catch (error) {
   const isMissing = error.code === "ENOENT" && error.syscall.startsWith("spawn");
   console.error(isMissing ? `${error.path} is missing: scripts/setup installs it.` : error.message);

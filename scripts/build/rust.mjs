@@ -1,20 +1,23 @@
-// The files that are made from Rust: the programs of the page and of its workers, and the excerpts of kvs-core.
+// The files that are made from Rust: the programs of the page and of its workers, and the excerpts of their source.
 //
 // Trunk could make the programs, but it runs wasm-bindgen again after each edit of a chapter. That takes 3 s of
 // processor time, and all other steps together take 1 s.
 import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
-import { readFiles, root, run } from "./tools.mjs";
+import { crate, crateOptions, isOurCrate, readFiles, root, run } from "./tools.mjs";
 
-/** For each binary of kvs-web, how the names of its files begin. */
-const PROGRAMS = { "kvs-web": "playground", playground_work: "playground_work" };
+/** For each binary of the crate, how the names of its files begin. */
+const PROGRAMS = { page: "playground", worker: "playground_work" };
+/** The folders with the code that the page can show. */
+const SOURCES = [...new Set(["kvs-core/src", "book/code/src", relative(root, join(crate, "src"))])];
 
 /** Returns what wasm-bindgen writes for both programs, and `excerpts.js`. */
 export async function fromRust(isRelease) {
   const messages = await run(
     "cargo",
-    ...["build", "--package=kvs-web", "--features=ui", "--bins", "--target=wasm32-unknown-unknown"],
+    ...["build", ...crateOptions, "--bin=page", "--bin=worker", "--target=wasm32-unknown-unknown"],
+    ...(isOurCrate ? [] : ["--config=scripts/build/profiles.toml"]),
     ...[`--profile=${isRelease ? "web" : "dev"}`, "--message-format=json-render-diagnostics"],
   );
   const binaries = messages
@@ -28,16 +31,14 @@ export async function fromRust(isRelease) {
       bind(executable, PROGRAMS[target.name], folder, isRelease),
     ),
   );
-  const excerpted = cached(
-    join(cache, "excerpts"),
-    ["kvs-core/src", "scripts/excerpts"].flatMap(below),
-    async (folder) => writeFileSync(join(folder, "excerpts.js"), await excerpts()),
+  const excerpted = cached(join(cache, "excerpts"), [...SOURCES, "scripts/excerpts"].flatMap(below), async (folder) =>
+    writeFileSync(join(folder, "excerpts.js"), await excerpts()),
   );
   return new Map((await Promise.all([...programs, excerpted])).flatMap((files) => [...files]));
 }
 
-/** Returns the text of a module with the functions of kvs-core that the page can show. */
-export const excerpts = () => run("cargo", "run", "--quiet", "--package=kvs-excerpts");
+/** Returns the text of a module with the functions that the page can show. */
+export const excerpts = () => run("cargo", "run", "--quiet", "--package=kvs-excerpts", ...SOURCES);
 
 async function bind(binary, name, folder, isRelease) {
   await run("wasm-bindgen", binary, "--target=web", `--out-dir=${folder}`, `--out-name=${name}`);

@@ -4,7 +4,7 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { test } from "node:test";
-import { around, functions } from "../../kvs-web/program/rust.js";
+import { around, tokens } from "../../kvs-web/program/rust.js";
 import { excerpts } from "../../scripts/build/rust.mjs";
 
 const root = resolve(import.meta.dirname, "../..");
@@ -16,24 +16,10 @@ const grep = (pattern) =>
     .trim()
     .split("\n");
 
-test("braces in texts, characters and comments don't end a function", () => {
-  const source = String.raw`trait T { fn declared(&self) -> [u8; 2]; }
-/// Its comment.
-#[inline]
-pub fn outer<'a>(f: fn(u8), text: &'a str) -> [char; 3] {
-    let _ = ("}\"}", r#"}"}"#, b'}'); // }
-    /* } /* } */ } */
-    fn inner() { 'é'; }
-    ['}', '\'', '\u{7d}']
-}
-fn last() {}`;
-  const found = functions(source);
-  const extent = ({ first, text }) => [first, first + text.split("\n").length - 1];
-  assert.equal(found.map(extent).join(" "), "2,9 7,7 10,10");
-  assert.deepEqual(
-    [1, 5, 7, 8].map((line) => around(found, line)?.first),
-    [undefined, 2, 7, 2],
-  );
+test("braces in texts, characters and comments are no signs", () => {
+  const source = String.raw`fn f<'a>() { ("}\"}", r#"}"}"#, b'}', 'é', '\'', '\u{7d}'); /* } /* } */ } */ } // }`;
+  const braces = tokens(source).filter(({ kind, text }) => kind === "sign" && "{}".includes(text));
+  assert.equal(braces.map(({ text }) => text).join(""), "{}");
 });
 
 test("each line that sends or marks is in an excerpt, which is a whole function of the file", () => {

@@ -32,7 +32,9 @@ test("the command kvs needs no other features than the tests", () => {
 
 test("the page needs no other features than the tests of wasm-pack", () => {
   const target = "--target wasm32-unknown-unknown";
-  assertIncluded(`--package kvs-web --features ui --edges no-dev ${target}`, crates(target));
+  // Only the page needs its last three crates.
+  const all = new Set([...crates(target), ...crates(`--package kvs-book --features ui --depth 1 ${target}`)]);
+  assertIncluded(`--package kvs-book --features ui --edges no-dev ${target}`, all);
 });
 
 test("native tests don't compile Yew", () => {

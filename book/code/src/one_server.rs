@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use kvs_zoo::prelude::*;
 use kvs_core::zoo::{Claim, Store, StoreInfo};
+use kvs_zoo::prelude::*;
 
 // ANCHOR: simple
 /// A server that keeps a map in memory.

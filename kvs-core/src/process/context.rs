@@ -79,12 +79,7 @@ impl<P: Protocol<M>, M> Context<'_, P, M> {
     /// The page shows the caller's line with the message. A helper that only forwards needs `#[track_caller]`, too.
     #[track_caller]
     pub fn send(&mut self, to: NodeId, message: P::Message) {
-        self.send_for(SourceLine::caller(), to, message);
-    }
-
-    /// Sends a message that another line has asked for.
-    pub fn send_for(&mut self, line: SourceLine, to: NodeId, message: P::Message) {
-        self.send_common_for(line, to, (self.erase_message)(message));
+        self.send_common_for(SourceLine::caller(), to, (self.erase_message)(message));
     }
 
     /// Sends one of the messages that all stores have in common, to any node.

@@ -118,13 +118,6 @@ pub enum SourceLine {
     Unknown,
     /// A line of this program.
     Compiled(&'static Location<'static>),
-    /// A line of a user's WebAssembly module.
-    Module {
-        /// The index of the file among those that the module contains.
-        file: u32,
-        /// The line's number, counted from 1.
-        line: u32,
-    },
 }
 
 impl SourceLine {

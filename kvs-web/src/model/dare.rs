@@ -1,6 +1,7 @@
 //! The dare on the front page: Alice's write was acknowledged, and the user makes Bob miss it. Then Raft gets the same
 //! requests and the same cut.
 
+use kvs_core::catalog;
 use kvs_core::op::{KVSResponse, Outcome};
 use kvs_core::process::NodeId;
 use kvs_core::time::{Span, Time};
@@ -32,6 +33,11 @@ pub const HEADLINE: &str = "Break a distributed database, and see why it broke."
 pub const STORY: &str = "Three servers keep copies of the same data. Alice was told that her note is saved.";
 /// The user's task.
 pub const TASK: &str = "Can you make Bob miss it?";
+
+/// Whether the catalog has the stores of the dare.
+pub fn has_stores() -> bool {
+    catalog::find("replicated").is_some() && catalog::find("raft").is_some()
+}
 
 /// The user's moves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

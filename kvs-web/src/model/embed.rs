@@ -145,15 +145,10 @@ impl<'a> AttributeValues<'a> {
     }
 }
 
-/// The default store.
-fn default_store() -> &'static kvs_core::zoo::Store {
-    catalog::find("replicated").or(catalog::stores().first()).unwrap_or(catalog::get("own"))
-}
-
 /// A new run of the default store.
 impl Default for Start {
     fn default() -> Self {
-        Self::new(Recording::new(default_store().architecture(), 1), Time::ZERO, None)
+        Self::new(Recording::new(catalog::default_store().architecture(), 1), Time::ZERO, None)
     }
 }
 
@@ -276,7 +271,7 @@ impl Start {
     fn without_inputs(written: &AttributeValues<'_>) -> Result<Self, EmbedError> {
         let program =
             written.get("program").map(|text| Program::new(text).ok_or(EmbedError::LongProgram)).transpose()?;
-        let usual = if program.is_some() { catalog::get("own") } else { default_store() };
+        let usual = if program.is_some() { catalog::get("own") } else { catalog::default_store() };
         let mut architecture = named_store(written)?.unwrap_or(usual).architecture();
         if let Some(program) = program {
             if architecture.program.is_none() {

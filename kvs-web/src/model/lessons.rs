@@ -5,6 +5,7 @@
 
 use std::sync::OnceLock;
 
+use kvs_core::catalog;
 use kvs_sim::schedule::{ChallengeSpec, Schedule};
 
 use crate::model::texts;
@@ -75,7 +76,13 @@ fn parsed_once<T>(cell: &'static OnceLock<Vec<T>>, parse: impl FnOnce() -> Vec<T
 }
 
 fn read(shelf: &str) -> Vec<LessonText> {
-    entries(shelf).map(|(file, text)| LessonText::new(file, text)).collect()
+    entries(shelf).filter(|(_, text)| !lacks_store(text)).map(|(file, text)| LessonText::new(file, text)).collect()
+}
+
+/// Whether a lesson is about a store that the page was started without.
+fn lacks_store(text: &str) -> bool {
+    let store = text.lines().find_map(|line| line.strip_prefix("zoo ")?.split(' ').next());
+    store.is_some_and(|name| catalog::find(name).is_none())
 }
 
 /// All lessons, in the order of `order.txt`.
@@ -121,7 +128,8 @@ pub fn tracks() -> &'static [Track] {
     parsed_once(&ALL, || {
         let sections = texts::text("order").split("\n## ").skip(1).filter_map(|section| section.split_once('\n'));
         let listed = |names: &'static str| names.lines().filter_map(|name| named(lessons(), name)).collect();
-        sections.map(|(title, names)| Track { title, lessons: listed(names) }).collect()
+        let tracks = sections.map(|(title, names)| Track { title, lessons: listed(names) });
+        tracks.filter(|track| !track.lessons.is_empty()).collect()
     })
 }
 

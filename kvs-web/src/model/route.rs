@@ -19,8 +19,8 @@ use std::rc::Rc;
 
 use crate::model::compare::{ComparisonError, ComparisonLink};
 use crate::model::embed::{EmbedError, Start};
-use crate::model::share;
 use crate::model::share::ShareError;
+use crate::model::{dare, share};
 
 /// A page of the playground.
 #[derive(Clone, Debug, PartialEq)]
@@ -70,7 +70,7 @@ impl Route {
         // Programs that turn addresses in a text into links often add the end of the sentence.
         let fragment = fragment.trim_end_matches(['.', ',', ';', ')', '>']);
         if fragment.is_empty() {
-            return Ok(Self::Front);
+            return Ok(if dare::has_stores() { Self::Front } else { Self::Run(Rc::default()) });
         }
         match fragment {
             "lessons" => return Ok(Self::Shelf(Shelf::Lessons)),

@@ -7,7 +7,7 @@ use wasm_bindgen::{JsCast, JsValue};
 const NAME: &str = "KvsZooPanic";
 
 /// Reports all panics from now on.
-pub fn report_panics() {
+pub(super) fn report_panics() {
     // Yew replaces a hook that it doesn't know.
     yew::set_custom_panic_hook(Box::new(|panic| {
         let error = Error::new(&panic.to_string());

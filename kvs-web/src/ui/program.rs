@@ -8,7 +8,7 @@ use std::cell::RefCell;
 use js_sys::Promise;
 use kvs_core::catalog;
 use kvs_core::server::Program;
-use kvs_core::server::program::{ProgramStep, Workload, set_engine};
+use kvs_core::server::program::{ProgramStep, set_engine};
 use kvs_core::time::Time;
 use kvs_core::zoo::Architecture;
 use kvs_sim::Recording;
@@ -56,9 +56,6 @@ extern "C" {
     /// Whether the user has solved a challenge. With `now`, saves that.
     #[wasm_bindgen(method, js_name = isSolved)]
     fn is_solved(this: &Editors, challenge: &str, now: bool) -> bool;
-    /// Whether a program is a module that `export!` has made.
-    #[wasm_bindgen(method, js_name = isExported)]
-    fn is_exported(this: &Editors, program: &str) -> bool;
     /// Shows an editor in an element. Calls `on_change` with the new text and the one before after an edit.
     #[wasm_bindgen(method)]
     fn open(this: &Editors, container: &Element, text: &str, on_change: &Closure<OnChange>) -> Editor;
@@ -253,11 +250,6 @@ impl ProgramChallenge {
         // `begin` reads it again.
         let _other = self.editors.other(&self.name, shown, true);
         self.begin()
-    }
-
-    /// Whether a program is a module that `export!` has made, and can't take the requests of this task.
-    pub fn rules_out(&self, program: &str) -> bool {
-        self.architecture.workload() != Workload::ReadWrite && self.editors.is_exported(program)
     }
 
     /// Whether the user has solved it.

@@ -1,7 +1,8 @@
 //! Cuts out of `kvs-core` what the page can show of it: the functions that have a context, and the lines at which
 //! safety options have their effect. Prints them as a JavaScript module, which `kvs-web/program/code.js` imports.
 //!
-//! Runs in the top folder of the repository.
+//! Runs in the top folder of the repository. The arguments are the folders to read: `kvs-core/src`, and those of more
+//! stores.
 
 mod source;
 
@@ -22,8 +23,10 @@ struct Place<'a> {
 
 fn main() -> Result<(), Box<dyn Error>> {
     let mut sources = Vec::new();
-    for path in files_in(Path::new("kvs-core/src"))? {
-        sources.push(Source::read(&path).map_err(|error| format!("{}: {error}", path.display()))?);
+    for folder in std::env::args_os().skip(1) {
+        for path in files_in(Path::new(&folder))? {
+            sources.push(Source::read(&path).map_err(|error| format!("{}: {error}", path.display()))?);
+        }
     }
 
     // JavaScript reads a string as `Debug` prints it.

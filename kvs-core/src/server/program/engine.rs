@@ -17,7 +17,6 @@ use crate::time::{Instant, Time};
 /// | line | meaning |
 /// |---|---|
 /// | `out TEXT` | it printed this line to its standard output |
-/// | `at FILE LINE` | the next `out` comes from this line of the file with this index, for display |
 /// | `rest TEXT` | it has printed this text without a newline to its standard output |
 /// | `log TEXT` | it printed this line elsewhere |
 /// | `wake US` | its next timer is due when the server's monotonic clock shows this many microseconds |

@@ -22,7 +22,7 @@ use task::SERVICES;
 pub use task::{Service, Task, Trouble, Workload};
 
 use super::{Message, ProgramMessage};
-use crate::process::{Context, Inspect, Label, NodeId, Payload, Process, SourceLine};
+use crate::process::{Context, Inspect, Label, NodeId, Payload, Process};
 use crate::request::Request;
 use crate::sorted::SortedMap;
 use crate::time::{Instant, Span};
@@ -333,12 +333,11 @@ impl ProgramServer {
 
     /// Carries out what the program did in a step: see [`Executor`]. Its next timer waits at least for `gap`.
     fn apply_output(&mut self, output: &str, gap: Span, cx: &mut Context<'_, Self>) {
-        let (mut wakes_at, mut shown, mut source) = (None, String::new(), SourceLine::Unknown);
+        let (mut wakes_at, mut shown) = (None, String::new());
         for line in output.lines() {
             let (what, text) = line.split_once(' ').unwrap_or((line, ""));
             match what {
-                "at" => source = source_line(text).unwrap_or_default(),
-                "out" => self.on_printed(text, core::mem::take(&mut source), cx),
+                "out" => self.on_printed(text, cx),
                 "rest" => {
                     if let Some(why) = lines::unfinished(text) {
                         cx.send_common(NodeId::OUTSIDE, Message::Program(ProgramMessage::NotSent(why.into())));
@@ -371,7 +370,7 @@ impl ProgramServer {
         cx.send_common(NodeId::OUTSIDE, Message::Program(ProgramMessage::Stopped(why)));
     }
 
-    fn on_printed(&mut self, text: &str, line: SourceLine, cx: &mut Context<'_, Self>) {
+    fn on_printed(&mut self, text: &str, cx: &mut Context<'_, Self>) {
         let printed = lines::parse(text, self.cluster);
         if let Some(why) = lines::improper(text, &printed) {
             cx.send_common(NodeId::OUTSIDE, Message::Program(ProgramMessage::Improper(why.into())));
@@ -406,7 +405,7 @@ impl ProgramServer {
                     return self.stop(why.into(), cx);
                 }
                 let message = ServerMessage { body, src, forwarded, asked: self.asked.clone() };
-                cx.send_for(line, server, message.into());
+                cx.send(server, message.into());
             }
             Printed::ToClient(client, reply) => {
                 let is_meant = |request: &&Arc<Request>| u64::from(request.id.sequence) == reply.in_reply_to;
@@ -420,7 +419,7 @@ impl ProgramServer {
                         if let Some(why) = reply.superfluous(&request.op, self.cluster.workload) {
                             cx.send_common(NodeId::OUTSIDE, Message::Program(ProgramMessage::Improper(why.into())));
                         }
-                        cx.send_common_for(line, client, Message::response(request.id, result));
+                        cx.send_common(client, Message::response(request.id, result));
                     }
                     Err(why) => cx.send_common(NodeId::OUTSIDE, Message::Program(why)),
                 }
@@ -430,12 +429,6 @@ impl ProgramServer {
             }
         }
     }
-}
-
-/// Parses `FILE LINE`.
-fn source_line(text: &str) -> Option<SourceLine> {
-    let (file, line) = text.split_once(' ')?;
-    Some(SourceLine::Module { file: file.parse().ok()?, line: line.parse().ok()? })
 }
 
 fn log(text: &str, cx: &mut Context<'_, ProgramServer>) {

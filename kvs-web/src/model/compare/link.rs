@@ -66,8 +66,11 @@ pub struct ComparisonLink {
 
 impl Default for ComparisonLink {
     fn default() -> Self {
-        let stores = ["replicated", "primary-backup", "raft"].into_iter().filter_map(catalog::find);
-        let stores = stores.map(Store::architecture).collect();
+        let usual = ["replicated", "primary-backup", "raft"].into_iter().filter_map(catalog::find);
+        let mut stores: Vec<_> = usual.map(Store::architecture).collect();
+        if stores.len() < Self::STORES_MIN {
+            stores = catalog::stores().iter().cycle().take(Self::STORES_MIN).map(Store::architecture).collect();
+        }
         Self { scenario: FaultScenario::default(), seed: 1, stores, at: Time::ZERO }
     }
 }

@@ -3,7 +3,8 @@
 use kvs_core::catalog::stores;
 use kvs_core::zoo::Guarantee;
 
-use crate::model::{lessons, texts};
+use super::uses;
+use crate::model::lessons;
 
 /// The most results.
 const FOUND_MAX: usize = 9;
@@ -24,11 +25,11 @@ pub struct Findable {
 
 /// Returns everything that can be found.
 pub fn entries() -> Vec<Findable> {
-    let stores = stores().iter().zip(texts::text("uses").lines()).map(|(store, text)| Findable {
+    let stores = stores().iter().map(|store| Findable {
         kind: "Store",
         title: store.title.into(),
         about: store.summary.into(),
-        text,
+        text: uses(store.name),
         address: Some(format!("#{}", store.name)),
     });
     let guarantees = Guarantee::ALL.iter().map(|guarantee| Findable {

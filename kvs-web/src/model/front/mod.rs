@@ -5,6 +5,8 @@ pub mod find;
 #[cfg(test)]
 mod first_page;
 
+use crate::model::texts;
+
 /// A card for each chapter of the book. The page has the same HTML before the program is loaded.
 pub const CHAPTERS: &str = include_str!("chapters.html");
 
@@ -18,12 +20,16 @@ pub const LINKS: [(&str, &str, &str); 6] = [
     ("Your own store", "#own?workload=echo&replicas=1&faults=none", "own"),
 ];
 
+/// Says what a built-in store is good for. Empty for other stores, and until the [`texts`] are loaded.
+pub fn uses(store: &str) -> &'static str {
+    texts::text("uses").lines().find_map(|line| line.strip_prefix(store)?.strip_prefix(' ')).unwrap_or_default()
+}
+
 #[cfg(test)]
 mod tests {
     use kvs_core::catalog::stores;
 
-    use super::CHAPTERS;
-    use crate::model::texts;
+    use super::{CHAPTERS, uses};
 
     #[test]
     fn each_chapter_has_a_card_that_leads_to_it() {
@@ -41,6 +47,8 @@ mod tests {
 
     #[test]
     fn every_store_has_its_uses() {
-        assert_eq!(texts::text("uses").lines().count(), stores().iter().count());
+        for store in stores() {
+            assert!(uses(store.name).starts_with("**Good for**"), "{}", store.name);
+        }
     }
 }

@@ -29,13 +29,9 @@ impl App {
             return None;
         }
         let ran = selected.or_else(|| self.store.guided(code::latest));
-        let (place, module) = match ran.as_ref().map(|ran| ran.line).unwrap_or_default() {
-            SourceLine::Unknown => (None, None),
-            SourceLine::Compiled(location) => (Some(format!("{}:{}", location.file(), location.line())), None),
-            SourceLine::Module { file, line } => (
-                Some(format!("{file}:{line}")),
-                self.store.read(|player| Some(player.architecture().program.as_ref()?.as_str().to_owned())),
-            ),
+        let place = match ran.as_ref().map(|ran| ran.line).unwrap_or_default() {
+            SourceLine::Unknown => None,
+            SourceLine::Compiled(location) => Some(format!("{}:{}", location.file(), location.line())),
         };
         let says = ran.map(|ran| match ran.is_ahead {
             true => format!("This code runs next: {}", ran.words),
@@ -50,7 +46,7 @@ impl App {
             <section class={classes!("frame", "code", follows.then_some("follows"))} aria-label="Code" tabindex="-1"
                 data-testid="code">
                 if is_on_page { <button class="quiet close" aria-label="Close: Code" {onclick}>{ "✕" }</button> }
-                <WithCode><kvs-code {place} {module} {says} {rules} playing={is_playing.then_some("")} /></WithCode>
+                <WithCode><kvs-code {place} {says} {rules} playing={is_playing.then_some("")} /></WithCode>
             </section>
         })
     }

@@ -13,15 +13,17 @@ use crate::model::work::load::known_limit;
 use crate::model::work::{CrashAnswer, Measured, load};
 use crate::ui::panels::term::term;
 
-/// The stores in the tables. The survey's clients send single requests, which says nothing about transactions.
-fn surveyed_stores() -> impl Iterator<Item = &'static Store> {
-    catalog::composed().into_iter().filter(|store| store.architecture().transactions().is_none())
+/// The stores in the tables: those that the survey has measured. Its clients send single requests, which says nothing
+/// about transactions.
+fn surveyed_stores(measured: &[Measured]) -> impl Iterator<Item = &'static Store> {
+    let is_measured = |store: &Store| measured.iter().any(|known| known.store == store.name);
+    catalog::stores().iter().filter(move |store| is_measured(store) && store.architecture().transactions().is_none())
 }
 
 /// Lists the consistency levels, strongest first, with the stores that reach each of them.
 pub(super) fn ladder(measured: &[Measured]) -> Html {
     let standing: Vec<(&Store, StoreLevel)> =
-        surveyed_stores().filter_map(|info| Some((info, standing(measured, info.name)?))).collect();
+        surveyed_stores(measured).filter_map(|info| Some((info, standing(measured, info.name)?))).collect();
     html! {
         <ol class="ladder" data-testid="ladder">{ for ConsistencyLevel::ALL.iter().map(|level| {
             let here = standing.iter().filter(|(_, standing)| standing.level == *level);
@@ -61,7 +63,7 @@ pub(super) fn matrix(measured: &[Measured], answers: &[CrashAnswer]) -> Html {
                     <th scope="col">{ term("Most requests a second", load::MEANING) }</th>
                     <th scope="col">{ "Limited by" }</th>
                 </tr></thead>
-                <tbody>{ for surveyed_stores().map(|info| html! {
+                <tbody>{ for surveyed_stores(measured).map(|info| html! {
                     <tr data-store={info.name}>
                         <th scope="row"><a href={format!("#{}", info.name)}>{ info.title }</a></th>
                         { after_ok(answers.iter().find(|answer| answer.store == info.name)) }

@@ -2,14 +2,15 @@
 
 use kvs_core::catalog;
 use kvs_core::catalog::StoreComponent;
+use kvs_core::stores::local;
 use yew::prelude::*;
 
-use crate::model::texts;
+use crate::model::front::uses;
 use crate::ui::panels::caption::with_terms;
 
 /// Shows one row per store and one column per kind of component.
 pub(super) fn parts() -> Html {
-    let plain = catalog::composed()[0].architecture();
+    let plain = local::store().architecture();
     html! {
         <div class="table-place">
             <table class="wide parts" data-testid="parts">
@@ -20,7 +21,7 @@ pub(super) fn parts() -> Html {
                     }) }
                     <th scope="col">{ "Uses" }</th>
                 </tr></thead>
-                <tbody>{ for catalog::composed().into_iter().zip(texts::text("uses").lines()).map(|(info, uses)| {
+                <tbody>{ for catalog::composed().into_iter().map(|info| {
                     let architecture = info.architecture();
                     html! {
                         <tr data-store={info.name}>
@@ -31,7 +32,7 @@ pub(super) fn parts() -> Html {
                                 let label = architecture.label_of(*component, part);
                                 html! { <td class={if is_plain { "plain" } else { "special" }}>{ label }</td> }
                             }) }
-                            <td class="uses">{ with_terms(uses) }</td>
+                            <td class="uses">{ with_terms(uses(info.name)) }</td>
                         </tr>
                     }
                 }) }</tbody>

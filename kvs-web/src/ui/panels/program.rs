@@ -2,7 +2,6 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use gloo_timers::callback::Timeout;
-use kvs_core::catalog;
 use kvs_core::server::Program;
 use kvs_core::server::program::Workload;
 use kvs_core::zoo::Architecture;
@@ -110,14 +109,9 @@ pub fn ProgramPanel(props: &ProgramPanelProps) -> Html {
                 let program = Program::new(&text);
                 is_too_long.set(program.is_none());
                 let now = store.read(|player| player.architecture().clone());
-                if let (Some(program), Some(task)) = (&program, ProgramChallenge::of(&challenges, &now)) {
-                    // The page begins with the first challenge, which is no key-value store.
-                    if task.rules_out(&text)
-                        && let Some(usual) = ProgramChallenge::of(&challenges, &catalog::get("own").architecture())
-                    {
-                        usual.remember(&text, &before);
-                        return send.emit(Command::Compose(Box::new(usual.begin().running(program.clone()))));
-                    }
+                if program.is_some()
+                    && let Some(task) = ProgramChallenge::of(&challenges, &now)
+                {
                     task.remember(&text, &before);
                 }
                 let present = challenges.iter().position(|each| each.is_of(&now));

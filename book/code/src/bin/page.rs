@@ -1,0 +1,5 @@
+//! The program of the page.
+
+fn main() {
+    kvs_page::start(kvs_book::stores());
+}

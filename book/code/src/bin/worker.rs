@@ -1,0 +1,5 @@
+//! The program of the page's background workers.
+
+fn main() {
+    kvs_worker::start(kvs_book::stores());
+}

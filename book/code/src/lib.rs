@@ -1,0 +1,24 @@
+//! The stores that only the book needs. They use only the public API of `kvs-zoo`, as a reader's stores do.
+
+pub mod one_server;
+
+use kvs_core::catalog;
+use kvs_core::zoo::Store;
+
+/// Returns the stores of the page: the built-in ones, and those of the book.
+#[expect(clippy::expect_used, reason = "a test builds this list")]
+pub fn stores() -> Vec<Store> {
+    let mut stores = catalog::built_in();
+    stores.extend(one_server::stores().expect("the options of each store fit together"));
+    stores
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_list_can_be_installed() {
+        assert_eq!(catalog::install(stores()), Ok(()));
+    }
+}
