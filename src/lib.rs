@@ -184,10 +184,11 @@ pub mod prelude {
     pub use crate::{
         Abd, Backend, Causal, Chain, Client, Cluster, Context, Crdt, Data, Dot, EmbeddedDb, Error, Failure, Fault,
         FlatFile, Gossip, Guarantee, Hunt, InMemory, Instant, KVSOperation, KVSResponse, KVSServer, KVStoreError,
-        KVStoreSMR, Key, KeyValue, Label, LastWriteWins, Leader, Local, Merge, MultiPaxos, NodeId, PrimaryBackup,
-        Process, Rabia, Raft, Random, Replica, ReplicaId, Request, RequestId, RoundRobin, Route, Router, Routing, Seed,
-        ServerRole, ServerStatus, Servers, Shardable, Sharded, Siblings, Span, StateMachine, Sticky, Summary, Time,
-        Value, VectorClock, Version, Versioned, Viewstamped, hunt::hunt, option, options,
+        KVStoreSMR, Key, KeyValue, Label, LastWriteWins, Leader, Local, LogEntry, Merge, MultiPaxos, NodeId,
+        PrimaryBackup, Process, Rabia, Raft, Random, Replica, ReplicaId, Request, RequestId, RoundRobin, Route, Router,
+        Routing, Seed, ServerRole, ServerStatus, ServerValues, Servers, Shardable, Sharded, Siblings, Span,
+        StateMachine, Sticky, Summary, Term, Time, Value, VectorClock, Version, Versioned, Viewstamped, hunt::hunt,
+        option, options,
     };
 }
 

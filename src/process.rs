@@ -80,7 +80,7 @@ pub use kvs_core::options::{option, options};
 pub use kvs_core::process::Process;
 pub use kvs_core::process::{Context, Label};
 pub use kvs_core::request::Request;
-pub use kvs_core::status::{ServerRole, ServerStatus};
+pub use kvs_core::status::{LogEntry, ServerRole, ServerStatus, ServerValues, Term};
 pub use kvs_core::time::{Instant, Span, Time};
 pub use kvs_core::zoo::Servers;
 

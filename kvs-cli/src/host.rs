@@ -12,7 +12,6 @@ use kvs_core::process;
 use kvs_core::process::{Clocks, Effect, Event, Leaves, Mark, NodeId, Process};
 use kvs_core::server::{Message, Node, Timer};
 use kvs_core::storage::engine::{Directory, StorageFault};
-use kvs_core::stores::{paxos, primary_backup, rabia, raft};
 use kvs_core::time;
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::{Architecture, Names};
@@ -24,9 +23,6 @@ use crate::{files, log, print, random};
 const BATCH: usize = 256;
 /// After this time, writes that no message waits for are written out, too.
 const WRITE_BACK: Duration = Duration::from_secs(1);
-/// What a node notes when it starts with a damaged disk, and needs the others to recover.
-const DAMAGE_MARKS: [Mark; 5] =
-    [raft::LOST_ENTRIES, paxos::LOST_VOTES, paxos::LOST_SNAPSHOT, rabia::SILENT, primary_backup::LOST_STATE];
 
 /// A message to a node.
 #[derive(Debug)]
@@ -66,6 +62,8 @@ pub struct Host {
     has_booted: bool,
     /// Whether no other node can have a copy of what this one writes.
     is_alone: bool,
+    /// The marks of a node that starts with damaged files, and needs the others to recover.
+    damage_marks: &'static [Mark],
     /// What is wrong with the files, until the node has booted.
     warnings: Vec<String>,
     /// The node's name in what it prints.
@@ -86,8 +84,17 @@ impl Host {
         let name = Names::new(architecture).name(me).to_owned();
         let Opened { directory, disk, warnings } = files::open(path, &name, architecture)?;
         let (incarnation, disk, directory) = (directory.incarnation(), disk.into(), Some(directory));
-        let is_alone = is_alone(me, architecture);
-        Ok(Self { incarnation, disk, directory, name, warnings, is_alone, ..Self::new(me, node, transport) })
+        let (is_alone, damage_marks) = (is_alone(me, architecture), architecture.properties().damage_marks);
+        Ok(Self {
+            incarnation,
+            disk,
+            directory,
+            name,
+            warnings,
+            is_alone,
+            damage_marks,
+            ..Self::new(me, node, transport)
+        })
     }
 
     /// Creates a node without files.
@@ -108,6 +115,7 @@ impl Host {
             transport,
             has_booted: false,
             is_alone: false,
+            damage_marks: &[],
             warnings: Vec::new(),
             name: me.to_string(),
             prints_events: false,
@@ -207,7 +215,7 @@ impl Host {
                 Effect::Halt(fault) => self.fault = Some(fault),
                 Effect::Changed(_) => {}
                 Effect::Mark { mark, subject, .. } => {
-                    if is_boot && DAMAGE_MARKS.contains(&mark) {
+                    if is_boot && self.damage_marks.contains(&mark) {
                         self.note_damage(mark);
                     }
                     if self.prints_events {

@@ -2,6 +2,7 @@ use std::collections::BTreeMap;
 
 use kvs_core::catalog;
 use kvs_core::process::NodeId;
+use kvs_core::zoo::Role;
 use kvs_core::zoo::Store;
 use kvs_core::zoo::{Architecture, DistinctOptions, OptionError, Sites};
 
@@ -53,9 +54,10 @@ pub fn parse_store(words: &[String]) -> Result<Architecture> {
     let mut architecture = find_store(name)?.architecture();
     // In a cluster of three real processes, any of them may die. So each process has a proxy. The view service has a
     // process of its own, because no server can be replaced without it.
-    let default = match architecture.paxos() {
-        Some(_) => Some(("proxies", "3")),
-        None => architecture.has_view_service().then_some(("replicas", "2")),
+    let default = if architecture.has_role(Role::Proxy) {
+        Some(("proxies", "3"))
+    } else {
+        architecture.has_view_service().then_some(("replicas", "2"))
     };
     if let Some((option, value)) = default {
         architecture.set(option, value).map_err(|why| error(why.to_string()))?;

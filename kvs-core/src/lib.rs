@@ -81,6 +81,6 @@ mod prelude {
     pub(crate) use crate::options::{option, options};
     pub(crate) use crate::process::{Context, Label, NodeId, Process};
     pub(crate) use crate::request::Request;
-    pub(crate) use crate::status::{ServerRole, ServerStatus};
+    pub(crate) use crate::status::{LogEntry, ServerRole, ServerStatus, ServerValues};
     pub(crate) use crate::time::{Instant, Span, Time};
 }

@@ -1,50 +1,188 @@
 //! The status of a server: all that figures, explanations and the search know about it, whatever its protocol.
 
+use alloc::boxed::Box;
 use alloc::string::String;
+use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::fmt;
 
 use serde::{Deserialize, Serialize};
 use strum::IntoStaticStr;
 
+use crate::lattice::VectorClock;
 use crate::log::LogCommand;
-use crate::op::RequestId;
-use crate::time::Span;
+use crate::node_id::NodeId;
+use crate::op::{KVSOperation, Key, RequestId, Value};
+use crate::request::{Request, Seen};
+use crate::routing::map::ShardMap;
+use crate::routing::view::ShardName;
+use crate::storage::StorageRef;
+use crate::storage::smr::SubscriptionId;
+use crate::time::{Span, Time};
 
-/// A server's part in its protocol. A protocol fills in what it has, and leaves the rest as in [`new`](Self::new).
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ServerStatus {
-    /// The current role.
-    pub role: ServerRole,
+/// A server's part in its protocol. Each part is optional: a process fills in those that it has.
+///
+/// ```
+/// # use kvs_core::op::{KVSOperation, RequestId};
+/// # use kvs_core::status::{LogEntry, ServerRole, ServerStatus};
+/// # struct Entry { term: u32, id: RequestId, op: KVSOperation }
+/// # struct Server { term: u32, log: Vec<Entry>, applied: usize }
+/// # impl Server {
+/// fn status(&self) -> ServerStatus<'_> {
+///     let log = self.log.iter().map(|entry| LogEntry::of(entry.id, entry.op.clone()).in_term(entry.term));
+///     ServerStatus::new(ServerRole::Leader).in_term(self.term).with_log(log, self.applied)
+/// }
+/// # }
+/// ```
+#[derive(Default)]
+pub struct ServerStatus<'a> {
+    /// The current role. None if all servers are alike; then figures show no term and no log.
+    pub role: Option<ServerRole>,
     /// Whether the server leads. A primary does so only when its backups have its state.
     pub leads: bool,
     /// The current term, view or ballot.
     pub term: Option<Term>,
-    /// A few words for people, such as `slot 3`, in place of a term. No code reads them.
-    pub activity: String,
-    /// The newest entries of the log, in order: at most [`LOG_MAX`](Self::LOG_MAX).
-    pub log: Vec<LogEntry>,
+    /// A number that pictures show in place of a term.
+    pub activity: Option<Activity>,
+    /// All entries of the log, in order. Only those that are read are computed.
+    pub log: Option<Box<dyn DoubleEndedIterator<Item = LogEntry> + 'a>>,
     /// The index of the entry that the server will execute next. Earlier ones may be in a snapshot, and not in `log`.
     pub next_to_apply: u64,
     /// For a candidate: the votes received and the votes needed.
     pub votes: Option<(u32, u32)>,
     /// The timer that detects failures, such as Raft's election timer: its name, and the longest time it can be set to.
     pub timer: Option<(&'static str, Span)>,
+    /// The number of requests and updates that wait for others.
+    pub waiting: usize,
+    /// The number of updates that the server is still passing on, such as rumors or hints.
+    pub spreading: usize,
+    /// The server's place among the shards.
+    pub shards: Option<ShardStatus<'a>>,
+    /// The copy of the values that answers reads, if it is not the newest one.
+    pub read_copy: Option<StorageRef<'a>>,
+    /// The deleted keys whose tombstones the server keeps apart from its values.
+    pub tombstones: Vec<&'a Key>,
+    /// The subscriptions: the client, the key prefix, the ID, and whether the last notice is unacknowledged.
+    pub subscribers: Vec<(NodeId, &'a Key, SubscriptionId, bool)>,
+    /// Writes one line for each stored key, if pictures are to show more than `x = 1`.
+    pub lines: Option<Box<dyn FnOnce() -> Vec<String> + 'a>>,
 }
 
-impl ServerStatus {
+impl<'a> ServerStatus<'a> {
+    /// Creates a status with a role. The server leads if the role is a [leading](ServerRole::is_leading) one.
+    pub fn new(role: ServerRole) -> Self {
+        Self { role: Some(role), leads: role.is_leading(), ..Self::default() }
+    }
+
+    /// Adds the number of the current term.
+    #[must_use]
+    pub fn in_term(self, term: impl Into<u64>) -> Self {
+        Self { term: Some(Term::Election(term.into())), ..self }
+    }
+
+    /// Adds a log, and numbers its entries from 1. The first `applied` entries are committed and executed.
+    #[must_use]
+    pub fn with_log<L>(self, entries: L, applied: usize) -> Self
+    where
+        L: DoubleEndedIterator<Item = LogEntry> + ExactSizeIterator + 'a,
+    {
+        let log = entries.enumerate().map(move |(before, entry)| {
+            let state = if before < applied { EntryState::Applied } else { entry.state };
+            LogEntry { index: before as u64 + 1, state, ..entry }
+        });
+        Self { log: Some(Box::new(log)), next_to_apply: applied as u64 + 1, ..self }
+    }
+
+    /// Copies the role, the term and the end of the log. None if the server has no role.
+    pub fn snapshot(self) -> Option<StatusSnapshot> {
+        let Self { role, leads, term, activity, log, next_to_apply, votes, timer, .. } = self;
+        let mut log: Vec<LogEntry> = match log {
+            Some(log) => log.rev().take(StatusSnapshot::LOG_MAX).collect(),
+            None => Vec::new(),
+        };
+        log.reverse();
+        Some(StatusSnapshot { role: role?, leads, term, activity, log, next_to_apply, votes, timer })
+    }
+}
+
+/// A copy of the parts of a [`ServerStatus`] that figures and explanations keep, and compare with later ones.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[expect(missing_docs, reason = "the fields are those of `ServerStatus`")]
+pub struct StatusSnapshot {
+    pub role: ServerRole,
+    pub leads: bool,
+    pub term: Option<Term>,
+    pub activity: Option<Activity>,
+    /// The newest entries of the log, in order: at most [`LOG_MAX`](Self::LOG_MAX).
+    pub log: Vec<LogEntry>,
+    pub next_to_apply: u64,
+    pub votes: Option<(u32, u32)>,
+    pub timer: Option<(&'static str, Span)>,
+}
+
+impl StatusSnapshot {
     /// The maximum number of entries in [`log`](Self::log).
     pub const LOG_MAX: usize = 8;
-
-    /// Creates a status with nothing but a role.
-    pub fn new(role: ServerRole) -> Self {
-        let (activity, log) = (String::new(), Vec::new());
-        Self { role, leads: false, term: None, activity, log, next_to_apply: 0, votes: None, timer: None }
-    }
 
     /// Whether the server is a voting member.
     pub fn is_member(&self) -> bool {
         !matches!(self.role, ServerRole::Learner | ServerRole::NotAMember)
+    }
+}
+
+/// The keys and values that a server holds. Collect pairs into it: `self.data.iter().collect()`.
+#[derive(Debug)]
+pub enum ServerValues<'a> {
+    /// Keys with their values. A later value of a key replaces an earlier one.
+    Pairs(Vec<(&'a Key, &'a Value)>),
+    /// A built-in store.
+    Storage(StorageRef<'a>),
+}
+
+impl<'a> FromIterator<(&'a Key, &'a Value)> for ServerValues<'a> {
+    fn from_iter<I: IntoIterator<Item = (&'a Key, &'a Value)>>(pairs: I) -> Self {
+        Self::Pairs(pairs.into_iter().collect())
+    }
+}
+
+/// A server's place among the shards, and the work that is left from the last change of the shard map.
+#[derive(Clone, Copy, Debug)]
+pub struct ShardStatus<'a> {
+    /// The shard map that the server uses.
+    pub map: &'a Arc<ShardMap>,
+    /// The name of the server's group, if its servers agree on an order. The map may name only some of them.
+    pub group: Option<&'a ShardName>,
+    /// A shard whose keys have not arrived yet.
+    pub waits_for: Option<&'a ShardName>,
+    /// Whether the server has keys that their new owner has not confirmed.
+    pub is_handing_over: bool,
+    /// Those keys with their values, if the server keeps them apart from the others.
+    pub leaving: Option<StorageRef<'a>>,
+    /// Whether the server is ready for the next shard map.
+    pub is_settled: bool,
+}
+
+/// A number with its name, such as `slot 3`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Activity {
+    /// The word before the number.
+    pub name: &'static str,
+    /// The number.
+    pub number: u64,
+    /// Whether the number still needs a confirmation. Then a question mark follows it.
+    pub is_tentative: bool,
+}
+
+impl Activity {
+    /// Creates an activity that is not tentative.
+    pub fn new(name: &'static str, number: u64) -> Self {
+        Self { name, number, is_tentative: false }
+    }
+}
+
+impl fmt::Display for Activity {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} {}{}", self.name, self.number, if self.is_tentative { "?" } else { "" })
     }
 }
 
@@ -100,6 +238,11 @@ pub enum ServerRole {
 }
 
 impl ServerRole {
+    /// Whether it is the role of a leader, a primary or a head.
+    pub fn is_leading(self) -> bool {
+        matches!(self, Self::Leader | Self::Primary | Self::Head | Self::HeadAndTail)
+    }
+
     /// Returns the role's name in lower case.
     pub fn name(self) -> &'static str {
         self.into()
@@ -165,6 +308,24 @@ pub struct LogEntry {
 }
 
 impl LogEntry {
+    /// Creates an accepted entry with a client's request. [`ServerStatus::with_log`] gives it its index.
+    pub fn of(id: RequestId, op: KVSOperation) -> Self {
+        let (context, seen) = (VectorClock::default(), Seen::default());
+        let request = Request { id, op, called: Time::ZERO, context, seen, epoch: 0 };
+        Self { command: Some(LogCommand::Op(Arc::new(request))), ..Self::no_op() }
+    }
+
+    /// Creates an accepted entry without a request.
+    pub fn no_op() -> Self {
+        Self::new(0, &LogCommand::Noop, None, EntryState::Accepted)
+    }
+
+    /// Adds the number of the term in which the entry was created.
+    #[must_use]
+    pub fn in_term(self, term: impl Into<u64>) -> Self {
+        Self { term: Some(Term::Election(term.into())), ..self }
+    }
+
     pub(crate) fn new(index: u64, command: &LogCommand, term: Option<Term>, state: EntryState) -> Self {
         Self { index, command: Some(command.clone()), term, state }
     }

@@ -114,7 +114,7 @@ fn keys(player: &Player) -> SortedSet<Key> {
     let up = player.architecture().server_ids().filter(|server| player.world().is_up(*server));
     let servers = up.filter_map(|server| player.world().node(server).as_server());
     let stores = servers.flat_map(|server| {
-        server.sharding().map(kvs_core::sharding::Sharding::leaving).into_iter().chain([server.storage()])
+        server.status().shards.and_then(|shards| shards.leaving).into_iter().chain([server.storage()])
     });
     stores.flat_map(|store| store.all().iter().map(|kept| kept.key.clone()).collect::<Vec<_>>()).collect()
 }

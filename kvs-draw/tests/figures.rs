@@ -250,7 +250,7 @@ fn a_confirmation_names_the_backup_that_has_the_write() {
 #[test]
 fn the_ring_counts_the_keys_that_servers_have_handed_over() {
     let start = "zoo sharded virtual-nodes=4\nfill 60\nsettle\n";
-    let held = |player: &Player| player.world().node(kvs_core::process::NodeId(3)).as_server().unwrap().held().len();
+    let held = |player: &Player| player.world().node(kvs_core::process::NodeId(3)).as_server().unwrap().lines().len();
     let player = run(&format!("{start}join S4\nsettle"));
     assert!(held(&run(start)) == 0 && held(&player) > 0);
     assert!(

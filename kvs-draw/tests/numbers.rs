@@ -227,7 +227,7 @@ fn versions_show_the_time_of_the_clock_that_stamped_a_write_and_take_no_text_for
 
 /// Returns the keys that each of the first four servers holds.
 fn keys(player: &Player) -> [Vec<String>; 4] {
-    [0, 1, 2, 3].map(|server| player.world().node(NodeId(server)).as_server().unwrap().held())
+    [0, 1, 2, 3].map(|server| player.world().node(NodeId(server)).as_server().unwrap().lines())
 }
 
 #[test]

@@ -183,7 +183,7 @@ pub(crate) fn contents(world: &World, node: NodeId) -> Vec<String> {
         _ if !world.is_up(node) => Vec::new(),
         Node::Server(server) if !server.has_storage() => fields(server),
         // A state machine without keys has the empty one.
-        Node::Server(server) => server.held().iter().map(|line| line.trim_start_matches("\"\" = ").into()).collect(),
+        Node::Server(server) => server.lines().iter().map(|line| line.trim_start_matches("\"\" = ").into()).collect(),
         _ => Vec::new(),
     }
 }

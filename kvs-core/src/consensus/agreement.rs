@@ -32,7 +32,7 @@ pub trait Agreement: Protocol<Message: Data, Timer: TimerName> + Progress + Clon
 /// A server's part in the agreement.
 pub trait Progress: Send + Sync + 'static {
     /// Returns the role, the term and the log.
-    fn status(&self) -> ServerStatus;
+    fn status(&self) -> ServerStatus<'_>;
 
     /// Returns how many slots the machine has executed. None if it executes requests before they are decided.
     fn applied(&self) -> Option<u64>;

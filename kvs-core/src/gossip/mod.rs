@@ -30,6 +30,7 @@ use self::rumor::Subject;
 use crate::choice::Probability;
 use crate::crdt::Stored;
 use crate::lattice::{ReplicaId, VectorClock};
+use crate::op::Value;
 use crate::op::{Key, ShownValues};
 use crate::options::{Condition, GOSSIP, SAFETY, choices, options};
 use crate::process::Label;
@@ -243,6 +244,10 @@ impl Message {
 impl Payload for Message {
     fn carries(&self, write: &Write) -> bool {
         self.items().iter().any(|item| item.id.key == write.key && write.is_in(&item.value.values()))
+    }
+
+    fn replaces(&self, key: &Key, value: &Value) -> bool {
+        self.items().iter().any(|item| item.id.key == *key && !item.value.values().contains(value))
     }
 }
 

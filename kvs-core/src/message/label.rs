@@ -29,6 +29,11 @@ pub trait Payload: Display {
     fn carries(&self, _write: &Write) -> bool {
         false
     }
+
+    /// Whether the message contains a state of the key that lacks this value, such as a tombstone.
+    fn replaces(&self, _key: &Key, _value: &Value) -> bool {
+        false
+    }
 }
 
 impl<'a> Label<'a> {
@@ -72,6 +77,11 @@ impl<'a> Label<'a> {
     /// Whether the message contains this write.
     pub fn carries(&self, write: &Write) -> bool {
         self.writes.contains(write) || matches!(self.words, Words::Payload(message) if message.carries(write))
+    }
+
+    /// Whether the message contains a state of the key that lacks this value.
+    pub fn replaces(&self, key: &Key, value: &Value) -> bool {
+        matches!(self.words, Words::Payload(message) if message.replaces(key, value))
     }
 }
 

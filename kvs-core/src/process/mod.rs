@@ -26,10 +26,8 @@ pub use crate::mark::Mark;
 use crate::message::Message;
 pub use crate::message::{Label, Payload, PeerMessage, Timer, TimerName};
 pub use crate::node_id::NodeId;
-use crate::op::{Key, Value};
 use crate::request::Request;
-use crate::status::ServerStatus;
-use crate::storage::StorageRef;
+use crate::status::{ServerStatus, ServerValues};
 
 /// One value of this type is the state of one server.
 pub trait Process<M: StateMachine = KeyValue>: Clone + Debug + Send + Sync + 'static {
@@ -69,19 +67,14 @@ pub trait Process<M: StateMachine = KeyValue>: Clone + Debug + Send + Sync + 'st
         Ok(())
     }
 
-    /// Returns the server's role, term and log, for figures and explanations. None if all servers are alike.
-    fn status(&self) -> Option<ServerStatus> {
-        None
+    /// Returns the server's role, term, log and the like, for figures and explanations.
+    fn status(&self) -> ServerStatus<'_> {
+        ServerStatus::default()
     }
 
-    /// Returns the keys and values that this server holds, for figures. A later value of a key replaces an earlier one.
-    fn values(&self) -> Vec<(&Key, &Value)> {
-        Vec::new()
-    }
-
-    /// Returns the server's values if they are in a built-in store. [`values`](Self::values) is then not used.
-    fn storage(&self) -> Option<StorageRef<'_>> {
-        None
+    /// Returns the keys and values that the server holds. Checks ask for them after each step, without the status.
+    fn values(&self) -> ServerValues<'_> {
+        ServerValues::Pairs(Vec::new())
     }
 
     /// Returns the state as a tree, for the inspector: `Some(self)` if it implements `Serialize`. By default, the

@@ -15,9 +15,9 @@ use super::saved::Saved;
 use super::{Context, Event, Host, Inspect, NodeId, Process};
 use crate::machine::{StateMachine, from_request};
 use crate::message::Message;
-use crate::op::{KVSResponse, RequestId};
+use crate::op::{KVSResponse, Key, RequestId};
 use crate::sorted::SortedSet;
-use crate::status::ServerStatus;
+use crate::status::{ServerStatus, ServerValues};
 use crate::storage::{KVSCore, StorageRef};
 
 /// A server of any store: a [`Process`] with its type erased.
@@ -77,21 +77,41 @@ impl Server {
         self.stores_values
     }
 
-    /// Returns the role, the term and the log, if the process shows them.
-    pub fn status(&self) -> Option<ServerStatus> {
+    /// Returns the status of the process. It is empty before the boot.
+    pub fn status(&self) -> ServerStatus<'_> {
         self.hosted.status()
     }
 
     /// Whether the process keeps its values in a built-in store.
     pub fn has_storage(&self) -> bool {
-        self.hosted.storage().is_some()
+        matches!(self.hosted.values(), ServerValues::Storage(_))
     }
 
     /// Returns the stored values.
     pub fn storage(&self) -> StorageRef<'_> {
-        match self.hosted.storage() {
-            Some(storage) => storage,
-            None => StorageRef::Machine(self.values.get_or_init(|| Box::new(self.hosted.values()))),
+        let collected = match self.values.get() {
+            Some(collected) => collected,
+            None => match self.hosted.values() {
+                ServerValues::Storage(storage) => return storage,
+                ServerValues::Pairs(pairs) => {
+                    let pairs = pairs.into_iter().map(|(key, value)| (key.clone(), value.clone()));
+                    self.values.get_or_init(|| Box::new(pairs.collect()))
+                }
+            },
+        };
+        StorageRef::Machine(collected)
+    }
+
+    /// Returns the response to a read of this key on this server.
+    pub fn read(&self, key: &Key) -> KVSResponse {
+        self.status().read_copy.unwrap_or_else(|| self.storage()).read(key)
+    }
+
+    /// Returns the stored values as text, such as `x = 1`.
+    pub fn lines(&self) -> Vec<String> {
+        match self.status().lines {
+            Some(lines) => lines(),
+            None => self.storage().lines(),
         }
     }
 }
@@ -137,9 +157,8 @@ trait AnyHosted: Send + Sync {
     fn state(&self) -> Option<&dyn Any>;
     fn debug(&self) -> Option<&dyn Debug>;
     fn inspect(&self) -> Option<&dyn Inspect>;
-    fn status(&self) -> Option<ServerStatus>;
-    fn storage(&self) -> Option<StorageRef<'_>>;
-    fn values(&self) -> KVSCore;
+    fn status(&self) -> ServerStatus<'_>;
+    fn values(&self) -> ServerValues<'_>;
 }
 
 impl<P: Process<M>, M: StateMachine> AnyHosted for Hosted<P, M> {
@@ -175,16 +194,12 @@ impl<P: Process<M>, M: StateMachine> AnyHosted for Hosted<P, M> {
         self.process.as_ref()?.inspect()
     }
 
-    fn status(&self) -> Option<ServerStatus> {
-        self.process.as_ref()?.status()
+    fn status(&self) -> ServerStatus<'_> {
+        self.process.as_ref().map_or_else(ServerStatus::default, P::status)
     }
 
-    fn storage(&self) -> Option<StorageRef<'_>> {
-        self.process.as_ref()?.storage()
-    }
-
-    fn values(&self) -> KVSCore {
-        self.process.iter().flat_map(P::values).map(|(key, value)| (key.clone(), value.clone())).collect()
+    fn values(&self) -> ServerValues<'_> {
+        self.process.as_ref().map_or(ServerValues::Pairs(Vec::new()), P::values)
     }
 }
 

@@ -61,11 +61,11 @@ impl Node {
         }
     }
 
-    /// Returns the node's status, if it is a server that is up and shows one.
-    pub fn status(&self) -> Option<ServerStatus> {
+    /// Returns the node's status. It is empty unless the node is a server that is up.
+    pub fn status(&self) -> ServerStatus<'_> {
         match self {
             Self::Server(server) => server.status(),
-            Self::Client(_) => None,
+            Self::Client(_) => ServerStatus::default(),
         }
     }
 

@@ -5,7 +5,7 @@ use serde::Serialize;
 use crate::op::{KVSOperation, KVSResponse};
 use crate::process::{Context, Inspect, Mark, NodeId, Process};
 use crate::request::Request;
-use crate::status::{ServerRole, ServerStatus};
+use crate::status::{Activity, ServerRole, ServerStatus};
 use crate::storage::journal::Journal;
 use crate::storage::transactions::{COUNTED_ANEW, TransactionOptions};
 use crate::transaction::{Answer, Timestamp, TransactionOp};
@@ -57,9 +57,9 @@ impl Process for TimestampServer {
 
     fn on_message(&mut self, _from: NodeId, (): (), _cx: &mut Context<'_, Self>) {}
 
-    fn status(&self) -> Option<ServerStatus> {
-        let activity = format!("last {}", self.last);
-        Some(ServerStatus { activity, ..ServerStatus::new(ServerRole::TimestampServer) })
+    fn status(&self) -> ServerStatus<'_> {
+        let activity = Some(Activity::new("last", self.last));
+        ServerStatus { activity, ..ServerStatus::new(ServerRole::TimestampServer) }
     }
 
     fn inspect(&self) -> Option<&dyn Inspect> {

@@ -47,6 +47,7 @@ use crate::routing::map::{Placement, ShardMap};
 use crate::routing::ring::RingOptions;
 use crate::routing::view::{Shard, ShardName, View};
 use crate::sorted::{SortedMap, SortedSet};
+use crate::status::ShardStatus;
 use crate::storage::{Entries, Parcel, StorageRef};
 use crate::time::Span;
 
@@ -278,6 +279,18 @@ impl Sharding {
     /// Returns the keys that this server keeps but does not own.
     pub fn leaving(&self) -> StorageRef<'_> {
         self.leaving.as_storage()
+    }
+
+    /// Returns the shard map and the state of the handoffs.
+    pub fn status(&self) -> ShardStatus<'_> {
+        ShardStatus {
+            map: &self.map,
+            group: None,
+            waits_for: self.waiting_for.first(),
+            is_handing_over: !self.leaving().keys().is_empty(),
+            leaving: Some(self.leaving()),
+            is_settled: self.is_settled(),
+        }
     }
 
     /// Returns where a key belongs.

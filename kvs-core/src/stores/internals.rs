@@ -1,8 +1,6 @@
 //! Access to the options and states of built-in protocols, for checks and figures that don't read a status yet.
 
-use alloc::string::String;
 use alloc::sync::Arc;
-use alloc::vec::Vec;
 
 use super::abd::{self, Abd};
 use super::followers::FollowersOptions;
@@ -13,7 +11,7 @@ use super::raft::{Raft, RaftOptions};
 use super::vr::{Vr, VrOptions};
 use crate::consensus::Agreement;
 use crate::gossip::{EpidemicGossip, GossipConfig};
-use crate::op::{ClientId, KVSResponse, Key};
+use crate::op::ClientId;
 use crate::process::Server;
 use crate::request::Response;
 use crate::routing::map::ShardMap;
@@ -70,16 +68,6 @@ impl Architecture {
 }
 
 impl Server {
-    /// Returns the response to a read of this key on this server.
-    pub fn read(&self, key: &Key) -> KVSResponse {
-        self.as_store().map_or_else(|| self.storage().read(key), |server| server.read(key))
-    }
-
-    /// Returns the stored values as text, such as `x = 1`.
-    pub fn held(&self) -> Vec<String> {
-        self.abd().map_or_else(|| self.storage().lines(), Abd::lines)
-    }
-
     /// Returns the last response to each client, if the server remembers them.
     pub fn sessions(&self) -> Option<&Sessions> {
         self.as_store().map(DirectServer::sessions).or_else(|| Some(&self.as_replicated_log()?.machine().served))

@@ -7,7 +7,7 @@ use crate::fault::Fault;
 use crate::options::Options;
 use crate::process::{NodeId, Server};
 use crate::server::DirectServer;
-use crate::zoo::{Architecture, Claim, Guarantee, Part, Properties, Store, StoreInfo, StoreProtocol, part};
+use crate::zoo::{Architecture, Claim, Figure, Guarantee, Part, Properties, Store, StoreInfo, StoreProtocol, part};
 
 const INFO: StoreInfo = StoreInfo {
     title: "Single server",
@@ -16,6 +16,7 @@ const INFO: StoreInfo = StoreInfo {
     promise: "Linearizable: the store behaves like a single copy. A crash loses everything unless the journal is on.",
     try_this: "Put a value, crash the server, restart it and read. Then switch the journal on and do it again.",
     picture: "put x=1 expect ok\ntraffic every 300ms\nrun 420ms",
+    figure: Some(Figure::Disk),
     ..StoreInfo::named("local")
 };
 

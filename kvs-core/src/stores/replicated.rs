@@ -11,6 +11,7 @@ use crate::gossip::{Delivery, GossipConfig, Message, Timer};
 use crate::process::{NodeId, Server};
 use crate::routing::RoutingOptions;
 use crate::storage::Timestamps;
+use crate::time::Span;
 use crate::zoo::{
     Architecture, Claim, Guarantee, Names, OptionError, Part, Properties, Role, StorageOptions, Store, StoreInfo,
     StoreProtocol, check, part,
@@ -66,6 +67,9 @@ impl StoreProtocol for GossipConfig {
     fn properties(&self) -> Properties {
         Properties {
             has_server_options: true,
+            may_reshard: self.delivery == Delivery::Eventual,
+            gossip_round: Some(self.slowest_round()),
+            tombstone_lifetime: self.certificates.is_limited().then(|| self.certificates.lifetime()),
             messages: Message::VARIANTS,
             timers: Timer::VARIANTS,
             ..Properties::default()
@@ -97,22 +101,30 @@ impl StoreProtocol for GossipConfig {
         check(store.storage == StorageOptions::Lattice(Values::Lww), || {
             "certificates=limited needs values=lww: tombstones are compared by timestamp".into()
         })?;
-        let age = self.certificates.age;
-        let rounds = [(self.rumor_mongering, self.gossip_interval), (self.anti_entropy, self.anti_entropy_interval)];
-        let slowest = rounds.into_iter().filter(|(is_on, _)| *is_on).map(|(_, interval)| interval).max();
-        slowest.map_or(Ok(()), |round| {
-            check(age >= round, || {
-                format!("certificate-age ({age}) must be at least as long as one round of gossip ({round})")
-            })
+        let (age, round) = (self.certificates.age, self.slowest_round());
+        check(age >= round, || {
+            format!("certificate-age ({age}) must be at least as long as one round of gossip ({round})")
         })
     }
 }
 
+impl GossipConfig {
+    /// Returns the longest interval of the kinds of gossip that are on; zero if only direct mail is.
+    fn slowest_round(&self) -> Span {
+        let rumors = if self.rumor_mongering { self.gossip_interval } else { Span::ZERO };
+        if self.anti_entropy { rumors.max(self.anti_entropy_interval) } else { rumors }
+    }
+}
+
 impl Architecture {
+    fn delivers_causally(&self) -> bool {
+        self.protocol.downcast_ref::<GossipConfig>().is_some_and(|config| config.delivery == Delivery::Causal)
+    }
+
     /// Whether wall clocks alone decide which of two values is newer.
     pub fn trusts_clocks(&self) -> bool {
         // With causal delivery, a replica has seen everything that its client has seen, and assigns a later timestamp.
-        let is_delivered_so = self.gossip().is_some_and(|config| config.delivery == Delivery::Causal);
+        let is_delivered_so = self.delivers_causally();
         self.storage == StorageOptions::Lattice(Values::Lww)
             && self.server.timestamps == Timestamps::WallClock
             && !is_delivered_so
@@ -124,7 +136,7 @@ impl Architecture {
             return true;
         }
         // Updates of other shards are not delivered, so causal delivery works only without shards.
-        let is_delivered_so = self.gossip().is_some_and(|config| config.delivery == Delivery::Causal);
+        let is_delivered_so = self.delivers_causally();
         let is_whole = self.sharding.is_none();
         is_delivered_so && is_whole && matches!(self.storage, StorageOptions::Lattice(Values::MvRegister | Values::Lww))
     }

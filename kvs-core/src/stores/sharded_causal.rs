@@ -4,7 +4,7 @@ use crate::crdt::Values;
 use crate::gossip::GossipConfig;
 use crate::sharding::{Misrouted, ShardingOptions};
 use crate::time::Span;
-use crate::zoo::{Architecture, Shards, StorageOptions, Store, StoreInfo};
+use crate::zoo::{Architecture, Figure, Shards, StorageOptions, Store, StoreInfo};
 
 const INFO: StoreInfo = StoreInfo {
     title: "Sharded causal",
@@ -15,6 +15,7 @@ const INFO: StoreInfo = StoreInfo {
     try_this: "Cut the links between the replicas of one shard. Put x at one replica and read it there. Then the same \
                client reads x at the other one, and has to wait.",
     picture: "cut B1 | B2\nput x=1 expect ok\ntraffic every 400ms\nrun 450ms",
+    figure: Some(Figure::Versions),
     ..StoreInfo::named("sharded-causal")
 };
 

@@ -312,6 +312,11 @@ impl Architecture {
         self.sharding.is_some() || self.properties().takes_views
     }
 
+    /// Whether one of the servers has this role.
+    pub fn has_role(&self, role: Role) -> bool {
+        self.server_ids().any(|server| self.role(server) == role)
+    }
+
     /// The servers.
     pub fn server_ids(&self) -> impl DoubleEndedIterator<Item = NodeId> + ExactSizeIterator + use<> {
         (0..self.servers).map(NodeId)

@@ -120,7 +120,8 @@ impl Guarantee {
             // A single copy can't diverge.
             Self::Convergence => {
                 store.servers > 1
-                    && (matches!(store.storage, StorageOptions::Lattice(_)) || store.followers().is_some())
+                    && (matches!(store.storage, StorageOptions::Lattice(_))
+                        || store.protocol.part().name == "followers")
             }
             // The data of a user's program has no known meaning.
             Self::Durability => store.program.is_none(),

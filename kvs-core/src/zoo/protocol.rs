@@ -10,10 +10,10 @@ use core::ops::{Deref, DerefMut};
 
 use serde::{Serialize, Serializer};
 
-use super::{Architecture, Claim, OptionError, Part, Role};
+use super::{Architecture, Claim, Figure, OptionError, Part, Role};
 use crate::consensus::ReadMode;
 use crate::options::{OptionSpec, Options};
-use crate::process::{NodeId, Server};
+use crate::process::{Mark, NodeId, Server};
 use crate::routing::Retries;
 use crate::time::Span;
 
@@ -92,6 +92,20 @@ pub struct Properties {
     pub spares: Option<u32>,
     /// Whether an administrator announces the members or their roles.
     pub takes_views: bool,
+    /// Whether keys can move to other shards.
+    pub may_reshard: bool,
+    /// Whether a write is confirmed only when all servers of the current view have it.
+    pub waits_for_all: bool,
+    /// Whether wall clocks order the writes of a key, whatever the server options are.
+    pub uses_wall_clocks: bool,
+    /// The time between two rounds of gossip, of the slowest kind. None without gossip; zero if it has no rounds.
+    pub gossip_round: Option<Span>,
+    /// How long servers keep tombstones, if not forever.
+    pub tombstone_lifetime: Option<Span>,
+    /// The marks of a server that starts with a damaged disk, and needs the others to recover.
+    pub damage_marks: &'static [Mark],
+    /// The figure that shows its idea.
+    pub figure: Figure,
     /// The kinds of its messages. If there are none, schedules may name any.
     pub messages: &'static [&'static str],
     /// The names of its timers. If there are none, schedules may name any.
@@ -113,6 +127,13 @@ impl Default for Properties {
             nodes_without_copies: 0,
             spares: None,
             takes_views: false,
+            may_reshard: true,
+            waits_for_all: false,
+            uses_wall_clocks: false,
+            gossip_round: None,
+            tombstone_lifetime: None,
+            damage_marks: &[],
+            figure: Figure::Versions,
             messages: &[],
             timers: &[],
         }
@@ -120,6 +141,11 @@ impl Default for Properties {
 }
 
 impl Properties {
+    /// Whether replicas exchange their values by gossip.
+    pub fn gossips(&self) -> bool {
+        self.gossip_round.is_some()
+    }
+
     /// Returns the properties that the protocols of a [`ReplicatedLog`](crate::server::ReplicatedLog) share.
     pub fn of_log(reacts_within: Span) -> Self {
         Self {
@@ -129,6 +155,7 @@ impl Properties {
             has_server_options: true,
             reacts_within: Some(reacts_within),
             retries: Retries::Anywhere,
+            figure: Figure::Logs,
             ..Self::default()
         }
     }

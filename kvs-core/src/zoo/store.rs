@@ -6,7 +6,7 @@ use core::ops::Deref;
 
 use serde::{Serialize, Serializer};
 
-use super::{Architecture, Properties, ProtocolChoice};
+use super::{Architecture, Figure, Properties, ProtocolChoice};
 
 /// A store that has a name, so that links, schedules, the page and `kvs` can refer to it. Stores with equal names are
 /// equal, and copies are cheap.
@@ -32,6 +32,8 @@ pub struct StoreInfo {
     pub picture: &'static str,
     /// The letter in the names of servers, such as `S1`.
     pub letter: char,
+    /// The figure that shows its idea, if that is not the [usual one](Figure::of) for its components.
+    pub figure: Option<Figure>,
     /// The protocols among which users can choose, if there are several.
     pub protocols: Option<&'static ProtocolChoice>,
 }
@@ -48,6 +50,7 @@ impl StoreInfo {
             try_this: "",
             picture: "put x=1\ntraffic every 300ms\nrun 420ms",
             letter: 'S',
+            figure: None,
             protocols: None,
         }
     }

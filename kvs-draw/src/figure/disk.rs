@@ -22,7 +22,7 @@ const FILE_WIDTH: f64 = 160.0;
 
 /// Returns what a server has in its memory, each with its color: its log if it has one, else its values.
 fn contents(run: Run<'_>, world: &World, node: NodeId) -> Vec<(&'static str, String)> {
-    match world.node(node).status() {
+    match world.node(node).status().snapshot() {
         _ if !world.is_up(node) => Vec::new(),
         Some(status) if !status.log.is_empty() => {
             let known = status.log.iter().filter_map(|entry| Some((entry.index, entry.command.as_ref()?)));

@@ -1,7 +1,7 @@
 //! The replicated logs: a row for each server, aligned by index, in the color of the term that wrote the entry.
 
 use kvs_core::process::NodeId;
-use kvs_core::status::{EntryState, LogEntry, ServerRole, ServerStatus};
+use kvs_core::status::{EntryState, LogEntry, ServerRole, StatusSnapshot};
 use kvs_core::zoo::Role;
 use kvs_sim::Links;
 
@@ -17,7 +17,7 @@ const HEAD: f64 = 22.0;
 /// A server's log.
 struct Row<'a> {
     node: NodeId,
-    status: ServerStatus,
+    status: StatusSnapshot,
     /// Its earlier states.
     past: Vec<&'a ServerState>,
 }
@@ -28,9 +28,9 @@ impl<'a> Row<'a> {
     fn new(run: Run<'_>, node: NodeId, states: &'a [ServerState]) -> Option<Self> {
         let past: Vec<&ServerState> = states.iter().filter(|state| state.node == node).collect();
         if run.world.is_up(node) {
-            return Some(Self { node, status: run.world.node(node).status()?, past });
+            return Some(Self { node, status: run.world.node(node).status().snapshot()?, past });
         }
-        let recovered = restarted(run.world, node).node(node).status()?;
+        let recovered = restarted(run.world, node).node(node).status().snapshot()?;
         let Some(mut status) = past.iter().rev().find_map(|state| state.status.clone()) else {
             return Some(Self { node, status: recovered, past });
         };

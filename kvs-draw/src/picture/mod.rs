@@ -5,7 +5,7 @@ pub mod layout;
 pub mod markup;
 pub mod scene;
 
-use kvs_core::status::{ServerStatus, Term};
+use kvs_core::status::{StatusSnapshot, Term};
 use layout::Layout;
 use scene::SceneState;
 
@@ -44,6 +44,10 @@ pub(crate) fn hue_of_term(term: Term) -> &'static str {
 }
 
 /// Returns the words that follow a server's role. They may be empty.
-pub(crate) fn term_or_activity(status: &ServerStatus) -> String {
-    status.term.map_or_else(|| status.activity.clone(), |term| term.to_string())
+pub(crate) fn term_or_activity(status: &StatusSnapshot) -> String {
+    match (status.term, status.activity) {
+        (Some(term), _) => term.to_string(),
+        (None, Some(activity)) => activity.to_string(),
+        (None, None) => String::new(),
+    }
 }

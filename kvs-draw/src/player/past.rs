@@ -6,7 +6,7 @@ use kvs_core::crdt::Stored;
 use kvs_core::lattice::VectorClock;
 use kvs_core::process::NodeId;
 use kvs_core::server::{Message, Node, RETRIED};
-use kvs_core::status::ServerStatus;
+use kvs_core::status::StatusSnapshot;
 use kvs_core::storage::StorageRef;
 use kvs_core::time::{Span, Time};
 use kvs_sim::check::Anomaly;
@@ -98,7 +98,7 @@ pub(crate) struct ServerState {
     /// Empty while the server is down.
     pub(crate) held: Vec<Held>,
     /// None while the server is down.
-    pub(crate) status: Option<ServerStatus>,
+    pub(crate) status: Option<StatusSnapshot>,
 }
 
 /// The past of a run, up to the last step that was simulated.
@@ -144,7 +144,7 @@ impl Past {
             let servers = servers.map(|node| ServerLoad {
                 queue: world.queue_length(node).saturating_sub(1),
                 worked: world.time_worked(node),
-                leads: world.is_up(node) && world.node(node).status().is_some_and(|status| status.leads),
+                leads: world.is_up(node) && world.node(node).status().leads,
             });
             let requests = present.seen.requests;
             push(&mut self.samples, LoadSample { step, time: world.now(), requests, servers: servers.collect() });
@@ -220,7 +220,7 @@ fn note_state(all: &mut Vec<ServerState>, replay: &Replay, node: NodeId, from: O
     }
     let world = replay.sim().world();
     let running = world.is_up(node).then(|| world.node(node));
-    let (held, status) = running.map(|node| (Held::all(node), node.status())).unwrap_or_default();
+    let (held, status) = running.map(|node| (Held::all(node), node.status().snapshot())).unwrap_or_default();
     if all.iter().rfind(|state| state.node == node).is_none_or(|last| last.held != held || last.status != status) {
         let (step, time, inputs) = (replay.progress(), world.now(), replay.inputs_done());
         all.push(ServerState { step, time, inputs, node, from, held, status });

@@ -114,7 +114,7 @@ impl Judge {
         };
         let lost = || found(AnomalyKind::LostWrite, Guarantee::Durability, lost_write(run)?);
         let apart = || match replicas::convergence(run, Time::ZERO) {
-            Verdict::Broken(apart) if run.architecture.gossip().is_some() => {
+            Verdict::Broken(apart) if run.architecture.properties().gossips() => {
                 found(AnomalyKind::Divergence, Guarantee::Convergence, apart.operations)
             }
             _ => None,

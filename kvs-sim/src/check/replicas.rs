@@ -7,21 +7,20 @@ use kvs_check::{Undecided, Verdict};
 use kvs_core::choice::Odometer;
 use kvs_core::crdt::{Stored, Values};
 use kvs_core::disk::Disk;
-use kvs_core::gossip;
 use kvs_core::op::{KVSOperation, Key, Outcome, Value};
 use kvs_core::process::Host;
 use kvs_core::process::{Clocks, Event, NodeId, Process as _};
 use kvs_core::request::Write;
 use kvs_core::routing::view::Shard;
-use kvs_core::server::DirectServer;
-use kvs_core::server::{Message, Node, ReplicatedLog, Server};
+use kvs_core::server::{Message, Server};
 use kvs_core::sharding;
-use kvs_core::sharding::{Ownership, RESEND as HANDOFF_RESEND};
+use kvs_core::sharding::RESEND as HANDOFF_RESEND;
 use kvs_core::sorted::SortedSet;
+use kvs_core::status::{ServerRole, ServerStatus, ShardStatus};
 use kvs_core::storage::versioned::{KeyValueServer, VersionedOptions};
 use kvs_core::storage::{LatticeKVSCore, StorageRef};
 use kvs_core::time::{Span, Time};
-use kvs_core::zoo::{Architecture, Names, StorageOptions};
+use kvs_core::zoo::{Architecture, Names, Properties, StorageOptions};
 
 use super::Run;
 use crate::world::World;
@@ -96,25 +95,28 @@ pub fn have_caught_up(run: &Run<'_>) -> bool {
 
 /// Whether a server has keys left to hand over or to receive after a change of the shard map.
 fn is_resharding(world: &World, node: NodeId) -> bool {
-    let log = server(world, node).and_then(Server::as_replicated_log);
-    let sharding = server(world, node).and_then(Server::sharding);
-    let is_moving = log.is_some_and(ReplicatedLog::is_moving_keys);
-    is_moving
-        || sharding
-            .is_some_and(|sharding| !sharding.leaving().keys().is_empty() || sharding.waiting_for().next().is_some())
+    match shards(world, node) {
+        Some(shards) if shards.group.is_some() => !shards.is_settled,
+        Some(shards) => shards.is_handing_over || shards.waits_for.is_some(),
+        None => false,
+    }
+}
+
+fn shards(world: &World, node: NodeId) -> Option<ShardStatus<'_>> {
+    world.node(node).status().shards
 }
 
 /// Returns the groups of servers that should have equal data: those of each shard, or all. Leaves out servers that are
 /// down.
 pub(super) fn groups(world: &World) -> Vec<Vec<NodeId>> {
     let servers = || world.node_ids().filter(|node| world.is_up(*node) && world.node(*node).as_server().is_some());
-    let views = servers().filter_map(|node| Some(world.node(node).as_server()?.shard_map()?.view().clone()));
+    let views = servers().filter_map(|node| Some(shards(world, node)?.map.view()));
     match views.max_by_key(|view| view.epoch) {
         None => [servers().collect()].into(),
         Some(view) => {
             // The shard map may name only the proxies of a group.
-            let keeps = |shard: &Shard, node: NodeId| match server(world, node).and_then(Server::group) {
-                Some(group) => *group.name() == shard.name,
+            let keeps = |shard: &Shard, node: NodeId| match shards(world, node).and_then(|shards| shards.group) {
+                Some(group) => *group == shard.name,
                 None => shard.nodes.contains(&node),
             };
             let of_shard = |shard: &Shard| servers().filter(|node| keeps(shard, *node)).collect();
@@ -130,10 +132,7 @@ pub fn states(world: &World) -> usize {
         let all = server(world, *node).map(|server| server.storage().all());
         all.iter().flat_map(|all| all.iter()).map(|kept| (kept.key.clone(), kept.values.clone())).collect()
     };
-    let serves = |node: &&NodeId| {
-        let part = server(world, **node).and_then(|server| server.primary_backup());
-        part.is_none_or(|part| part.view().is_primary(**node) || part.view().is_backup(**node))
-    };
+    let serves = |node: &&NodeId| world.node(**node).status().role != Some(ServerRole::Idle);
     let groups = groups(world).into_iter();
     groups.map(|group| group.iter().filter(serves).map(contents).collect::<SortedSet<_>>().len()).max().unwrap_or(0)
 }
@@ -204,17 +203,13 @@ pub fn catching_up_time(architecture: &Architecture) -> Span {
 pub fn settling_time(architecture: &Architecture) -> Span {
     /// With random contacts, an update reaches all of 1,000 replicas in about 20 rounds.
     const ROUNDS: u64 = 30;
-    let gossip = architecture.gossip().into_iter().flat_map(|config| {
-        [(config.anti_entropy, config.anti_entropy_interval), (config.rumor_mongering, config.gossip_interval)]
-    });
-    let handoff = (architecture.sharding.is_some(), HANDOFF_RESEND);
-    let ordering = architecture.reacts_within().map(|timeout| (true, timeout));
-    let round = gossip.chain([handoff]).chain(ordering).filter(|(is_on, _)| *is_on).map(|(_, interval)| interval).max();
+    let Properties { gossip_round, reacts_within, .. } = architecture.properties();
+    let round = gossip_round.max(reacts_within).max(architecture.sharding.is_some().then_some(HANDOFF_RESEND));
     if architecture.program.is_some() {
         // A user's program should recover about as quickly as the stores that elect a leader.
         return Span::from_secs(10);
     }
-    let has_copies = architecture.gossip().is_some() || architecture.is_one_copy() || architecture.runs_process();
+    let has_copies = gossip_round.is_some() || architecture.is_one_copy() || architecture.runs_process();
     if !has_copies && architecture.sharding.is_none() {
         return Span::ZERO;
     }
@@ -260,18 +255,18 @@ fn lost_put(run: &Run<'_>, excused_until: Time) -> Option<Missing> {
 /// the deletion.
 fn lost_delete(run: &Run<'_>, excused_until: Time) -> Option<Missing> {
     let operations = run.operations();
-    let certificates = run.architecture.gossip().map(|gossip| &gossip.certificates).filter(|it| it.is_limited());
+    let lifetime = run.architecture.properties().tombstone_lifetime;
     // Without a journal, a crash erases dormant death certificates.
     let erases = |input: &Input| match input {
         Input::Crash(_) => !run.architecture.server.journal,
         Input::Wipe(_) => true,
         _ => false,
     };
-    if certificates.is_some() && run.inputs.iter().any(|(_, input)| erases(input)) {
+    if lifetime.is_some() && run.inputs.iter().any(|(_, input)| erases(input)) {
         return None;
     }
     let may_be_forgotten =
-        |delete: &Operation| certificates.is_some_and(|it| run.world.now().since(delete.called) >= it.lifetime());
+        |delete: &Operation| lifetime.is_some_and(|lifetime| run.world.now().since(delete.called) >= lifetime);
     let standing = newest_writes(run).into_iter().filter(|(index, delete, key)| {
         matches!(delete.op(), KVSOperation::Delete(_))
             && delete.called >= excused_until
@@ -368,28 +363,24 @@ fn is_known_as_replaced(run: &Run<'_>, key: &Key, value: &Value) -> bool {
     let is_replaced_in = |store: &LatticeKVSCore| store.get(key).is_some_and(is_replaced);
     let knows = |node: NodeId| match server(world, node) {
         Some(server) if world.is_up(node) => {
-            let sharding = server.sharding();
-            let is_dormant = server.gossip().is_some_and(|it| it.dormant().keys().any(|it| it == key));
-            let is_leaving = sharding.is_some_and(
-                |sharding| matches!(sharding.leaving(), StorageRef::Lattice(store) if is_replaced_in(store)),
-            );
+            let ServerStatus { shards, tombstones, .. } = server.status();
+            let leaving = shards.and_then(|shards| shards.leaving);
+            let is_leaving = matches!(leaving, Some(StorageRef::Lattice(store)) if is_replaced_in(store));
             let is_replaced_here = match server.storage() {
                 StorageRef::Lattice(store) => is_replaced_in(store),
                 one_copy => {
-                    let is_owner = sharding.is_none_or(|sharding| sharding.ownership(key) != Ownership::Elsewhere);
+                    let is_owner = shards.is_none_or(|shards| shards.group.is_some() || shards.map.owns(node, key));
                     is_owner && !one_copy.kept(key).values.contains(value)
                 }
             };
-            is_dormant || is_leaving || is_replaced_here
+            tombstones.contains(&key) || is_leaving || is_replaced_here
         }
         Some(_) => architecture.server.journal && !recovers(world, node, key, value),
         None => false,
     };
     let is_on_its_way = || {
         world.unhandled().any(|envelope| match &envelope.message {
-            Message::Peer(message) if let Some(gossip) = message.get::<gossip::Message>() => {
-                gossip.items().iter().any(|item| item.id.key == *key && is_replaced(&item.value))
-            }
+            Message::Peer(message) => message.label().replaces(key, value),
             Message::Sharding(sharding::Message::Handoff { parcels, .. }) => {
                 parcels.iter().any(|(k, parcel)| k == key && !parcel.values().contains(value))
             }
@@ -401,17 +392,19 @@ fn is_known_as_replaced(run: &Run<'_>, key: &Key, value: &Value) -> bool {
     architecture.server_ids().any(knows) || is_on_its_way()
 }
 
-/// Whether a server will have this value after a restart.
-fn recovers(world: &World, node: NodeId, key: &Key, value: &Value) -> bool {
-    restarted(world, node).get::<DirectServer>().is_some_and(|server| server.replays_to(world.disk(node), key, value))
+/// Whether a server has this value, among its own or among those that it hands over.
+fn has(server: &Server, key: &Key, value: &Value) -> bool {
+    let is_in = |store: StorageRef<'_>| store.kept(key).values.contains(value);
+    is_in(server.storage()) || server.status().shards.and_then(|shards| shards.leaving).is_some_and(is_in)
 }
 
-/// Returns a server that is down as it would be right after a restart.
-fn restarted(world: &World, server: NodeId) -> Node {
-    let (mut node, mut disk) = (Node::clone(world.node(server)), Disk::clone(world.disk(server)).into());
-    let (effects, disk, choices) = (&mut Vec::new(), &mut disk, &mut Odometer::default());
-    node.step(Event::Boot, Host { me: server, incarnation: 0, clocks: Clocks::default(), effects, disk, choices });
-    node
+/// Whether a server that is down will have this value after a restart.
+fn recovers(world: &World, node: NodeId, key: &Key, value: &Value) -> bool {
+    let Some(mut server) = server(world, node).cloned() else { return false };
+    let disk = &mut Disk::clone(world.disk(node)).into();
+    let (effects, choices) = (&mut Vec::new(), &mut Odometer::default());
+    server.step(Event::Boot, Host { me: node, incarnation: 0, clocks: Clocks::default(), effects, disk, choices });
+    has(&server, key, value)
 }
 
 /// Whether a server has this value and may return it. In a sharded store without copies, servers that have not reached
@@ -422,7 +415,7 @@ fn may_be_served(run: &Run<'_>, key: &Key, value: &Value) -> bool {
         return is_kept(run, key, value);
     }
     let servers = || architecture.server_ids().filter_map(|node| server(world, node));
-    let epoch = |server: &Server| server.sharding().map(|sharding| sharding.map().view().epoch);
+    let epoch = |server: &Server| server.status().shards.map(|shards| shards.map.view().epoch);
     let newest = servers().filter_map(epoch).max();
     servers().any(|server| epoch(server) == newest && server.storage().kept(key).values.contains(value))
 }
@@ -435,11 +428,7 @@ pub(super) fn is_kept(run: &Run<'_>, key: &Key, value: &Value) -> bool {
         return true;
     }
     let keeps = |node: NodeId| match server(world, node) {
-        Some(server) if world.is_up(node) => {
-            let leaving = server.sharding().map(sharding::Sharding::leaving);
-            let mut stores = leaving.into_iter().chain([server.storage()]);
-            stores.any(|store| store.kept(key).values.contains(value))
-        }
+        Some(server) if world.is_up(node) => has(server, key, value),
         // The server is down: look at what it will recover from its disk.
         Some(_) if architecture.versioned().is_some_and(VersionedOptions::is_to_survive) => {
             let (mut disk, options) = (Disk::clone(world.disk(node)), architecture.versioned());
@@ -447,21 +436,17 @@ pub(super) fn is_kept(run: &Run<'_>, key: &Key, value: &Value) -> bool {
             let store = options.and_then(|options| KeyValueServer::open_with(custom, options, &mut disk, 0).ok());
             store.is_some_and(|store| store.shown(key).is_some_and(|versioned| versioned.value == *value))
         }
-        Some(_) if architecture.server.journal => recovers(world, node, key, value),
-        Some(_) if architecture.runs_process() => {
-            restarted(world, node).as_server().is_some_and(|server| server.storage().kept(key).values.contains(value))
-        }
+        Some(_) if architecture.is_one_copy() => false,
+        Some(_) if architecture.server.journal || architecture.runs_process() => recovers(world, node, key, value),
         _ => false,
     };
     let is_on_its_way = || {
         world.unhandled().any(|envelope| match &envelope.message {
-            Message::Peer(message) if let Some(gossip) = message.get::<gossip::Message>() => {
-                gossip.items().iter().any(|item| item.id.key == *key && item.value.values().contains(value))
-            }
             Message::Sharding(sharding::Message::Handoff { parcels, .. }) => {
                 parcels.iter().any(|(k, parcel)| k == key && parcel.values().contains(value))
             }
-            Message::Peer(message) if architecture.runs_process() => {
+            // In a single copy, a confirmed write must be on the servers already.
+            Message::Peer(message) if !architecture.is_one_copy() => {
                 message.label().carries(&Write { key: key.clone(), value: Some(value.clone()) })
             }
             // A copy of the request itself may still arrive.

@@ -68,7 +68,7 @@ impl<'a> Run<'a> {
     /// Whether wall clocks may have given two writes of a key the same timestamp, although one followed the other. For
     /// that, the reply to the first and the request of the second must both take no time.
     pub(super) fn may_have_tie(&self) -> bool {
-        if !self.architecture.trusts_clocks() && self.architecture.dynamo().is_none() {
+        if !self.architecture.trusts_clocks() && !self.architecture.properties().uses_wall_clocks {
             return false;
         }
         let mut has_instant_links = self.architecture.links.latency_min == Span::ZERO;

@@ -117,11 +117,8 @@ fn a_second(count: u64) -> u32 {
 /// Returns how long each server has worked so far.
 fn efforts(store: &Architecture, runner: &Runner) -> Vec<Effort> {
     let world = runner.world();
-    let effort = |server| Effort {
-        server,
-        worked: world.time_worked(server),
-        leads: world.node(server).status().is_some_and(|status| status.leads),
-    };
+    let effort =
+        |server| Effort { server, worked: world.time_worked(server), leads: world.node(server).status().leads };
     store.server_ids().map(effort).collect()
 }
 

@@ -18,7 +18,6 @@
 
 mod captions;
 mod error;
-mod figure;
 mod from_recording;
 mod front;
 mod parse;
@@ -32,7 +31,6 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 pub use error::{ParseError, ParseProblem};
-pub use figure::Figure;
 pub use front::{ChallengeSpec, Front, QuizAnswer};
 use kvs_core::choice::Probability;
 use kvs_core::op::{Key, Value};
@@ -41,6 +39,7 @@ use kvs_core::routing::view::Shard;
 use kvs_core::server::Call;
 use kvs_core::time::{Span, Time};
 use kvs_core::version::{Version, Versioned};
+pub use kvs_core::zoo::Figure;
 use kvs_core::zoo::{Architecture, Guarantee, Names};
 pub use run::{ExpectedVerdict, Failure, Interpreter, Problem, RunLimits, ScheduleOutcome, Shown, Words};
 

@@ -5,7 +5,6 @@ mod apply;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_core::gossip::Delivery;
 use kvs_core::process::{NodeId, SourceLine};
 use kvs_core::routing::view::{ShardName, View, ViewError};
 use kvs_core::server::ProgramMessage;
@@ -89,9 +88,9 @@ impl Sim {
                 let home = |server| Some((architecture.home(server)?, architecture.asked_ids().any(|it| it == server)));
                 architecture.server_ids().filter_map(home).collect()
             },
-            may_reshard: architecture.gossip().is_none_or(|gossip| gossip.delivery == Delivery::Eventual),
+            may_reshard: architecture.properties().may_reshard,
             has_groups: architecture.has_groups(),
-            is_replicated: architecture.gossip().is_some() || architecture.is_ordered(),
+            is_replicated: architecture.properties().gossips() || architecture.is_ordered(),
             takes_commands: matches!(architecture.storage, StorageOptions::Smr(_)),
             has_transactions: architecture.transactions().is_some(),
             notifies: architecture.smr().is_some_and(|config| config.enable_notifications),

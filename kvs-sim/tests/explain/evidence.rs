@@ -2,7 +2,7 @@
 
 use kvs_core::op::{KVSResponse, Key, Outcome, RequestId};
 use kvs_core::process::NodeId;
-use kvs_core::status::{LogEntry, ServerStatus};
+use kvs_core::status::{LogEntry, StatusSnapshot};
 use kvs_core::time::Time;
 use kvs_sim::check::AnomalyKind;
 use kvs_sim::check::explain::{
@@ -65,12 +65,12 @@ fn has_happened(event: &Event, asked: Option<&Key>, cited: &[Sequence], run: &Ru
         let then = Runner::until(run.recording().clone(), at);
         then.world().is_up(node).then(|| then.world().node(node).clone())
     };
-    let status = |node, at| state(node, at).and_then(|it| it.status());
+    let status = |node, at| state(node, at).and_then(|it| it.status().snapshot());
     let log = |node, at| status(node, at).map_or_else(Vec::new, |status| status.log);
     let shows = |write: usize, node, at| {
         let values = state(node, at).zip(key).and_then(|(state, key)| {
             let server = state.as_server()?;
-            let leaving = server.sharding().map(|sharding| sharding.leaving().kept(key).values);
+            let leaving = server.status().shards.and_then(|shards| Some(shards.leaving?.kept(key).values));
             Some([server.storage().kept(key).values, leaving.unwrap_or_default()].concat())
         });
         // A deletion can be one of several siblings, or be of all keys.
@@ -84,7 +84,7 @@ fn has_happened(event: &Event, asked: Option<&Key>, cited: &[Sequence], run: &Ru
     let logs = |node, at| {
         log(node, at).iter().flat_map(LogEntry::requests).any(|id| id == operations[write].id || is_of_client(&id))
     };
-    let is_long = |node, at| log(node, at).len() == ServerStatus::LOG_MAX;
+    let is_long = |node, at| log(node, at).len() == StatusSnapshot::LOG_MAX;
     let holds = |node, at| shows(write, node, at) || logs(node, at) || is_long(node, at);
     let is_unique = !op.puts().is_empty() && operations.iter().filter(|it| it.op().puts() == op.puts()).count() == 1;
     let lacks = |node, at| !is_unique || !shows(write, node, at);

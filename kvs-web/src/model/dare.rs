@@ -162,7 +162,7 @@ impl Dare {
 }
 
 fn is_raft(player: &Player) -> bool {
-    player.architecture().raft().is_some()
+    player.architecture().protocol.part().name == "raft"
 }
 
 /// Returns the ID of Bob.

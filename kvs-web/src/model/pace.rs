@@ -92,7 +92,7 @@ fn events(outcome: &ScheduleOutcome) -> Vec<Time> {
     let recording = &outcome.recording;
     let mut step = LastStep::default();
     let mut replay = Replay::new(recording, &mut step);
-    let held = |replay: &Replay, node: NodeId| replay.sim().world().node(node).as_server().map(Server::held);
+    let held = |replay: &Replay, node: NodeId| replay.sim().world().node(node).as_server().map(Server::lines);
     let mut all: Vec<_> = replay.sim().world().node_ids().map(|node| held(&replay, node)).collect();
     let mut turns = Vec::new();
     for _ in 0..EVENTS_MAX {

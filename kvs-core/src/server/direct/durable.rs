@@ -11,7 +11,7 @@ use crate::disk::Disk;
 use crate::gossip::Dormant;
 use crate::lattice::HybridTimestamp;
 use crate::machine::StateMachine;
-use crate::op::{KVSOperation, Key, RequestId, Value};
+use crate::op::{KVSOperation, Key, RequestId};
 use crate::process::{Context, NodeId};
 use crate::request::{Request, Response, Seen};
 use crate::server::RECOVERED;
@@ -20,7 +20,7 @@ use crate::sharding::Forwarded;
 use crate::sorted::SortedMap;
 use crate::storage::engine::StorageFault;
 use crate::storage::journal::Journal;
-use crate::storage::{Entries, KVSCore, Parcel, Sessions};
+use crate::storage::{Entries, KVSCore, Sessions};
 
 const CHECKPOINT_AFTER_RECORDS: u32 = 64;
 
@@ -154,18 +154,6 @@ impl DirectServer {
         let certificate = stored.as_ref().and_then(Stored::certificate);
         let sites = certificate.and_then(|certificate| certificate.retained_by.as_deref());
         dormant.keys().any(|it| it == key) || sites.is_some_and(|sites| sites.contains(&me))
-    }
-
-    /// Whether the journal on this disk contains this value of a key, either in the store or waiting to be handed over.
-    pub fn replays_to(&self, disk: &Disk, key: &Key, value: &Value) -> bool {
-        let Checkpoint { core, entries, sharding, .. } = replayed(Journal::<_, _>::look(disk));
-        let has_value = |stored| self.decoded(stored).is_some_and(|stored| stored.values().contains(value));
-        let is_leaving = match sharding.as_ref().and_then(|sharding| sharding.leaving(key)) {
-            Some(Parcel::Value(leaving)) => leaving == value,
-            Some(Parcel::Stored(stored)) => has_value(Some(stored)),
-            None => false,
-        };
-        is_leaving || has_value(entries.get(key)) || core.get(key) == Some(value)
     }
 
     fn decoded(&self, stored: Option<&Stored>) -> Option<Stored> {

@@ -20,14 +20,15 @@ use crate::command::KVStoreError;
 use crate::crdt::{Clocks, Replica, Stored};
 use crate::gossip::EpidemicGossip;
 use crate::lattice::{ReplicaId, VectorClock};
-use crate::op::{ClientId, KVSOperation, KVSResponse, Key, Keyless};
+use crate::op::{ClientId, KVSOperation, KVSResponse, Keyless};
 use crate::options::{CLUSTER, Condition, LIMITS, Limits, Needs, SAFETY, choices, options};
 use crate::process::{Context, Event, Inspect, Label, Mark, NodeId, Process};
 use crate::request::{Request, Response};
 use crate::sharding::{Admission, Forwarded, HostState, Sharding};
 use crate::sorted::SortedMap;
+use crate::status::{ServerStatus, ServerValues};
 use crate::storage::journal::Journal;
-use crate::storage::{Entries, Known, LatticeKVSCore, Sessions, StorageRef, Timestamps};
+use crate::storage::{Entries, Known, LatticeKVSCore, Sessions, Timestamps};
 use crate::time::Span;
 use crate::{gossip, sharding};
 
@@ -230,8 +231,23 @@ impl Process for DirectServer {
         self.end_step(cx);
     }
 
-    fn storage(&self) -> Option<StorageRef<'_>> {
-        Some(self.entries.as_storage())
+    fn status(&self) -> ServerStatus<'_> {
+        let mut status = ServerStatus {
+            waiting: self.parked.len(),
+            shards: self.sharding.as_deref().map(Sharding::status),
+            read_copy: self.snapshot.as_deref().map(Entries::as_storage),
+            ..ServerStatus::default()
+        };
+        if let Some(gossip) = &self.gossip {
+            status.waiting += gossip.updates().map_or(0, gossip::Updates::waiting);
+            status.spreading = gossip.hot();
+            status.tombstones = gossip.dormant().keys().collect();
+        }
+        status
+    }
+
+    fn values(&self) -> ServerValues<'_> {
+        ServerValues::Storage(self.entries.as_storage())
     }
 
     fn inspect(&self) -> Option<&dyn Inspect> {
@@ -292,16 +308,6 @@ impl DirectServer {
     /// Returns the shard map and the state of handoffs, if the store is sharded.
     pub fn sharding(&self) -> Option<&Sharding> {
         self.sharding.as_deref()
-    }
-
-    /// Returns the number of waiting requests.
-    pub fn parked(&self) -> usize {
-        self.parked.len()
-    }
-
-    /// Returns the response to a read of this key.
-    pub fn read(&self, key: &Key) -> KVSResponse {
-        self.snapshot.as_deref().unwrap_or(&self.entries).as_storage().read(key)
     }
 
     /// Returns the last response to each client.
@@ -397,7 +403,7 @@ impl DirectServer {
     fn execute(&mut self, request: &Request, cx: &mut Context<'_, Self>) -> KVSResponse {
         match &request.op {
             KVSOperation::Get(key) => {
-                let response = self.read(key);
+                let response = self.snapshot.as_deref().unwrap_or(&self.entries).as_storage().read(key);
                 if self.snapshot.is_some() && response != self.entries.as_storage().read(key) {
                     cx.mark(READ_SNAPSHOT, u64::from(request.id.sequence));
                 }

@@ -21,9 +21,9 @@ use crate::process::{Context, Event, Inspect, Label, NodeId, Process};
 use crate::request::Request;
 use crate::sharding;
 use crate::sorted::SortedMap;
-use crate::status::ServerStatus;
+use crate::status::{ServerStatus, ServerValues, ShardStatus};
 use crate::storage::smr::SubscriptionId;
-use crate::storage::{Known, Machine, StorageRef};
+use crate::storage::{Known, Machine};
 
 /// A server that executes requests in an agreed order. A crash loses everything but what the protocol keeps on disk.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -106,12 +106,20 @@ impl<A: Agreement> Process for ReplicatedLog<A> {
         self.end_step(cx);
     }
 
-    fn status(&self) -> Option<ServerStatus> {
-        Some(self.agreement.status())
+    fn status(&self) -> ServerStatus<'_> {
+        let shards = self.machine.group().map(|group| ShardStatus {
+            map: group.map(),
+            group: Some(group.name()),
+            waits_for: group.waiting_for().first(),
+            is_handing_over: !group.leaving().is_empty(),
+            leaving: None,
+            is_settled: !self.is_moving_keys(),
+        });
+        ServerStatus { shards, subscribers: self.subscribers.iter().collect(), ..self.agreement.status() }
     }
 
-    fn storage(&self) -> Option<StorageRef<'_>> {
-        Some(self.machine.storage())
+    fn values(&self) -> ServerValues<'_> {
+        ServerValues::Storage(self.machine.storage())
     }
 
     fn inspect(&self) -> Option<&dyn Inspect> {

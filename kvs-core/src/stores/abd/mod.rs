@@ -59,7 +59,7 @@ mod options;
 mod registers;
 mod store;
 
-use alloc::string::String;
+use alloc::boxed::Box;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -75,6 +75,7 @@ use crate::process::{Context, Inspect, Label, Mark, NodeId, Process};
 use crate::request::Request;
 use crate::server::{OUTDATED, RECOVERED};
 use crate::sorted::{SortedMap, SortedSet};
+use crate::status::{ServerStatus, ServerValues};
 use crate::storage::StorageRef;
 use crate::storage::journal::Journal;
 
@@ -204,8 +205,12 @@ impl Process for Abd {
         }
     }
 
-    fn storage(&self) -> Option<StorageRef<'_>> {
-        Some(StorageRef::Machine(self.registers.values()))
+    fn status(&self) -> ServerStatus<'_> {
+        ServerStatus { lines: Some(Box::new(|| self.registers.lines())), ..ServerStatus::default() }
+    }
+
+    fn values(&self) -> ServerValues<'_> {
+        ServerValues::Storage(StorageRef::Machine(self.registers.values()))
     }
 
     fn inspect(&self) -> Option<&dyn Inspect> {
@@ -222,11 +227,6 @@ impl Process for Abd {
 }
 
 impl Abd {
-    /// Returns the registers as text, such as `x = 1 @2.1`.
-    pub(super) fn lines(&self) -> Vec<String> {
-        self.registers.lines()
-    }
-
     /// Returns the tags of all keys, including deleted ones.
     pub fn tags(&self) -> &SortedMap<Key, Tag> {
         self.registers.tags()

@@ -9,7 +9,8 @@ use crate::process::{NodeId, Server};
 use crate::routing::Retries;
 use crate::server::ClientOptions;
 use crate::zoo::{
-    Architecture, Claim, Guarantee, OptionError, Part, Properties, Role, Store, StoreInfo, StoreProtocol, check, part,
+    Architecture, Claim, Figure, Guarantee, OptionError, Part, Properties, Role, Store, StoreInfo, StoreProtocol,
+    check, part,
 };
 
 const INFO: StoreInfo = StoreInfo {
@@ -55,6 +56,7 @@ impl StoreProtocol for Options {
         Properties {
             is_ordered: false,
             retries: if self.one_coordinator { Retries::ReadsAnywhere } else { Retries::Anywhere },
+            figure: Figure::Votes,
             messages: Message::VARIANTS,
             timers: Timer::VARIANTS,
             ..Properties::of_log(self.resend_after)

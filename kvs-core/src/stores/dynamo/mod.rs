@@ -58,6 +58,7 @@ impl StoreProtocol for DynamoOptions {
         Properties {
             has_own_journal: true,
             reacts_within: self.sloppy.then_some(HANDOFF),
+            uses_wall_clocks: true,
             messages: &["Read", "Found", "Write", "Stored", "Repair", "Handoff", "Received"],
             timers: &["StandIns", "Forget", "Handoff"],
             ..Properties::default()

@@ -176,7 +176,11 @@ impl Process for Dynamo {
         }
     }
 
-    fn values(&self) -> Vec<(&Key, &Value)> {
+    fn status(&self) -> ServerStatus<'_> {
+        ServerStatus { spreading: self.hints.len(), ..ServerStatus::default() }
+    }
+
+    fn values(&self) -> ServerValues<'_> {
         let keys = self.data.keys().chain(self.hints.iter().map(|hint| &hint.key));
         keys.filter_map(|key| Some((key, &self.newest(key)?.value))).collect()
     }

@@ -156,13 +156,15 @@ impl Process for Followers {
         cx.set_timer((), HEARTBEAT);
     }
 
-    fn values(&self) -> Vec<(&Key, &Value)> {
+    fn values(&self) -> ServerValues<'_> {
         self.log.iter().map(|write| (&write.key, &write.value)).collect()
     }
 
-    fn status(&self) -> Option<ServerStatus> {
+    fn status(&self) -> ServerStatus<'_> {
         let role = if self.leads() { ServerRole::Leader } else { ServerRole::Follower };
-        Some(ServerStatus { leads: self.leads(), ..ServerStatus::new(role) })
+        let entry = |write: &Write| LogEntry::of(write.id, KVSOperation::Put(write.key.clone(), write.value.clone()));
+        // A server executes each write as soon as it has it.
+        ServerStatus::new(role).in_term(self.epoch.number).with_log(self.log.iter().map(entry), self.log.len())
     }
 
     fn describe(message: &Message) -> Label<'_> {

@@ -1,3 +1,4 @@
+use alloc::boxed::Box;
 use alloc::sync::Arc;
 
 use serde::{Deserialize, Serialize};
@@ -124,14 +125,14 @@ impl Process for Acceptor {
         }
     }
 
-    fn status(&self) -> Option<ServerStatus> {
-        let newest = self.durable.accepted.iter().rev().take(ServerStatus::LOG_MAX).rev();
-        let log = newest.map(|(slot, it)| LogEntry::new(*slot, &it.value, it.ballot.as_term(), EntryState::Accepted));
-        Some(ServerStatus {
+    fn status(&self) -> ServerStatus<'_> {
+        let accepted = self.durable.accepted.iter();
+        let log = accepted.map(|(slot, it)| LogEntry::new(*slot, &it.value, it.ballot.as_term(), EntryState::Accepted));
+        ServerStatus {
             term: self.durable.promised.as_term(),
-            log: log.collect(),
+            log: Some(Box::new(log)),
             ..ServerStatus::new(ServerRole::Acceptor)
-        })
+        }
     }
 
     fn inspect(&self) -> Option<&dyn Inspect> {

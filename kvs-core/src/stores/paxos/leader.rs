@@ -1,5 +1,6 @@
 //! The work of a leading proposer: phase 2, reads, and truncation of slots that are in snapshots.
 
+use alloc::boxed::Box;
 use alloc::collections::VecDeque;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -13,7 +14,7 @@ use crate::process::{Context, Mark, NodeId};
 use crate::quorum::Votes;
 use crate::request::Request;
 use crate::sorted::SortedMap;
-use crate::status::{EntryState, LogEntry, ServerStatus};
+use crate::status::{EntryState, LogEntry};
 use crate::time::{Instant, Span};
 
 /// A new leader fills a gap: a slot for which no acceptor has reported a command.
@@ -417,14 +418,11 @@ impl Leader {
         }
     }
 
-    /// Returns the end of the log, for the proposer's status.
-    pub(super) fn newest_entries(&self) -> Vec<LogEntry> {
-        let newest = self.log.iter().rev().take(ServerStatus::LOG_MAX).rev();
-        newest
-            .map(|(slot, proposal)| {
-                let state = if proposal.is_chosen { EntryState::Chosen } else { EntryState::Proposed };
-                LogEntry::new(*slot, &proposal.command, self.ballot.as_term(), state)
-            })
-            .collect()
+    /// Returns the log, for the proposer's status.
+    pub(super) fn entries(&self) -> Box<dyn DoubleEndedIterator<Item = LogEntry> + '_> {
+        Box::new(self.log.iter().map(|(slot, proposal)| {
+            let state = if proposal.is_chosen { EntryState::Chosen } else { EntryState::Proposed };
+            LogEntry::new(*slot, &proposal.command, self.ballot.as_term(), state)
+        }))
     }
 }

@@ -128,7 +128,7 @@ impl Process for Proposer {
         }
     }
 
-    fn status(&self) -> Option<ServerStatus> {
+    fn status(&self) -> ServerStatus<'_> {
         let (role, ballot) = match &self.phase {
             Phase::Follower => (ServerRole::Follower, self.seen),
             Phase::Prepare(_) => (ServerRole::Candidate, self.ballot),
@@ -139,14 +139,13 @@ impl Process for Proposer {
             Phase::Follower | Phase::Lead(_) => None,
         };
         let longest = self.config.i_am_leader_check_timeout.saturating_mul(2) + self.config.stagger(self.proposer_id);
-        Some(ServerStatus {
-            leads: role == ServerRole::Leader,
+        ServerStatus {
             term: ballot.as_term(),
-            log: self.leader().map(Leader::newest_entries).unwrap_or_default(),
+            log: self.leader().map(Leader::entries),
             votes,
             timer: (role == ServerRole::Follower).then(|| (Timer::CheckIAmLeader.into(), longest)),
             ..ServerStatus::new(role)
-        })
+        }
     }
 
     fn inspect(&self) -> Option<&dyn Inspect> {

@@ -75,8 +75,8 @@ impl Process for Proxy {
         }
     }
 
-    fn status(&self) -> Option<ServerStatus> {
-        Some(ServerStatus { term: self.leader.as_term(), ..ServerStatus::new(ServerRole::Proxy) })
+    fn status(&self) -> ServerStatus<'_> {
+        ServerStatus { term: self.leader.as_term(), ..ServerStatus::new(ServerRole::Proxy) }
     }
 
     fn inspect(&self) -> Option<&dyn Inspect> {

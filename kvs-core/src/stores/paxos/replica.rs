@@ -1,3 +1,4 @@
+use alloc::boxed::Box;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -118,20 +119,16 @@ impl Agreement for Replica {
 }
 
 impl Progress for Replica {
-    fn status(&self) -> ServerStatus {
-        let executed = self.executed.iter().map(|(slot, command)| (*slot, command, EntryState::Applied));
-        let waiting = self.enforcer.waiting().iter().map(|(slot, command)| (*slot, command, EntryState::Chosen));
-        let mut log: Vec<LogEntry> =
-            executed.chain(waiting).map(|(slot, command, state)| LogEntry::new(slot, command, None, state)).collect();
+    fn status(&self) -> ServerStatus<'_> {
+        let entry = |state| move |(slot, command): (&u64, &LogCommand)| LogEntry::new(*slot, command, None, state);
+        let executed = self.executed.iter().map(entry(EntryState::Applied));
+        let waiting = self.enforcer.waiting().iter().map(entry(EntryState::Chosen));
         let missing = self.enforcer.next();
-        if self.enforcer.has_gap() && self.config.safety.gap_buffer == GapBuffer::Kept {
-            let position = log.iter().position(|entry| entry.index > missing).unwrap_or(log.len());
-            log.insert(position, LogEntry { index: missing, command: None, term: None, state: EntryState::Hole });
-        }
-        log.drain(..log.len().saturating_sub(ServerStatus::LOG_MAX));
+        let has_hole = self.enforcer.has_gap() && self.config.safety.gap_buffer == GapBuffer::Kept;
+        let hole = has_hole.then_some(LogEntry { index: missing, command: None, term: None, state: EntryState::Hole });
         ServerStatus {
             term: self.leader.as_term(),
-            log,
+            log: Some(Box::new(executed.chain(hole).chain(waiting))),
             next_to_apply: missing,
             ..ServerStatus::new(ServerRole::Replica)
         }

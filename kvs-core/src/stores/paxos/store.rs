@@ -10,7 +10,8 @@ use crate::process::{NodeId, Server};
 use crate::server::ClientOptions;
 use crate::time::Span;
 use crate::zoo::{
-    Architecture, Claim, Guarantee, OptionError, Part, Properties, Role, Store, StoreInfo, StoreProtocol, check, part,
+    Architecture, Claim, Figure, Guarantee, OptionError, Part, Properties, Role, Store, StoreInfo, StoreProtocol,
+    check, part,
 };
 
 const INFO: StoreInfo = StoreInfo {
@@ -68,6 +69,8 @@ impl StoreProtocol for PaxosConfig {
             reads: Some(self.reads),
             nodes: Some(self.nodes()),
             nodes_without_copies: self.nodes() - self.replicas,
+            damage_marks: &[super::LOST_VOTES, super::LOST_SNAPSHOT],
+            figure: Figure::Votes,
             messages: Message::VARIANTS,
             timers: Timer::VARIANTS,
             ..Properties::of_log(self.longest_silence())

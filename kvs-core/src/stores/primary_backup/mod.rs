@@ -41,6 +41,7 @@ mod view;
 mod view_service;
 mod views;
 
+use alloc::boxed::Box;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -62,7 +63,7 @@ use crate::process::{Event, Mark, NodeId, Protocol};
 use crate::request::{Request, Response};
 use crate::routing::view::View;
 use crate::sorted::SortedMap;
-use crate::status::{EntryState, LogEntry, ServerRole, ServerStatus, Term};
+use crate::status::{EntryState, LogEntry, ServerRole, ServerStatus, StatusSnapshot, Term};
 use crate::storage::MachineSnapshot;
 use crate::storage::journal::Journal;
 use crate::time::Instant;
@@ -197,7 +198,7 @@ impl Agreement for PrimaryBackup {
 }
 
 impl Progress for PrimaryBackup {
-    fn status(&self) -> ServerStatus {
+    fn status(&self) -> ServerStatus<'_> {
         let role = if self.options.form == Form::Chain {
             self.role_in_chain()
         } else if self.leads() {
@@ -216,16 +217,15 @@ impl Progress for PrimaryBackup {
             LogEntry::new(index, &LogCommand::Op(request.clone()), Some(Term::View(view)), state)
         };
         let is_done = |index: u64| self.options.form == Form::PrimaryBackup || !self.pending.contains_key(&index);
-        let done = self.recent.iter().filter(|(index, ..)| is_done(*index));
-        let done = done.map(|(index, view, request)| entry(*index, *view, request, EntryState::Applied));
-        let open = self.pending.iter().map(|(index, request)| entry(*index, self.view.number, request, open_state));
-        let mut log: Vec<LogEntry> = done.chain(open).collect();
-        log.drain(..log.len().saturating_sub(ServerStatus::LOG_MAX));
+        let done = self.recent.iter().filter(move |(index, ..)| is_done(*index));
+        let done = done.map(move |(index, view, request)| entry(*index, *view, request, EntryState::Applied));
+        let open = self.pending.iter();
+        let open = open.map(move |(index, request)| entry(*index, self.view.number, request, open_state));
         let term = (self.view.number > 0).then_some(Term::View(self.view.number));
         ServerStatus {
             leads: self.is_in_place(),
             term,
-            log,
+            log: Some(Box::new(done.chain(open))),
             next_to_apply: self.last_op + 1,
             ..ServerStatus::new(role)
         }
@@ -364,7 +364,7 @@ impl PrimaryBackup {
         {
             cx.answer(response);
         }
-        if self.recent.len() >= ServerStatus::LOG_MAX {
+        if self.recent.len() >= StatusSnapshot::LOG_MAX {
             self.recent.remove(0);
         }
         self.recent.push((opn, self.view.number, request.clone()));

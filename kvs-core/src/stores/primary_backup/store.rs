@@ -62,6 +62,8 @@ impl StoreProtocol for Options {
             has_replies_from_others: self.passes_reads_on(),
             nodes_without_copies: u32::from(self.views == Views::Service),
             takes_views: self.views == Views::External,
+            waits_for_all: true,
+            damage_marks: &[super::LOST_STATE],
             messages: Message::VARIANTS,
             timers: Timer::VARIANTS,
             ..Properties::of_log(self.patience())

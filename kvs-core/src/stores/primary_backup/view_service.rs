@@ -10,7 +10,7 @@ use super::{Form, Member, Message, Options, PrimaryView, Reads, Timer};
 use crate::process::{Context, Inspect, Label, Mark, NodeId, Process};
 use crate::request::Request;
 use crate::sorted::SortedMap;
-use crate::status::{ServerRole, ServerStatus};
+use crate::status::{Activity, ServerRole, ServerStatus};
 use crate::storage::journal::Journal;
 use crate::time::Instant;
 
@@ -85,13 +85,12 @@ impl Process for ViewService {
         self.on_ping_check(cx);
     }
 
-    fn status(&self) -> Option<ServerStatus> {
-        // A question mark follows the number until the primary has confirmed the view.
-        Some(ServerStatus {
-            activity: format!("view {}{}", self.view.number, if self.acked { "" } else { "?" }),
+    fn status(&self) -> ServerStatus<'_> {
+        ServerStatus {
+            activity: Some(Activity { name: "view", number: self.view.number.into(), is_tentative: !self.acked }),
             timer: Some((Timer::PingCheck.into(), PING_CHECK)),
             ..ServerStatus::new(ServerRole::ViewService)
-        })
+        }
     }
 
     fn inspect(&self) -> Option<&dyn Inspect> {

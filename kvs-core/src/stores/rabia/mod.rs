@@ -29,7 +29,7 @@ mod pending;
 mod store;
 mod stragglers;
 
-use alloc::string::String;
+use alloc::boxed::Box;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -50,7 +50,7 @@ use crate::process::Label;
 use crate::process::{Event, Mark, NodeId, Protocol};
 use crate::request::Request;
 use crate::sorted::SortedMap;
-use crate::status::{EntryState, LogEntry, ServerRole, ServerStatus};
+use crate::status::{Activity, EntryState, LogEntry, ServerRole, ServerStatus};
 use crate::storage::journal::Journal;
 use crate::time::Span;
 
@@ -244,21 +244,26 @@ impl Agreement for Rabia {
 }
 
 impl Progress for Rabia {
-    fn status(&self) -> ServerStatus {
-        let decided = self.decided.iter().rev().take(ServerStatus::LOG_MAX - 1).rev();
-        let mut log: Vec<LogEntry> =
-            decided.map(|(slot, command)| LogEntry::new(*slot, command, None, EntryState::Applied)).collect();
+    fn status(&self) -> ServerStatus<'_> {
+        let decided = self.decided.iter();
+        let decided = decided.map(|(slot, command)| LogEntry::new(*slot, command, None, EntryState::Applied));
         let phase = self.agreement.phase();
-        if let Some(Said::Proposal(command)) = self.said.first() {
-            let state = if phase == 0 { EntryState::Proposed } else { EntryState::Accepted };
-            log.push(LogEntry::new(self.slot, command, None, state));
-        }
-        let activity = match phase {
-            _ if self.said.is_empty() => String::new(),
-            0 => format!("slot {}", self.slot),
-            _ => format!("phase {phase}"),
+        let state = if phase == 0 { EntryState::Proposed } else { EntryState::Accepted };
+        let open = match self.said.first() {
+            Some(Said::Proposal(command)) => Some(LogEntry::new(self.slot, command, None, state)),
+            _ => None,
         };
-        ServerStatus { activity, log, next_to_apply: self.slot, ..ServerStatus::new(ServerRole::Replica) }
+        let activity = match phase {
+            _ if self.said.is_empty() => None,
+            0 => Some(Activity::new("slot", self.slot)),
+            _ => Some(Activity::new("phase", phase.into())),
+        };
+        ServerStatus {
+            activity,
+            log: Some(Box::new(decided.chain(open))),
+            next_to_apply: self.slot,
+            ..ServerStatus::new(ServerRole::Replica)
+        }
     }
 
     fn applied(&self) -> Option<u64> {

@@ -56,6 +56,7 @@ impl StoreProtocol for RabiaOptions {
     fn properties(&self) -> Properties {
         Properties {
             reads: Some(self.reads),
+            damage_marks: &[super::SILENT],
             messages: Message::VARIANTS,
             timers: Timer::VARIANTS,
             ..Properties::of_log(self.resend_after)

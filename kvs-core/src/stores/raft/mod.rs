@@ -342,7 +342,7 @@ impl Agreement for Raft {
 }
 
 impl Progress for Raft {
-    fn status(&self) -> ServerStatus {
+    fn status(&self) -> ServerStatus<'_> {
         let role = match &self.role {
             RaftRole::Follower if !self.may_start_election() && self.leader.is_none() => ServerRole::NotAMember,
             RaftRole::Follower if !self.may_start_election() => ServerRole::Learner,
@@ -369,7 +369,7 @@ impl Progress for Raft {
         ServerStatus {
             leads: self.leads(),
             term: Some(Term::Election(self.term)),
-            log: self.log.iter().rev().take(ServerStatus::LOG_MAX).rev().map(entry).collect(),
+            log: Some(Box::new(self.log.iter().map(entry))),
             next_to_apply: self.applied + 1,
             votes,
             timer: is_timed.then(|| (Timer::Election.into(), self.options.longest_election_timeout())),

@@ -58,6 +58,7 @@ impl StoreProtocol for RaftOptions {
             reads: Some(self.reads),
             spares: Some(self.spares),
             takes_views: self.spares > 0,
+            damage_marks: &[super::LOST_ENTRIES],
             messages: Message::VARIANTS,
             timers: Timer::VARIANTS,
             ..Properties::of_log(self.longest_election_timeout())

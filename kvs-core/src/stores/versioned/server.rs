@@ -12,6 +12,7 @@ use crate::process::{Context, Inspect, Label, Mark, NodeId, Process};
 use crate::request::{Request, Response, Seen};
 use crate::server::{ClerkMessage, Message, PacketLossWrapper, RECOVERED};
 use crate::sorted::SortedMap;
+use crate::status::ServerValues;
 use crate::storage::StorageRef;
 use crate::storage::engine::CustomEngine;
 use crate::storage::versioned::{Insert, KeyValueServer, VersionedOptions};
@@ -77,8 +78,8 @@ impl Process for VersionedServer {
         }
     }
 
-    fn storage(&self) -> Option<StorageRef<'_>> {
-        Some(StorageRef::Versioned(&self.store))
+    fn values(&self) -> ServerValues<'_> {
+        ServerValues::Storage(StorageRef::Versioned(&self.store))
     }
 
     fn inspect(&self) -> Option<&dyn Inspect> {

@@ -74,6 +74,7 @@ mod store;
 mod tests;
 mod view_change;
 
+use alloc::boxed::Box;
 use alloc::sync::Arc;
 
 pub use message::{LogEntries, Message, Timer};
@@ -216,22 +217,22 @@ impl Agreement for Vr {
 }
 
 impl Progress for Vr {
-    fn status(&self) -> ServerStatus {
+    fn status(&self) -> ServerStatus<'_> {
         let role = match &self.status {
             Status::Normal(_) if self.leads() => ServerRole::Primary,
             Status::Normal(_) => ServerRole::Backup,
             Status::ViewChange(_) => ServerRole::Changing,
             Status::Recovering(_) => ServerRole::Recovering,
         };
-        let entry = |(index, request): (u64, &Arc<Request>)| {
+        let entry = |(before, request): (usize, &Arc<Request>)| {
+            let index = before as u64 + 1;
             let state = if index <= self.commit { EntryState::Applied } else { EntryState::Accepted };
             LogEntry::new(index, &LogCommand::Op(request.clone()), None, state)
         };
-        let older = self.last_op().saturating_sub(ServerStatus::LOG_MAX as u64);
         ServerStatus {
             leads: self.leads(),
             term: Some(Term::View(self.view)),
-            log: (older + 1..).zip(self.after(older)).map(entry).collect(),
+            log: Some(Box::new(self.log.iter().enumerate().map(entry))),
             next_to_apply: self.commit + 1,
             timer: (role != ServerRole::Primary).then(|| (Timer::ViewChange.into(), LONGEST_SILENCE)),
             ..ServerStatus::new(role)

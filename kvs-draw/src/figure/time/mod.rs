@@ -94,7 +94,7 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> Axis {
     events.bars.iter().rev().filter(|bar| !is_subject(bar)).for_each(|bar| _ = diagram.bar(canvas, bar));
     diagram.faults.iter().for_each(|fault| diagram.fault(canvas, fault));
     diagram.rows.iter().for_each(|node| _ = diagram.server(canvas, *node, &changes, events.since));
-    for (flight, way) in events.flights.iter().zip(&ways).rev().filter(|_| run.store.primary_backup().is_some()) {
+    for (flight, way) in events.flights.iter().zip(&ways).rev().filter(|_| run.store.properties().waits_for_all) {
         if let Some((way, words)) = way.as_ref().zip(diagram.copies(flight, &events.bars, &changes)) {
             canvas.label("good strong", &words, way.places().as_flattened());
         }

@@ -5,6 +5,7 @@ mod tiers;
 use std::f64::consts::{FRAC_PI_2, PI, TAU};
 
 use kvs_core::process::NodeId;
+use kvs_core::zoo::Role;
 use kvs_core::zoo::{Architecture, Shards};
 pub use tiers::are_wired;
 use tiers::tiers;
@@ -283,7 +284,7 @@ impl Layout {
         let nodes = architecture.shard_size().unwrap_or_default() as usize;
         // The largest useful distance between the outermost servers, in widths and heights of a server, but at least so
         // many pixels.
-        let (seats, spread, least) = if architecture.paxos().is_some() {
+        let (seats, spread, least) = if architecture.has_role(Role::Acceptor) {
             let (seats, (across, down)) = self.seats_in_tiers(nodes);
             (seats, (across * 1.6, down * 2.2), (across * 50.0, down * 60.0))
         } else {
@@ -560,7 +561,7 @@ mod tests {
                 for (name, value) in [("shards", shards), ("spares", spares)] {
                     architecture.set(name, value).expect("a number");
                 }
-                if architecture.gossip().is_some() {
+                if architecture.properties().gossips() {
                     architecture.set("replicas", replicas).expect("a number");
                 }
                 look_at(&architecture);

@@ -1,11 +1,10 @@
 //! Draws servers with their entries, and clients with their requests.
 
-use kvs_core::gossip::Updates;
 use kvs_core::op::{KVSResponse, Outcome, ShownValues};
 use kvs_core::process::NodeId;
-use kvs_core::server::{Client, DirectServer, Server};
+use kvs_core::server::{Client, Server};
 use kvs_core::sorted::SortedMap;
-use kvs_core::status::ServerStatus;
+use kvs_core::status::{ShardStatus, StatusSnapshot};
 
 use super::text::{breadth, clip, fit};
 use super::{Artist, rect, status, translate};
@@ -50,7 +49,7 @@ impl Artist<'_> {
             (true, false) => NodeState::Up,
         };
         let client = self.world().node(node).as_client();
-        let status = self.world().node(node).status().filter(|_| state != NodeState::Down);
+        let status = self.world().node(node).status().snapshot().filter(|_| state != NodeState::Down);
         let unsynced = disk_view::unsynced(self.world().disk(node));
         let (role, mut label, shape) = match client {
             Some(client) => self.client(node, client),
@@ -103,7 +102,7 @@ impl Artist<'_> {
 
     /// A line below a server: how many messages wait for it, or that a power cut may lose some of its entries.
     fn footnote(&self, node: NodeId, queue: usize, is_unsynced: bool) -> Option<Element> {
-        let has_entries = || self.world().node(node).as_server().is_some_and(|server| !server.held().is_empty());
+        let has_entries = || self.world().node(node).as_server().is_some_and(|server| !server.lines().is_empty());
         let words = match queue {
             2.. => format!("{} waiting", queue - 1),
             _ if is_unsynced && self.layout.detail == Detail::Card && has_entries() => "not on disk yet".into(),
@@ -119,11 +118,11 @@ impl Artist<'_> {
         &self,
         node: NodeId,
         state: NodeState,
-        status: Option<&ServerStatus>,
+        status: Option<&StatusSnapshot>,
     ) -> (&'static str, String, Vec<Element>) {
         let server = self.world().node(node).as_server();
         let program = self.world().node(node).as_program();
-        let held = || server.map(Server::held).or_else(|| Some(program?.entries().map(String::from).collect()));
+        let held = || server.map(Server::lines).or_else(|| Some(program?.entries().map(String::from).collect()));
         let held = if state == NodeState::Down { None } else { held() };
         let mut label = match (state, held.as_deref()) {
             (NodeState::Down, _) => String::from("Its memory is gone."),
@@ -151,7 +150,7 @@ impl Artist<'_> {
         &self,
         node: NodeId,
         state: NodeState,
-        status: Option<&ServerStatus>,
+        status: Option<&StatusSnapshot>,
         held: Option<&[String]>,
     ) -> Vec<Element> {
         let is_card = self.layout.detail == Detail::Card;
@@ -182,7 +181,7 @@ impl Artist<'_> {
     }
 
     /// A bar at the lower edge of a node: the time left until it suspects a failure, such as Raft's election timeout.
-    fn patience(&self, node: NodeId, status: &ServerStatus) -> Option<Element> {
+    fn patience(&self, node: NodeId, status: &StatusSnapshot) -> Option<Element> {
         let (name, longest) = status.timer?;
         let timers = self.world().timers(node);
         let (_, due) = timers.into_iter().find(|(timer, _)| timer.name() == name)?;
@@ -208,34 +207,15 @@ impl Artist<'_> {
         if self.world().node(node).as_program().is_some_and(|program| program.stopped().is_some()) {
             return "stopped".into();
         }
-        let Some(server) = self.world().node(node).as_server() else { return String::new() };
-        if let Some(word) = self.sharding_badge(node, server) {
-            return word;
+        let status = self.world().node(node).status();
+        if let Some(words) = status.shards.and_then(|shards| sharding_badge(node, shards)) {
+            return words;
         }
-        let gossip = server.gossip();
-        let updates = gossip.and_then(|gossip| gossip.updates());
-        let waiting = server.as_store().map_or(0, DirectServer::parked) + updates.map_or(0, Updates::waiting);
-        match (waiting, gossip.map_or(0, kvs_core::gossip::EpidemicGossip::hot)) {
+        match (status.waiting, status.spreading) {
             (0, 0) => String::new(),
             (0, _) => "spreading".into(),
             (1, _) => "1 waits".into(),
             (waiting, _) => format!("{waiting} wait"),
-        }
-    }
-
-    /// The work left from a change of the shard map.
-    fn sharding_badge(&self, node: NodeId, server: &Server) -> Option<String> {
-        let (sharding, group) = (server.sharding(), server.group());
-        let giver = sharding.and_then(|sharding| sharding.waiting_for().next());
-        if let Some(shard) = giver.or_else(|| group?.waiting_for().first()) {
-            return Some(format!("waits for {shard}"));
-        }
-        if group.is_some_and(|group| !group.leaving().is_empty()) {
-            return Some("hands over".into());
-        }
-        match sharding.map_or(0, |sharding| sharding.leaving().keys().len()) {
-            0 => server.shard_map()?.view().shard_of(node).is_none().then(|| "spare".into()),
-            keys => Some(format!("hands over {keys}")),
         }
     }
 
@@ -325,10 +305,21 @@ impl Artist<'_> {
     }
 }
 
+/// Describes the work that is left from a change of the shard map.
+fn sharding_badge(node: NodeId, shards: ShardStatus<'_>) -> Option<String> {
+    match (shards.waits_for, shards.leaving) {
+        (Some(shard), _) => Some(format!("waits for {shard}")),
+        (None, Some(leaving)) if shards.is_handing_over => Some(format!("hands over {}", leaving.keys().len())),
+        (None, None) if shards.is_handing_over => Some("hands over".into()),
+        (None, _) if shards.map.view().shard_of(node).is_none() => Some("spare".into()),
+        (None, _) => None,
+    }
+}
+
 /// The entries held by the largest group of equal servers. Empty servers don't count.
 pub(super) fn usual_contents(player: &Player) -> Vec<String> {
     let servers = player.architecture().server_ids().filter(|&server| player.world().is_up(server));
-    let held = servers.filter_map(|server| player.world().node(server).as_server().map(Server::held));
+    let held = servers.filter_map(|server| player.world().node(server).as_server().map(Server::lines));
     let mut counts: SortedMap<Vec<String>, u32> = SortedMap::new();
     held.filter(|held| !held.is_empty()).for_each(|held| *counts.entry(held).or_default() += 1);
     counts.into_iter().max_by_key(|(_, count)| *count).map(|(held, _)| held).unwrap_or_default()

@@ -1,13 +1,13 @@
 //! Puts a node's role in its protocol into words.
 
-use kvs_core::status::{EntryState, LogEntry, ServerStatus};
+use kvs_core::status::{EntryState, LogEntry, StatusSnapshot};
 
 use super::text::breadth;
 use crate::picture::term_or_activity;
 
 /// The node's role and ballot, or as much of it as fits in `room` characters. Nothing is cut within a word. A star
 /// marks a leader. While an election runs, shows the votes. For a non-member, shows only the role.
-pub(super) fn badge(status: &ServerStatus, room: usize) -> String {
+pub(super) fn badge(status: &StatusSnapshot, room: usize) -> String {
     let (role, ballot) = (status.role.name(), term_or_activity(status));
     let all = if !status.is_member() {
         vec![role.to_string()]
@@ -25,7 +25,7 @@ pub(super) fn badge(status: &ServerStatus, room: usize) -> String {
 }
 
 /// Describes the node's role, votes and log in sentences, for screen readers.
-pub(super) fn in_words(status: &ServerStatus) -> String {
+pub(super) fn in_words(status: &StatusSnapshot) -> String {
     let term = term_or_activity(status);
     let mut words = format!("It is {}{}{term}.", status.role.name(), if term.is_empty() { "" } else { ", " });
     if let Some((has, needs)) = status.votes {
@@ -56,17 +56,16 @@ fn entry_in_words(LogEntry { index, command, term, state }: &LogEntry) -> String
 #[cfg(test)]
 mod tests {
     use kvs_core::consensus::LogCommand;
-    use kvs_core::status::{ServerRole, Term};
-    use kvs_core::stores::paxos::Ballot;
+    use kvs_core::status::{Ballot, ServerRole, ServerStatus, Term};
 
     use super::*;
 
-    fn status(leads: bool) -> ServerStatus {
+    fn status(leads: bool) -> StatusSnapshot {
         let term = Some(Term::Ballot(Ballot { num: 2, proposer_id: 1 }));
         let entry = |index, state| LogEntry { index, command: Some(LogCommand::Noop), term, state };
         let hole = LogEntry { command: None, ..entry(2, EntryState::Hole) };
         let log = vec![entry(1, EntryState::Applied), hole, entry(3, EntryState::Accepted)];
-        ServerStatus { leads, term, log, ..ServerStatus::new(ServerRole::Leader) }
+        StatusSnapshot { leads, term, log, ..ServerStatus::new(ServerRole::Leader).snapshot().unwrap() }
     }
 
     #[test]
@@ -74,7 +73,7 @@ mod tests {
         assert_eq!(badge(&status(true), 20), "★ leader 2.1");
         assert_eq!(badge(&status(true), 6), "★ 2.1");
         assert_eq!(badge(&status(false), 3), "2.1");
-        assert_eq!(badge(&ServerStatus { role: ServerRole::Learner, ..status(false) }, 20), "learner");
+        assert_eq!(badge(&StatusSnapshot { role: ServerRole::Learner, ..status(false) }, 20), "learner");
     }
 
     #[test]
@@ -86,10 +85,10 @@ mod tests {
 
     #[test]
     fn a_candidate_shows_its_votes() {
-        let candidate = ServerStatus {
+        let candidate = StatusSnapshot {
             term: Some(Term::Election(2)),
             votes: Some((1, 2)),
-            ..ServerStatus::new(ServerRole::Candidate)
+            ..ServerStatus::new(ServerRole::Candidate).snapshot().unwrap()
         };
         assert_eq!(badge(&candidate, 30), "candidate term 2: 1/2 votes");
         assert_eq!(badge(&candidate, 16), "candidate 1/2");

@@ -16,7 +16,7 @@ use kvs_core::process::Payload;
 use kvs_core::request::Write;
 use kvs_core::server::Server;
 use kvs_core::sorted::{SortedMap, SortedSet};
-use kvs_core::status::{EntryState, ServerRole, ServerStatus, Term};
+use kvs_core::status::{EntryState, ServerRole, ShardStatus, StatusSnapshot, Term};
 use kvs_core::storage::StorageRef;
 use kvs_core::time::Time;
 
@@ -289,12 +289,12 @@ impl<'a> Trail<'a> {
             State { writes: self.writers_of(&shown(world, node, self.key).unwrap_or_default())?, ..State::default() };
         if let Some(server) = world.node(node).as_server() {
             state.stamp = stamp(server, self.key);
-            if let Some(map) = server.shard_map() {
+            if let Some(ShardStatus { map, .. }) = server.status().shards {
                 state.is_foreign = !map.owns(node, self.key);
                 state.has_one_owner = map.shard_of(self.key).nodes.len() == 1;
             }
         }
-        if let Some(status) = world.node(node).status() {
+        if let Some(status) = world.node(node).status().snapshot() {
             (state.role, state.leads, state.term) = (Some(status.role), status.leads, status.term);
             state.is_candidate = status.votes.is_some();
             // In the log of another shard than the one that confirmed it, the write has no effect.
@@ -311,10 +311,10 @@ impl<'a> Trail<'a> {
         self.record.operations()[self.write].id
     }
 
-    fn place_in(&self, status: &ServerStatus) -> InLog {
+    fn place_in(&self, status: &StatusSnapshot) -> InLog {
         // A primary keeps what it has proposed. Elsewhere, a proposal is no copy.
         let kept = if status.role == ServerRole::Primary { EntryState::Proposed } else { EntryState::Accepted };
-        let hides_entries = status.log.len() == ServerStatus::LOG_MAX && status.log[0].index > status.next_to_apply;
+        let hides_entries = status.log.len() == StatusSnapshot::LOG_MAX && status.log[0].index > status.next_to_apply;
         match status.log.iter().find(|entry| entry.state >= kept && entry.has(self.id())) {
             Some(entry) if entry.state == EntryState::Applied => InLog::Applied,
             Some(entry) => InLog::Waiting(entry.index),
@@ -323,7 +323,7 @@ impl<'a> Trail<'a> {
         }
     }
 
-    fn note_executions(&mut self, node: NodeId, status: &ServerStatus) {
+    fn note_executions(&mut self, node: NodeId, status: &StatusSnapshot) {
         let first_new = core::mem::replace(&mut self.servers[node.index()].next_to_apply, status.next_to_apply);
         let id = self.id();
         for entry in status.log.iter().filter(|entry| entry.state == EntryState::Applied && entry.index >= first_new) {
@@ -372,8 +372,8 @@ impl Observer for Trail<'_> {
 pub(super) fn shown(world: &World, node: NodeId, key: &Key) -> Option<Vec<Value>> {
     let server = world.node(node).as_server().filter(|_| world.is_up(node))?;
     let own = server.storage().kept(key).values;
-    match server.sharding() {
-        Some(sharding) if own.is_empty() => Some(sharding.leaving().kept(key).values),
+    match server.status().shards.and_then(|shards| shards.leaving) {
+        Some(leaving) if own.is_empty() => Some(leaving.kept(key).values),
         _ => Some(own),
     }
 }

@@ -70,7 +70,7 @@ impl Hunt {
     pub fn new(architecture: Architecture) -> Self {
         let mut faults = Faults::INJECTABLE;
         // Without gossip, no guarantee survives a lost disk.
-        if architecture.gossip().is_none() {
+        if !architecture.properties().gossips() {
             faults = faults.without(&[Fault::Wipe]);
         }
         if !architecture.has_views() {
@@ -175,7 +175,7 @@ fn draw_faults(hunt: &Hunt, random: &mut Random, own: &mut Random) -> Faults {
     keep_one_in(4, &[Fault::Wipe], random);
     keep_one_in(4, &[Fault::FlippedBit], own);
     // With gossip, such a run takes three times as long, and no server has a timeout to miss.
-    keep_one_in(if hunt.architecture.gossip().is_some() { 16 } else { 4 }, &[Fault::Overload], own);
+    keep_one_in(if hunt.architecture.properties().gossips() { 16 } else { 4 }, &[Fault::Overload], own);
     keep_one_in(2, &[Fault::CutLink], random);
     keep_one_in(3, &[Fault::Pause], random);
     keep_one_in(3, &[Fault::Skew, Fault::Drift], random);

@@ -7,9 +7,10 @@ use kvs_core::command::{BatchData, BatchResult, KVStoreError};
 use kvs_core::op::{BatchOperation, KVSOperation, KVSResponse, Key, Outcome, ShownValues, Value};
 use kvs_core::process::NodeId;
 use kvs_core::routing::view::ShardName;
-use kvs_core::server::ReplicatedLog;
 use kvs_core::sorted::{SortedMap, SortedSet};
-use kvs_core::storage::{Group, StorageRef};
+use kvs_core::status::ServerRole;
+use kvs_core::storage::StorageRef;
+use kvs_core::zoo::Architecture;
 
 use super::super::Expected;
 use super::{Interpreter, Problem};
@@ -127,29 +128,33 @@ pub(super) fn is_idle(world: &World) -> bool {
 
 /// Whether all running servers of each shard have the same data, all views are in effect, and no handoff is in
 /// progress.
-pub(super) fn agrees(world: &World) -> bool {
+pub(super) fn agrees(world: &World, store: &Architecture) -> bool {
     let up = world.node_ids().filter(|node| world.is_up(*node));
     let servers = up.filter_map(|node| Some((node, world.node(node).as_server()?)));
     let mut first_of: SortedMap<Option<&ShardName>, StorageRef<'_>> = SortedMap::new();
-    let (mut epochs, mut view_numbers) = (SortedSet::new(), SortedMap::new());
-    for (node, server) in servers.filter(|(_, server)| !server.is_idle()) {
-        let view = server.shard_map().map(|map| map.view());
-        let is_moving = server.as_replicated_log().is_some_and(ReplicatedLog::is_moving_keys);
-        if is_moving || server.sharding().is_some_and(|sharding| !sharding.is_settled()) {
-            return false;
-        }
-        epochs.extend(view.map(|view| view.epoch));
-        // The shard map may name only the proxies of a group.
-        let shard = server.group().map(Group::name).or_else(|| Some(&view?.shard_of(node)?.name));
-        if view.is_some() && shard.is_none() {
+    let (mut epochs, mut terms) = (SortedSet::new(), SortedMap::new());
+    let waits_for_all = store.properties().waits_for_all;
+    for (node, server) in servers {
+        let status = server.status();
+        if status.role == Some(ServerRole::Idle) {
             continue;
         }
-        if let Some(part) = server.primary_backup() {
-            // In a new view, the state transfer may still be in progress.
-            let number = part.view().number;
-            if (part.leads() && !part.is_in_place()) || *view_numbers.entry(shard).or_insert(number) != number {
+        let mut shard = None;
+        if let Some(shards) = status.shards {
+            if !shards.is_settled {
                 return false;
             }
+            let view = shards.map.view();
+            epochs.insert(view.epoch);
+            shard = shards.group.or_else(|| Some(&view.shard_of(node)?.name));
+            if shard.is_none() {
+                continue;
+            }
+        }
+        // In a new view, the state transfer may still be in progress.
+        let is_starting = status.role.is_some_and(ServerRole::is_leading) && !status.leads;
+        if waits_for_all && (is_starting || *terms.entry(shard).or_insert(status.term) != status.term) {
+            return false;
         }
         let first = first_of.entry(shard).or_insert(server.storage());
         let is_same = match (*first, server.storage()) {

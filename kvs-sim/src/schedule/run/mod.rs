@@ -261,7 +261,7 @@ impl<'a> Interpreter<'a> {
             }
             Statement::ExpectHeld { node, key, values } => return self.expect_held(node, &key, &values),
             Statement::ExpectAgree(agree) => {
-                let found = agrees(self.world());
+                let found = agrees(self.world(), self.runner.architecture());
                 let words = |agree: bool| if agree { "equal data" } else { "different data" };
                 return expect(agree == found, || (words(agree).into(), words(found).into()));
             }
@@ -390,9 +390,10 @@ impl<'a> Interpreter<'a> {
 
     fn settle(&mut self, observer: &mut dyn Observer) -> Result<(), Problem> {
         let settled = self.step_until(self.world().now() + SETTLE_MAX, observer, |interpreter| {
-            (is_idle(interpreter.world()) && agrees(interpreter.world())).then_some(())
+            (is_idle(interpreter.world()) && agrees(interpreter.world(), interpreter.runner.architecture()))
+                .then_some(())
         })?;
-        settled.ok_or_else(|| match agrees(self.world()) {
+        settled.ok_or_else(|| match agrees(self.world(), self.runner.architecture()) {
             true => Problem::NeverIdle(SETTLE_MAX),
             false => Problem::DoesNotSettle(SETTLE_MAX),
         })

@@ -135,7 +135,7 @@ impl Cell {
 
 fn cell(key: &Key, id: NodeId, server: Option<&Server>) -> Cell {
     let Some(server) = server else { return Cell::Down };
-    let is_its = server.shard_map().is_none_or(|map| map.owns(id, key));
+    let is_its = server.status().shards.is_none_or(|shards| shards.map.owns(id, key));
     // A key that this server doesn't own is still shown if the server has it.
     let is_kept = server.storage().holds(key);
     if is_its || is_kept { Cell::Holds(read(server, key)) } else { Cell::NotIts }

@@ -1,7 +1,6 @@
 //! The inspector's summary of a server in the Rabia store.
 
 use kvs_core::process::NodeId;
-use kvs_core::server::Server;
 use kvs_core::storage::smr::KVStoreSMR;
 use yew::prelude::*;
 
@@ -9,8 +8,8 @@ use kvs_draw::player::Player;
 
 /// Returns the size, log position, metrics and subscribers of a server's store. Empty for nodes of other stores.
 pub fn inside(player: &Player, node: NodeId) -> Html {
-    let Some(log) = player.world().node(node).as_server().and_then(Server::as_replicated_log) else { return html! {} };
-    let Some(store) = log.machine().state.get::<KVStoreSMR>() else { return html! {} };
+    let Some(server) = player.world().node(node).as_server() else { return html! {} };
+    let Some(store) = server.storage().machine::<KVStoreSMR>() else { return html! {} };
     let (state, config, metrics) = (store.state(), store.config(), store.metrics());
     let names = player.names();
     let kept = format!(
@@ -36,7 +35,7 @@ pub fn inside(player: &Player, node: NodeId) -> Html {
         ("notifications lost by slow subscribers", metrics.lagged),
     ];
     let counts = counts.into_iter().filter(|(_, count)| *count > 0);
-    let subscribers = log.subscribers().map(|(client, prefix, id, is_on_its_way)| {
+    let subscribers = server.status().subscribers.into_iter().map(|(client, prefix, id, is_on_its_way)| {
         let (waiting, lost) = store.bus().waiting(id);
         let of = if prefix.as_str().is_empty() { String::from("all keys") } else { format!("{prefix}…") };
         let underway = if is_on_its_way { "; one is in flight" } else { "" };

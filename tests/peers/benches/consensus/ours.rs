@@ -75,7 +75,7 @@ impl Cluster {
         for _ in 0..20 {
             for node in 0..cluster.members.len() {
                 let has_leader =
-                    cluster.members.iter().filter_map(|member| member.node.status()).any(|it| it.leads);
+                    cluster.members.iter().any(|member| member.node.status().leads);
                 if has_leader && architecture.raft().is_some() {
                     break;
                 }
@@ -88,7 +88,7 @@ impl Cluster {
         }
         let is_asked = |member: &Member| match &member.node {
             Node::Proxy(_) => true,
-            Node::Server(_) => member.node.status().is_some_and(|status| status.leads),
+            Node::Server(_) => member.node.status().leads,
             _ => false,
         };
         if let Some(place) = cluster.members.iter().position(is_asked) {

@@ -154,9 +154,9 @@ fn nonmembers_start_no_election() {
     bench.host.disk = Arc::new(Disk::new(Honesty::Honest));
     bench.raft = Raft::new(bench.raft.options.clone(), [YOU, SHE, ME].into(), ME);
     bench.step(Event::Boot);
-    assert_eq!(bench.raft.status().role, ServerRole::NotAMember);
+    assert_eq!(bench.raft.status().role, Some(ServerRole::NotAMember));
     bench.receive(YOU, entries(1, at(0, 0), &[1], 1));
-    assert_eq!(bench.raft.status().role, ServerRole::Learner);
+    assert_eq!(bench.raft.status().role, Some(ServerRole::Learner));
     assert_eq!(bench.step(Event::Timer(Timer::Election)), []);
-    assert_eq!(bench.raft.status().role, ServerRole::NotAMember);
+    assert_eq!(bench.raft.status().role, Some(ServerRole::NotAMember));
 }

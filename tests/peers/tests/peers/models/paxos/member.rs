@@ -45,7 +45,7 @@ impl Member {
         let (fingerprint, mentions, role, promised) = match &part {
             Part::Proposer(proposer) => {
                 let state = (proposer, incarnation);
-                (fingerprint_of(&state), mentions(&state), proposer.status().role.name(), Ballot::default())
+                (fingerprint_of(&state), mentions(&state), proposer.status().role.unwrap().name(), Ballot::default())
             }
             Part::Acceptor(acceptor) => {
                 (fingerprint_of(&remembered(acceptor)), Mentions::default(), "acceptor", acceptor.promised())

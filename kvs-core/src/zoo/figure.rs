@@ -1,7 +1,8 @@
 //! The figures in which a run can be shown. `kvs-draw` draws them.
 
-use kvs_core::zoo::Architecture;
 use strum::IntoStaticStr;
+
+use super::Architecture;
 
 /// A way to draw a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, IntoStaticStr)]
@@ -56,20 +57,11 @@ impl Figure {
 
     /// Returns the figure that shows the idea of a store.
     pub fn of(store: &Architecture) -> Self {
-        if store.transactions().is_some() {
-            Self::Lanes
-        } else if store.name() == "sharded-causal" {
-            Self::Versions
-        } else if store.sharding.is_some() {
-            Self::Ring
-        } else if store.paxos().is_some() || store.abd().is_some() {
-            Self::Votes
-        } else if store.is_ordered() {
-            Self::Logs
-        } else if store.name() == "local" {
-            Self::Disk
-        } else {
-            Self::Versions
+        match store.info().figure {
+            _ if store.transactions().is_some() => Self::Lanes,
+            Some(figure) => figure,
+            None if store.sharding.is_some() => Self::Ring,
+            None => store.properties().figure,
         }
     }
 }
