@@ -188,7 +188,7 @@ pub mod prelude {
         PrimaryBackup, Process, Rabia, Raft, Random, Replica, ReplicaId, Request, RequestId, RoundRobin, Route, Router,
         Routing, Seed, ServerRole, ServerStatus, ServerValues, Servers, Shardable, Sharded, Siblings, Span,
         StateMachine, Sticky, Summary, Term, Time, Value, VectorClock, Version, Versioned, Viewstamped, hunt::hunt,
-        option, options,
+        option, options, rules, RuleSet,
     };
 }
 

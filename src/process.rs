@@ -36,8 +36,8 @@ pub use kvs_core::options::{option, options};
 ///
 /// A hunt samples runs, and proves nothing. Without an [`invariant`](Process::invariant), it sees a mistake only if
 /// that reaches a client, which can take several faults in a row. An invariant such as "servers that have decided a
-/// key agree" shows it at once. To learn how many [runs](crate::Hunt::runs) your protocol needs, plant a bug, such as a
-/// missing `save`, and see when it is found.
+/// key agree" shows it at once. To learn how many [runs](crate::Hunt::runs) your protocol needs, declare its safety
+/// [`rules!`], switch one off with [`KVSServer::option`](crate::KVSServer::option), and see when that is found.
 ///
 /// # Example
 ///
@@ -80,6 +80,7 @@ pub use kvs_core::options::{option, options};
 pub use kvs_core::process::Process;
 pub use kvs_core::process::{Context, Label};
 pub use kvs_core::request::Request;
+pub use kvs_core::rules::{RuleSet, rules};
 pub use kvs_core::status::{LogEntry, ServerRole, ServerStatus, ServerValues, Term};
 pub use kvs_core::time::{Instant, Span, Time};
 pub use kvs_core::zoo::Servers;

@@ -57,6 +57,7 @@ pub mod quorum;
 pub mod quotes;
 pub mod request;
 pub mod routing;
+pub mod rules;
 pub mod server;
 pub mod sharding;
 pub mod shared;

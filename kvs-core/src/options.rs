@@ -140,7 +140,8 @@ impl OptionSpec {
         Self { only_with, ..self }
     }
 
-    /// Sets the mark of a safety rule that is switched off.
+    /// Sets the mark that a node leaves if the option has an unsafe value. A switch is shorter with
+    /// [`rules!`](crate::rules!).
     #[must_use]
     pub const fn marked(self, mark: Mark) -> Self {
         Self { mark: Some(mark), ..self }
@@ -314,9 +315,9 @@ macro_rules! options {
 
         impl $crate::options::Options for $Name {
             fn specs(&self) -> $crate::options::Specs {
-                const OWN: &[$crate::options::OptionSpec] =
-                    $crate::options!(@table $([$($doc)*] $Type, $($option)?;)*);
-                OWN.iter()$($(.chain(<$Nested as $crate::options::Options>::specs(&self.$field)))?)*.collect()
+                const FIELDS: &[Option<$crate::options::OptionSpec>] =
+                    $crate::options!(@table $([$($doc)*] $Type, [$($option)?] [$($Nested)?];)*);
+                $crate::options::specs_of_fields(FIELDS, &[$($(&self.$field as &$Nested,)?)*])
             }
 
             fn get(&self, option: &str) -> Option<$crate::options::OptionValue> {
@@ -334,15 +335,30 @@ macro_rules! options {
             }
         }
     };
-    (@table $($docs:tt $Type:ty, $($option:expr)?;)*) => {
-        &[$($($option.of_field::<$Type>($crate::options!(@text $docs)),)?)*]
+    (@table $($docs:tt $Type:ty, [$($option:expr)?] [$($Nested:ty)?];)*) => {
+        &[$($(Some($option.of_field::<$Type>($crate::options!(@text $docs))),)? $($crate::options!(@none $Nested),)?)*]
     };
+    (@none $Nested:ty) => { None };
     (@text [$($doc:literal)*]) => { concat!($($doc),*) };
 }
 
 /// Lets the macro name the type in crates without `std`.
 #[doc(hidden)]
 pub type Specs = Vec<&'static OptionSpec>;
+
+/// Returns the options of a struct in the order of its fields. None stands for the next of the `nested` structs.
+#[doc(hidden)]
+pub fn specs_of_fields(fields: &'static [Option<OptionSpec>], nested: &[&dyn Options]) -> Specs {
+    let (mut specs, mut nested) = (Vec::with_capacity(fields.len()), nested.iter());
+    for field in fields {
+        if let Some(option) = field {
+            specs.push(option);
+        } else if let Some(options) = nested.next() {
+            specs.extend(options.specs());
+        }
+    }
+    specs
+}
 
 /// Declares an enum whose variants are the values of an option, each with its name in links and its label on the page.
 /// If a variant has options of its own, they start with the given value.

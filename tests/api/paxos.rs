@@ -56,14 +56,12 @@ enum Step {
     Accepted,
 }
 
-options! {
-    struct Rules {
+rules! {
+    enum Rule {
         /// On: an acceptor saves its promise before it replies.
-        #[option(option("save-promises", "Save promises"))]
-        pub saves_promises: bool = true,
+        SavePromises = ("save-promises", "Save promises", "promised without saving the promise"),
         /// On: a proposer saves its last ballot.
-        #[option(option("save-ballots", "Save ballots"))]
-        pub saves_ballots: bool = true,
+        SaveBallots = ("save-ballots", "Save ballots", "did not save its last ballot"),
     }
 }
 
@@ -71,7 +69,8 @@ type Cx<'a> = Context<'a, Paxos, Owner>;
 
 impl Paxos {
     fn save(&self, cx: &mut Cx<'_>) {
-        cx.save(&(&self.slots, if cx.options().saves_ballots { self.counter } else { 0 }));
+        let counter = if cx.rule(Rule::SaveBallots, self.counter > 0) { self.counter } else { 0 };
+        cx.save(&(&self.slots, counter));
     }
 
     fn on_vote(&mut self, from: NodeId, (name, ballot, step): (u32, Ballot, Step), cx: &mut Cx<'_>) {
@@ -103,7 +102,7 @@ impl Process<Owner> for Paxos {
     type Message = (u32, Ballot, Step);
     /// The name whose round begins again.
     type Timer = u32;
-    type Options = Rules;
+    type Options = RuleSet<Rule>;
 
     fn boot(cx: &mut Cx<'_>) -> Self {
         let (slots, counter) = cx.load().unwrap_or_default();
@@ -147,7 +146,7 @@ impl Process<Owner> for Paxos {
                 Step::Accepted
             }
         };
-        if reply == Step::Accepted || cx.options().saves_promises {
+        if reply == Step::Accepted || cx.rule(Rule::SavePromises, true) {
             self.save(cx);
         }
         cx.durably().send(from, (name, ballot, reply));

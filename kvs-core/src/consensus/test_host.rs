@@ -9,6 +9,7 @@ use crate::disk::{Disk, Honesty};
 use crate::machine::MachineState;
 use crate::message::Message;
 use crate::op::{ClientId, KVSOperation, Key, RequestId, Value};
+use crate::options::OptionSpec;
 use crate::process::{Clocks, Detached, Effect, Host, Leaves, NodeId, PeerMessage, Timer};
 use crate::request::Request;
 use crate::storage::{KVSCore, Machine};
@@ -36,6 +37,7 @@ pub(crate) struct TestHost {
     pub(crate) incarnation: u32,
     /// The replies to clients from the last step.
     pub(crate) replies: Vec<Reply>,
+    pub(crate) rules_off: Vec<&'static OptionSpec>,
 }
 
 impl Default for TestHost {
@@ -46,6 +48,7 @@ impl Default for TestHost {
             now: Instant::START,
             incarnation: 0,
             replies: Vec::new(),
+            rules_off: Vec::new(),
         }
     }
 }
@@ -58,7 +61,8 @@ impl TestHost {
     ) -> Vec<(NodeId, A::Message)> {
         let (mut effects, mut least) = (Vec::new(), Least);
         let clocks = Clocks { now: self.now, ..Clocks::default() };
-        let (incarnation, disk, mut detached) = (self.incarnation, &mut self.disk, Detached::default());
+        let (incarnation, disk, mut detached) =
+            (self.incarnation, &mut self.disk, Detached::new(self.rules_off.clone()));
         let cx = detached.context(
             Host { me: ME, incarnation, clocks, effects: &mut effects, disk, choices: &mut least },
             |message| Message::Peer(PeerMessage::new(message, A::describe)),
@@ -77,7 +81,13 @@ impl TestHost {
 
     /// Crashes the server: only the disk and the clock survive.
     pub(crate) fn crash(&mut self) {
-        *self = Self { disk: self.disk.clone(), incarnation: self.incarnation + 1, now: self.now, ..Self::default() };
+        *self = Self {
+            rules_off: self.rules_off.clone(),
+            disk: self.disk.clone(),
+            incarnation: self.incarnation + 1,
+            now: self.now,
+            ..Self::default()
+        };
     }
 }
 

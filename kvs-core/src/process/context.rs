@@ -13,6 +13,8 @@ use crate::disk::{Disk, StorageFault};
 use crate::machine::{KeyValue, StateMachine, to_answer};
 use crate::message::Message;
 use crate::op::{KVSResponse, RequestId};
+use crate::options::OptionSpec;
+use crate::rules::SafetyRule;
 use crate::time::{Instant, Span, Time};
 
 /// A node refuses to start: its disk is damaged, and without the lost part it could break its promises.
@@ -23,6 +25,7 @@ pub struct Context<'a, P: Protocol<M>, M = KeyValue> {
     host: Host<'a>,
     servers: &'a [NodeId],
     options: &'a dyn Any,
+    rules_off: &'a [&'static OptionSpec],
     saved: &'a mut Saved,
     leaves: Leaves,
     erase_message: fn(P::Message) -> Message,
@@ -30,18 +33,24 @@ pub struct Context<'a, P: Protocol<M>, M = KeyValue> {
 }
 
 /// Provides contexts for a node that is no [`Process`]: a client, or a part of a server in a test.
-#[derive(Default)]
-pub(crate) struct Detached(Saved);
+pub(crate) struct Detached {
+    rules_off: Vec<&'static OptionSpec>,
+    saved: Saved,
+}
 
 impl Detached {
+    pub(crate) fn new(rules_off: Vec<&'static OptionSpec>) -> Self {
+        Self { rules_off, saved: Saved::default() }
+    }
+
     pub(crate) fn context<'a, P: Protocol>(
         &'a mut self,
         host: Host<'a>,
         erase_message: fn(P::Message) -> Message,
         erase_timer: fn(P::Timer) -> Timer,
     ) -> Context<'a, P> {
-        let saved = &mut self.0;
-        Context { host, servers: &[], options: &(), saved, leaves: Leaves::AtOnce, erase_message, erase_timer }
+        let (Self { rules_off, saved }, leaves) = (self, Leaves::AtOnce);
+        Context { host, servers: &[], options: &(), rules_off, saved, leaves, erase_message, erase_timer }
     }
 }
 
@@ -163,8 +172,9 @@ impl<P: Protocol<M>, M> Context<'_, P, M> {
         erase_message: fn(Q::Message) -> Message,
         erase_timer: fn(Q::Timer) -> Timer,
     ) -> Context<'_, Q, N> {
-        let Self { servers, options, leaves, .. } = *self;
-        Context { host: self.host.reborrow(), servers, options, saved: self.saved, leaves, erase_message, erase_timer }
+        let Self { servers, options, rules_off, leaves, .. } = *self;
+        let host = self.host.reborrow();
+        Context { host, servers, options, rules_off, saved: self.saved, leaves, erase_message, erase_timer }
     }
 
     /// Returns `has_changed`. If it is true, the page shows the caller's line as the one at which this step has changed
@@ -181,6 +191,16 @@ impl<P: Protocol<M>, M> Context<'_, P, M> {
     #[track_caller]
     pub fn mark(&mut self, mark: Mark, subject: u64) {
         self.request(Effect::Mark { mark, subject, line: SourceLine::caller() });
+    }
+
+    /// Applies a safety rule of [`rules!`](crate::rules!). Returns `applies` if the rule is on.
+    ///
+    /// Returns false if the rule is switched off. If it `applies`, the step then leaves the rule's mark, once, so that
+    /// the event log and explanations show where the rule was missing. Pass `true` to guard a statement.
+    #[must_use]
+    #[track_caller]
+    pub fn rule<R: SafetyRule>(&mut self, rule: R, applies: bool) -> bool {
+        applies && is_on_or_mark(&R::OPTIONS[rule.index()], self.rules_off, self.host.effects)
     }
 
     /// Refuses to start, because of this fault. The node is down after this step, and its disk unchanged if the step
@@ -205,9 +225,15 @@ impl<P: Protocol<M>, M> Context<'_, P, M> {
 }
 
 impl<'a, P: Process<M>, M: StateMachine> Context<'a, P, M> {
-    pub(super) fn new(host: Host<'a>, servers: &'a [NodeId], options: &'a P::Options, saved: &'a mut Saved) -> Self {
+    pub(super) fn new(
+        host: Host<'a>,
+        servers: &'a [NodeId],
+        options: &'a P::Options,
+        rules_off: &'a [&'static OptionSpec],
+        saved: &'a mut Saved,
+    ) -> Self {
         let (erase_message, erase_timer) = (Self::erased_message, Self::erased_timer);
-        Self { host, servers, options, saved, leaves: Leaves::AtOnce, erase_message, erase_timer }
+        Self { host, servers, options, rules_off, saved, leaves: Leaves::AtOnce, erase_message, erase_timer }
     }
 
     fn erased_message(message: P::Message) -> Message {
@@ -279,4 +305,18 @@ impl<'a, P: Process<M>, M: StateMachine> Context<'a, P, M> {
             }
         }
     }
+}
+
+/// Returns whether a rule is on. Otherwise adds its mark to the effects of the step, unless they have it.
+#[track_caller]
+fn is_on_or_mark(rule: &OptionSpec, rules_off: &[&OptionSpec], effects: &mut Vec<Effect>) -> bool {
+    // Two components of a store can have rules of one name.
+    let Some(mark) = rules_off.iter().find(|off| off.name == rule.name && off.mark == rule.mark).and(rule.mark) else {
+        return true;
+    };
+    let effect = Effect::Mark { mark, subject: 0, line: SourceLine::caller() };
+    if !effects.contains(&effect) {
+        effects.push(effect);
+    }
+    false
 }

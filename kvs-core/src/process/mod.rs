@@ -35,7 +35,8 @@ pub trait Process<M: StateMachine = KeyValue>: Clone + Debug + Send + Sync + 'st
     type Message: Data;
     /// The names of timers; `()` if there is at most one.
     type Timer: TimerName;
-    /// The settings that steps read with [`Context::options`]: a struct of [`options!`](crate::options!), or `()`.
+    /// The settings that steps read with [`Context::options`]: a struct of [`options!`](crate::options!), a
+    /// [`RuleSet`](crate::rules::RuleSet), or `()`.
     type Options: Send + Sync + 'static;
 
     /// Starts the server, for the first time or after a crash.

@@ -16,6 +16,7 @@ use super::{Context, Event, Host, Inspect, NodeId, Process};
 use crate::machine::{StateMachine, from_request};
 use crate::message::Message;
 use crate::op::{KVSResponse, Key, RequestId};
+use crate::options::OptionSpec;
 use crate::sorted::SortedSet;
 use crate::status::{ServerStatus, ServerValues};
 use crate::storage::{KVSCore, StorageRef};
@@ -24,6 +25,7 @@ use crate::storage::{KVSCore, StorageRef};
 pub struct Server {
     hosted: Box<dyn AnyHosted>,
     stores_values: bool,
+    rules_off: Vec<&'static OptionSpec>,
     /// The requests since the boot, if the server drops the copies that the network makes.
     requests: Option<SortedSet<RequestId>>,
     /// Collected at the first look after a step, because most steps aren't looked at.
@@ -35,7 +37,13 @@ impl Server {
     pub fn new<P: Process<M>, M: StateMachine>(options: Arc<P::Options>, servers: Arc<[NodeId]>) -> Self {
         debug_assert!(servers.is_sorted());
         let hosted = Hosted::<P, M> { process: None, options, servers, saved: Saved::default(), machine: PhantomData };
-        Self { hosted: Box::new(hosted), stores_values: true, requests: None, values: OnceBox::new() }
+        Self {
+            hosted: Box::new(hosted),
+            stores_values: true,
+            rules_off: Vec::new(),
+            requests: None,
+            values: OnceBox::new(),
+        }
     }
 
     /// Declares that the server keeps no copy of the values, as a proxy or an acceptor. Checks don't compare it with
@@ -51,6 +59,11 @@ impl Server {
         Self { requests: Some(SortedSet::new()), ..self }
     }
 
+    /// Switches off these [safety rules](Context::rule).
+    pub(crate) fn without_rules(self, rules_off: Vec<&'static OptionSpec>) -> Self {
+        Self { rules_off, ..self }
+    }
+
     /// Handles one event. A server that has not booted ignores all others.
     pub fn step(&mut self, event: Event, host: Host<'_>) {
         if let (Event::Receive { message: Message::Request(request), .. }, Some(seen)) = (&event, &mut self.requests)
@@ -59,7 +72,7 @@ impl Server {
             return;
         }
         self.values = OnceBox::new();
-        self.hosted.step(event, host);
+        self.hosted.step(event, host, &self.rules_off);
     }
 
     /// Returns the process if it is a `P`. None before the boot, and so while the server is down.
@@ -118,8 +131,8 @@ impl Server {
 
 impl Clone for Server {
     fn clone(&self) -> Self {
-        let (hosted, requests) = (self.hosted.duplicate(), self.requests.clone());
-        Self { hosted, stores_values: self.stores_values, requests, values: OnceBox::new() }
+        let (hosted, rules_off, requests) = (self.hosted.duplicate(), self.rules_off.clone(), self.requests.clone());
+        Self { hosted, stores_values: self.stores_values, rules_off, requests, values: OnceBox::new() }
     }
 }
 
@@ -152,7 +165,7 @@ struct Hosted<P: Process<M>, M: StateMachine> {
 }
 
 trait AnyHosted: Send + Sync {
-    fn step(&mut self, event: Event, host: Host<'_>);
+    fn step(&mut self, event: Event, host: Host<'_>, rules_off: &[&'static OptionSpec]);
     fn duplicate(&self) -> Box<dyn AnyHosted>;
     fn state(&self) -> Option<&dyn Any>;
     fn debug(&self) -> Option<&dyn Debug>;
@@ -162,9 +175,9 @@ trait AnyHosted: Send + Sync {
 }
 
 impl<P: Process<M>, M: StateMachine> AnyHosted for Hosted<P, M> {
-    fn step(&mut self, event: Event, mut host: Host<'_>) {
+    fn step(&mut self, event: Event, mut host: Host<'_>, rules_off: &[&'static OptionSpec]) {
         let first_effect = host.effects.len();
-        let mut cx = Context::<P, M>::new(host.reborrow(), &self.servers, &self.options, &mut self.saved);
+        let mut cx = Context::<P, M>::new(host.reborrow(), &self.servers, &self.options, rules_off, &mut self.saved);
         match (event, &mut self.process) {
             (Event::Boot, process) => *process = Some(P::boot(&mut cx)),
             (Event::Receive { from, message }, Some(process)) => receive(process, from, message, &mut cx),

@@ -31,7 +31,9 @@ impl Architecture {
         }
         let map = Arc::new(self.first_map());
         let clients = (0..self.clients).map(|index| Node::Client(self.client(index, &map)));
-        servers.into_iter().map(Node::Server).chain(clients).collect()
+        let rules_off = self.rules_off();
+        let servers = servers.into_iter().map(|server| Node::Server(server.without_rules(rules_off.clone())));
+        servers.chain(clients).collect()
     }
 
     /// Creates the servers that run a program from outside.

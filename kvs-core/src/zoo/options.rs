@@ -12,6 +12,7 @@ use crate::options::{CLUSTER, Needs, OptionSpec, OptionValue, Options, Setting};
 use crate::process::Mark;
 use crate::routing::RoutingOptions;
 use crate::routing::map::Placement;
+use crate::rules::switched_off;
 use crate::server::{ClientOptions, ServerOptions};
 use crate::sharding::ShardingOptions;
 use crate::sorted::SortedMap;
@@ -114,6 +115,15 @@ impl Architecture {
     /// Returns the option whose safety rule is switched off where a node leaves this mark. None for other marks.
     pub fn rule_of(&self, mark: Mark) -> Option<&'static OptionSpec> {
         self.options().map(|(option, _)| option).find(|option| option.mark == Some(mark))
+    }
+
+    /// Returns the safety rules that are switched off.
+    pub(super) fn rules_off(&self) -> Vec<&'static OptionSpec> {
+        let mut rules = Vec::new();
+        for options in COMPONENTS.iter().filter_map(|component| (component.get)(self)) {
+            rules.extend(switched_off(options));
+        }
+        rules
     }
 
     /// Sets an option by name, from text. Options that lose their effect by this return to their defaults. On an error,

@@ -64,11 +64,10 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 pub use message::{Message, Register, RegisterList, Round, Tag, Timer};
-pub use options::Options;
+pub use options::{Options, Rule};
 use registers::{Record, Registers};
 use serde::Serialize;
 
-use self::options::{REPLIED_ALONE, SKIPPED_QUERY, SKIPPED_WRITE_BACK};
 pub use self::store::store;
 use crate::op::{KVSOperation, KVSResponse, Kept, Key, Sender, Value};
 use crate::process::{Context, Inspect, Label, Mark, NodeId, Process};
@@ -172,11 +171,8 @@ impl Process for Abd {
                 cx.mark(KEEPS_TAG, subject);
                 self.update(request, [write.tagged(tag)].into(), cx);
             }
-            _ if self.options.writes_ask => self.query(request, cx),
-            _ => {
-                cx.mark(SKIPPED_QUERY, subject);
-                self.choose_tag(request, write, None, cx);
-            }
+            _ if cx.rule(Rule::WriteAsksFirst, true) => self.query(request, cx),
+            _ => self.choose_tag(request, write, None, cx),
         }
     }
 
@@ -232,13 +228,6 @@ impl Abd {
         self.registers.tags()
     }
 
-    /// Returns how many replicas must answer a query, and how many must store a value, this one included.
-    #[expect(clippy::cast_possible_truncation, reason = "nodes are numbered by u32")]
-    fn quorums(&self) -> (usize, usize) {
-        let (read, write) = self.options.quorums(self.servers.len() as u32);
-        if self.options.asks_majority { (read as usize, write as usize) } else { (1, 1) }
-    }
-
     fn recover(&mut self, cx: &mut Context<'_, Self>) {
         // A replica that has forgotten a tag could give it to another value, and a client's retry a second tag. So it
         // stays out.
@@ -280,11 +269,11 @@ impl Abd {
     }
 
     fn on_query_reply(&mut self, from: NodeId, round: Round, entries: RegisterList, cx: &mut Context<'_, Self>) {
-        let (to_read, to_write) = self.quorums();
         let Some(QuorumOperation { request, phase: QuorumPhase::Query(replies), .. }) = self.in_round(round) else {
             return;
         };
         replies.insert(from, entries);
+        let (to_read, to_write) = quorums(cx);
         if replies.len() < to_read {
             return;
         }
@@ -294,13 +283,10 @@ impl Abd {
             return self.choose_tag(&request, write, newest.first().map(|entry| entry.tag), cx);
         }
         let have_it = replies.values().filter(|entries| **entries == newest).count();
-        if self.options.writes_back && have_it < to_write {
+        if cx.rule(Rule::ReadWritesBack, have_it < to_write) {
             cx.mark(WRITES_BACK, u64::from(request.id.sequence));
             self.update(&request, newest, cx);
         } else {
-            if have_it < to_write {
-                cx.mark(SKIPPED_WRITE_BACK, u64::from(request.id.sequence));
-            }
             self.reply(&request, result(&request.op, &newest), cx);
         }
     }
@@ -329,12 +315,12 @@ impl Abd {
     }
 
     fn on_update_ack(&mut self, from: NodeId, round: Round, cx: &mut Context<'_, Self>) {
-        let (_, to_write) = self.quorums();
         let Some(QuorumOperation { request, phase: QuorumPhase::Update(entries, stored), .. }) = self.in_round(round)
         else {
             return;
         };
         stored.insert(from);
+        let (_, to_write) = quorums(cx);
         if stored.len() >= to_write {
             let (request, entries) = (request.clone(), entries.clone());
             self.reply(&request, result(&request.op, &entries), cx);
@@ -364,9 +350,6 @@ impl Abd {
     #[track_caller]
     fn reply(&mut self, request: &Request, result: KVSResponse, cx: &mut Context<'_, Self>) {
         self.operations.remove(&request.id.client.sender());
-        if !self.options.asks_majority && self.servers.len() > 1 {
-            cx.mark(REPLIED_ALONE, u64::from(request.id.sequence));
-        }
         cx.durably().reply(request.id, result);
     }
 }
@@ -388,6 +371,13 @@ impl QuorumOperation {
             }
         }
     }
+}
+
+/// Returns how many replicas must answer a query, and how many must store a value, this one included.
+#[expect(clippy::cast_possible_truncation, reason = "nodes are numbered by u32")]
+fn quorums(cx: &mut Context<'_, Abd>) -> (usize, usize) {
+    let (read, write) = cx.options().0.quorums(cx.servers().len() as u32);
+    if cx.rule(Rule::AskMajority, read > 1 || write > 1) { (read as usize, write as usize) } else { (1, 1) }
 }
 
 /// What a write stores. None is a deletion.

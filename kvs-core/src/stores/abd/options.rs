@@ -1,12 +1,7 @@
 use crate::options::{LIMITS, Limits, ORDER, SAFETY, options};
-use crate::process::Mark;
 use crate::quorum::majority;
+use crate::rules::{RuleSet, rules};
 use crate::time::Span;
-
-// The marks of rules that are switched off.
-pub(super) const SKIPPED_WRITE_BACK: Mark = Mark("returned a value without storing it at a majority first");
-pub(super) const REPLIED_ALONE: Mark = Mark("replied without waiting for any other replica");
-pub(super) const SKIPPED_QUERY: Mark = Mark("chose the tag of a write without asking the other replicas");
 
 options! {
     /// Options of ABD registers.
@@ -22,16 +17,9 @@ options! {
         /// quorums together are no more than all replicas, a read can miss the newest value.
         #[option(ORDER.named("write-quorum", "Write quorum").between(0, 9))]
         pub write_quorum: u32 = 0,
-        /// On: a read stores its value at a majority before it returns it. Off: a later read can return an older value.
-        #[option(SAFETY.named("read-writes-back", "Reads write back").marked(SKIPPED_WRITE_BACK))]
-        pub writes_back: bool = true,
-        /// On: a write gets a newer tag than a majority has. Off: it can get an older one, and replicas ignore it.
-        #[option(SAFETY.named("write-asks-first", "Writes ask for tags").marked(SKIPPED_QUERY))]
-        pub writes_ask: bool = true,
-        /// On: a coordinator waits for replies from a majority. Off: it replies alone, and the other replicas may not
-        /// have the value.
-        #[option(SAFETY.named("ask-majority", "Wait for a majority").marked(REPLIED_ALONE))]
-        pub asks_majority: bool = true,
+        /// The safety rules.
+        #[options(RuleSet<Rule>)]
+        pub rules: RuleSet<Rule> = RuleSet::default(),
         /// On: a client retries a write at the replica that gave it its tag. Off: it tries the next replica, and the
         /// write can happen twice.
         #[option(SAFETY.named("one-coordinator", "Retry writes at one replica"))]
@@ -39,6 +27,21 @@ options! {
         /// How many records its journal holds.
         #[option(LIMITS)]
         pub limits: Limits = Limits::Usual,
+    }
+}
+
+rules! {
+    /// The safety rules of ABD registers.
+    pub enum Rule {
+        /// On: a read stores its value at a majority before it returns it. Off: a later read can return an older value.
+        ReadWritesBack =
+            ("read-writes-back", "Reads write back", "returned a value without storing it at a majority first"),
+        /// On: a write gets a newer tag than a majority has. Off: it can get an older one, and replicas ignore it.
+        WriteAsksFirst =
+            ("write-asks-first", "Writes ask for tags", "chose the tag of a write without asking the other replicas"),
+        /// On: a coordinator waits for replies from a majority. Off: it replies alone, and the other replicas may not
+        /// have the value.
+        AskMajority = ("ask-majority", "Wait for a majority", "replied without waiting for any other replica"),
     }
 }
 
