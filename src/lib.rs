@@ -186,9 +186,9 @@ pub mod prelude {
         FlatFile, Gossip, Guarantee, Hunt, InMemory, Instant, KVSOperation, KVSResponse, KVSServer, KVStoreError,
         KVStoreSMR, Key, KeyValue, Label, LastWriteWins, Leader, Local, LogEntry, Merge, MultiPaxos, NodeId,
         PrimaryBackup, Process, Rabia, Raft, Random, Replica, ReplicaId, Request, RequestId, RoundRobin, Route, Router,
-        Routing, Seed, ServerRole, ServerStatus, ServerValues, Servers, Shardable, Sharded, Siblings, Span,
+        Routing, RuleSet, Seed, ServerRole, ServerStatus, ServerValues, Servers, Shardable, Sharded, Siblings, Span,
         StateMachine, Sticky, Summary, Term, Time, Value, VectorClock, Version, Versioned, Viewstamped, hunt::hunt,
-        option, options, rules, RuleSet,
+        option, options, rules,
     };
 }
 

@@ -119,19 +119,24 @@ pub struct RuleSet<R> {
 }
 
 impl<R: SafetyRule> RuleSet<R> {
-    /// Whether a rule is on. A step asks [its context](crate::process::Context::rule) instead, which leaves the mark.
+    /// Whether a rule is on. This leaves no mark: where the rule decides, a step asks
+    /// [its context](crate::process::Context::rule).
     pub fn is_on(self, rule: R) -> bool {
         self.off & (1 << rule.index()) == 0
     }
 
-    /// Returns these switches with a rule off.
+    /// Returns these switches with a rule on or off.
     #[must_use]
-    pub fn without(self, rule: R) -> Self {
-        Self { off: self.off | (1 << rule.index()), ..self }
+    pub fn with(self, rule: R, is_on: bool) -> Self {
+        self.with_index(rule.index(), is_on)
     }
 
-    fn bit(option: &str) -> Option<u64> {
-        Some(1 << R::OPTIONS.iter().position(|rule| rule.name == option)?)
+    fn with_index(self, index: usize, is_on: bool) -> Self {
+        Self { off: if is_on { self.off & !(1 << index) } else { self.off | (1 << index) }, ..self }
+    }
+
+    fn index_of(option: &str) -> Option<usize> {
+        R::OPTIONS.iter().position(|rule| rule.name == option)
     }
 }
 
@@ -148,12 +153,12 @@ impl<R: SafetyRule> Options for RuleSet<R> {
     }
 
     fn get(&self, option: &str) -> Option<OptionValue> {
-        Some(OptionValue::Switch(self.off & Self::bit(option)? == 0))
+        Some(OptionValue::Switch(self.off & (1 << Self::index_of(option)?) == 0))
     }
 
     fn set(&mut self, option: &str, value: OptionValue) {
-        if let (Some(bit), OptionValue::Switch(is_on)) = (Self::bit(option), value) {
-            self.off = if is_on { self.off & !bit } else { self.off | bit };
+        if let (Some(index), OptionValue::Switch(is_on)) = (Self::index_of(option), value) {
+            *self = self.with_index(index, is_on);
         }
     }
 }

@@ -27,7 +27,7 @@ async fn a_click_on_a_message_shows_its_line_and_a_rule_that_is_off_has_one() {
                 return top > 0 && bottom < innerHeight && document.documentElement.scrollHeight <= innerHeight";
             assert_eq!(page.script(fits).await, true);
             page.click("kvs-code .rules button").await;
-            marks(&page, "rules.vote_once").await;
+            marks(&page, "Rule::VoteOnce").await;
             page.click(".code .close").await;
             page.until("the figure is back", "return document.querySelector('.own').clientHeight > 100").await;
         })

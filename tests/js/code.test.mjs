@@ -37,7 +37,9 @@ test("each line that sends or marks is in an excerpt, which is a whole function 
 });
 
 test("each safety option has a line", () => {
-  assert.equal(rules.length, grep(String.raw`option\(SAFETY`).length);
+  const inRules = (text) => text.match(/^rules! \{$.*?^\}$/gms)?.flatMap((body) => body.match(/^ {8}\w+ =/gm)) ?? [];
+  const declared = Object.keys(files).flatMap((path) => inRules(linesOf(path).join("\n")));
+  assert.equal(rules.length, declared.length + grep(String.raw`option\(SAFETY`).length);
   for (const { name, places } of rules) {
     const [path, number] = places[0]?.split(":") ?? assert.fail(`no line reads ${name}`);
     assert.ok(around(files[path], Number(number)), name);
@@ -46,6 +48,6 @@ test("each safety option has a line", () => {
     rules
       .filter((rule) => rule.name === name)
       .map(({ places: [place] }) => `${place} ${linesOf(place.split(":")[0])[place.split(":")[1] - 1]}`);
-  assert.match(texts("vote-once")[0], /raft\/election\.rs.*vote_once/);
-  assert.match(texts("leases-bind").join("\n"), /paxos\/.*leases_bind.*\n.*primary_backup\/.*leases_bind/);
+  assert.match(texts("vote-once")[0], /raft\/election\.rs.*cx\.rule\(Rule::VoteOnce/);
+  assert.match(texts("leases-bind").join("\n"), /paxos\/.*Rule::LeasesBind.*\n.*primary_backup\/.*Rule::LeasesBind/);
 });

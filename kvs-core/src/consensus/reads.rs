@@ -19,7 +19,7 @@ choices! {
     }
 }
 
-// The marks of rules that are switched off.
+// The marks of options with unsafe values.
 pub(crate) const READ_ALONE: Mark = Mark("answered a read without asking the other servers");
 
 /// The option of each protocol that has several read modes.

@@ -9,9 +9,10 @@ use crate::disk::{Disk, Honesty};
 use crate::machine::MachineState;
 use crate::message::Message;
 use crate::op::{ClientId, KVSOperation, Key, RequestId, Value};
-use crate::options::OptionSpec;
+use crate::options::{OptionSpec, Options};
 use crate::process::{Clocks, Detached, Effect, Host, Leaves, NodeId, PeerMessage, Timer};
 use crate::request::Request;
+use crate::rules::switched_off;
 use crate::storage::{KVSCore, Machine};
 use crate::time::Instant;
 
@@ -37,7 +38,7 @@ pub(crate) struct TestHost {
     pub(crate) incarnation: u32,
     /// The replies to clients from the last step.
     pub(crate) replies: Vec<Reply>,
-    pub(crate) rules_off: Vec<&'static OptionSpec>,
+    rules_off: Vec<&'static OptionSpec>,
 }
 
 impl Default for TestHost {
@@ -54,6 +55,11 @@ impl Default for TestHost {
 }
 
 impl TestHost {
+    /// Creates a host whose contexts know which rules are off in these options.
+    pub(crate) fn following(options: &dyn Options) -> Self {
+        Self { rules_off: switched_off(options), ..Self::default() }
+    }
+
     /// Runs a step and returns the messages it sends. Panics if a message does not wait for the disk.
     pub(crate) fn step<A: Agreement>(
         &mut self,

@@ -16,11 +16,12 @@ use alloc::vec::Vec;
 
 use serde::Serialize;
 
-use super::{Item, RumorId};
+use super::{Item, Rule, RumorId};
 use crate::crdt::Stored;
 use crate::lattice::{Dot, Merge, ReplicaId, VectorClock};
 use crate::op::Key;
 use crate::options::choices;
+use crate::process::{Context, Protocol};
 use crate::sorted::SortedMap;
 use crate::storage::LatticeKVSCore;
 
@@ -121,15 +122,23 @@ impl Updates {
         !is_known
     }
 
-    /// Applies and returns all updates that are ready. With `heeds_causes` off, an update waits only for earlier ones
-    /// of the same origin.
-    pub(super) fn deliver(&mut self, store: &mut LatticeKVSCore, heeds_causes: bool) -> Vec<Dot> {
+    /// Returns an update that is the next one of its origin, and whose dependencies are applied.
+    fn next_ready<R: Protocol>(&self, cx: &mut Context<'_, R>) -> Option<Dot> {
+        for (dot, item) in &self.waiting {
+            if dot.count != self.applied.get(dot.replica) + 1 {
+                continue;
+            }
+            if !cx.rule(Rule::HeedCauses, item.deps.as_ref().is_some_and(|causes| !self.applied.has_seen(causes))) {
+                return Some(*dot);
+            }
+        }
+        None
+    }
+
+    /// Applies and returns all updates that are ready.
+    pub(super) fn deliver<R: Protocol>(&mut self, store: &mut LatticeKVSCore, cx: &mut Context<'_, R>) -> Vec<Dot> {
         let mut delivered = Vec::new();
-        let is_ready = |applied: &VectorClock, (dot, item): &(&Dot, &Item)| {
-            let causes = item.deps.as_ref().filter(|_| heeds_causes);
-            dot.count == applied.get(dot.replica) + 1 && causes.is_none_or(|causes| applied.has_seen(causes))
-        };
-        while let Some(dot) = self.waiting.iter().find(|next| is_ready(&self.applied, next)).map(|(dot, _)| *dot) {
+        while let Some(dot) = self.next_ready(cx) {
             let Some(item) = self.waiting.remove(&dot) else { break };
             self.applied.bump(dot.replica);
             store.observe(&item.value);

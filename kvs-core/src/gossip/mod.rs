@@ -37,6 +37,7 @@ use crate::process::Label;
 use crate::process::Payload;
 use crate::process::{Context, Event, Mark, NodeId, Protocol};
 use crate::request::Write;
+use crate::rules::{RuleSet, rules};
 use crate::sorted::SortedSet;
 use crate::storage::LatticeKVSCore;
 use crate::time::Span;
@@ -94,10 +95,9 @@ options! {
         /// depends on.
         #[option(GOSSIP.named("delivery", "Delivery"))]
         pub delivery: Delivery = Delivery::Eventual,
-        /// For causal delivery. On: an update waits for the updates that it depends on. Off: clients can see a write
-        /// without them.
-        #[option(SAFETY.named("heed-causes", "Wait for dependencies").only_with(CAUSAL))]
-        pub heeds_causes: bool = true,
+        /// The safety rules.
+        #[options(RuleSet<Rule>)]
+        pub rules: RuleSet<Rule> = RuleSet::default(),
         /// Key and version: every new version of a key starts a rumor. Key only: just the first one does, and later
         /// versions wait for anti-entropy.
         #[option(SAFETY.named("rumor-identity", "Rumor identity").only_with(RUMORS_OF_KEYS))]
@@ -105,6 +105,16 @@ options! {
         /// How long the death certificates (tombstones) of deleted keys are kept.
         #[options(Certificates)]
         pub certificates: Certificates = Certificates::default(),
+    }
+}
+
+rules! {
+    /// The safety rules of gossip.
+    pub enum Rule {
+        /// For causal delivery. On: an update waits for the updates that it depends on. Off: clients can see a write
+        /// without them.
+        HeedCauses = ("heed-causes", "Wait for dependencies", "applied an update before the updates that it depends on")
+            .only_with(CAUSAL),
     }
 }
 
@@ -473,7 +483,7 @@ impl EpidemicGossip {
     /// Applies the updates whose dependencies have arrived.
     fn deliver<R: Protocol>(&mut self, store: &mut LatticeKVSCore, cx: &mut Context<'_, R>) {
         let Some(updates) = &mut self.updates else { return };
-        let delivered = updates.deliver(store, self.config.heeds_causes);
+        let delivered = updates.deliver(store, cx);
         if self.config.rumor_mongering {
             delivered.iter().for_each(|dot| updates.start_rumor(*dot));
         }

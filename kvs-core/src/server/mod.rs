@@ -23,7 +23,7 @@ pub use client::{
     MAY_HAVE_ARRIVED, MAY_STILL_ARRIVE, NEVER_LEFT, NEVER_THERE, OVERWRITES, OnMismatch, PUT_ON_TOP, REDIRECTED,
     REROUTED, RETRIED, ReadContext, Recovery, SECOND_ROUND, TAKEN_FOR_SUCCESS,
 };
-pub use direct::{CausalReads, DirectServer, DirectTimer, PARKED, Pipeline, ReplicatedInto, ServerOptions};
+pub use direct::{DirectServer, DirectTimer, PARKED, Pipeline, ReplicatedInto, ServerOptions, ServerRule};
 pub use node::{Node, Work};
 pub use packet_loss::PacketLossWrapper;
 pub use program::{Program, ProgramServer};

@@ -7,7 +7,7 @@ use crate::process::{Context, Inspect, Mark, NodeId, Process};
 use crate::request::Request;
 use crate::status::{Activity, ServerRole, ServerStatus};
 use crate::storage::journal::Journal;
-use crate::storage::transactions::{COUNTED_ANEW, TransactionOptions};
+use crate::storage::transactions::Rule;
 use crate::transaction::{Answer, Timestamp, TransactionOp};
 
 /// The timestamp server has written a higher bound to disk.
@@ -28,14 +28,13 @@ pub struct TimestampServer {
 impl Process for TimestampServer {
     type Message = ();
     type Timer = ();
-    type Options = TransactionOptions;
+    type Options = ();
 
     fn boot(cx: &mut Context<'_, Self>) -> Self {
         let mut journal = Journal::default();
         let mut bound = 0;
         match journal.recover(cx.disk()) {
-            Ok(Some((saved, _))) if cx.options().keeps_bound => bound = saved,
-            Ok(_) if !cx.options().keeps_bound && cx.incarnation() > 0 => cx.mark(COUNTED_ANEW, 0),
+            Ok(Some((saved, _))) if cx.rule(Rule::KeepTimestamps, true) => bound = saved,
             Ok(_) => {}
             Err(damaged) => cx.refuse_to_start(damaged.fault),
         }

@@ -51,7 +51,7 @@ use crate::status::ShardStatus;
 use crate::storage::{Entries, Parcel, StorageRef};
 use crate::time::Span;
 
-// The marks of rules that are switched off.
+// The marks of options with unsafe values.
 const UNFENCED: Mark = Mark("served a key that it did not own");
 
 options! {

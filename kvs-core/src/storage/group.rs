@@ -9,6 +9,7 @@ use crate::op::{KVSOperation, Key};
 use crate::options::{Needs, SAFETY, options};
 use crate::routing::map::ShardMap;
 use crate::routing::view::{Shard, ShardName, View};
+use crate::rules::{RuleSet, rules};
 use crate::sorted::SortedSet;
 
 options! {
@@ -18,12 +19,20 @@ options! {
         /// loses these writes.
         #[option(SAFETY.named("fencing", "Fencing").needs(Needs::Groups))]
         pub fencing: bool = true,
-        /// On: each group enters a shard map at one place of its log. Off: each server enters it when it hears of it.
-        #[option(SAFETY.named("map-in-log", "Shard map in the log").needs(Needs::Groups))]
-        pub map_in_log: bool = true,
+        /// The safety rules.
+        #[options(RuleSet<MoveRule>)]
+        pub rules: RuleSet<MoveRule> = RuleSet::default(),
         /// On: keys move with the last response to each client. Off: the new owner executes a repeated request again.
         #[option(SAFETY.named("move-responses", "Responses move with keys").needs(Needs::Groups))]
         pub responses_move: bool = true,
+    }
+}
+
+rules! {
+    /// The safety rules of the servers that move keys.
+    pub enum MoveRule {
+        /// On: each group enters a shard map at one place of its log. Off: each server enters it when it hears of it.
+        MapInLog = ("map-in-log", "Shard map in the log", "entered a shard map outside its log").needs(Needs::Groups),
     }
 }
 
@@ -87,11 +96,6 @@ impl Group {
     /// Returns the epoch of the current shard map.
     pub fn epoch(&self) -> u32 {
         self.map.view().epoch
-    }
-
-    /// Returns the rules for keys that move.
-    pub fn rules(&self) -> &MoveRules {
-        &self.rules
     }
 
     /// Returns the groups that have not handed over their keys yet.

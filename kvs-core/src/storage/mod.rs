@@ -18,7 +18,7 @@ use alloc::vec::Vec;
 
 pub use entries::{Entries, Parcel};
 pub use frame::records;
-pub use group::{Group, GroupSnapshot, MoveRules};
+pub use group::{Group, GroupSnapshot, MoveRule, MoveRules};
 pub use lattice_core::{LatticeKVSCore, Timestamps};
 pub use machine::{Known, Machine, MachineSnapshot, Sessions};
 

@@ -11,9 +11,9 @@ use serde::{Deserialize, Serialize};
 use crate::chunked::ChunkedMap;
 use crate::data::Random;
 use crate::machine::{Snapshot, StateMachine};
-use crate::mark::Mark;
 use crate::op::{KVSOperation, KVSResponse, Key, Value};
 use crate::options::{CLIENTS, Condition, SAFETY, STORE, choices, options};
+use crate::rules::{RuleSet, rules};
 use crate::sorted::{SortedMap, SortedSet};
 use crate::time::Span;
 use crate::transaction::{Action, Answer, Lock, Mutation, ShardCommand, Timestamp, TransactionOp};
@@ -21,9 +21,6 @@ use crate::version::{Version, Versioned};
 
 const SNAPSHOTS: &[Condition] = &[Condition::IsNot("isolation", "read-committed")];
 const TIMESTAMP_SERVER: &[Condition] = &[Condition::Is("timestamps-from", "server")];
-
-// The marks of rules that are switched off.
-pub(crate) const COUNTED_ANEW: Mark = Mark("began to count its timestamps from 1 again");
 
 options! {
     /// The options of a store with transactions.
@@ -51,14 +48,21 @@ options! {
         /// transaction.
         #[option(SAFETY.named("note-rollbacks", "Remember rollbacks"))]
         pub notes_rollbacks: bool = true,
-        /// On: after a crash, the timestamp server continues above all earlier timestamps. Off: it starts from 1 again.
-        #[option(SAFETY.named("keep-timestamps", "Timestamps survive crashes")
-            .marked(COUNTED_ANEW)
-            .only_with(TIMESTAMP_SERVER))]
-        pub keeps_bound: bool = true,
+        /// The safety rules.
+        #[options(RuleSet<Rule>)]
+        pub rules: RuleSet<Rule> = RuleSet::default(),
         /// Where a client gets its timestamps. Its own clock may be wrong.
         #[option(SAFETY.named("timestamps-from", "Timestamps"))]
         pub source: TimestampSource = TimestampSource::Server,
+    }
+}
+
+rules! {
+    /// The safety rules of the timestamp server.
+    pub enum Rule {
+        /// On: after a crash, the timestamp server continues above all earlier timestamps. Off: it starts from 1 again.
+        KeepTimestamps = ("keep-timestamps", "Timestamps survive crashes", "began to count its timestamps from 1 again")
+            .only_with(TIMESTAMP_SERVER),
     }
 }
 

@@ -10,6 +10,7 @@ use crate::choice::Probability;
 use crate::command::KVStoreError;
 use crate::op::{KVSResponse, Key, Value};
 use crate::options::{CLUSTER, SAFETY, choices, options};
+use crate::rules::{RuleSet, rules};
 use crate::sorted::SortedMap;
 use crate::version::{Version, Versioned};
 
@@ -32,10 +33,18 @@ options! {
         /// version.
         #[option(SAFETY.named("insert", "Check and insert"))]
         pub insert: Insert = Insert::AtOnce,
+        /// The safety rules.
+        #[options(RuleSet<Rule>)]
+        pub rules: RuleSet<Rule> = RuleSet::default(),
+    }
+}
+
+rules! {
+    /// The safety rules of the versioned server.
+    pub enum Rule {
         /// On: the server ignores copies of a message that the network made. Off: it executes them. After a restart it
         /// no longer knows old messages.
-        #[option(SAFETY.named("drop-copies", "Server drops duplicates"))]
-        pub drops_copies: bool = true,
+        DropCopies = ("drop-copies", "Server drops duplicates", "executed a duplicate or outdated message"),
     }
 }
 

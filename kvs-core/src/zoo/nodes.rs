@@ -26,8 +26,8 @@ impl Architecture {
             Some(program) => self.program_servers(program),
             None => self.groups().flat_map(|group| self.protocol.build(self, &group.map(NodeId).collect())).collect(),
         };
-        if let (Some(options), Some(me)) = (self.transactions(), self.timestamp_server()) {
-            servers.push(Server::new::<TimestampServer, _>(Arc::new(*options), [me].into()).without_values());
+        if let Some(me) = self.timestamp_server() {
+            servers.push(Server::new::<TimestampServer, _>(Arc::default(), [me].into()).without_values());
         }
         let map = Arc::new(self.first_map());
         let clients = (0..self.clients).map(|index| Node::Client(self.client(index, &map)));

@@ -13,7 +13,7 @@ use crate::process::Mark;
 use crate::routing::RoutingOptions;
 use crate::routing::map::Placement;
 use crate::rules::switched_off;
-use crate::server::{ClientOptions, ServerOptions};
+use crate::server::ClientOptions;
 use crate::sharding::ShardingOptions;
 use crate::sorted::SortedMap;
 use crate::storage::engine::EngineOptions;
@@ -60,7 +60,6 @@ const COMPONENTS: &[Component] = &[
     component!(storage: StorageOptions::Versioned(VersionedOptions { engine: EngineOptions::FlatFile(it), .. }) => it),
     component!(storage: StorageOptions::Versioned(VersionedOptions { engine: EngineOptions::Embedded(it), .. }) => it),
     component!(server: it => it),
-    component!(server: ServerOptions { causal_reads, .. } => causal_reads),
     component!(client: ClientOptions { clerk: Some(it), .. } => it),
     component!(client: it => it),
     component!(links: it => it),

@@ -265,7 +265,7 @@ fn rules_missed(recording: Recording, until: Time) -> Vec<&'static str> {
 
 #[test]
 fn a_rule_leaves_its_mark_only_if_it_is_off() {
-    const WEAKENED: [&str; 27] = [
+    const WEAKENED: &[&str] = &[
         "raft vote-once=off pre-vote=off election-timeout=100ms",
         "raft vote-for-whole-logs=off pre-vote=off election-timeout=100ms",
         "raft commit-own-term=off batch=1 pre-vote=off election-timeout=100ms",
@@ -293,6 +293,23 @@ fn a_rule_leaves_its_mark_only_if_it_is_off() {
         "local pipeline=split",
         "sharded fencing=off",
         "transactions keep-timestamps=off",
+        "raft keep-vote=off",
+        "raft heed-leader=off reads=lease pre-vote=off election-timeout=100ms",
+        "raft replies-by-term=off pre-vote=off election-timeout=100ms",
+        "raft reads-start-round=off reads=read-index",
+        "vr keep-view=off",
+        "linearizable ballot-journal=off",
+        "linearizable table-in-snapshot=off",
+        "linearizable leases-bind=off reads=lease",
+        "primary-backup leases-bind=off primary-reads=lease",
+        "smr persist-votes=off",
+        "smr answer-stragglers=off",
+        "replicated new-incarnation=off",
+        "replicated own-writes=off values=mv-register",
+        "replicated heed-causes=off delivery=causal loss=25%",
+        "sharded-raft map-in-log=off",
+        "raft one-change-at-a-time=off spares=2",
+        "versioned drop-copies=off duplication=25%",
     ];
     for store in WEAKENED {
         let architecture = Schedule::parse(&format!("zoo {store}")).expect("a store").architecture;
@@ -310,6 +327,23 @@ fn a_rule_leaves_its_mark_only_if_it_is_off() {
             rules.contains(&option)
         };
         assert!((0..300).any(has_mark), "{store}");
+    }
+}
+
+/// Random runs rarely reach these rules.
+#[test]
+fn rare_rules_leave_their_marks() {
+    for (scenario, rule) in [
+        ("a_hole_left_open", "fill-holes"),
+        ("album_and_acl", "wait-for-causes"),
+        ("deleted_without_a_trace", "name-deletions"),
+        ("open_get_all", "closed-get-all"),
+        ("raft_two_majorities", "change-after-own-entry"),
+    ] {
+        let path = format!("{}/tests/scenarios/{scenario}.kvs", env!("CARGO_MANIFEST_DIR"));
+        let schedule = Schedule::parse(&std::fs::read_to_string(path).expect("a file")).expect("a schedule");
+        let ScheduleOutcome { recording, end, .. } = schedule.run(&mut ());
+        assert!(rules_missed(recording, end).contains(&rule), "{scenario}");
     }
 }
 

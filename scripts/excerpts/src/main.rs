@@ -12,12 +12,12 @@ use std::path::{Path, PathBuf};
 
 use source::{Function, Rule, Source};
 
-/// A line that reads the field of a safety option.
+/// A line that applies a rule, or reads the field of another safety option.
 struct Place<'a> {
     path: &'a Path,
     function: &'a Function,
     line: usize,
-    /// Higher if the field is more likely the option's, and not another one of the same name.
+    /// Higher if the line more likely means this option, and not something else of the same name.
     rank: usize,
 }
 
@@ -80,7 +80,7 @@ fn places_of<'a>(rule: &Rule, declared_in: &Path, sources: &'a [Source]) -> Vec<
         // The catalog reads options only to describe a store, or to set it up.
         let is_catalog = path.starts_with("kvs-core/src/zoo") || path.ends_with("store.rs");
         for function in functions {
-            for read in function.reads.iter().filter(|read| read.field == rule.field) {
+            for read in function.reads.iter().filter(|read| read.name == rule.ident) {
                 let rank = if is_catalog { 0 } else { closeness + 10 * usize::from(read.is_of_options) };
                 places.push(Place { path, function, line: read.line, rank });
             }

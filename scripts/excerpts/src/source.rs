@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use syn::parse::ParseStream;
 use syn::punctuated::Punctuated;
 use syn::visit::{self, Visit};
-use syn::{Attribute, Block, Expr, ExprLit, Ident, Item, Lit, Member, Pat, Signature, Token, Type, Visibility};
+use syn::{Attribute, Block, Expr, ExprLit, Ident, Item, Lit, Member, Signature, Token, Type, Visibility};
 
 /// A file of Rust, without its tests.
 pub(crate) struct Source {
@@ -29,15 +29,13 @@ pub(crate) struct Function {
     /// Whether it has a variable `cx`.
     pub(crate) has_context: bool,
     pub(crate) reads: Vec<Read>,
-    /// The fields that have become variables, as in `let CausalReads { wait, .. } = self.options.causal_reads`.
-    unpacked: Vec<Ident>,
 }
 
-/// A use of a field, as in `self.options.vote_once`.
+/// A use of a rule, as in `cx.rule(Rule::VoteOnce, …)`, or of a field, as in `self.options.reads`.
 pub(crate) struct Read {
-    pub(crate) field: Ident,
+    pub(crate) name: Ident,
     pub(crate) line: usize,
-    /// Whether it is surely a field of options.
+    /// Whether it is surely a use of an option.
     pub(crate) is_of_options: bool,
 }
 
@@ -46,7 +44,8 @@ pub(crate) struct Rule {
     pub(crate) name: String,
     /// The first line of its doc comment.
     pub(crate) help: String,
-    pub(crate) field: Ident,
+    /// Its variant in `rules!`, or its field in `options!`.
+    pub(crate) ident: Ident,
 }
 
 impl Source {
@@ -58,6 +57,9 @@ impl Source {
             match item {
                 Item::Mod(module) if module.ident == "tests" => {}
                 Item::Macro(call) if call.mac.path.is_ident("options") => {
+                    source.rules.extend(call.mac.parse_body_with(parse_options)?);
+                }
+                Item::Macro(call) if call.mac.path.is_ident("rules") => {
                     source.rules.extend(call.mac.parse_body_with(parse_rules)?);
                 }
                 _ => source.visit_item(item),
@@ -103,28 +105,18 @@ impl Visit<'_> for Function {
         visit::visit_expr_field(self, access);
         if let Member::Named(field) = &access.member {
             let is_of_options = is_in_options(&access.base);
-            self.reads.push(Read { field: field.clone(), line: field.span().start().line, is_of_options });
+            self.reads.push(Read { name: field.clone(), line: field.span().start().line, is_of_options });
         }
     }
 
-    fn visit_local(&mut self, local: &syn::Local) {
-        visit::visit_local(self, local);
-        if let (Pat::Struct(pattern), Some(value)) = (&local.pat, &local.init)
-            && is_in_options(&value.expr)
+    fn visit_expr_method_call(&mut self, call: &syn::ExprMethodCall) {
+        visit::visit_expr_method_call(self, call);
+        if call.method == "rule"
+            && let Some(Expr::Path(rule)) = call.args.first()
+            && let Some(variant) = rule.path.segments.last()
         {
-            for field in &pattern.fields {
-                if let Member::Named(name) = &field.member {
-                    self.unpacked.push(name.clone());
-                }
-            }
-        }
-    }
-
-    fn visit_expr_path(&mut self, variable: &syn::ExprPath) {
-        if let Some(name) = variable.path.get_ident()
-            && self.unpacked.contains(name)
-        {
-            self.reads.push(Read { field: name.clone(), line: name.span().start().line, is_of_options: true });
+            let line = call.method.span().start().line;
+            self.reads.push(Read { name: variant.ident.clone(), line, is_of_options: true });
         }
     }
 
@@ -138,7 +130,7 @@ impl Visit<'_> for Function {
 
 /// Whether an expression such as `self.options.reads` has one of the names that options have.
 fn is_in_options(expression: &Expr) -> bool {
-    let is_known = |name: &Ident| ["options", "config", "rules", "safety"].iter().any(|known| name == known);
+    let is_known = |name: &Ident| ["options", "config", "rules"].iter().any(|known| name == known);
     match expression {
         Expr::Path(variable) => variable.path.get_ident().is_some_and(is_known),
         Expr::Field(syn::ExprField { base, member: Member::Named(field), .. }) => {
@@ -148,8 +140,19 @@ fn is_in_options(expression: &Expr) -> bool {
     }
 }
 
-/// Parses the body of `options!`, a struct whose fields have default values. Returns its safety options.
+/// Parses the body of `rules!`, an enum whose variants are equal to their texts.
 fn parse_rules(input: ParseStream<'_>) -> syn::Result<Vec<Rule>> {
+    let mut rules = Vec::new();
+    for variant in input.parse::<syn::ItemEnum>()?.variants {
+        let name = variant.discriminant.and_then(|(_, texts)| name_of_rule(&texts));
+        let name = name.ok_or_else(|| syn::Error::new(variant.ident.span(), "a rule has no name"))?;
+        rules.push(Rule { name, help: help(&variant.attrs), ident: variant.ident });
+    }
+    Ok(rules)
+}
+
+/// Parses the body of `options!`, a struct whose fields have default values. Returns its safety options.
+fn parse_options(input: ParseStream<'_>) -> syn::Result<Vec<Rule>> {
     input.call(Attribute::parse_outer)?;
     input.parse::<Visibility>()?;
     input.parse::<Token![struct]>()?;
@@ -163,7 +166,7 @@ fn parse_rules(input: ParseStream<'_>) -> syn::Result<Vec<Rule>> {
 fn parse_field(input: ParseStream<'_>) -> syn::Result<Option<Rule>> {
     let attributes = input.call(Attribute::parse_outer)?;
     input.parse::<Visibility>()?;
-    let field = input.parse()?;
+    let ident = input.parse()?;
     input.parse::<Token![:]>()?;
     input.parse::<Type>()?;
     input.parse::<Token![=]>()?;
@@ -171,16 +174,24 @@ fn parse_field(input: ParseStream<'_>) -> syn::Result<Option<Rule>> {
     let Some(option) = attributes.iter().find(|attribute| attribute.path().is_ident("option")) else {
         return Ok(None);
     };
-    let help = attributes.iter().find_map(|doc| string(&doc.meta.require_name_value().ok()?.value)).unwrap_or_default();
-    Ok(name_of_rule(&option.parse_args()?).map(|name| Rule { name, help: help.trim().to_owned(), field }))
+    Ok(name_of_rule(&option.parse_args()?).map(|name| Rule { name, help: help(&attributes), ident }))
 }
 
-/// Returns the name in `SAFETY.named("name", …)`, which further calls may follow.
+/// Returns the first line of a doc comment.
+fn help(attributes: &[Attribute]) -> String {
+    let line = attributes.iter().find_map(|doc| string(&doc.meta.require_name_value().ok()?.value));
+    line.unwrap_or_default().trim().to_owned()
+}
+
+/// Returns the name in `("name", …)` or `SAFETY.named("name", …)`, which further calls may follow.
 fn name_of_rule(option: &Expr) -> Option<String> {
-    let Expr::MethodCall(call) = option else { return None };
-    match &*call.receiver {
-        Expr::Path(group) if group.path.is_ident("SAFETY") => string(call.args.first()?),
-        receiver => name_of_rule(receiver),
+    match option {
+        Expr::Tuple(texts) => string(texts.elems.first()?),
+        Expr::MethodCall(call) => match &*call.receiver {
+            Expr::Path(group) if group.path.is_ident("SAFETY") => string(call.args.first()?),
+            receiver => name_of_rule(receiver),
+        },
+        _ => None,
     }
 }
 

@@ -24,6 +24,7 @@ use crate::op::{ClientId, KVSOperation, KVSResponse, Keyless};
 use crate::options::{CLUSTER, Condition, LIMITS, Limits, Needs, SAFETY, choices, options};
 use crate::process::{Context, Event, Inspect, Label, Mark, NodeId, Process};
 use crate::request::{Request, Response};
+use crate::rules::{RuleSet, rules};
 use crate::sharding::{Admission, Forwarded, HostState, Sharding};
 use crate::sorted::SortedMap;
 use crate::status::{ServerStatus, ServerValues};
@@ -34,7 +35,7 @@ use crate::{gossip, sharding};
 
 const JOURNAL: &[Condition] = &[Condition::Is("journal", "on")];
 
-// The marks of rules that are switched off.
+// The marks of options with unsafe values.
 const CONFIRMED_EARLY: Mark = Mark("confirmed a write before its disk had it");
 const KEPT_APART: Mark = Mark("put what another replica sent into a second store, which reads never use");
 const READ_SNAPSHOT: Mark = Mark("answered a read from an outdated snapshot");
@@ -64,18 +65,40 @@ options! {
         /// slow clock can lose acknowledged writes.
         #[option(CLUSTER.named("timestamps", "Timestamps").needs(Needs::LastWriteWins))]
         pub timestamps: Timestamps = Timestamps::Hybrid,
-        /// On: a replica that lost its memory numbers its writes under a new ID. Off: it reuses old version numbers.
-        #[option(SAFETY.named("new-incarnation", "New ID after a crash").needs(Needs::MergedValues))]
-        pub new_incarnation: bool = true,
-        /// On: a write replaces the client's earlier write. Off: it replaces only what the client has read, so its
-        /// own earlier writes can stay, even after a deletion.
-        #[option(SAFETY.named("own-writes", "Replace own writes").needs(Needs::Siblings))]
-        pub replaces_own_writes: bool = true,
+        /// The safety rules.
+        #[options(RuleSet<ServerRule>)]
+        pub rules: RuleSet<ServerRule> = RuleSet::default(),
         /// The store that answers reads; or a second store that reads never use.
         #[option(SAFETY.named("replicated-into", "Store updates in").needs(Needs::MergedValues).marked(KEPT_APART))]
         pub replicated_into: ReplicatedInto = ReplicatedInto::Store,
-        /// How reads work in stores that track dependencies.
-        pub causal_reads: CausalReads = CausalReads::default(),
+    }
+}
+
+rules! {
+    /// The safety rules of servers that merge values.
+    pub enum ServerRule {
+        /// On: a replica that lost its memory numbers its writes under a new ID. Off: it reuses old version numbers.
+        NewIncarnation =
+            ("new-incarnation", "New ID after a crash", "numbered a write under its ID from before the crash")
+                .needs(Needs::MergedValues),
+        /// On: a write replaces the client's earlier write. Off: it replaces only what the client has read, so its
+        /// own earlier writes can stay, even after a deletion.
+        OwnWrites = ("own-writes", "Replace own writes", "let a write replace only what its client had read")
+            .needs(Needs::Siblings),
+        /// On: a read waits until the replica has everything that the client has seen. Off: the client can read older
+        /// data than before.
+        WaitForCauses =
+            ("wait-for-causes", "Reads wait for updates", "did not wait for versions that the client had seen")
+                .needs(Needs::Dependencies),
+        /// On: a read of all keys waits for the versions that its values depend on. Off: it can return a write without
+        /// them.
+        ClosedGetAll =
+            ("closed-get-all", "Reads of all keys wait", "did not wait for the versions that its values depend on")
+                .needs(Needs::Dependencies),
+        /// On: a read of a deleted key returns the version of the deletion. Off: clients don't remember deletions that
+        /// they have seen.
+        NameDeletions = ("name-deletions", "Versioned deletions", "left the version of a deletion out of its reply")
+            .needs(Needs::Dependencies),
     }
 }
 
@@ -83,25 +106,6 @@ impl ServerOptions {
     /// Whether messages wait until the writes they depend on are durable.
     fn syncs_first(&self) -> bool {
         self.journal && self.sync_before_reply
-    }
-}
-
-options! {
-    /// How reads work in stores that track dependencies ([`CausalWrapper`](crate::lattice::CausalWrapper)).
-    #[derive(Copy)]
-    pub struct CausalReads {
-        /// On: a read waits until the replica has everything that the client has seen. Off: the client can read older
-        /// data than before.
-        #[option(SAFETY.named("wait-for-causes", "Reads wait for updates").needs(Needs::Dependencies))]
-        pub wait: bool = true,
-        /// On: a read of all keys waits for the versions that its values depend on. Off: it can return a write without
-        /// them.
-        #[option(SAFETY.named("closed-get-all", "Reads of all keys wait").needs(Needs::Dependencies))]
-        pub are_closed: bool = true,
-        /// On: a read of a deleted key returns the version of the deletion. Off: clients don't remember deletions that
-        /// they have seen.
-        #[option(SAFETY.named("name-deletions", "Versioned deletions").needs(Needs::Dependencies))]
-        pub name_deletions: bool = true,
     }
 }
 
@@ -356,12 +360,12 @@ impl DirectServer {
         if !self.admits(from, request, is_proxied, cx) {
             return;
         }
-        if !self.has_seen_updates(request) {
+        if !self.has_seen_updates(request, cx) {
             cx.mark(PARKED, u64::from(request.id.sequence));
             return self.park(from, request, is_proxied);
         }
         let result = self.execute(request, cx);
-        let response = Arc::new(Response { id: request.id, result, seen: self.seen_with(&request.op) });
+        let response = Arc::new(Response { id: request.id, result, seen: self.seen_with(&request.op, cx) });
         if remembers {
             self.served.remember(response.clone());
         }
@@ -435,14 +439,15 @@ impl DirectServer {
             _ => None,
         };
         let epoch = self.sharding.as_ref().map_or(0, |sharding| sharding.map().view().epoch);
-        let incarnation = if self.options.new_incarnation { cx.incarnation() } else { 0 };
+        let crashes = cx.incarnation();
+        let incarnation = if cx.rule(ServerRule::NewIncarnation, crashes > 0) { crashes } else { 0 };
         let me = ReplicaId { node: cx.me(), incarnation, epoch };
         let read = self.context_of(request);
         let replica = Replica {
             id: me,
             wall_clock: Duration::from_micros(cx.wall_clock().as_us()),
             context: &read,
-            request: self.options.replaces_own_writes.then_some(request.id),
+            request: if cx.rule(ServerRule::OwnWrites, true) { Some(request.id) } else { None },
             seen: &request.seen,
             retained_by: retained_by.as_deref(),
             // The store has them.
@@ -479,11 +484,13 @@ impl DirectServer {
 
     /// Serves the waiting requests that no longer need to wait.
     fn serve_parked(&mut self, cx: &mut Context<'_, Self>) {
-        let is_ready = |(client, ParkedRequest { request, is_proxied, .. }): (&ClientId, &ParkedRequest)| {
+        let mut ready = Vec::new();
+        for (client, ParkedRequest { request, is_proxied, .. }) in &self.parked {
             let is_coming = self.sharding.as_ref().is_some_and(|sharding| sharding.is_coming(request, *is_proxied));
-            (!is_coming && self.has_seen_updates(request)).then_some(*client)
-        };
-        let ready: Vec<ClientId> = self.parked.iter().filter_map(is_ready).collect();
+            if !is_coming && self.has_seen_updates(request, cx) {
+                ready.push(*client);
+            }
+        }
         for client in ready {
             if let Some(ParkedRequest { from, request, is_proxied }) = self.parked.remove(&client) {
                 self.serve(from, &request, is_proxied, cx);

@@ -3,11 +3,12 @@
 
 use alloc::sync::Arc;
 
-use super::{CausalReads, DirectServer};
+use super::{DirectServer, ServerRule};
 use crate::crdt::Stored;
 use crate::gossip;
 use crate::lattice::{Dependencies, HybridTimestamp, Max, Merge, VectorClock};
 use crate::op::{KVSOperation, Key};
+use crate::process::Context;
 use crate::request::{Request, Seen};
 use crate::sharding::Ownership;
 use crate::storage::Entries;
@@ -30,48 +31,50 @@ impl DirectServer {
     }
 
     /// Whether this server has all updates that the request's session has seen.
-    pub(super) fn has_seen_updates(&self, request: &Request) -> bool {
+    pub(super) fn has_seen_updates(&self, request: &Request, cx: &mut Context<'_, Self>) -> bool {
         let has_applied = self.updates().is_none_or(|updates| {
             // Updates of other shards never arrive here, so don't wait for them.
             let meets = |node| self.gossip.as_ref().is_some_and(|gossip| gossip.meets(node));
             updates.applied().has_seen(&request.seen.updates.only(|replica| meets(replica.node)))
         });
-        has_applied && self.has_dependencies(request)
+        has_applied && self.has_dependencies(request, cx)
     }
 
     /// Whether this server has the versions that a read must not miss.
-    fn has_dependencies(&self, request: &Request) -> bool {
+    fn has_dependencies(&self, request: &Request, cx: &mut Context<'_, Self>) -> bool {
         let Entries::Lattice(store) = &self.entries else { return true };
-        let CausalReads { wait, are_closed, .. } = self.options.causal_reads;
         let has = |key: &Key, version| store.get(key).and_then(Stored::version) >= Some(version);
         let owns =
             |key: &Key| self.sharding.as_ref().is_none_or(|sharding| sharding.ownership(key) != Ownership::Elsewhere);
         let seen = request.seen.versions.as_deref();
         let is_there = |key: &Key| seen.and_then(|seen| seen.0.get(key)).is_none_or(|Max(version)| has(key, *version));
         match &request.op {
-            KVSOperation::Get(_) | KVSOperation::MGet(_) => !wait || request.op.keys().iter().all(is_there),
+            KVSOperation::Get(_) | KVSOperation::MGet(_) => {
+                !cx.rule(ServerRule::WaitForCauses, !request.op.keys().iter().all(is_there))
+            }
             KVSOperation::GetAll => {
-                let kept = store.iter().filter_map(|(_, stored)| stored.dependencies());
-                let needed = kept.filter(|_| are_closed).chain(seen.filter(|_| wait));
-                let mut needed = needed.flat_map(|dependencies| &dependencies.0).filter(|(key, _)| owns(key));
-                needed.all(|(key, Max(version))| has(key, *version))
+                let lacks =
+                    |needed: &Dependencies| needed.0.iter().any(|(key, Max(version))| owns(key) && !has(key, *version));
+                let mut of_values = store.iter().filter_map(|(_, stored)| stored.dependencies());
+                !cx.rule(ServerRule::ClosedGetAll, of_values.any(lacks))
+                    && !cx.rule(ServerRule::WaitForCauses, seen.is_some_and(lacks))
             }
             _ => true,
         }
     }
 
     /// Returns what the response to an operation depends on. The client's session has seen this from then on.
-    pub(super) fn seen_with(&self, op: &KVSOperation) -> Seen {
+    pub(super) fn seen_with(&self, op: &KVSOperation, cx: &mut Context<'_, Self>) -> Seen {
         let updates = self.updates().map(|updates| updates.applied().clone()).unwrap_or_default();
         let time = match &self.entries {
             Entries::Lattice(store) => store.latest(),
             Entries::Core(_) => HybridTimestamp::default(),
         };
-        Seen { updates, versions: self.dependencies_of(op), time }
+        Seen { updates, versions: self.dependencies_of(op, cx), time }
     }
 
     /// Returns the versions that a response shows or creates, with their dependencies.
-    fn dependencies_of(&self, op: &KVSOperation) -> Option<Arc<Dependencies>> {
+    fn dependencies_of(&self, op: &KVSOperation, cx: &mut Context<'_, Self>) -> Option<Arc<Dependencies>> {
         let Entries::Lattice(store) = &self.entries else { return None };
         let mut dependencies = Dependencies::default();
         // A read of all keys also depends on deletions: it shows that these keys are gone.
@@ -80,7 +83,7 @@ impl DirectServer {
         for key in keys {
             let Some(stored) = store.get(key) else { continue };
             let (Some(version), Some(causes)) = (stored.version(), stored.dependencies()) else { continue };
-            if !self.options.causal_reads.name_deletions && !op.is_write() && stored.values().is_empty() {
+            if !op.is_write() && stored.values().is_empty() && !cx.rule(ServerRule::NameDeletions, true) {
                 continue;
             }
             dependencies.merge(&Dependencies::on(key, version));

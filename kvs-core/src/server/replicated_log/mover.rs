@@ -16,6 +16,7 @@ use crate::request::{Request, Response, Seen};
 use crate::routing::view::{ShardName, View};
 use crate::server::Message;
 use crate::sharding;
+use crate::storage::MoveRule;
 use crate::storage::{Group, Machine};
 
 /// A server's progress in moving keys. A crash may erase it, because the machine knows which steps remain.
@@ -94,7 +95,7 @@ impl<A: Agreement> ReplicatedLog<A> {
             return;
         };
         let step = self.request(Machine::step_to_enter(&next), 0, cx);
-        if !group.rules().map_in_log {
+        if !cx.rule(MoveRule::MapInLog, true) {
             self.machine.execute(&step);
         } else if self.agreement.orders_requests() {
             self.submit(&step, cx);

@@ -4,7 +4,7 @@ use alloc::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::Instance;
-use super::options::FORGOT_VOTES;
+use super::Rule;
 use super::{Ballot, LogValue, Message, P2a, PaxosConfig, Timer};
 use crate::consensus::ReadMode;
 use crate::op::RequestId;
@@ -150,10 +150,7 @@ impl Process for Acceptor {
 
 impl Acceptor {
     fn on_boot(&mut self, cx: &mut Context<'_, Self>) {
-        if !self.config.safety.acceptors_persist {
-            if cx.incarnation() > 0 {
-                cx.mark(FORGOT_VOTES, 0);
-            }
+        if cx.incarnation() > 0 && !cx.rule(Rule::AcceptorJournal, true) {
             return;
         }
         let (recovered, promise) = match self.journal.recover(cx.disk()) {
@@ -165,7 +162,9 @@ impl Acceptor {
         };
         let (snapshot, records) = recovered.unwrap_or_default();
         self.durable = snapshot;
-        records.into_iter().for_each(|record| self.durable.apply(record));
+        for record in records {
+            self.durable.apply(record);
+        }
         if let Some([num, proposer_id, next_slot]) = promise {
             let word = |word: u64| u32::try_from(word).unwrap_or(u32::MAX);
             self.durable.promised = Ballot { num: word(num), proposer_id: word(proposer_id) };
@@ -183,7 +182,7 @@ impl Acceptor {
     /// while a lease binds the acceptor to another leader, or if it has lost votes: a new leader would not learn of a
     /// command that may be chosen. The acceptor still votes in phase 2, which depends on its promise alone.
     fn on_p1a(&mut self, from: NodeId, ballot: Ballot, first: u64, cx: &mut Context<'_, Self>) {
-        if self.is_leased_to_another(ballot, cx.now()) {
+        if self.is_leased_to_another(ballot, cx) {
             cx.mark(LEASED, u64::from(ballot.num));
             return;
         }
@@ -198,9 +197,10 @@ impl Acceptor {
         if promised > ballot {
             cx.mark(STALE_BALLOT, u64::from(ballot.num));
         }
-        let accepted = match promised == ballot {
-            true => self.durable.accepted.range(first..).map(|(slot, value)| (*slot, value.clone())).collect(),
-            false => Arc::default(),
+        let accepted = if promised == ballot {
+            self.durable.accepted.range(first..).map(|(slot, value)| (*slot, value.clone())).collect()
+        } else {
+            Arc::default()
         };
         cx.durably().send(from, Message::P1b { promised, ballot, accepted, truncated });
     }
@@ -235,7 +235,7 @@ impl Acceptor {
     }
 
     fn on_lease(&mut self, from: NodeId, ballot: Ballot, round: u32, cx: &mut Context<'_, Self>) {
-        if ballot != self.durable.promised || self.is_leased_to_another(ballot, cx.now()) {
+        if ballot != self.durable.promised || self.is_leased_to_another(ballot, cx) {
             return;
         }
         self.lease = Some(Lease { ballot, until: cx.now() + self.config.lease });
@@ -243,20 +243,21 @@ impl Acceptor {
     }
 
     /// Whether a lease binds this acceptor to a leader with another ballot.
-    fn is_leased_to_another(&self, ballot: Ballot, now: Instant) -> bool {
-        self.lease(now).is_some_and(|(leader, _)| leader != ballot)
+    fn is_leased_to_another(&self, ballot: Ballot, cx: &mut Context<'_, Self>) -> bool {
+        let now = cx.now();
+        cx.rule(Rule::LeasesBind, self.lease.is_some_and(|lease| lease.ballot != ballot && now < lease.until))
     }
 
     /// Returns the ballot of the leader to which a lease binds this acceptor, and when it ends. `now` is the acceptor's
     /// monotonic clock.
     pub fn lease(&self, now: Instant) -> Option<(Ballot, Instant)> {
-        let lease = self.lease.filter(|lease| self.config.safety.leases_bind && now < lease.until);
-        lease.map(|lease| (lease.ballot, lease.until))
+        let Lease { ballot, until } = self.lease?;
+        if now < until && self.config.rules.is_on(Rule::LeasesBind) { Some((ballot, until)) } else { None }
     }
 
     fn persist(&mut self, record: &Record, cx: &mut Context<'_, Self>) {
         self.durable.apply(record.clone());
-        if self.config.safety.acceptors_persist {
+        if self.config.rules.is_on(Rule::AcceptorJournal) {
             self.journal.promise(self.durable.promise());
             self.journal.append(cx.disk(), record);
         }
@@ -267,8 +268,10 @@ impl Acceptor {
     }
 
     fn checkpoint(&mut self, cx: &mut Context<'_, Self>) {
-        self.journal.promise(self.durable.promise());
-        self.journal.checkpoint(cx.disk(), &self.durable);
+        if self.config.rules.is_on(Rule::AcceptorJournal) {
+            self.journal.promise(self.durable.promise());
+            self.journal.checkpoint(cx.disk(), &self.durable);
+        }
     }
 
     /// Returns the ballot that the acceptor has promised.

@@ -7,6 +7,7 @@ use alloc::vec::Vec;
 
 use serde::Serialize;
 
+use super::Rule;
 use super::{Ballot, Cluster, Message, P2a, PaxosConfig, Proposer, Timer, TruncatesAt};
 use crate::consensus::{LogCommand, ReadMode};
 use crate::op::{RequestId, Sender};
@@ -102,7 +103,7 @@ pub struct Leader {
 impl Leader {
     pub(super) fn new(config: Arc<PaxosConfig>, cluster: Arc<Cluster>, ballot: Ballot, first: u64) -> Self {
         let replicas = cluster.replicas.iter().map(|replica| (*replica, ReplicaProgress::default())).collect();
-        let grants = Votes::new(config.safety.counted);
+        let grants = Votes::new(config.counted);
         Self {
             config,
             cluster,
@@ -168,7 +169,7 @@ impl Leader {
             let proposal = P2a { ballot: self.ballot, slot, command: command.clone() };
             cx.durably().send(*acceptor, Message::P2a(proposal));
         }
-        let votes = Votes::new(self.config.safety.counted);
+        let votes = Votes::new(self.config.counted);
         self.log.insert(slot, Proposal { command, votes, is_chosen: false });
         self.next_slot = self.next_slot.max(slot + 1);
         self.resend_later(cx);
@@ -215,11 +216,10 @@ impl Leader {
             self.skip_to(truncated, cx);
             return;
         }
-        let is_of_this = ballot == self.ballot || !self.config.safety.votes_by_ballot;
-        let Some(proposal) = self.log.get_mut(&slot).filter(|_| is_of_this && promised == ballot) else {
-            cx.mark(STALE_VOTE, slot);
-            return;
-        };
+        let Some(proposal) = self.log.get_mut(&slot) else { return cx.mark(STALE_VOTE, slot) };
+        if promised != ballot || cx.rule(Rule::VotesByBallot, ballot != self.ballot) {
+            return cx.mark(STALE_VOTE, slot);
+        }
         let votes = proposal.votes.add(from);
         if proposal.is_chosen || votes <= self.config.f {
             return;
@@ -295,7 +295,7 @@ impl Leader {
         }
         self.resend_chosen(cx);
         if self.config.reads == ReadMode::Lease {
-            let grants = Votes::new(self.config.safety.counted);
+            let grants = Votes::new(self.config.counted);
             self.leases.round += 1;
             (self.leases.asked, self.leases.grants) = (cx.now(), grants);
             for acceptor in self.cluster.acceptors.iter() {
@@ -324,7 +324,7 @@ impl Leader {
         progress.snapshot = progress.snapshot.max(snapshot);
         let mut snapshots: Vec<u64> = self.replicas.values().map(|progress| progress.snapshot).collect();
         snapshots.sort_unstable();
-        let holders = match self.config.safety.truncates_at {
+        let holders = match self.config.truncates_at {
             TruncatesAt::Quorum => self.config.f as usize,
             TruncatesAt::One => 0,
         };
@@ -358,7 +358,7 @@ impl Leader {
         if self.reads.get(&sender).is_some_and(|read| read.request.id == request.id) {
             return;
         }
-        let votes = Votes::new(self.config.safety.counted);
+        let votes = Votes::new(self.config.counted);
         self.reads.insert(sender, Read { request: request.clone(), index: None, votes });
         if self.knows_the_past() {
             self.begin_read(sender, cx);

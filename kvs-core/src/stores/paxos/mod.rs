@@ -32,7 +32,7 @@ pub use acceptor::{Acceptor, LEASED, LOST_VOTES, STALE_BALLOT};
 pub use enforcer::SlotOrderEnforcer;
 pub use leader::{FILLED, Leader, NO_LEASE, QUEUED, STALE_VOTE};
 pub use message::{LogValue, Message, Timer};
-pub use options::{Adopts, Cluster, GapBuffer, PaxosConfig, PaxosRole, Reproposes, Rules, TruncatesAt};
+pub use options::{Adopts, Cluster, GapBuffer, PaxosConfig, PaxosRole, Reproposes, Rule, TruncatesAt};
 pub use proposer::{LEADS, Proposer, STEPPED_DOWN};
 pub use proxy::Proxy;
 pub use replica::{ASKED, BEHIND, CAUGHT_UP, CHECKPOINT, LOST_SNAPSHOT, Replica};

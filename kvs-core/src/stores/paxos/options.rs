@@ -5,12 +5,12 @@ use crate::options::{CLUSTER, Condition, LIMITS, Limits, Needs, ORDER, SAFETY, c
 use crate::process::Mark;
 use crate::process::NodeId;
 use crate::quorum::Counted;
+use crate::rules::{RuleSet, rules};
 use crate::time::Span;
 
 const LEASES: &[Condition] = &[Condition::Is("reads", "lease")];
 
-// The marks of rules that are switched off.
-pub(super) const FORGOT_VOTES: Mark = Mark("restarted without its promises and votes");
+// The marks of options with unsafe values.
 pub(super) const LOST_ORDER: Mark = Mark("got a slot out of order, and lost track of which one to execute next");
 
 options! {
@@ -61,25 +61,9 @@ options! {
         /// How many records an acceptor's journal holds, and how many slots a message carries.
         #[option(LIMITS)]
         pub limits: Limits = Limits::Usual,
-        /// Safety options.
-        #[options(Rules)]
-        pub safety: Rules = Rules::default(),
-    }
-}
-
-options! {
-    /// Safety options. Changing one from its default breaks a guarantee.
-    pub struct Rules {
-        /// On: an acceptor writes its promises and votes to disk before it sends them. Off: a crash makes it forget
-        /// them, and decided values can change.
-        #[option(SAFETY.named("acceptor-journal", "Acceptors write to disk").marked(FORGOT_VOTES))]
-        pub acceptors_persist: bool = true,
-        /// On: a proposer writes its ballot number to disk. Off: after a crash it may use the same ballot twice.
-        #[option(SAFETY.named("ballot-journal", "Proposers write to disk"))]
-        pub ballots_persist: bool = true,
-        /// On: a vote counts only in the ballot in which it was given. Off: votes from different ballots are added up.
-        #[option(SAFETY.named("votes-by-ballot", "Votes belong to a ballot"))]
-        pub votes_by_ballot: bool = true,
+        /// The safety rules.
+        #[options(RuleSet<Rule>)]
+        pub rules: RuleSet<Rule> = RuleSet::default(),
         /// Per acceptor: a repeated vote counts once. Per message: a repeated vote counts twice.
         #[option(SAFETY.named("votes-counted", "Votes are counted"))]
         pub counted: Counted = Counted::Voters,
@@ -87,9 +71,6 @@ options! {
         /// value”, a decided value can be replaced.
         #[option(SAFETY.named("adopts", "A new leader adopts"))]
         pub adopts: Adopts = Adopts::HighestBallot,
-        /// On: a new leader fills gaps in the log with no-ops. Off: replicas can get stuck at a gap.
-        #[option(SAFETY.named("fill-holes", "Fill gaps"))]
-        pub fills_holes: bool = true,
         /// Every slot that may be undecided, or only those on which the acceptors that replied disagree. With the
         /// second, replicas can wait forever for a slot that was decided.
         #[option(SAFETY.named("proposed-again", "A new leader proposes"))]
@@ -98,17 +79,32 @@ options! {
         /// waits for slot 0 again. “Execute at once” ignores the order.
         #[option(SAFETY.named("gap-buffer", "Slots out of order").marked(LOST_ORDER))]
         pub gap_buffer: GapBuffer = GapBuffer::Kept,
-        /// On: a snapshot includes which requests were executed. Off: a retry can execute a request twice.
-        #[option(SAFETY.named("table-in-snapshot", "Snapshots include request IDs"))]
-        pub table_in_snapshot: bool = true,
-        /// For lease reads. On: an acceptor that granted a lease follows no other leader until it ends. Off: lease
-        /// reads can be stale.
-        #[option(SAFETY.named("leases-bind", "Honor leases").only_with(LEASES))]
-        pub leases_bind: bool = true,
         /// Acceptors may drop slots that enough replicas have in their snapshots. If one replica is enough, a crash can
         /// lose them.
         #[option(SAFETY.named("truncated-at", "Acceptors forget"))]
         pub truncates_at: TruncatesAt = TruncatesAt::Quorum,
+    }
+}
+
+rules! {
+    /// The safety rules of Multi-Paxos.
+    pub enum Rule {
+        /// On: an acceptor writes its promises and votes to disk before it sends them. Off: a crash makes it forget
+        /// them, and decided values can change.
+        AcceptorJournal = ("acceptor-journal", "Acceptors write to disk", "restarted without its promises and votes"),
+        /// On: a proposer writes its ballot number to disk. Off: after a crash it may use the same ballot twice.
+        BallotJournal = ("ballot-journal", "Proposers write to disk", "used a ballot without writing it to disk"),
+        /// On: a vote counts only in the ballot in which it was given. Off: votes from different ballots are added up.
+        VotesByBallot = ("votes-by-ballot", "Votes belong to a ballot", "counted a vote from another ballot"),
+        /// On: a new leader fills gaps in the log with no-ops. Off: replicas can get stuck at a gap.
+        FillHoles = ("fill-holes", "Fill gaps", "left a gap in the log"),
+        /// On: a snapshot includes which requests were executed. Off: a retry can execute a request twice.
+        TableInSnapshot =
+            ("table-in-snapshot", "Snapshots include request IDs", "made a snapshot without the request IDs"),
+        /// For lease reads. On: an acceptor that granted a lease follows no other leader until it ends. Off: lease
+        /// reads can be stale.
+        LeasesBind = ("leases-bind", "Honor leases", "ignored a lease that it had granted to another leader")
+            .only_with(LEASES),
     }
 }
 

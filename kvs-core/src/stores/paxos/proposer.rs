@@ -5,6 +5,7 @@ use alloc::vec::Vec;
 use serde::Serialize;
 
 use super::Instance;
+use super::Rule;
 use super::leader::Leader;
 use super::{Adopts, Ballot, Cluster, LogValue, Message, PaxosConfig, Reproposes, Timer};
 use crate::consensus::{LogCommand, ReadMode};
@@ -181,7 +182,7 @@ impl Proposer {
 
     /// In a new store the first proposer tries to lead at once. All others first wait for a heartbeat.
     fn on_boot(&mut self, cx: &mut Context<'_, Self>) {
-        if self.config.safety.ballots_persist {
+        if self.config.rules.is_on(Rule::BallotJournal) {
             self.max_num = match self.journal.recover(cx.disk()) {
                 Ok(recovered) => recovered.map_or(0, |(max_num, _)| max_num),
                 // The promise repeats the number.
@@ -230,12 +231,12 @@ impl Proposer {
 
     fn start_election(&mut self, cx: &mut Context<'_, Self>) {
         self.max_num = self.max_num.max(self.seen.num).saturating_add(1);
-        if self.config.safety.ballots_persist {
+        if cx.rule(Rule::BallotJournal, true) {
             self.persist_ballot(cx);
         }
         self.ballot = Ballot { num: self.max_num, proposer_id: self.proposer_id };
         self.seen = self.seen.max(self.ballot);
-        let votes = Votes::new(self.config.safety.counted);
+        let votes = Votes::new(self.config.counted);
         self.phase = Phase::Prepare(Prepare { from: self.truncated, promises: SortedMap::new(), votes });
         cx.cancel_timer(Timer::CheckIAmLeader);
         self.send_p1a(cx);
@@ -275,7 +276,7 @@ impl Proposer {
         let next = reported.max().unwrap_or(0).max(first);
         let mut leader = Box::new(Leader::new(self.config.clone(), self.cluster.clone(), self.ballot, first));
         for slot in first..next {
-            match self.adopted(slot, &promises) {
+            match self.adopted(slot, &promises, cx) {
                 Some(command) => leader.propose(slot, command, cx),
                 None => leader.skip_slot(slot),
             }
@@ -288,8 +289,12 @@ impl Proposer {
 
     /// Returns the command to propose for a slot: the one that may have been chosen, otherwise a no-op. None if the
     /// slot is to be skipped.
-    fn adopted(&self, slot: u64, promises: &SortedMap<NodeId, Promise>) -> Option<LogCommand> {
-        let safety = &self.config.safety;
+    fn adopted(
+        &self,
+        slot: u64,
+        promises: &SortedMap<NodeId, Promise>,
+        cx: &mut Context<'_, Self>,
+    ) -> Option<LogCommand> {
         let of_slot = |promise: &'_ Promise| {
             let index = promise.accepted.binary_search_by_key(&slot, |(slot, _)| *slot).ok()?;
             Some(promise.accepted[index].1.clone())
@@ -297,14 +302,18 @@ impl Proposer {
         let reported: Vec<LogValue> = promises.values().filter_map(of_slot).collect();
         let alike = |value: &LogValue| reported.iter().filter(|other| other.value == value.value).count();
         let looks_chosen = reported.iter().any(|value| alike(value) > self.config.f as usize);
-        if safety.reproposes == Reproposes::WhatLooksOpen && looks_chosen {
+        if self.config.reproposes == Reproposes::WhatLooksOpen && looks_chosen {
             return None;
         }
-        let adopted = match safety.adopts {
+        let adopted = match self.config.adopts {
             Adopts::HighestBallot => reported.into_iter().max_by_key(|value| value.ballot),
             Adopts::Any => reported.into_iter().next(),
         };
-        adopted.map(|value| value.value).or_else(|| safety.fills_holes.then_some(LogCommand::Noop))
+        match adopted {
+            Some(adopted) => Some(adopted.value),
+            None if cx.rule(Rule::FillHoles, true) => Some(LogCommand::Noop),
+            None => None,
+        }
     }
 
     // ---- leading

@@ -4,6 +4,7 @@ use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
+use super::Rule;
 use super::options::LOST_ORDER;
 use super::{Ballot, Cluster, GapBuffer, Message, PaxosConfig, SlotOrderEnforcer, Timer};
 use crate::consensus::READ_ALONE;
@@ -124,7 +125,7 @@ impl Progress for Replica {
         let executed = self.executed.iter().map(entry(EntryState::Applied));
         let waiting = self.enforcer.waiting().iter().map(entry(EntryState::Chosen));
         let missing = self.enforcer.next();
-        let has_hole = self.enforcer.has_gap() && self.config.safety.gap_buffer == GapBuffer::Kept;
+        let has_hole = self.enforcer.has_gap() && self.config.gap_buffer == GapBuffer::Kept;
         let hole = has_hole.then_some(LogEntry { index: missing, command: None, term: None, state: EntryState::Hole });
         ServerStatus {
             term: self.leader.as_term(),
@@ -146,7 +147,7 @@ impl Progress for Replica {
 impl Replica {
     /// Creates a replica that has not booted.
     pub fn new(config: Arc<PaxosConfig>, cluster: Arc<Cluster>) -> Self {
-        let enforcer = SlotOrderEnforcer::new(config.safety.gap_buffer);
+        let enforcer = SlotOrderEnforcer::new(config.gap_buffer);
         Self {
             config,
             cluster,
@@ -210,16 +211,17 @@ impl Replica {
         cx.mark(CHECKPOINT, self.enforcer.next());
         self.snapshot = self.enforcer.next();
         self.executed = self.executed.split_off(&self.snapshot);
-        let machine = self.machine_snapshot(cx);
+        let machine = Self::machine_snapshot(cx);
         self.snapshots.checkpoint(cx.disk(), &Checkpoint { slot_out: self.snapshot, machine });
     }
 
     /// Returns a snapshot of the machine, which normally includes the last response to each client.
-    fn machine_snapshot(&self, cx: &ReplicaContext<'_, Self>) -> MachineSnapshot {
+    fn machine_snapshot(cx: &mut ReplicaContext<'_, Self>) -> MachineSnapshot {
         let snapshot = cx.machine.snapshot();
-        match self.config.safety.table_in_snapshot {
-            true => snapshot,
-            false => MachineSnapshot { state: snapshot.state, ..MachineSnapshot::default() },
+        if cx.rule(Rule::TableInSnapshot, true) {
+            snapshot
+        } else {
+            MachineSnapshot { state: snapshot.state, ..MachineSnapshot::default() }
         }
     }
 
@@ -266,7 +268,7 @@ impl Replica {
             return;
         }
         if slot < self.snapshot {
-            let snapshot = Some((self.enforcer.next(), Arc::new(self.machine_snapshot(cx))));
+            let snapshot = Some((self.enforcer.next(), Arc::new(Self::machine_snapshot(cx))));
             cx.send(from, Message::LearnReply { snapshot, decisions: Arc::default() });
             return;
         }

@@ -11,7 +11,7 @@ use crate::storage::MachineSnapshot;
 impl PrimaryBackup {
     /// Handles the next operation from the primary. Acknowledges duplicates again, and asks for missing operations.
     pub(super) fn on_replicate(&mut self, from: NodeId, view: u32, opn: u64, request: &Arc<Request>, cx: &mut Cx<'_>) {
-        if !self.is_current(from, view, cx) || !self.is_of_this_view(view) {
+        if !self.is_current(from, view, cx) {
             return;
         }
         if !self.follows() || self.complete_in != self.view.number {

@@ -109,7 +109,7 @@ impl PrimaryBackup {
             Message::Replicate { view, opn, request } => self.on_chain_fwd(from, view, opn, &request, cx),
             Message::ReplicateAck { view, opn } => self.on_chain_ack(from, view, opn, cx),
             Message::GetOperations { view, opn } => {
-                if self.is_of_this_view(view) && self.has.contains_key(&from) {
+                if self.has.contains_key(&from) && self.is_of_this_view(view, cx) {
                     self.forward(from, opn, cx);
                 }
             }
@@ -142,7 +142,7 @@ impl PrimaryBackup {
     /// Handles an acknowledgment: the tail has everything up to `opn`. Removes these operations from Sent and passes
     /// the acknowledgment on.
     fn on_chain_ack(&mut self, from: NodeId, view: u32, opn: u64, cx: &mut Cx<'_>) {
-        if !self.is_of_this_view(view) {
+        if !self.is_of_this_view(view, cx) {
             return;
         }
         let Some(has) = self.has.get_mut(&from) else { return };

@@ -48,7 +48,7 @@ use alloc::vec::Vec;
 pub use chain::FINISHED;
 pub use lease::{LEASED, NO_LEASE};
 pub use message::{Message, Timer};
-pub use options::{AnsweredBy, Form, Options, Reads, Resends, Views};
+pub use options::{AnsweredBy, Form, Options, Reads, Resends, Rule, Views};
 use serde::{Deserialize, Serialize};
 pub use view::{Member, PrimaryView};
 pub use view_service::{STUCK, VIEW_CHANGED, ViewService};
@@ -483,7 +483,7 @@ impl PrimaryBackup {
     }
 
     /// Whether to accept a message from this view.
-    fn is_of_this_view(&self, view: u32) -> bool {
-        view == self.view.number || !self.options.fences_views
+    fn is_of_this_view(&self, view: u32, cx: &mut Cx<'_>) -> bool {
+        !cx.rule(Rule::ViewFencing, view != self.view.number)
     }
 }

@@ -2,6 +2,7 @@
 
 use crate::options::{CLUSTER, Condition, LIMITS, Limits, Needs, SAFETY, choices, options};
 use crate::process::Mark;
+use crate::rules::{RuleSet, rules};
 use crate::time::Span;
 
 /// How often a server sends a ping to the view service, and a primary resends unacknowledged operations.
@@ -14,10 +15,9 @@ const JOURNAL: &[Condition] = &[Condition::Is("journal", "on")];
 const LEASES: &[Condition] = &[Condition::Is("primary-reads", "lease")];
 const CHAIN: &[Condition] = &[Condition::Is("form", "chain")];
 
-// The marks of rules that are switched off.
+// The marks of options with unsafe values.
 pub(super) const READ_FROM_MEMORY: Mark = Mark("answered a read from its own memory");
 pub(super) const JOINED_WITHOUT_STATE: Mark = Mark("became a backup without getting the primary's state");
-pub(super) const IGNORED_VIEW: Mark = Mark("accepted a message from another view");
 
 options! {
     /// Options of primary-backup and chain replication.
@@ -39,10 +39,9 @@ options! {
         /// With a journal: how many records it holds.
         #[option(LIMITS.only_with(JOURNAL))]
         pub limits: Limits = Limits::Usual,
-        /// On: a backup rejects messages from a primary of another view. Off: a primary that was replaced can still
-        /// change backups.
-        #[option(SAFETY.named("view-fencing", "Check views").marked(IGNORED_VIEW))]
-        pub fences_views: bool = true,
+        /// The safety rules.
+        #[options(RuleSet<Rule>)]
+        pub rules: RuleSet<Rule> = RuleSet::default(),
         /// On: a new primary must have the state, and copies it to its backups before it replies. Off: acknowledged
         /// writes can be lost.
         #[option(SAFETY.named("state-transfer", "Transfer state").marked(JOINED_WITHOUT_STATE))]
@@ -58,13 +57,22 @@ options! {
         /// For lease reads: how long after its last ping the server that answers reads can't be replaced.
         #[option(SAFETY.named("lease", "Lease duration").between(10, 60_000).only_with(LEASES))]
         pub lease: Span = Span::from_secs(1),
-        /// On: the view service waits until a lease has ended before it names a new primary. Off: lease reads can be
-        /// stale.
-        #[option(SAFETY.named("leases-bind", "Honor leases").only_with(LEASES))]
-        pub leases_bind: bool = true,
         /// From the tail, which gets each write last; or from the head, before the other servers have the write.
         #[option(SAFETY.named("answered-by", "Chain replies").only_with(CHAIN))]
         pub answered_by: AnsweredBy = AnsweredBy::Tail,
+    }
+}
+
+rules! {
+    /// The safety rules of primary-backup and chain replication.
+    pub enum Rule {
+        /// On: a backup rejects messages from a primary of another view. Off: a primary that was replaced can still
+        /// change backups.
+        ViewFencing = ("view-fencing", "Check views", "accepted a message from another view"),
+        /// On: the view service waits until a lease has ended before it names a new primary. Off: lease reads can be
+        /// stale.
+        LeasesBind = ("leases-bind", "Honor leases", "did not wait for the lease of a silent server to end")
+            .only_with(LEASES),
     }
 }
 

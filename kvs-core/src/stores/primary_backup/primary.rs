@@ -132,7 +132,7 @@ impl PrimaryBackup {
 
     /// Handles a backup's acknowledgment of all operations up to `opn`.
     pub(super) fn on_replicate_ack(&mut self, from: NodeId, view: u32, opn: u64, cx: &mut Cx<'_>) {
-        if !self.is_of_this_view(view) || !self.is_in_place() {
+        if !self.is_in_place() || !self.is_of_this_view(view, cx) {
             return;
         }
         if let Some(has) = self.has.get_mut(&from) {
@@ -143,7 +143,7 @@ impl PrimaryBackup {
 
     /// Resends operations that a backup is missing.
     pub(super) fn on_get_operations(&mut self, from: NodeId, view: u32, opn: u64, cx: &mut Cx<'_>) {
-        if self.is_of_this_view(view) && self.is_in_place() && self.has.contains_key(&from) {
+        if self.is_in_place() && self.has.contains_key(&from) && self.is_of_this_view(view, cx) {
             self.forward(from, opn, cx);
         }
     }

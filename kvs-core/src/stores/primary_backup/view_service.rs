@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
-use super::options::PING_CHECK;
+use super::options::{PING_CHECK, Rule};
 use super::{Form, Member, Message, Options, PrimaryView, Reads, Timer};
 use crate::process::{Context, Inspect, Label, Mark, NodeId, Process};
 use crate::request::Request;
@@ -172,7 +172,8 @@ impl ViewService {
             heard.missed = if heard.has_pinged { 0 } else { heard.missed.saturating_add(1) };
             heard.has_pinged = false;
         }
-        if self.waits_for_lease(cx.now()) {
+        let now = cx.now();
+        if cx.rule(Rule::LeasesBind, self.waits_for_lease(now)) {
             cx.mark(super::LEASED, u64::from(self.view.number));
             cx.set_timer(Timer::PingCheck, PING_CHECK);
             return;
@@ -192,7 +193,7 @@ impl ViewService {
     /// Whether a member that no longer pings may still hold a lease to answer reads. There is no new view until the
     /// lease ends. A restarted server holds no lease from before the crash.
     fn waits_for_lease(&self, now: Instant) -> bool {
-        if self.options.reads != Reads::Lease || !self.options.leases_bind {
+        if self.options.reads != Reads::Lease {
             return false;
         }
         // In a chain, a server that was the tail of an earlier view may not know yet that this has changed.

@@ -3,7 +3,7 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use super::options::{IGNORED_VIEW, PING_INTERVAL};
+use super::options::PING_INTERVAL;
 use super::{BEHIND, Cx, ENTERED, Form, Message, PrimaryBackup, PrimaryView, Timer, Views};
 use crate::process::NodeId;
 use crate::routing::view::View;
@@ -102,19 +102,16 @@ impl PrimaryBackup {
     /// Whether a message is from the current view. If it is from a newer view, asks for that view. If it is from an
     /// older one, rejects it and tells the sender.
     pub(super) fn is_current(&mut self, from: NodeId, view: u32, cx: &mut Cx<'_>) -> bool {
-        if !self.options.fences_views {
-            if view != self.view.number {
-                cx.mark(IGNORED_VIEW, u64::from(view));
-            }
+        if self.is_of_this_view(view, cx) {
             return true;
         }
         if view > self.view.number {
             cx.mark(BEHIND, u64::from(view));
             self.ask_for_views(from, cx);
-        } else if view < self.view.number {
+        } else {
             self.refuse(from, view, cx);
         }
-        view == self.view.number
+        false
     }
 
     pub(super) fn ask_for_views(&self, from: NodeId, cx: &mut Cx<'_>) {

@@ -4,6 +4,7 @@ use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
+use super::Rule;
 use super::agreement::{Parameters, Said, SlotAgreement};
 use super::{COMPACTED, Cx, LogCommand, Message, RESUMED, Rabia, SILENT};
 use crate::quorum::majority;
@@ -97,9 +98,10 @@ impl Rabia {
     }
 
     pub(super) fn checkpoint(&mut self, cx: &mut Cx<'_>) {
-        let (said, held) = match self.options.persists_votes {
-            true => (self.said.clone(), self.agreement.most_proposed(self.rules()).cloned()),
-            false => (Vec::new(), None),
+        let (said, held) = if self.options.rules.is_on(Rule::PersistVotes) {
+            (self.said.clone(), self.agreement.most_proposed(self.rules()).cloned())
+        } else {
+            (Vec::new(), None)
         };
         let (slot, decided) = (self.slot, self.decided.clone());
         let snapshot =

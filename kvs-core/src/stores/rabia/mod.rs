@@ -49,6 +49,7 @@ use crate::options::{LIMITS, Limits, Needs, ORDER, SAFETY, choices, options};
 use crate::process::Label;
 use crate::process::{Event, Mark, NodeId, Protocol};
 use crate::request::Request;
+use crate::rules::{RuleSet, rules};
 use crate::sorted::SortedMap;
 use crate::status::{Activity, EntryState, LogEntry, ServerRole, ServerStatus};
 use crate::storage::journal::Journal;
@@ -90,12 +91,19 @@ options! {
         /// The request itself; or only on whether the slot has one, and then each replica takes its own.
         #[option(SAFETY.named("agree-on", "Replicas agree on"))]
         pub agree_on: AgreeOn = AgreeOn::Request,
+        /// The safety rules.
+        #[options(RuleSet<Rule>)]
+        pub rules: RuleSet<Rule> = RuleSet::default(),
+    }
+}
+
+rules! {
+    /// The safety rules of Rabia.
+    pub enum Rule {
         /// On: a replica writes its votes to disk before it sends them. Off: after a crash it can vote differently.
-        #[option(SAFETY.named("persist-votes", "Votes on disk"))]
-        pub persists_votes: bool = true,
+        PersistVotes = ("persist-votes", "Votes on disk", "sent a message about a slot without writing it to disk"),
         /// On: a replica that is behind gets the decisions that it missed. Off: it stays behind.
-        #[option(SAFETY.named("answer-stragglers", "Help slow replicas"))]
-        pub answers_stragglers: bool = true,
+        AnswerStragglers = ("answer-stragglers", "Help slow replicas", "did not tell another replica what had been decided"),
     }
 }
 
@@ -452,7 +460,7 @@ impl Rabia {
     /// Writes a message about the open slot to disk and sends it to all.
     #[track_caller]
     fn send_durably(&mut self, said: Said, cx: &mut Cx<'_>) {
-        if self.options.persists_votes {
+        if cx.rule(Rule::PersistVotes, true) {
             // A replica that sends state 1 in phase 1 has the request that a majority proposed. It stores the request,
             // because after a crash it may be the only replica that still has it.
             if let Said::State { phase: 1, value: true } = said

@@ -3,6 +3,7 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
+use super::Rule;
 use super::{Awaited, CAUGHT_UP, Cx, LogCommand, Message, Missed, Rabia, STRAGGLER_TOLD, Timer};
 use crate::process::NodeId;
 
@@ -16,19 +17,17 @@ impl Rabia {
     /// Sends a decision to a replica that is still working on a decided slot.
     pub(super) fn send_decision(&mut self, node: NodeId, slot: u64, cx: &mut Cx<'_>) {
         let is_behind = self.levels.get(&node).is_none_or(|level| *level <= slot);
-        if !is_behind || !self.options.answers_stragglers {
-            return;
-        }
         // If the decision is deleted, the replica will send `CatchUp`.
-        if let Some(command) = self.decided.get(&slot).cloned() {
+        let Some(command) = self.decided.get(&slot) else { return };
+        if cx.rule(Rule::AnswerStragglers, is_behind) {
             cx.mark(STRAGGLER_TOLD, slot);
-            cx.durably().send(node, Message::Decision { slot, command });
+            cx.durably().send(node, Message::Decision { slot, command: command.clone() });
         }
     }
 
     pub(super) fn on_catch_up(&mut self, node: NodeId, from: u64, cx: &mut Cx<'_>) {
         self.record_slot(node, from);
-        if !self.options.answers_stragglers {
+        if !cx.rule(Rule::AnswerStragglers, true) {
             return;
         }
         let commands: Vec<LogCommand> = self.decided.range(from..).map(|(_, command)| command.clone()).collect();

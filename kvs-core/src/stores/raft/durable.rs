@@ -7,7 +7,7 @@ use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 
 use super::log::{Entry, Log, Position};
-use super::{Cx, Raft};
+use super::{Cx, Raft, Rule};
 use crate::disk::Disk;
 use crate::process::NodeId;
 use crate::storage::MachineSnapshot;
@@ -99,13 +99,13 @@ impl Raft {
     }
 
     fn kept_vote(&self) -> Option<NodeId> {
-        self.voted_for.filter(|_| self.options.rules.keep_vote)
+        if self.options.rules.is_on(Rule::KeepVote) { self.voted_for } else { None }
     }
 
     /// Writes the term and the vote to the journal.
     pub(super) fn keep_vote(&mut self, cx: &mut Cx<'_>) {
-        let record = Record::Vote { term: self.term, voted_for: self.kept_vote() };
-        self.append_record(&record, cx);
+        let voted_for = if cx.rule(Rule::KeepVote, self.voted_for.is_some()) { self.voted_for } else { None };
+        self.append_record(&Record::Vote { term: self.term, voted_for }, cx);
     }
 
     /// Replaces all entries after an index, in memory and in the journal.

@@ -3,11 +3,10 @@
 use alloc::boxed::Box;
 
 use super::log::Position;
-use super::options::{IGNORED_LOG, VOTED_TWICE};
 use super::replication::Leadership;
 use super::{
     Cx, DEPOSED, ELECTED, LEADER_HEARD, LOST_ENTRIES, Message, OLD_TERM, OUTDATED_LOG, REFUSED_VOTE, Raft, RaftRole,
-    Timer,
+    Rule, Timer,
 };
 use crate::consensus::{LogCommand, ReadMode};
 use crate::process::NodeId;
@@ -61,17 +60,25 @@ impl Raft {
         self.leads() || self.heard_at.is_some_and(is_recent)
     }
 
-    /// Whether a lease binds this server: it has recently replied to a leader and must not vote for anyone else. `now`
-    /// is its monotonic clock.
+    /// Whether this server has replied to a leader so recently that the leader may rely on a lease.
+    fn has_granted_lease(&self, now: Instant) -> bool {
+        self.options.reads == ReadMode::Lease && self.hears_leader(now)
+    }
+
+    /// Whether a lease keeps this server from voting for anyone else. `now` is its monotonic clock.
     pub fn is_bound_by_lease(&self, now: Instant) -> bool {
-        self.options.reads == ReadMode::Lease && self.options.rules.heed_leader && self.hears_leader(now)
+        self.options.rules.is_on(Rule::HeedLeader) && self.has_granted_lease(now)
     }
 
     /// Whether to ignore a candidate: this server hears from a leader, and either a lease binds it or the candidate is
     /// not a member. A removed server may not know that it was removed. Thesis, section 4.2.3. A new member may not be
     /// in this server's log yet; its vote requests count once the leader is silent.
-    fn ignores_candidate(&self, candidate: NodeId, cx: &Cx<'_>) -> bool {
-        self.is_bound_by_lease(cx.now()) || (!self.members().has(candidate) && self.hears_leader(cx.now()))
+    fn ignores_candidate(&self, candidate: NodeId, cx: &mut Cx<'_>) -> bool {
+        let now = cx.now();
+        if !self.members().has(candidate) {
+            return self.hears_leader(now);
+        }
+        cx.rule(Rule::HeedLeader, self.has_granted_lease(now))
     }
 
     pub(super) fn on_election_timeout(&mut self, cx: &mut Cx<'_>) {
@@ -92,7 +99,8 @@ impl Raft {
             return;
         }
         self.await_leader(cx);
-        if self.is_bound_by_lease(cx.now()) {
+        let now = cx.now();
+        if cx.rule(Rule::HeedLeader, self.has_granted_lease(now)) {
             cx.mark(LEADER_HEARD, self.term);
             return;
         }
@@ -188,7 +196,7 @@ impl Raft {
         let granted = if term < self.term {
             cx.mark(OLD_TERM, term);
             false
-        } else if self.options.rules.vote_once && self.voted_for.is_some_and(|candidate| candidate != from) {
+        } else if cx.rule(Rule::VoteOnce, self.voted_for.is_some_and(|candidate| candidate != from)) {
             cx.mark(REFUSED_VOTE, term);
             false
         } else {
@@ -196,9 +204,6 @@ impl Raft {
         };
         if granted {
             if self.voted_for != Some(from) {
-                if self.voted_for.is_some() {
-                    cx.mark(VOTED_TWICE, term);
-                }
                 self.voted_for = Some(from);
                 self.keep_vote(cx);
             }
@@ -212,13 +217,11 @@ impl Raft {
     /// Whether a candidate's log is at least as up to date as this server's. Then it has all committed entries that
     /// this server has.
     fn is_up_to_date(&self, last: Position, cx: &mut Cx<'_>) -> bool {
-        let has = last >= self.last_known() || !self.options.rules.vote_for_whole_logs;
-        if !has {
+        if cx.rule(Rule::VoteForWholeLogs, last < self.last_known()) {
             cx.mark(OUTDATED_LOG, last.index);
-        } else if last < self.last_known() {
-            cx.mark(IGNORED_LOG, last.index);
+            return false;
         }
-        has
+        true
     }
 
     pub(super) fn on_vote_reply(&mut self, from: NodeId, term: u64, granted: bool, cx: &mut Cx<'_>) {

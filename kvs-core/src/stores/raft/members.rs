@@ -2,6 +2,7 @@
 
 use alloc::vec::Vec;
 
+use super::Rule;
 use super::replication::FollowerProgress;
 use super::{CATCHES_UP, Cx, JOINS, LEAVES, RETIRED, Raft, RaftRole, Timer};
 use crate::consensus::{LogCommand, Members};
@@ -60,20 +61,24 @@ impl Raft {
             self.retire_from_lead(cx);
             return;
         }
-        let rules = self.options.rules;
-        let is_in_turn = is_settled && (self.knows_commit() || !rules.change_after_own_entry);
-        if !is_in_turn && rules.one_change_at_a_time {
+        if asked.servers == members.servers {
             return;
         }
-        let next = if rules.one_change_at_a_time { self.next_members(&members, &asked, cx) } else { Some(asked) };
-        if let Some(next) = next.filter(|next| next.servers != members.servers) {
-            if let RaftRole::Leader(leadership) = &mut self.role {
-                leadership.removal_round = None;
+        let next = if cx.rule(Rule::OneChangeAtATime, true) {
+            if !is_settled || cx.rule(Rule::ChangeAfterOwnEntry, !self.knows_commit()) {
+                return;
             }
-            self.append(LogCommand::Members(next), cx);
-            self.advance_commit(cx);
-            self.replicate(cx);
+            let Some(next) = self.next_members(&members, &asked, cx) else { return };
+            next
+        } else {
+            asked
+        };
+        if let RaftRole::Leader(leadership) = &mut self.role {
+            leadership.removal_round = None;
         }
+        self.append(LogCommand::Members(next), cx);
+        self.advance_commit(cx);
+        self.replicate(cx);
     }
 
     /// Returns the next set of members, which differs from the current one by one server; None if the leader has to

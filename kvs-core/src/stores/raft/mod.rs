@@ -196,7 +196,7 @@ use alloc::vec::Vec;
 
 pub use log::{Entry, Log, Position};
 pub use message::{Appended, Message, Timer};
-pub use options::{RaftOptions, Rules};
+pub use options::{RaftOptions, Rule};
 use serde::Serialize;
 
 use self::durable::RaftJournal;

@@ -1,18 +1,12 @@
 use crate::consensus::{READS, ReadMode};
 use crate::options::{CLUSTER, Condition, LIMITS, Limits, Needs, ORDER, SAFETY, options};
-use crate::process::Mark;
+use crate::rules::{RuleSet, rules};
 use crate::time::Span;
 
 const LEASES: &[Condition] = &[Condition::Is("reads", "lease")];
 const READ_ROUNDS: &[Condition] =
     &[Condition::Any(&[Condition::Is("reads", "read-index"), Condition::Is("reads", "lease")])];
 const SPARES: &[Condition] = &[Condition::IsNot("spares", "0")];
-
-// The marks of rules that are switched off.
-pub(super) const VOTED_TWICE: Mark = Mark("voted for a second candidate in one term");
-pub(super) const IGNORED_LOG: Mark = Mark("accepted a candidate whose log was behind its own");
-pub(super) const COMMITTED_OLD: Mark = Mark("committed an entry of an earlier term by counting its copies");
-pub(super) const TRUNCATED: Mark = Mark("deleted entries that were in no conflict with the leader");
 
 options! {
     /// Options of Raft.
@@ -50,71 +44,72 @@ options! {
         #[option(LIMITS)]
         pub limits: Limits = Limits::Usual,
         /// The safety rules.
-        #[options(Rules)]
-        pub rules: Rules = Rules::default(),
-    }
-}
-
-options! {
-    /// The safety rules. Turning one off breaks a guarantee.
-    #[derive(Copy)]
-    pub struct Rules {
-        /// On: a server votes for one candidate in each term. Off: two leaders can be elected in one term.
-        // Section 5.2.
-        #[option(SAFETY.named("vote-once", "One vote per term").marked(VOTED_TWICE))]
-        pub vote_once: bool = true,
-        /// On: a server writes its vote to disk. Off: after a crash it can vote twice in one term.
-        // Figure 2, "persistent state".
-        #[option(SAFETY.named("keep-vote", "Votes on disk"))]
-        pub keep_vote: bool = true,
-        /// On: a server votes only for candidates whose log is at least as up to date as its own. Off: a new leader can
-        /// lack committed entries.
-        // Section 5.4.1.
-        #[option(SAFETY.named("vote-for-whole-logs", "Compare logs before voting").marked(IGNORED_LOG))]
-        pub vote_for_whole_logs: bool = true,
-        /// On: a leader counts copies only of entries from its own term; earlier entries are committed with them. Off:
-        /// a confirmed write can be overwritten.
-        // Section 5.4.2.
-        #[option(SAFETY.named("commit-own-term", "Commit only own term").marked(COMMITTED_OLD))]
-        pub commit_own_term: bool = true,
-        /// On: a follower deletes only entries that conflict with the leader's. Off: a late message can make it delete
-        /// newer entries.
-        // Figure 2, "AppendEntries", rule 3.
-        #[option(SAFETY.named("truncate-on-conflict", "Delete only conflicts").marked(TRUNCATED))]
-        pub truncate_on_conflict: bool = true,
-        /// With reads=lease. On: a follower that still hears from the leader votes for no one else. Off: lease reads
-        /// can be stale, but rarely with pre-votes, which ask the same question.
-        // Thesis, section 6.4.1.
-        #[option(SAFETY.named("heed-leader", "Honor leases").only_with(LEASES))]
-        pub heed_leader: bool = true,
-        /// On: servers join and leave one at a time. Off: several members change at once, and two majorities can exist
-        /// that share no server.
-        // Thesis, section 4.1.
-        #[option(SAFETY.named("one-change-at-a-time", "One member change at a time")
-            .needs(Needs::NoGroups)
-            .only_with(SPARES))]
-        pub one_change_at_a_time: bool = true,
-        /// On: a new leader commits an entry of its own term before it changes the members. Off: committed entries can
-        /// be lost.
-        // Ongaro, *bug in single-server membership changes*, raft-dev, 10 July 2015.
-        #[option(SAFETY.named("change-after-own-entry", "Commit before member changes")
-            .needs(Needs::NoGroups)
-            .only_with(SPARES))]
-        pub change_after_own_entry: bool = true,
-        /// On: a leader counts replies of its own term only. Off: a late reply of an earlier term counts too, and
-        /// entries are committed that the follower has lost since.
-        #[option(SAFETY.named("replies-by-term", "Replies count in their term"))]
-        pub replies_by_term: bool = true,
+        #[options(RuleSet<Rule>)]
+        pub rules: RuleSet<Rule> = RuleSet::default(),
         /// With reads=lease. On: a lease begins when the leader asks for it. Off: it begins when the answer arrives,
         /// and the leader trusts it for longer than its followers do.
         // Thesis, section 6.4.1.
         #[option(SAFETY.named("lease-from-request", "Leases count from the request").only_with(LEASES))]
         pub lease_from_request: bool = true,
+    }
+}
+
+rules! {
+    /// The safety rules of Raft.
+    pub enum Rule {
+        /// On: a server votes for one candidate in each term. Off: two leaders can be elected in one term.
+        // Section 5.2.
+        VoteOnce = ("vote-once", "One vote per term", "ignored that it had voted for another candidate in this term"),
+        /// On: a server writes its vote to disk. Off: after a crash it can vote twice in one term.
+        // Figure 2, "persistent state".
+        KeepVote = ("keep-vote", "Votes on disk", "kept its vote in memory only"),
+        /// On: a server votes only for candidates whose log is at least as up to date as its own. Off: a new leader can
+        /// lack committed entries.
+        // Section 5.4.1.
+        VoteForWholeLogs =
+            ("vote-for-whole-logs", "Compare logs before voting", "accepted a candidate whose log was behind its own"),
+        /// On: a leader counts copies only of entries from its own term; earlier entries are committed with them. Off:
+        /// a confirmed write can be overwritten.
+        // Section 5.4.2.
+        CommitOwnTerm =
+            ("commit-own-term", "Commit only own term", "committed an entry of an earlier term by counting its copies"),
+        /// On: a follower deletes only entries that conflict with the leader's. Off: a late message can make it delete
+        /// newer entries.
+        // Figure 2, "AppendEntries", rule 3.
+        TruncateOnConflict = (
+            "truncate-on-conflict",
+            "Delete only conflicts",
+            "deleted entries that were in no conflict with the leader",
+        ),
+        /// With reads=lease. On: a follower that still hears from the leader votes for no one else. Off: lease reads
+        /// can be stale, but rarely with pre-votes, which ask the same question.
+        // Thesis, section 6.4.1.
+        HeedLeader = ("heed-leader", "Honor leases", "did not wait for the leader's lease to end").only_with(LEASES),
+        /// On: servers join and leave one at a time. Off: several members change at once, and two majorities can exist
+        /// that share no server.
+        // Thesis, section 4.1.
+        OneChangeAtATime =
+            ("one-change-at-a-time", "One member change at a time", "changed to the requested members in one step")
+                .needs(Needs::NoGroups)
+                .only_with(SPARES),
+        /// On: a new leader commits an entry of its own term before it changes the members. Off: committed entries can
+        /// be lost.
+        // Ongaro, *bug in single-server membership changes*, raft-dev, 10 July 2015.
+        ChangeAfterOwnEntry = (
+            "change-after-own-entry",
+            "Commit before member changes",
+            "began a member change without a commit in its own term",
+        )
+            .needs(Needs::NoGroups)
+            .only_with(SPARES),
+        /// On: a leader counts replies of its own term only. Off: a late reply of an earlier term counts too, and
+        /// entries are committed that the follower has lost since.
+        RepliesByTerm = ("replies-by-term", "Replies count in their term", "accepted a reply from an earlier term"),
         /// With reads=read-index. On: a read waits for heartbeats that were sent after it arrived. Off: it joins the
         /// round that is under way, whose answers may be older than the read.
         // Thesis, section 6.4.
-        #[option(SAFETY.named("reads-start-round", "Reads start a round").only_with(READ_ROUNDS))]
-        pub reads_start_round: bool = true,
+        ReadsStartRound = ("reads-start-round", "Reads start a round", "let a read join a round that had already begun")
+            .only_with(READ_ROUNDS),
     }
 }
 

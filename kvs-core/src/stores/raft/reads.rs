@@ -4,7 +4,7 @@ use alloc::sync::Arc;
 
 use serde::Serialize;
 
-use super::{ALREADY_THERE, Cx, READ_WAITS, Raft, RaftRole};
+use super::{ALREADY_THERE, Cx, READ_WAITS, Raft, RaftRole, Rule};
 use crate::consensus::READ_ALONE;
 use crate::consensus::{LogCommand, ReadMode};
 use crate::request::Request;
@@ -60,9 +60,12 @@ impl Raft {
     pub fn has_lease(&self, now: Instant) -> bool {
         let RaftRole::Leader(leadership) = &self.role else { return false };
         let confirmed = leadership.confirmed_round(self.members());
-        let began = match self.options.rules.lease_from_request {
-            true => leadership.rounds.iter().find(|(round, _)| *round == confirmed).map(|(_, began)| *began),
-            false => Some(leadership.confirmed.1).filter(|_| confirmed > 0),
+        let began = if self.options.lease_from_request {
+            leadership.rounds.iter().find(|(round, _)| *round == confirmed).map(|(_, began)| *began)
+        } else if confirmed > 0 {
+            Some(leadership.confirmed.1)
+        } else {
+            None
         };
         self.knows_commit() && began.is_some_and(|began| now < began + self.options.lease())
     }
@@ -74,10 +77,10 @@ impl Raft {
         let RaftRole::Leader(leadership) = &mut self.role else { return };
         cx.mark(READ_WAITS, u64::from(request.id.sequence));
         let is_round_open = leadership.confirmed_round(&members) < leadership.round;
-        let joins = is_round_open && !self.options.rules.reads_start_round;
-        let round = leadership.round + u64::from(!joins);
         // A retry keeps its original round. Otherwise a client that retries often would never get a reply.
         if leadership.reads.iter().all(|read| read.request.id != request.id) {
+            let joins = is_round_open && !cx.rule(Rule::ReadsStartRound, true);
+            let round = leadership.round + u64::from(!joins);
             leadership.reads.push(WaitingRead { request: request.clone(), round });
         }
         if !is_round_open {

@@ -7,9 +7,8 @@ use alloc::vec::Vec;
 use serde::Serialize;
 
 use super::log::{Entry, Log, Position};
-use super::options::{COMMITTED_OLD, TRUNCATED};
 use super::{
-    Appended, Cx, INSTALLED, MISSING, Message, NOT_YET_COMMITTED, OLD_TERM, OVERWRITTEN, Raft, RaftRole, Timer,
+    Appended, Cx, INSTALLED, MISSING, Message, NOT_YET_COMMITTED, OLD_TERM, OVERWRITTEN, Raft, RaftRole, Rule, Timer,
     WaitingRead,
 };
 use crate::consensus::{LogCommand, Members};
@@ -314,8 +313,7 @@ impl Raft {
                 cx.mark(OVERWRITTEN, kept.saturating_add(1));
             }
             self.replace_after(kept, rest, cx);
-        } else if is_longer && kept > base && !self.options.rules.truncate_on_conflict {
-            cx.mark(TRUNCATED, kept.saturating_add(1));
+        } else if is_longer && kept > base && !cx.rule(Rule::TruncateOnConflict, true) {
             self.replace_after(kept, &[], cx);
         }
     }
@@ -323,7 +321,7 @@ impl Raft {
     pub(super) fn on_append_reply(&mut self, from: NodeId, term: u64, round: u64, result: Appended, cx: &mut Cx<'_>) {
         let last = self.log.last().index;
         let RaftRole::Leader(leadership) = &mut self.role else { return };
-        if term < self.term && self.options.rules.replies_by_term {
+        if cx.rule(Rule::RepliesByTerm, term < self.term) {
             cx.mark(OLD_TERM, term);
             return;
         }
@@ -369,16 +367,13 @@ impl Raft {
         if reached <= self.commit {
             return;
         }
-        if self.log.term_at(reached) == Some(self.term) || !self.options.rules.commit_own_term {
-            if self.log.term_at(reached) != Some(self.term) {
-                cx.mark(COMMITTED_OLD, reached);
-            }
-            self.commit = reached;
-            self.apply(cx);
-            self.change_members(cx);
-        } else {
+        if cx.rule(Rule::CommitOwnTerm, self.log.term_at(reached) != Some(self.term)) {
             cx.mark(NOT_YET_COMMITTED, reached);
+            return;
         }
+        self.commit = reached;
+        self.apply(cx);
+        self.change_members(cx);
     }
 
     /// Executes committed entries in order. Takes a snapshot after `snapshot_every` of them, or later if there is much

@@ -15,6 +15,7 @@ use crate::sorted::SortedMap;
 use crate::status::ServerValues;
 use crate::storage::StorageRef;
 use crate::storage::engine::CustomEngine;
+use crate::storage::versioned::Rule;
 use crate::storage::versioned::{Insert, KeyValueServer, VersionedOptions};
 use crate::time::Span;
 
@@ -95,7 +96,7 @@ impl VersionedServer {
     /// Handles a request from a clerk.
     fn serve(&mut self, from: NodeId, request: &Arc<Request>, attempt: u32, cx: &mut Context<'_, Self>) {
         let heard = (request.id.client.session, request.id.sequence, attempt);
-        if self.options.drops_copies && self.heard.get(&from).is_some_and(|newest| heard <= *newest) {
+        if cx.rule(Rule::DropCopies, self.heard.get(&from).is_some_and(|newest| heard <= *newest)) {
             cx.mark(COPY_DROPPED, u64::from(request.id.sequence));
             return;
         }

@@ -79,7 +79,7 @@ use alloc::sync::Arc;
 
 pub use message::{LogEntries, Message, Timer};
 pub(crate) use options::LONGEST_SILENCE;
-pub use options::{Rules, VrOptions};
+pub use options::{Rule, VrOptions};
 use serde::{Deserialize, Serialize};
 
 use self::normal::Acknowledged;
@@ -291,7 +291,7 @@ impl Vr {
     /// Moves to a view and stores its number on disk.
     fn enter_view(&mut self, view: u32, cx: &mut Cx<'_>) {
         self.view = view;
-        if self.options.rules.keeps_view {
+        if cx.rule(Rule::KeepView, true) {
             self.journal.promise([view.into()]);
             self.journal.checkpoint(cx.disk(), &Durable { view });
         }

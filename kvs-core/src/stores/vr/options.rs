@@ -1,5 +1,5 @@
-use crate::options::{LIMITS, Limits, ORDER, SAFETY, options};
-use crate::process::Mark;
+use crate::options::{LIMITS, Limits, ORDER, options};
+use crate::rules::{RuleSet, rules};
 use crate::time::Span;
 
 /// How long a replica waits for a heartbeat from the primary before it starts a view change. The actual time is random,
@@ -9,10 +9,6 @@ pub(super) const VIEW_CHANGE_TIMEOUT: Span = Span::from_ms(300);
 pub(crate) const LONGEST_SILENCE: Span = VIEW_CHANGE_TIMEOUT.saturating_mul(2);
 /// How often the primary sends a heartbeat, and a waiting replica resends its messages.
 pub(super) const COMMIT_INTERVAL: Span = Span::from_ms(75);
-
-// The marks of rules that are switched off.
-pub(super) const KEPT_OWN_LOG: Mark = Mark("kept its own log, although another one was newer");
-pub(super) const SKIPPED_RECOVERY: Mark = Mark("rejoined at once, with an empty log");
 
 options! {
     /// Options of Viewstamped Replication.
@@ -25,28 +21,24 @@ options! {
         #[option(LIMITS)]
         pub limits: Limits = Limits::Usual,
         /// The safety rules.
-        #[options(Rules)]
-        pub rules: Rules = Rules::default(),
+        #[options(RuleSet<Rule>)]
+        pub rules: RuleSet<Rule> = RuleSet::default(),
     }
 }
 
-options! {
-    /// The safety rules. Turning one off breaks a guarantee.
-    #[derive(Copy)]
-    pub struct Rules {
+rules! {
+    /// The safety rules of Viewstamped Replication.
+    pub enum Rule {
         /// On: a new primary takes the longest log of the latest view. Off: it keeps its own, and acknowledged writes
         /// can be lost.
         // Section 4.2, step 3.
-        #[option(SAFETY.named("longest-log", "Adopt the longest log").marked(KEPT_OWN_LOG))]
-        pub takes_longest_log: bool = true,
+        LongestLog = ("longest-log", "Adopt the longest log", "kept its own log, although another one was newer"),
         /// On: after a crash, a replica first gets its state from a majority. Off: it takes part at once, with an empty
         /// log.
         // Section 4.3.
-        #[option(SAFETY.named("recovery-quorum", "Recover from a majority").marked(SKIPPED_RECOVERY))]
-        pub recovers_by_quorum: bool = true,
+        RecoveryQuorum = ("recovery-quorum", "Recover from a majority", "rejoined at once, with an empty log"),
         /// On: a replica writes its view number to disk. Off: after a crash it can return to an older view.
         // The report does not require this, but it is needed: see pitfall 3 of the module.
-        #[option(SAFETY.named("keep-view", "View number on disk"))]
-        pub keeps_view: bool = true,
+        KeepView = ("keep-view", "View number on disk", "kept its view number in memory only"),
     }
 }

@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use super::options::SKIPPED_RECOVERY;
+use super::Rule;
 use super::{Cx, Durable, LogEntries, Message, RECOVERED, RECOVERING, Status, Vr};
 use crate::process::NodeId;
 use crate::sorted::SortedMap;
@@ -35,10 +35,7 @@ impl Vr {
         };
         let is_first = cx.incarnation() == 0;
         self.enter_view(if is_first { 1 } else { kept }, cx);
-        if is_first || !self.options.rules.recovers_by_quorum {
-            if !is_first {
-                cx.mark(SKIPPED_RECOVERY, 0);
-            }
+        if is_first || !cx.rule(Rule::RecoveryQuorum, true) {
             self.view = self.view.max(1);
             self.last_normal = self.view;
             self.restart_timers(cx);

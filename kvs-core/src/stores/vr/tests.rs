@@ -6,6 +6,7 @@ use super::*;
 use crate::consensus::Reply;
 use crate::consensus::test_host::{ME, SHE, TestHost, YOU, put, request};
 use crate::op::KVSOperation;
+use crate::rules::RuleSet;
 
 /// A replica with its machine and its disk.
 struct Bench {
@@ -17,22 +18,22 @@ struct Bench {
 type Sent = Vec<(NodeId, Message)>;
 
 impl Bench {
-    fn new(servers: &[NodeId], rules: Rules) -> Self {
+    fn new(servers: &[NodeId], rules: RuleSet<Rule>) -> Self {
         let options = VrOptions { rules, ..VrOptions::default() };
         let vr = Vr::new(Arc::new(options), servers.into(), ME);
-        let mut bench = Self { vr, host: TestHost::default() };
+        let mut bench = Self { vr, host: TestHost::following(&rules) };
         bench.step(Event::Boot);
         bench
     }
 
     /// Creates one of three replicas: ME leads view 1, and YOU lead view 2.
     fn primary() -> Self {
-        Self::new(&[ME, YOU, SHE], Rules::default())
+        Self::new(&[ME, YOU, SHE], RuleSet::default())
     }
 
     /// Creates one of three replicas: YOU lead view 1, ME leads view 2, and SHE leads view 3.
     fn backup() -> Self {
-        Self::new(&[YOU, ME, SHE], Rules::default())
+        Self::new(&[YOU, ME, SHE], RuleSet::default())
     }
 
     fn step(&mut self, event: Event<Message, Timer>) -> Sent {
@@ -119,7 +120,7 @@ fn requests_are_committed_when_f_backups_have_them() {
     assert_eq!((primary.log().1, primary.host.replies.len()), (2, 2));
 
     let others = [YOU, SHE, NodeId(8), NodeId(9)];
-    let mut of_five = Bench::new(&[&[ME][..], &others[..]].concat(), Rules::default());
+    let mut of_five = Bench::new(&[&[ME][..], &others[..]].concat(), RuleSet::default());
     of_five.submit(1, put());
     for (from, committed) in [(YOU, 0), (YOU, 0), (SHE, 1)] {
         of_five.receive(from, Message::PrepareOk { view: 1, op: 1 });
@@ -179,7 +180,7 @@ fn log_goes_to_the_next_primary_after_f_view_change_messages() {
     assert_eq!(backup.receive(YOU, Message::StartViewChange { view: 3 }), expected);
     assert_eq!(backup.receive(YOU, Message::StartViewChange { view: 3 }), [], "sent only once");
 
-    let mut of_five = Bench::new(&[YOU, SHE, ME, NodeId(8), NodeId(9)], Rules::default());
+    let mut of_five = Bench::new(&[YOU, SHE, ME, NodeId(8), NodeId(9)], RuleSet::default());
     for (from, is_enough) in [(YOU, false), (YOU, false), (NodeId(8), true)] {
         let sent = of_five.receive(from, Message::StartViewChange { view: 2 });
         let offers = sent.iter().any(|(to, message)| *to == SHE && matches!(message, Message::DoViewChange { .. }));
@@ -205,7 +206,7 @@ fn new_primary_adopts_the_longest_log_of_the_latest_view() {
         (offer(0, &[8, 9, 10], 0), (&[1, 2], 0)),
     ] {
         for takes_longest_log in [true, false] {
-            let mut bench = Bench::new(&[YOU, ME, SHE], Rules { takes_longest_log, ..Rules::default() });
+            let mut bench = Bench::new(&[YOU, ME, SHE], RuleSet::default().with(Rule::LongestLog, takes_longest_log));
             bench.receive(YOU, prepare(1, 1, 0));
             bench.receive(YOU, prepare(1, 2, 0));
             bench.receive(SHE, Message::StartViewChange { view: 5 });
@@ -240,7 +241,7 @@ fn backup_installs_the_log_of_a_new_view_once() {
 fn view_change_sends_only_the_end_of_the_log() {
     let options = Arc::new(VrOptions { overlap: 1, ..VrOptions::default() });
     let new = |servers: &[NodeId]| {
-        let mut bench = Bench::new(servers, Rules::default());
+        let mut bench = Bench::new(servers, RuleSet::default());
         bench.vr.options = options.clone();
         bench
     };
@@ -321,7 +322,7 @@ fn restarted_replica_recovers_from_a_majority_first() {
     late.receive(SHE, told(4, 1, None));
     assert!(late.vr.is_recovering(), "YOU are the primary of view 4 as well, but have sent the log of view 1");
 
-    let without_recovery = Rules { recovers_by_quorum: false, ..Rules::default() };
+    let without_recovery = RuleSet::default().with(Rule::RecoveryQuorum, false);
     let mut without_recovery = Bench::new(&[YOU, ME, SHE], without_recovery);
     without_recovery.receive(YOU, prepare(1, 1, 0));
     assert!(
@@ -333,7 +334,7 @@ fn restarted_replica_recovers_from_a_majority_first() {
 #[test]
 fn view_number_survives_a_crash() {
     for (keeps_view, kept) in [(true, 2), (false, 0)] {
-        let mut backup = Bench::new(&[YOU, ME, SHE], Rules { keeps_view, ..Rules::default() });
+        let mut backup = Bench::new(&[YOU, ME, SHE], RuleSet::default().with(Rule::KeepView, keeps_view));
         backup.step(Event::Timer(Timer::ViewChange));
         assert_eq!(backup.restart(), to_others(&Message::Recovery { nonce: 1, view: kept }));
         for from in [YOU, SHE] {

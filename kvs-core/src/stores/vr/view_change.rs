@@ -4,7 +4,7 @@ use alloc::sync::Arc;
 
 use serde::Serialize;
 
-use super::options::KEPT_OWN_LOG;
+use super::Rule;
 use super::{BEHIND, CALLED, Cx, DOUBLINGS_MAX, ENTERED, LogEntries, Message, STARTED, Status, TOO_FAR_BEHIND, Vr};
 use crate::process::NodeId;
 use crate::quorum::Votes;
@@ -170,10 +170,8 @@ impl Vr {
             return;
         };
         let best = change.offers.values().max_by_key(|offer| (offer.last_normal, offer.last_op())).unwrap_or(mine);
-        let taken = if self.options.rules.takes_longest_log { best } else { mine };
-        if (taken.last_normal, taken.last_op()) < (best.last_normal, best.last_op()) {
-            cx.mark(KEPT_OWN_LOG, u64::from(self.view));
-        }
+        let is_behind = (mine.last_normal, mine.last_op()) < (best.last_normal, best.last_op());
+        let taken = if is_behind && !cx.rule(Rule::LongestLog, true) { mine } else { best };
         let commit = change.offers.values().map(|offer| offer.commit).max().unwrap_or(0);
         let (view, after, log) = (self.view, taken.after, taken.log.clone());
         if after > self.commit {

@@ -10,6 +10,7 @@ use kvs_core::process::NodeId;
 use kvs_core::quorum::majority;
 use kvs_core::server::Server;
 use kvs_core::sorted::SortedMap;
+use kvs_core::stores::rabia::Rule;
 use kvs_core::stores::rabia::agreement::Parameters;
 use kvs_core::stores::rabia::{Message, Missed, RabiaOptions};
 use kvs_core::zoo::Architecture;
@@ -63,7 +64,7 @@ impl Invariant for RabiaInvariants {
         let slot = rabia.applied();
         let has_sent = self.states.get(&(slot, 1)).is_some_and(|states| states.get(&change.node) == Some(&true));
         // A replica with a damaged disk sends nothing for the slot any more.
-        let is_bound = has_sent && self.options.persists_votes && !rabia.is_silent();
+        let is_bound = has_sent && self.options.rules.is_on(Rule::PersistVotes) && !rabia.is_silent();
         check(!is_bound || rabia.agreement().most_proposed(self.rules(slot)).is_some(), "B13", || {
             format!("it has sent state 1 for slot {slot}, but lacks the request")
         })

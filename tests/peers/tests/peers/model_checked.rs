@@ -8,8 +8,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
-use kvs_core::stores::paxos::{Adopts, Rules};
-use kvs_core::stores::rabia::{AgreeOn, Coin, RabiaOptions, WithoutMajority};
+use kvs_core::rules::RuleSet;
+use kvs_core::stores::paxos::{Adopts, PaxosConfig, Rule};
+use kvs_core::stores::rabia::{self, AgreeOn, Coin, RabiaOptions, WithoutMajority};
 use kvs_core::quorum::Counted;
 
 use crate::models::paxos::{Agreeing, Chosen, Decided, FaultBudget};
@@ -54,10 +55,14 @@ const L2: FaultBudget = FaultBudget { elections: [0, 1], duplicates: 0, crashes:
 const L1: FaultBudget = FaultBudget { elections: [1, 0], duplicates: 0, crashes: 0 };
 const BOTH: FaultBudget = FaultBudget { elections: [1, 1], duplicates: 0, crashes: 0 };
 
+fn without(rule: Rule) -> PaxosConfig {
+    PaxosConfig { rules: RuleSet::default().with(rule, false), ..PaxosConfig::default() }
+}
+
 /// A second proposer takes over at any moment, while the first one is working or after it has crashed.
 #[test]
 fn chosen_commands_survive_a_new_leader() {
-    let safety = Rules::default;
+    let safety = PaxosConfig::default;
     holds("L2 takes over, votes are lost", &Agreeing::while_l1_leads(safety(), L2).without_votes(), 700);
     holds("L1 is gone", &Agreeing::after_l1_has_crashed(safety(), L2, false), 100);
     holds("five acceptors, votes are lost", &Agreeing::while_l1_leads_many(2, safety(), L2).without_votes(), 30_000);
@@ -67,19 +72,19 @@ fn chosen_commands_survive_a_new_leader() {
 /// This model is not reduced.
 #[test]
 fn chosen_commands_survive_delayed_votes() {
-    holds("L2 takes over", &Agreeing::while_l1_leads(Rules::default(), L2), 100_000);
+    holds("L2 takes over", &Agreeing::while_l1_leads(PaxosConfig::default(), L2), 100_000);
 }
 
 /// Only one acceptor has received L1's proposal, and L1 has forgotten it in a crash. Then both proposers campaign.
 #[test]
 fn chosen_commands_survive_two_candidates() {
-    holds("both elect", &Agreeing::after_l1_has_crashed(Rules::default(), BOTH, true).reduced(), 60_000);
+    holds("both elect", &Agreeing::after_l1_has_crashed(PaxosConfig::default(), BOTH, true).reduced(), 60_000);
 }
 
 /// L1 is preempted, whether it learns of that or not, and campaigns again.
 #[test]
 fn chosen_commands_survive_a_preempted_leader_that_campaigns_again() {
-    holds("L1 leads, and both elect", &Agreeing::while_l1_leads(Rules::default(), BOTH).reduced(), 150_000);
+    holds("L1 leads, and both elect", &Agreeing::while_l1_leads(PaxosConfig::default(), BOTH).reduced(), 150_000);
 }
 
 /// Returns all possible sets of chosen commands, each with the decisions that may be announced, and the number of
@@ -96,17 +101,17 @@ fn outcomes(model: &Agreeing) -> (BTreeMap<Chosen, BTreeSet<Decided>>, u64) {
 /// The reduced models have the same outcomes as the full ones.
 #[test]
 fn reduced_models_have_the_same_outcomes() {
-    let takes_over = Agreeing::while_l1_leads(Rules::default(), L2);
+    let takes_over = Agreeing::while_l1_leads(PaxosConfig::default(), L2);
     compare_with_reduced("L2 takes over, votes are lost", &takes_over.clone().without_votes());
     compare_with_reduced("L2 takes over", &takes_over);
-    compare_with_reduced("an old vote", &Agreeing::after_l1_has_crashed(Rules::default(), L1, true));
+    compare_with_reduced("an old vote", &Agreeing::after_l1_has_crashed(PaxosConfig::default(), L1, true));
 }
 
 /// The reduction leaves 65,975 of 1,660,241 states.
 #[test]
 #[ignore = "takes a minute and 1 GB: cargo test --manifest-path tests/peers/Cargo.toml model_checked -- --ignored"]
 fn reduced_model_of_two_candidates_has_the_same_outcomes() {
-    compare_with_reduced("both elect, votes are lost", &Agreeing::after_l1_has_crashed(Rules::default(), BOTH, false));
+    compare_with_reduced("both elect, votes are lost", &Agreeing::after_l1_has_crashed(PaxosConfig::default(), BOTH, false));
 }
 
 fn compare_with_reduced(name: &str, model: &Agreeing) {
@@ -120,23 +125,23 @@ fn compare_with_reduced(name: &str, model: &Agreeing) {
 #[test]
 fn duplicate_votes_count_once() {
     let left = FaultBudget { elections: [0, 0], duplicates: 1, crashes: 0 };
-    let unsafe_rules = Rules { counted: Counted::Messages, ..Rules::default() };
-    holds("a duplicate", &Agreeing::while_l1_leads(Rules::default(), left), 30);
-    let taken_over = Agreeing::while_l1_leads(Rules::default(), FaultBudget { elections: [0, 1], ..left });
+    let unsafe_rules = PaxosConfig { counted: Counted::Messages, ..PaxosConfig::default() };
+    holds("a duplicate", &Agreeing::while_l1_leads(PaxosConfig::default(), left), 30);
+    let taken_over = Agreeing::while_l1_leads(PaxosConfig::default(), FaultBudget { elections: [0, 1], ..left });
     holds("a duplicate, and L2 takes over", &taken_over.without_votes(), 9_000);
     breaks("a duplicate counts", &Agreeing::while_l1_leads(unsafe_rules, left), &["decided but not chosen"]);
 }
 
 #[test]
 fn votes_count_only_in_their_own_ballot() {
-    let unsafe_rules = Rules { votes_by_ballot: false, ..Rules::default() };
-    holds("an old vote", &Agreeing::after_l1_has_crashed(Rules::default(), L1, true), 100);
+    let unsafe_rules = without(Rule::VotesByBallot);
+    holds("an old vote", &Agreeing::after_l1_has_crashed(PaxosConfig::default(), L1, true), 100);
     breaks("an old vote counts", &Agreeing::after_l1_has_crashed(unsafe_rules, L1, true), &["decided but not chosen"]);
 }
 
 #[test]
 fn new_leader_adopts_the_command_with_the_highest_ballot() {
-    let unsafe_rules = Rules { adopts: Adopts::Any, ..Rules::default() };
+    let unsafe_rules = PaxosConfig { adopts: Adopts::Any, ..PaxosConfig::default() };
     both_break(
         "any command is adopted",
         &Agreeing::after_l1_has_crashed(unsafe_rules, BOTH, false),
@@ -146,8 +151,8 @@ fn new_leader_adopts_the_command_with_the_highest_ballot() {
 
 #[test]
 fn ballots_are_never_reused() {
-    let unsafe_rules = Rules { ballots_persist: false, ..Rules::default() };
-    holds("L1 comes back", &Agreeing::after_l1_has_crashed(Rules::default(), L1, false), 100);
+    let unsafe_rules = without(Rule::BallotJournal);
+    holds("L1 comes back", &Agreeing::after_l1_has_crashed(PaxosConfig::default(), L1, false), 100);
     both_break(
         "a ballot is used twice",
         &Agreeing::after_l1_has_crashed(unsafe_rules, L1, false),
@@ -158,8 +163,8 @@ fn ballots_are_never_reused() {
 #[test]
 fn acceptors_persist_their_votes() {
     let left = FaultBudget { crashes: 1, ..L2 };
-    let unsafe_rules = Rules { acceptors_persist: false, ..Rules::default() };
-    holds("an acceptor crashes", &Agreeing::while_l1_leads(Rules::default(), left).without_votes(), 1_000);
+    let unsafe_rules = without(Rule::AcceptorJournal);
+    holds("an acceptor crashes", &Agreeing::while_l1_leads(PaxosConfig::default(), left).without_votes(), 1_000);
     both_break(
         "an acceptor forgets",
         &Agreeing::while_l1_leads(unsafe_rules, left),
@@ -207,7 +212,7 @@ fn replicas_must_agree_on_a_request_not_on_a_bit() {
 #[test]
 fn replicas_persist_their_messages() {
     holds("a crash", &Slot::new(RabiaOptions::default(), [1, 1, 2], &[true], 1, 1), 100);
-    let forgetful = RabiaOptions { persists_votes: false, ..RabiaOptions::default() };
+    let forgetful = RabiaOptions { rules: RuleSet::default().with(rabia::Rule::PersistVotes, false), ..RabiaOptions::default() };
     breaks(
         "a crash is forgotten",
         &Slot::new(forgetful, [1, 1, 2], &[true], 2, 1),

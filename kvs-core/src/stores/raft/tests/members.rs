@@ -77,7 +77,8 @@ fn slow_learner_has_not_caught_up() {
 #[test]
 fn membership_changes_wait_for_earlier_commits() {
     for (change_after_own_entry, early) in [(true, 3), (false, 2)] {
-        let mut bench = Bench::new(|options| options.rules.change_after_own_entry = change_after_own_entry);
+        let mut bench =
+            Bench::new(|options| options.rules = options.rules.with(Rule::ChangeAfterOwnEntry, change_after_own_entry));
         bench.step(Event::Timer(Timer::Election));
         bench.receive(YOU, Message::VoteReply { term: 1, granted: true });
         bench.announce(2, &[ME]);
@@ -91,7 +92,7 @@ fn membership_changes_wait_for_earlier_commits() {
         bench.acknowledge_all(YOU);
         assert_eq!((bench.members(), bench.raft.commit), ([ME].into(), bench.raft.log.last().index));
     }
-    let mut at_once = Bench::new(|options| options.rules.one_change_at_a_time = false).elected();
+    let mut at_once = Bench::new(|options| options.rules = options.rules.with(Rule::OneChangeAtATime, false)).elected();
     at_once.announce(2, &[ME]);
     assert_eq!(at_once.members(), [ME]);
 }

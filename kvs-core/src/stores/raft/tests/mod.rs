@@ -22,8 +22,8 @@ impl Bench {
     fn new(change: impl FnOnce(&mut RaftOptions)) -> Self {
         let mut options = RaftOptions { pre_vote: false, ..RaftOptions::default() };
         change(&mut options);
-        let raft = Raft::new(Arc::new(options), [ME, YOU, SHE].into(), ME);
-        let mut bench = Self { raft, host: TestHost::default() };
+        let host = TestHost::following(&options);
+        let mut bench = Self { raft: Raft::new(Arc::new(options), [ME, YOU, SHE].into(), ME), host };
         bench.step(Event::Boot);
         bench
     }
@@ -93,7 +93,7 @@ fn no_vote_in_an_old_term() {
 #[test]
 fn one_vote_per_term_even_after_a_crash() {
     for (keep_vote, second) in [(true, false), (false, true)] {
-        let mut bench = Bench::new(|options| options.rules.keep_vote = keep_vote);
+        let mut bench = Bench::new(|options| options.rules = options.rules.with(Rule::KeepVote, keep_vote));
         let vote_request = Message::RequestVote { term: 1, last: at(0, 0) };
         let vote = Message::VoteReply { term: 1, granted: true };
         assert_eq!(bench.receive(YOU, vote_request.clone()), [(YOU, vote.clone())]);
@@ -149,7 +149,7 @@ fn only_conflicting_entries_are_deleted() {
     bench.receive(YOU, entries(3, at(1, 1), &[2, 3], 0));
     assert_eq!(bench.terms(), [1, 2, 3]);
 
-    let mut truncating = Bench::new(|options| options.rules.truncate_on_conflict = false);
+    let mut truncating = Bench::new(|options| options.rules = options.rules.with(Rule::TruncateOnConflict, false));
     truncating.receive(YOU, entries(2, at(0, 0), &[1, 2, 2], 0));
     truncating.receive(YOU, entries(2, at(0, 0), &[1], 0));
     assert_eq!(truncating.terms(), [1]);
@@ -179,7 +179,7 @@ fn leader_steps_down_on_a_higher_term_but_not_on_a_pre_vote() {
 #[test]
 fn earlier_terms_are_committed_with_an_entry_of_the_current_term() {
     for (commit_own_term, early) in [(true, 0), (false, 2)] {
-        let mut bench = Bench::new(|options| options.rules.commit_own_term = commit_own_term);
+        let mut bench = Bench::new(|options| options.rules = options.rules.with(Rule::CommitOwnTerm, commit_own_term));
         bench.receive(SHE, entries(1, at(0, 0), &[1, 1], 0));
         bench.step(Event::Timer(Timer::Election));
         bench.receive(YOU, Message::VoteReply { term: 2, granted: true });
@@ -208,7 +208,7 @@ fn waiting_requests_are_batched() {
 #[test]
 fn replies_of_earlier_terms_are_ignored() {
     for (replies_by_term, commit) in [(true, 0), (false, 2)] {
-        let mut bench = Bench::new(|options| options.rules.replies_by_term = replies_by_term);
+        let mut bench = Bench::new(|options| options.rules = options.rules.with(Rule::RepliesByTerm, replies_by_term));
         bench.receive(SHE, entries(1, at(0, 0), &[1], 0));
         bench.step(Event::Timer(Timer::Election));
         bench.receive(YOU, Message::VoteReply { term: 2, granted: true });
@@ -229,7 +229,7 @@ fn reads_wait_for_a_new_round() {
     for reads_start_round in [true, false] {
         let change = |options: &mut RaftOptions| {
             options.reads = ReadMode::ReadIndex;
-            options.rules.reads_start_round = reads_start_round;
+            options.rules = options.rules.with(Rule::ReadsStartRound, reads_start_round);
         };
         let mut bench = Bench::new(change).elected();
         let in_progress = round(&bench.step(Event::Timer(Timer::Heartbeat)));
@@ -261,7 +261,7 @@ fn lease_ends_before_another_leader_can_be_elected() {
     for lease_from_request in [true, false] {
         let change = |options: &mut RaftOptions| {
             options.reads = ReadMode::Lease;
-            options.rules.lease_from_request = lease_from_request;
+            options.lease_from_request = lease_from_request;
         };
         let mut bench = Bench::new(change).elected();
         let lease = bench.raft.options.lease();

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use kvs_core::consensus::LogCommand;
 use kvs_core::stores::rabia::agreement::{Awaited, Parameters, Said, SlotAgreement, Turn};
-use kvs_core::stores::rabia::{Coin, RabiaOptions, WithoutMajority};
+use kvs_core::stores::rabia::{Coin, RabiaOptions, Rule, WithoutMajority};
 use kvs_core::op::{ClientId, KVSOperation, Key, RequestId, Value};
 use kvs_core::process::NodeId;
 use kvs_core::request::Request;
@@ -210,7 +210,7 @@ impl Slot {
         let rules = Parameters { options: &options, replicas: REPLICAS, slot: self.number };
         let before = self.replicas[replica as usize].clone();
         self.envelopes.retain(|envelope| envelope.to != replica);
-        if options.persists_votes {
+        if options.rules.is_on(Rule::PersistVotes) {
             let held = before.agreement.most_proposed(rules).cloned();
             let agreement = SlotAgreement::restored(NodeId(replica), &before.said, held, rules);
             self.replicas[replica as usize] = Replica { agreement, ..before };

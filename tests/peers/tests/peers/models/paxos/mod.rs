@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use kvs_core::consensus::LogCommand;
-use kvs_core::stores::paxos::{Adopts, Message, PaxosConfig, Rules};
+use kvs_core::stores::paxos::{Adopts, Message, PaxosConfig};
 use kvs_core::process::NodeId;
 use kvs_sim::explore::exhaustive::{Space, fingerprint_of};
 use member::{Envelope, Kind, Member, Step, StepEvent, Steps};
@@ -64,16 +64,16 @@ pub(crate) enum Choice {
 
 impl Agreeing {
     /// Returns the state in which L1 leads, and its proposal for slot 1 is in flight to all three acceptors.
-    pub(crate) fn while_l1_leads(safety: Rules, left: FaultBudget) -> Self {
+    pub(crate) fn while_l1_leads(safety: PaxosConfig, left: FaultBudget) -> Self {
         Self::while_l1_leads_many(1, safety, left)
     }
 
     /// Does the same with `2f + 1` acceptors.
-    pub(crate) fn while_l1_leads_many(f: u32, safety: Rules, left: FaultBudget) -> Self {
+    pub(crate) fn while_l1_leads_many(f: u32, safety: PaxosConfig, left: FaultBudget) -> Self {
         // With `Adopts::Any`, a new leader adopts the command of the acceptor with the lowest number, so names matter.
         let names_matter = safety.adopts == Adopts::Any;
         let steps =
-            Arc::new(Steps::new(PaxosConfig { f, replicas: f + 1, proposers: 2, safety, ..PaxosConfig::default() }));
+            Arc::new(Steps::new(PaxosConfig { f, replicas: f + 1, proposers: 2, ..safety }));
         let cluster = steps.cluster.clone();
         let mut all = Self {
             steps,
@@ -105,7 +105,7 @@ impl Agreeing {
 
     /// Returns the state in which only A1 has received L1's proposal, and L1 has crashed and restarted. A1's vote is in
     /// flight; without `votes_come_back`, this vote and all later ones are lost.
-    pub(crate) fn after_l1_has_crashed(safety: Rules, left: FaultBudget, votes_come_back: bool) -> Self {
+    pub(crate) fn after_l1_has_crashed(safety: PaxosConfig, left: FaultBudget, votes_come_back: bool) -> Self {
         let mut all = Self { votes_come_back, ..Self::while_l1_leads(safety, left) };
         let (l1, a1) = (all.steps.cluster.proposers[0], all.steps.cluster.acceptors[0]);
         let proposals = std::mem::take(&mut all.envelopes);
