@@ -4,6 +4,12 @@ use crate::blueprint::Blueprint;
 #[cfg(doc)]
 use crate::{Causal, KVStoreSMR, LastWriteWins, Siblings};
 use crate::{Crdt, KeyValue, StateMachine, Versioned, crdt, machine};
+use kvs_core::gossip::{Delivery, GossipConfig};
+use kvs_core::storage::engine::{EmbeddedDbOptions, EngineOptions, FlatFileOptions};
+use kvs_core::storage::versioned::VersionedOptions;
+use kvs_core::stores::primary_backup::{self, Form};
+use kvs_core::stores::{abd, local, paxos, rabia, raft, replicated, versioned, vr};
+use kvs_core::zoo::{AnyProtocol, Architecture, Shards, StorageOptions};
 
 /// A way to store and replicate values `V`: the `S` of a [`KVSServer`](crate::KVSServer).
 ///
@@ -14,10 +20,10 @@ use crate::{Crdt, KeyValue, StateMachine, Versioned, crdt, machine};
 /// | [`Raft`], [`Viewstamped`], [`PrimaryBackup`], [`Chain`] | any [`StateMachine`] | `S1`, `S2`, … |
 /// | [`MultiPaxos`] | the same | `R1`, `R2`, … |
 /// | [`Rabia`] | the same | `N1`, `N2`, … |
-/// | [`Sharded`] around one of the above | those of that backend but [`KVStoreSMR`] | `A1`, `A2`, …, `B1`, … |
 /// | [`Abd`] | [`KeyValue`] | `R1`, `R2`, … |
 /// | [`InMemory`], [`FlatFile`], [`EmbeddedDb`], [`OnDisk`](crate::engine::OnDisk) with your engine | [`Versioned`] | `S1` |
 /// | [`Servers`](crate::Servers) with your protocol | [`KeyValue`], your [`StateMachine`] | `S1`, `S2`, … |
+/// | [`Sharded`] around any of these | those of that backend but [`KVStoreSMR`] | `A1`, `A2`, …, `B1`, … |
 ///
 /// You don't implement this trait. For a backend of your own, implement [`Process`](crate::Process).
 #[diagnostic::on_unimplemented(
@@ -35,7 +41,7 @@ pub struct Local;
 
 impl Backend<KeyValue> for Local {
     fn into_blueprint(self) -> Blueprint {
-        Blueprint::of("local")
+        Blueprint::of(local::store().architecture())
     }
 }
 
@@ -58,7 +64,9 @@ impl Gossip {
     }
 
     fn blueprint(self) -> Blueprint {
-        Blueprint::of("replicated").with("delivery", if self.is_causal { "causal" } else { "eventual" })
+        let delivery = if self.is_causal { Delivery::Causal } else { Delivery::Eventual };
+        let protocol = AnyProtocol::new(GossipConfig { delivery, ..GossipConfig::default() });
+        Blueprint::of(Architecture { protocol, ..replicated::store().architecture() })
     }
 }
 
@@ -70,18 +78,16 @@ impl<V: Crdt> Backend<V> for Gossip {
 
 /// Declares backends that execute the commands of any state machine in one order.
 macro_rules! ordered {
-    ($($(#[$about:meta])* $Name:ident = $blueprint:expr;)*) => {$(
+    ($($(#[$about:meta])* $Name:ident = $store:expr;)*) => {$(
         $(#[$about])*
         #[derive(Clone, Copy, Debug, Default)]
         pub struct $Name;
 
         impl<M: StateMachine> Backend<M> for $Name {
             fn into_blueprint(self) -> Blueprint {
-                machine::add_to::<M>($blueprint)
+                machine::add_to::<M>(Blueprint::of($store))
             }
         }
-
-        impl<M: StateMachine> Shardable<M> for $Name {}
     )*};
 }
 
@@ -89,25 +95,25 @@ ordered! {
     /// Raft: an elected leader replicates its log.
     ///
     /// Ongaro and Ousterhout, *In Search of an Understandable Consensus Algorithm*, USENIX ATC 2014.
-    Raft = Blueprint::of("raft");
+    Raft = raft::store().architecture();
     /// Multi-Paxos, with a proxy `P1`, proposers `L1`…, acceptors `A1`… and replicas `R1`….
     ///
     /// Van Renesse and Altinbuken, *Paxos Made Moderately Complex*, ACM Computing Surveys 2015.
-    MultiPaxos = Blueprint::of("linearizable");
+    MultiPaxos = paxos::store().architecture();
     /// Rabia: replicas agree on each slot with a common coin, without a leader.
     ///
     /// Pan et al., *Rabia: Simplifying State-Machine Replication Through Randomization*, SOSP 2021.
-    Rabia = Blueprint::of("smr");
+    Rabia = rabia::store().architecture();
     /// Viewstamped Replication, which needs no disk as long as a majority keeps its memory.
     ///
     /// Oki and Liskov, 1988; here as in Liskov and Cowling, *Viewstamped Replication Revisited*, 2012.
-    Viewstamped = Blueprint::of("vr");
+    Viewstamped = vr::store().architecture();
     /// A primary and its backups. A view service `VS` replaces servers that fail.
-    PrimaryBackup = Blueprint::of("primary-backup");
+    PrimaryBackup = primary_backup::store().architecture();
     /// Chain replication: writes enter at the head, and the tail replies.
     ///
     /// Van Renesse and Schneider, *Chain Replication for Supporting High Throughput and Availability*, OSDI 2004.
-    Chain = Blueprint::of("primary-backup").with("form", "chain");
+    Chain = Architecture { protocol: AnyProtocol::new(primary_backup::Options { form: Form::Chain, ..Default::default() }), ..primary_backup::store().architecture() };
 }
 
 /// Registers that a majority keeps: linearizable reads and writes without an order of requests.
@@ -118,20 +124,21 @@ pub struct Abd;
 
 impl Backend<KeyValue> for Abd {
     fn into_blueprint(self) -> Blueprint {
-        Blueprint::of("abd")
+        Blueprint::of(abd::store().architecture())
     }
 }
 
 /// Declares the built-in engines of the server of versioned values.
 macro_rules! engines {
-    ($($(#[$about:meta])* $Name:ident = $option:literal;)*) => {$(
+    ($($(#[$about:meta])* $Name:ident = $engine:expr;)*) => {$(
         $(#[$about])*
         #[derive(Clone, Copy, Debug, Default)]
         pub struct $Name;
 
         impl Backend<Versioned> for $Name {
             fn into_blueprint(self) -> Blueprint {
-                Blueprint::of("versioned").with("engine", $option)
+                let storage = StorageOptions::Versioned(VersionedOptions { engine: $engine, ..Default::default() });
+                Blueprint::of(Architecture { storage, ..versioned::store().architecture() })
             }
         }
     )*};
@@ -139,17 +146,22 @@ macro_rules! engines {
 
 engines! {
     /// One server with versioned values in memory. A crash loses them.
-    InMemory = "memory";
+    InMemory = EngineOptions::Memory;
     /// One server with versioned values in a text file, which it replaces atomically.
-    FlatFile = "flat-file";
+    FlatFile = EngineOptions::FlatFile(FlatFileOptions::default());
     /// One server with versioned values in a log-structured merge tree.
-    EmbeddedDb = "embedded";
+    EmbeddedDb = EngineOptions::Embedded(EmbeddedDbOptions::SMALL);
 }
 
 /// Divides the keys among shards by consistent hashing. Each shard is an instance of the backend `S`.
 ///
-/// Servers are named by their shards, `A1`, `A2`, …, `B1`, …, without `C`; around [`Local`], they are `S1`, `S2`, …. A
-/// spare shard can [`join`](crate::Cluster::join), except with [`Gossip`].
+/// Any backend can be sharded, also your [`Process`](crate::Process): each shard runs it on its own
+/// [`servers`](crate::Context::servers), and gets only the requests for its keys. Servers are named by their shards,
+/// `A1`, `A2`, …, `B1`, …, without `C`; if a shard has one server, they are `S1`, `S2`, ….
+///
+/// [`Local`], [`Gossip`] and the backends that replicate a [`StateMachine`] can hand keys over. They get a spare shard,
+/// which can [`join`](crate::Cluster::join), and shards can [`leave`](crate::Cluster::leave). The shards of all other
+/// backends are fixed.
 #[derive(Clone, Copy, Debug)]
 pub struct Sharded<S> {
     shards: u32,
@@ -163,31 +175,15 @@ impl<S> Sharded<S> {
     }
 }
 
-/// A backend that [`Sharded`] can wrap, because it can hand keys over to another shard.
-#[diagnostic::on_unimplemented(
-    message = "`{Self}` with values of the type `{V}` can't be sharded",
-    note = "`Local`, `Gossip` and the backends that replicate a `StateMachine` can hand keys over to another shard"
-)]
-pub trait Shardable<V>: Backend<V> {}
-
-impl Shardable<KeyValue> for Local {}
-
-impl<V> Shardable<V> for Gossip where Self: Backend<V> {}
-
-impl<V, S: Shardable<V>> Backend<V> for Sharded<S> {
+impl<V, S: Backend<V>> Backend<V> for Sharded<S> {
     fn into_blueprint(self) -> Blueprint {
-        let mut shard = self.backend.into_blueprint();
-        let (kind, ordering) = match shard.kind {
-            "local" => ("sharded", None),
-            "replicated" => ("sharded-replicated", None),
-            "linearizable" => ("sharded-raft", Some("multi-paxos")),
-            "smr" => ("sharded-raft", Some("rabia")),
-            "vr" => ("sharded-raft", Some("vr")),
-            "primary-backup" => ("sharded-raft", Some("primary-backup")),
-            _ => ("sharded-raft", None),
-        };
-        // First, because the other options belong to the protocol.
-        shard.presets.splice(..0, ordering.map(|protocol| ("ordering".into(), protocol.into())));
-        Blueprint { kind, ..shard }.with("shards", self.shards)
+        let mut blueprint = self.backend.into_blueprint();
+        let properties = blueprint.store.properties();
+        let replicas = blueprint.store.servers - properties.nodes_without_copies;
+        let shards =
+            Shards { shards: self.shards, replicas, spares: properties.moves_keys.into(), ..Shards::default() };
+        // Shards of one server would have the backend's letter.
+        blueprint.store = Architecture { store: None, ..blueprint.store }.sharded(shards);
+        blueprint
     }
 }

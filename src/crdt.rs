@@ -7,6 +7,7 @@ use kvs_core::crdt::{Change, Stored, Values};
 use kvs_core::lattice::check_laws;
 use kvs_core::op::{KVSOperation as Op, Key};
 use kvs_core::storage::StorageRef;
+use kvs_core::zoo::StorageOptions;
 use kvs_sim::check::invariants::Violation;
 use kvs_sim::check::{Run, have_caught_up};
 use kvs_sim::explore::CustomCheck;
@@ -73,9 +74,10 @@ pub use kvs_core::crdt::Crdt;
 pub(crate) fn add_to<V: Crdt>(mut blueprint: Blueprint) -> Blueprint {
     // The page, the judge and the invariants know the built-in registers by their option.
     if let Some(values) = Values::of::<V>() {
-        return blueprint.with("values", values);
+        blueprint.store.storage = StorageOptions::Lattice(values);
+        return blueprint;
     }
-    blueprint.custom.values = Some(Stored::new(V::default()));
+    blueprint.store.custom.values = Some(Stored::new(V::default()));
     blueprint.request = Some(random_request::<V>);
     blueprint.invariants =
         Some(|| Box::new(Laws::<V> { checked: BTreeMap::new(), seen: BTreeSet::new(), recent: BTreeMap::new() }));

@@ -57,6 +57,7 @@ use std::marker::PhantomData;
 use std::ops::Bound;
 use std::sync::Arc;
 
+use crate::FlatFile;
 use kvs_core::choice::{Purpose, Stream};
 use kvs_core::custom::Part;
 use kvs_core::disk::{Disk, Honesty};
@@ -103,8 +104,8 @@ impl<E> Default for OnDisk<E> {
 impl<E: Engine> Backend<Versioned> for OnDisk<E> {
     fn into_blueprint(self) -> Blueprint {
         // In place of an engine that keeps its values on the disk, so that the checks expect this.
-        let mut blueprint = Blueprint::of("versioned").with("engine", "flat-file");
-        blueprint.custom.engine = Some(Part(Arc::new(Opener::<E>(PhantomData))));
+        let mut blueprint = FlatFile.into_blueprint();
+        blueprint.store.custom.engine = Some(Part(Arc::new(Opener::<E>(PhantomData))));
         blueprint
     }
 }

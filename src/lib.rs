@@ -139,17 +139,18 @@ pub mod smr;
 mod values;
 mod violation;
 
+pub use kvs_core::catalog;
 pub use kvs_core::command::KVStoreError;
 pub use kvs_core::crdt::Replica;
 pub use kvs_core::fault::Fault;
 pub use kvs_core::lattice::{Dot, Merge, ReplicaId, VectorClock};
 pub use kvs_core::process::NodeId;
 pub use kvs_core::version::{Version, Versioned};
-pub use kvs_core::zoo::Guarantee;
+pub use kvs_core::zoo::{Claim, Guarantee, Store, StoreInfo};
 
 pub use crate::backend::{
     Abd, Backend, Chain, EmbeddedDb, FlatFile, Gossip, InMemory, Local, MultiPaxos, PrimaryBackup, Rabia, Raft,
-    Shardable, Sharded, Viewstamped,
+    Sharded, Viewstamped,
 };
 pub use crate::cluster::{Client, Cluster};
 pub use crate::crdt::*;
@@ -182,13 +183,13 @@ pub mod prelude {
     pub use crate::smr::*;
     #[doc(no_inline)]
     pub use crate::{
-        Abd, Backend, Causal, Chain, Client, Cluster, Context, Crdt, Data, Dot, EmbeddedDb, Error, Failure, Fault,
-        FlatFile, Gossip, Guarantee, Hunt, InMemory, Instant, KVSOperation, KVSResponse, KVSServer, KVStoreError,
-        KVStoreSMR, Key, KeyValue, Label, LastWriteWins, Leader, Local, LogEntry, Merge, MultiPaxos, NodeId,
-        PrimaryBackup, Process, Rabia, Raft, Random, Replica, ReplicaId, Request, RequestId, RoundRobin, Route, Router,
-        Routing, RuleSet, Seed, ServerRole, ServerStatus, ServerValues, Servers, Shardable, Sharded, Siblings, Span,
-        StateMachine, Sticky, Summary, Term, Time, Value, VectorClock, Version, Versioned, Viewstamped, hunt::hunt,
-        option, options, rules,
+        Abd, Backend, Causal, Chain, Claim, Client, Cluster, Context, Crdt, Data, Dot, EmbeddedDb, Error, Failure,
+        Fault, FlatFile, Gossip, Guarantee, Hunt, InMemory, Instant, KVSOperation, KVSResponse, KVSServer,
+        KVStoreError, KVStoreSMR, Key, KeyValue, Label, LastWriteWins, Leader, Local, LogEntry, Merge, MultiPaxos,
+        NodeId, PrimaryBackup, Process, Rabia, Raft, Random, Replica, ReplicaId, Request, RequestId, RoundRobin, Route,
+        Router, Routing, RuleSet, Seed, ServerRole, ServerStatus, ServerValues, Servers, Sharded, Siblings, Span,
+        StateMachine, Sticky, Store, StoreInfo, Summary, Term, Time, Value, VectorClock, Version, Versioned,
+        Viewstamped, hunt::hunt, option, options, rules,
     };
 }
 

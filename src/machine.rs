@@ -10,6 +10,7 @@ use kvs_check::{Budget, Undecided, Verdict};
 use kvs_core::machine::{MachineState, takes_operations};
 pub(crate) use kvs_core::machine::{from_answer, to_op};
 use kvs_core::op::{KVSOperation as Op, KVSResponse as Answer, Key, Outcome, Value};
+use kvs_core::zoo::StorageOptions;
 use kvs_sim::check::invariants::Violation;
 use kvs_sim::explore::CustomCheck;
 use kvs_sim::{HistoryEvent, Runner};
@@ -79,11 +80,14 @@ pub use kvs_core::machine::StateMachine;
 pub(crate) fn add_to<M: StateMachine>(mut blueprint: Blueprint) -> Blueprint {
     let machine = MachineState::new(M::default());
     if machine.get::<KVStoreSMR>().is_some() {
-        blueprint.is_smr = true;
-    } else if !takes_operations::<M>() {
-        blueprint.custom.machine = Some(MachineState::new(PerKey::<M>::default()));
+        blueprint.store.storage = StorageOptions::Smr(blueprint.store.smr().copied().unwrap_or_default());
+        return blueprint;
+    }
+    blueprint.store.storage = StorageOptions::Core;
+    if !takes_operations::<M>() {
+        blueprint.store.custom.machine = Some(MachineState::new(PerKey::<M>::default()));
     } else if machine.get::<KeyValue>().is_none() {
-        blueprint.custom.machine = Some(machine);
+        blueprint.store.custom.machine = Some(machine);
     }
     specify::<M>(blueprint)
 }

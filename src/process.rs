@@ -2,7 +2,8 @@
 
 use std::marker::PhantomData;
 
-use kvs_core::zoo::{AnyProtocol, ProcessOptions};
+use kvs_core::zoo::Architecture;
+use kvs_core::zoo::ProcessOptions;
 use kvs_sim::Runner;
 use kvs_sim::check::invariants::Violation;
 use kvs_sim::explore::CustomCheck;
@@ -87,8 +88,7 @@ pub use kvs_core::zoo::Servers;
 
 impl<M: StateMachine, P: Process<M, Options: ProcessOptions>> Backend<M> for Servers<P, M> {
     fn into_blueprint(self) -> Blueprint {
-        let mut blueprint = machine::specify::<M>(Blueprint::of("local"));
-        blueprint.protocol = Some(AnyProtocol::new(self));
+        let mut blueprint = machine::specify::<M>(Blueprint::of(Architecture::without_retries(self)));
         blueprint.invariants = Some(new_check::<P, M>);
         blueprint
     }

@@ -29,7 +29,7 @@ macro_rules! routers {
 
         impl Routing for $Name {
             fn add_to(self, blueprint: &mut Blueprint) {
-                blueprint.routing = RoutingOptions::$Name;
+                blueprint.store.routing = RoutingOptions::$Name;
             }
         }
     )*};
@@ -88,7 +88,7 @@ pub struct Route<'a> {
 
 impl<R: Router> Routing for R {
     fn add_to(self, blueprint: &mut Blueprint) {
-        blueprint.custom.router = Some(Part(Arc::new(Erased(self))));
+        blueprint.store.custom.router = Some(Part(Arc::new(Erased(self))));
     }
 }
 

@@ -6,6 +6,7 @@ use std::marker::PhantomData;
 use std::time::Duration;
 
 use kvs_core::zoo::Architecture;
+use kvs_core::zoo::{Store, StoreInfo};
 
 use crate::Span;
 use crate::blueprint::Blueprint;
@@ -85,6 +86,31 @@ impl<V, S, R> KVSServer<V, S, R> {
         }
         self
     }
+
+    /// Gives the store a name, so that it can join the list that the page and `kvs` are started with. The options that
+    /// were set become its defaults.
+    ///
+    /// ```
+    /// use kvs_zoo::prelude::*;
+    ///
+    /// let info = StoreInfo { title: "Two shards of ABD", ..StoreInfo::named("sharded-abd") };
+    /// let mut stores = kvs_zoo::catalog::built_in();
+    /// stores.push(KVSServer::new(Sharded::new(2, Abd), Sticky).into_store(info)?);
+    /// # Ok::<(), Error>(())
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Invalid`] if the settings don't fit together, or if the name is not a word of small letters,
+    /// digits and hyphens.
+    pub fn into_store(self, info: StoreInfo) -> Result<Store, Error> {
+        let is_allowed = |sign: char| sign.is_ascii_lowercase() || sign.is_ascii_digit() || sign == '-';
+        if !info.name.starts_with(|sign: char| sign.is_ascii_lowercase()) || !info.name.chars().all(is_allowed) {
+            let name = info.name;
+            return Err(Error::Invalid(format!("`{name}` can't name a store: use small letters, digits and hyphens")));
+        }
+        Ok(Store::new(info, self.blueprint.with_options(self.blueprint.store.clients)?))
+    }
 }
 
 /// Gives the store to the crates below this one, for example to `kvs-cli`, which runs it as real processes.
@@ -104,8 +130,7 @@ impl<V, S, R> Clone for KVSServer<V, S, R> {
 
 impl<V, S, R> fmt::Debug for KVSServer<V, S, R> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Blueprint { name, presets, options, .. } = &self.blueprint;
-        f.debug_tuple("KVSServer").field(name).field(&[&presets[..], options].concat()).finish()
+        f.debug_tuple("KVSServer").field(&self.blueprint.name).field(&self.blueprint.options).finish()
     }
 }
 

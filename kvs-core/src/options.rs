@@ -65,8 +65,10 @@ pub(crate) enum Needs {
     Component,
     /// Shards whose servers agree on an order.
     Groups,
-    /// No such shards.
+    /// Shards whose servers hand keys over without such an order.
     NoGroups,
+    /// Shards that can hand keys over.
+    MovingKeys,
     /// One copy of each key, on a server that executes requests as they arrive.
     SingleCopy,
     /// Several copies of each key.

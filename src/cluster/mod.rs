@@ -125,6 +125,16 @@ impl<V> Cluster<V> {
         self.act(self.runner.sim().change_of_members(&[self.server(server)?], true).map_err(Error::invalid)?)
     }
 
+    /// Lets a server leave its shard, which hands its keys over when its last server has left. If the servers of a shard
+    /// agree on an order, they all leave together.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Invalid`] if the store has fixed shards or members, or if no server would be left.
+    pub fn leave(&mut self, server: &str) -> Result<(), Error> {
+        self.act(self.runner.sim().change_of_members(&[self.server(server)?], false).map_err(Error::invalid)?)
+    }
+
     /// Lets simulated time pass.
     pub fn run_for(&mut self, duration: Duration) -> Result<(), Error> {
         self.run_until(self.runner.now() + Span::from(duration))
@@ -135,7 +145,7 @@ impl<V> Cluster<V> {
     /// The states of a [`Process`](crate::Process) can't be compared, so it gets five seconds.
     pub fn settle(&mut self) -> Result<(), Error> {
         const PAUSE: Span = Span::from_ms(500);
-        if self.blueprint.protocol.is_some() {
+        if self.blueprint.store.runs_process() {
             return self.run_until(self.runner.now() + RECOVERY);
         }
         let deadline = self.runner.now() + catching_up_time(self.runner.architecture());

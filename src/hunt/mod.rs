@@ -37,7 +37,7 @@ pub fn hunt<V, S, R>(store: &KVSServer<V, S, R>) -> Hunt {
     let store = store.blueprint.clone();
     let mut faults = Faults::INJECTABLE.without(&OFF_BY_DEFAULT);
     // A user's protocol may rely on a lease.
-    if store.protocol.is_some() {
+    if store.store.runs_process() {
         faults = faults.without(&[Fault::EarlyTimer]);
     }
     Hunt { store, runs: 500, seed: Seed(1), moves: 40, faults, expects_progress: false }
@@ -154,7 +154,7 @@ impl Hunt {
 
     fn of_simulator(&self, mix: Mix, store: Architecture, search: &Arc<dyn CustomSearch>) -> explore::Hunt {
         let faults = self.possible_faults(&store).iter().filter(|fault| mix.faults.contains(*fault)).collect();
-        let is_process = self.store.protocol.is_some();
+        let is_process = self.store.store.runs_process();
         let usual = RequestMix::default();
         let workload = RequestMix {
             moves: self.moves.saturating_mul(mix.length),

@@ -8,7 +8,7 @@ use kvs_sim::explore::{Breach, Finding};
 use kvs_sim::export::mermaid;
 
 use super::story::{FAILS, Story};
-use crate::blueprint::Blueprint;
+use crate::blueprint::{Blueprint, UNNAMED};
 use crate::violation::operations_text;
 use crate::{Error, Failure, NodeId, Seed};
 
@@ -42,7 +42,8 @@ impl Failure {
             "# {}\n\n```text\n{reason}\n```\n\n```mermaid\n{diagram}```\n\n```text\n{events}\n```\n",
             store.name
         );
-        let schedule = store.is_built_in().then(|| ("kvs", finding.schedule().to_string()));
+        let is_listed = store.is_built_in() && recording.architecture.name() != UNNAMED;
+        let schedule = is_listed.then(|| ("kvs", finding.schedule().to_string()));
         let name = format!("{}{}-{}", test_name().unwrap_or_default(), store.name, seed.0);
         let files = [("md", page)].into_iter().chain(schedule).map(|(ending, text)| write(&name, ending, &text));
         Self {

@@ -36,7 +36,7 @@ impl Search {
         guarantee: Option<Guarantee>,
         expects_progress: bool,
     ) -> Result<Self, Error> {
-        let is_process = blueprint.protocol.is_some();
+        let is_process = blueprint.store.runs_process();
         if expects_progress && !is_process {
             return Err(Error::invalid("`expect_progress` is for a `Process` of your own"));
         }
@@ -64,11 +64,11 @@ impl Search {
 
 fn possible_guarantees(blueprint: &Blueprint, store: &Architecture) -> Vec<Guarantee> {
     let usual = explore::Hunt::goals(store);
-    match (blueprint.guarantee, &blueprint.protocol) {
+    match (blueprint.guarantee, store.runs_process()) {
         (Some((only, _)), _) => vec![only],
         // What the state of a process means can't be seen from outside.
-        (None, Some(_)) => usual.filter(|it| *it != Guarantee::Durability).chain([Guarantee::Convergence]).collect(),
-        (None, None) => usual.collect(),
+        (None, true) => usual.filter(|it| *it != Guarantee::Durability).chain([Guarantee::Convergence]).collect(),
+        (None, false) => usual.collect(),
     }
 }
 

@@ -11,6 +11,7 @@ mod paxos;
 mod protocols;
 mod reports;
 mod settings;
+mod shards;
 mod smr;
 mod values;
 

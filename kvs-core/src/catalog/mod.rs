@@ -5,7 +5,7 @@
 mod components;
 
 use alloc::boxed::Box;
-use alloc::string::String;
+use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
 pub use components::StoreComponent;
@@ -109,6 +109,24 @@ pub fn find(name: &str) -> Option<&'static Store> {
 #[expect(clippy::panic, reason = "`find` is for names from outside")]
 pub fn get(name: &str) -> &'static Store {
     find(name).unwrap_or_else(|| panic!("the catalog has no store `{name}`"))
+}
+
+/// Returns this architecture as a variant of the store from which the fewest options lead to it, so that a link or a
+/// schedule can name it. None if no store leads to it.
+pub fn identify(architecture: &Architecture) -> Option<Architecture> {
+    let variant = |store: &Store| {
+        let mut variant = store.architecture();
+        if let Some(choice) = store.protocols {
+            variant.set(choice.option.name, architecture.protocol.part().name).ok()?;
+        }
+        // Twice, because an option can bring others, or reset them.
+        for (option, value) in architecture.options().chain(architecture.options()) {
+            // The comparison below shows whether an option that the store lacks makes a difference.
+            let _is_set = variant.set(option.name, &value.to_string());
+        }
+        (variant == Architecture { store: Some(store.clone()), ..architecture.clone() }).then_some(variant)
+    };
+    stores().iter().filter_map(variant).min_by_key(|variant| variant.changes().count())
 }
 
 /// Returns the options of all stores, also those that only a choice of another option brings. Different components can

@@ -13,12 +13,15 @@ use serde::{Serialize, Serializer};
 
 use super::saved::Saved;
 use super::{Context, Event, Host, Inspect, NodeId, Process};
+use super::{Effect, Leaves, SourceLine};
 use crate::machine::{StateMachine, from_request};
 use crate::message::Message;
+use crate::message::sharding;
 use crate::op::{KVSResponse, Key, RequestId};
 use crate::options::OptionSpec;
+use crate::routing::map::ShardMap;
 use crate::sorted::SortedSet;
-use crate::status::{ServerStatus, ServerValues};
+use crate::status::{ServerStatus, ServerValues, ShardStatus};
 use crate::storage::{KVSCore, StorageRef};
 
 /// A server of any store: a [`Process`] with its type erased.
@@ -26,6 +29,8 @@ pub struct Server {
     hosted: Box<dyn AnyHosted>,
     stores_values: bool,
     rules_off: Vec<&'static OptionSpec>,
+    /// The shard map, if the server must refuse the keys of other shards.
+    fixed_shards: Option<Arc<ShardMap>>,
     /// The requests since the boot, if the server drops the copies that the network makes.
     requests: Option<SortedSet<RequestId>>,
     /// Collected at the first look after a step, because most steps aren't looked at.
@@ -41,6 +46,7 @@ impl Server {
             hosted: Box::new(hosted),
             stores_values: true,
             rules_off: Vec::new(),
+            fixed_shards: None,
             requests: None,
             values: OnceBox::new(),
         }
@@ -64,8 +70,23 @@ impl Server {
         Self { rules_off, ..self }
     }
 
+    /// Lets the process get only requests for the keys of its own shard. The clients of others learn the shard map.
+    #[must_use]
+    pub(crate) fn in_fixed_shard(self, map: Arc<ShardMap>) -> Self {
+        Self { fixed_shards: Some(map), ..self }
+    }
+
     /// Handles one event. A server that has not booted ignores all others.
     pub fn step(&mut self, event: Event, host: Host<'_>) {
+        if let (Some(map), Event::Receive { from, message }) = (&self.fixed_shards, &event)
+            && let Some(request) = message.as_request()
+            && !request.op.keys().iter().all(|key| map.owns(host.me, key))
+        {
+            let (id, epoch, hint) = (request.id, map.view().epoch, map.view().clone());
+            let message = sharding::Message::WrongShard { id, epoch, hint }.into();
+            host.effects.push(Effect::Send { to: *from, message, leaves: Leaves::AtOnce, line: SourceLine::Unknown });
+            return;
+        }
         if let (Event::Receive { message: Message::Request(request), .. }, Some(seen)) = (&event, &mut self.requests)
             && !seen.insert(request.id)
         {
@@ -90,9 +111,15 @@ impl Server {
         self.stores_values
     }
 
-    /// Returns the status of the process. It is empty before the boot.
+    /// Returns the role, the term, the log and the other parts that the process shows. Empty before the boot.
     pub fn status(&self) -> ServerStatus<'_> {
-        self.hosted.status()
+        let mut status = self.hosted.status();
+        if let Some(map) = &self.fixed_shards {
+            let (group, waits_for, leaving) = (None, None, None);
+            status.shards =
+                Some(ShardStatus { map, group, waits_for, is_handing_over: false, leaving, is_settled: true });
+        }
+        status
     }
 
     /// Whether the process keeps its values in a built-in store.
@@ -132,7 +159,14 @@ impl Server {
 impl Clone for Server {
     fn clone(&self) -> Self {
         let (hosted, rules_off, requests) = (self.hosted.duplicate(), self.rules_off.clone(), self.requests.clone());
-        Self { hosted, stores_values: self.stores_values, rules_off, requests, values: OnceBox::new() }
+        Self {
+            hosted,
+            stores_values: self.stores_values,
+            rules_off,
+            fixed_shards: self.fixed_shards.clone(),
+            requests,
+            values: OnceBox::new(),
+        }
     }
 }
 

@@ -47,6 +47,11 @@ impl StoreProtocol for Unreplicated {
     }
 
     fn properties(&self) -> Properties {
-        Properties { has_server_options: true, timers: &[DirectServer::SNAPSHOT_TIMER], ..Properties::default() }
+        Properties {
+            has_server_options: true,
+            moves_keys: true,
+            timers: &[DirectServer::SNAPSHOT_TIMER],
+            ..Properties::default()
+        }
     }
 }

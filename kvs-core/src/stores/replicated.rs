@@ -67,6 +67,7 @@ impl StoreProtocol for GossipConfig {
     fn properties(&self) -> Properties {
         Properties {
             has_server_options: true,
+            moves_keys: true,
             may_reshard: self.delivery == Delivery::Eventual,
             gossip_round: Some(self.slowest_round()),
             tombstone_lifetime: self.certificates.is_limited().then(|| self.certificates.lifetime()),

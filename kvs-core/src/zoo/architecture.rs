@@ -203,12 +203,17 @@ impl Architecture {
 
     /// Whether the servers of each shard agree on an order of their own.
     pub fn has_groups(&self) -> bool {
-        self.sharding.is_some() && self.is_ordered()
+        self.sharding.is_some() && self.is_ordered() && !self.has_fixed_shards()
+    }
+
+    /// Whether the keys are divided into shards that never change, because the protocol can't hand them over.
+    pub fn has_fixed_shards(&self) -> bool {
+        self.sharding.is_some() && !self.properties().moves_keys
     }
 
     /// Returns how many nodes run one instance of the protocol.
     pub fn group_size(&self) -> u32 {
-        self.shard_size().filter(|_| self.is_ordered()).unwrap_or(self.servers)
+        self.shard_size().filter(|_| self.is_ordered() || self.has_fixed_shards()).unwrap_or(self.servers)
     }
 
     /// Returns the servers, as numbers of nodes, by instance of the protocol: those of each shard, or all.
@@ -309,7 +314,7 @@ impl Architecture {
 
     /// Whether shard maps, primaries or members are announced from outside.
     pub fn has_views(&self) -> bool {
-        self.sharding.is_some() || self.properties().takes_views
+        if self.sharding.is_some() { self.properties().moves_keys } else { self.properties().takes_views }
     }
 
     /// Whether one of the servers has this role.

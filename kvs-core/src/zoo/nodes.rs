@@ -30,6 +30,9 @@ impl Architecture {
             servers.push(Server::new::<TimestampServer, _>(Arc::default(), [me].into()).without_values());
         }
         let map = Arc::new(self.first_map());
+        if self.has_fixed_shards() {
+            servers = servers.into_iter().map(|server| server.in_fixed_shard(map.clone())).collect();
+        }
         let clients = (0..self.clients).map(|index| Node::Client(self.client(index, &map)));
         let rules_off = self.rules_off();
         let servers = servers.into_iter().map(|server| Node::Server(server.without_rules(rules_off.clone())));

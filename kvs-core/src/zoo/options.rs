@@ -202,7 +202,8 @@ impl Architecture {
         match needs {
             Needs::Component => true,
             Needs::Groups => self.has_groups(),
-            Needs::NoGroups => !self.has_groups(),
+            Needs::NoGroups => !self.has_groups() && !self.has_fixed_shards(),
+            Needs::MovingKeys => !self.has_fixed_shards(),
             Needs::SingleCopy => is_single,
             Needs::SeveralCopies => !is_single && !is_versioned,
             Needs::Journal => has_journal,

@@ -76,6 +76,9 @@ pub struct Properties {
     pub has_own_journal: bool,
     /// Whether servers follow the [`ServerOptions`](crate::server::ServerOptions), such as `dedupe`.
     pub has_server_options: bool,
+    /// Whether servers hand keys over when the shard map changes. Otherwise each shard is an instance of the protocol,
+    /// whose keys are fixed.
+    pub moves_keys: bool,
     /// The longest time until servers react to the failure of one of them. None if they don't have to.
     pub reacts_within: Option<Span>,
     /// The read mode, if the protocol has several.
@@ -119,6 +122,7 @@ impl Default for Properties {
             is_one_copy: false,
             has_own_journal: false,
             has_server_options: false,
+            moves_keys: false,
             reacts_within: None,
             reads: None,
             retries: Retries::SameServer,
@@ -153,6 +157,7 @@ impl Properties {
             is_one_copy: true,
             has_own_journal: true,
             has_server_options: true,
+            moves_keys: true,
             reacts_within: Some(reacts_within),
             retries: Retries::Anywhere,
             figure: Figure::Logs,

@@ -16,7 +16,7 @@ options! {
         pub replicas: u32 = 1,
         /// How many extra servers there are. They can join later.
         // They form shards of their own, which are not in the first view.
-        #[option(CLUSTER.named("spares", "Spares").between(0, 4))]
+        #[option(CLUSTER.named("spares", "Spares").between(0, 4).needs(Needs::MovingKeys))]
         pub spares: u32 = 1,
         /// The bytes of a key, as servers do; or text with an end mark, as some libraries do. Then clients contact the
         /// wrong shard.

@@ -32,6 +32,7 @@ impl Architecture {
         check(self.smr().is_none(), || {
             "KVStoreSMR can't be sharded: a batch, a clear or a count can use any keys".into()
         })?;
+        check((1..=12).contains(&shards.shards), || format!("a store has 1 to 12 shards, not {}", shards.shards))?;
         check(servers <= SERVERS_MAX, || {
             format!(
                 "this needs {servers} servers, and the maximum is {SERVERS_MAX}: use fewer shards, spares or replicas"

@@ -45,8 +45,8 @@ impl StoreProtocol for Options {
     }
 
     fn claims(&self, store: &Architecture) -> Vec<Claim> {
-        let (read, write) = self.quorums(store.servers);
-        if read + write <= store.servers {
+        let (read, write) = self.quorums(store.group_size());
+        if read + write <= store.group_size() {
             return Vec::new();
         }
         vec![Claim::new(Guarantee::Linearizability, &[Fault::Wipe]), Claim::new(Guarantee::Durability, &[Fault::Wipe])]
@@ -55,6 +55,7 @@ impl StoreProtocol for Options {
     fn properties(&self) -> Properties {
         Properties {
             is_ordered: false,
+            moves_keys: false,
             retries: if self.one_coordinator { Retries::ReadsAnywhere } else { Retries::Anywhere },
             figure: Figure::Votes,
             messages: Message::VARIANTS,
@@ -68,7 +69,7 @@ impl StoreProtocol for Options {
     }
 
     fn validate(&self, store: &Architecture) -> Result<(), OptionError> {
-        let servers = store.servers;
+        let servers = store.group_size();
         check((3..=9).contains(&servers), || format!("ABD registers need 3 to 9 replicas, not {servers}"))?;
         let largest = self.read_quorum.max(self.write_quorum);
         check(largest <= servers, || format!("a quorum of {largest} needs {largest} replicas, and there are {servers}"))

@@ -66,10 +66,10 @@ impl StoreProtocol for DynamoOptions {
     }
 
     fn validate(&self, store: &Architecture) -> Result<(), OptionError> {
-        check((2..=9).contains(&store.servers), || {
-            format!("replicas must be from 2 to 9 here, not {}", store.servers)
+        check((2..=9).contains(&store.group_size()), || {
+            format!("replicas must be from 2 to 9 here, not {}", store.group_size())
         })?;
-        let (n, r, w, servers) = (self.n, self.r, self.w, store.servers);
+        let (n, r, w, servers) = (self.n, self.r, self.w, store.group_size());
         check(n <= servers, || format!("n ({n}) must not exceed replicas ({servers}), the number of servers"))?;
         check(r.max(w) <= n, || format!("r ({r}) and w ({w}) must not exceed n ({n})"))?;
         check(!self.sloppy || n < servers, || format!("sloppy=on needs stand-ins: set replicas to more than n ({n})"))

@@ -67,10 +67,10 @@ impl StoreProtocol for FollowersOptions {
     }
 
     fn validate(&self, store: &Architecture) -> Result<(), OptionError> {
-        check((2..=9).contains(&store.servers), || {
-            format!("replicas must be from 2 to 9 here, not {}", store.servers)
+        check((2..=9).contains(&store.group_size()), || {
+            format!("replicas must be from 2 to 9 here, not {}", store.group_size())
         })?;
-        let (wait_for, servers) = (self.wait_for, store.servers);
+        let (wait_for, servers) = (self.wait_for, store.group_size());
         check(wait_for < servers, || format!("wait-for ({wait_for}) must be less than replicas ({servers})"))
     }
 }

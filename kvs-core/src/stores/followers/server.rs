@@ -98,7 +98,7 @@ impl Process for Followers {
     type Options = FollowersOptions;
 
     fn boot(cx: &mut Context<'_, Self>) -> Self {
-        let first = Epoch { number: 1, leader: NodeId(0) };
+        let first = Epoch { number: 1, leader: cx.servers()[0] };
         let (epoch, log) = cx.load().unwrap_or((first, Vec::new()));
         let peer = |id| Peer { id, position: Position { epoch: first, length: 0 }, heard_at: cx.now() };
         let peers = cx.servers().iter().copied().filter(|id| *id != cx.me()).map(peer).collect();

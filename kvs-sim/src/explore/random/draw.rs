@@ -79,7 +79,9 @@ impl RandomRun<'_> {
             }
         }
         let key = self.hunt.architecture.workload().key(self.random.below(keys.max(1)) + 1)?;
-        let is_sharded = self.hunt.architecture.sharding.is_some() && self.hunt.architecture.transactions().is_none();
+        let is_sharded = self.hunt.architecture.sharding.is_some()
+            && !self.hunt.architecture.has_fixed_shards()
+            && self.hunt.architecture.transactions().is_none();
         if is_sharded && self.random.one_in(8) {
             let all = (1..=keys.clamp(1, 8)).filter_map(|number| Key::new(&format!("k{number}")).ok());
             return Some(if self.random.one_in(2) { KVSOperation::MGet(all.collect()) } else { KVSOperation::GetAll });

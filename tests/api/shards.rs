@@ -1,0 +1,104 @@
+//! Any backend can be sharded. Keys move where the backend hands them over.
+
+use kvs_zoo::prelude::*;
+
+use crate::{fails, passes};
+
+const KEYS: [&str; 8] = ["a", "b", "c", "d", "e", "f", "g", "h"];
+
+/// The first server of each shard answers all requests, from its disk. The others refuse.
+#[derive(Clone, Debug)]
+struct First<const SAVES: bool>(KeyValue);
+
+impl<const SAVES: bool> Process for First<SAVES> {
+    type Message = ();
+    type Timer = ();
+    type Options = ();
+
+    fn boot(cx: &mut Context<'_, Self>) -> Self {
+        Self(cx.load().unwrap_or_default())
+    }
+
+    fn on_request(&mut self, request: Request, cx: &mut Context<'_, Self>) {
+        if cx.me() != cx.servers()[0] {
+            return cx.redirect(request.id, Some(cx.servers()[0]));
+        }
+        let response = self.0.apply_command(&request.op);
+        if SAVES {
+            cx.save(&self.0);
+        }
+        cx.durably().reply(request.id, response);
+    }
+
+    fn on_message(&mut self, _from: NodeId, (): (), _cx: &mut Context<'_, Self>) {}
+}
+
+/// Returns the keys among [`KEYS`] that a server's contents mention.
+fn keys_at<V>(cluster: &Cluster<V>, server: &str) -> Vec<&'static str> {
+    let contents = cluster.contents(server).unwrap().join(" ");
+    KEYS.into_iter().filter(|key| contents.contains(&format!("value-of-{key}"))).collect()
+}
+
+#[test]
+fn each_key_of_a_fixed_shard_is_in_that_shard_only_wherever_the_client_asks() {
+    fn check(backend: impl Backend<KeyValue>) {
+        let store = KVSServer::new(Sharded::new(2, backend), Sticky);
+        let mut cluster = Cluster::new(&store, Seed(1)).unwrap();
+        assert_eq!(cluster.servers().join(" "), "A1 A2 A3 B1 B2 B3");
+        for key in KEYS {
+            cluster.client("Alice").at("A1").put(key, &format!("value-of-{key}")).unwrap();
+        }
+        cluster.settle().unwrap();
+        let (at_a, at_b) = (keys_at(&cluster, "A1"), keys_at(&cluster, "B1"));
+        assert!(!at_a.is_empty() && !at_b.is_empty(), "{at_a:?}, {at_b:?}");
+        assert_eq!(at_a.len() + at_b.len(), KEYS.len(), "{at_a:?}, {at_b:?}");
+        for key in KEYS {
+            assert_eq!(cluster.client("Bob").at("B1").get(key), Ok(Some(format!("value-of-{key}"))));
+        }
+        assert!(matches!(cluster.leave("A1"), Err(Error::Invalid(_))));
+    }
+    check(Abd);
+    check(Servers::<First<true>>::new());
+}
+
+#[test]
+fn fixed_shards_keep_the_guarantee_of_their_backend() {
+    let check = |hunt: Hunt| hunt.runs(60).check(Guarantee::Linearizability);
+    passes(check(hunt(&KVSServer::new(Sharded::new(2, Abd), RoundRobin))));
+    passes(check(hunt(&KVSServer::new(Sharded::new(2, FlatFile), Sticky))));
+    passes(check(hunt(&KVSServer::new(Sharded::new(3, Servers::<First<true>>::new()), Sticky).replicas(1))));
+    let forgetful = KVSServer::new(Sharded::new(3, Servers::<First<false>>::new()), Sticky).replicas(1);
+    fails(check(hunt(&forgetful)), "not linearizable", 5);
+}
+
+#[test]
+fn shards_of_the_causal_store_join_and_leave() {
+    let store = KVSServer::<Causal, _, _>::new(Sharded::new(2, Gossip::default()), Sticky).replicas(2);
+    let mut cluster = Cluster::new(&store, Seed(1)).unwrap();
+    for key in KEYS {
+        cluster.client("Alice").put(key, &format!("value-of-{key}")).unwrap();
+    }
+    cluster.settle().unwrap();
+    assert!(keys_at(&cluster, "D1").is_empty() && !keys_at(&cluster, "A1").is_empty());
+
+    for server in ["D1", "D2"] {
+        cluster.join(server).unwrap();
+    }
+    for server in ["A1", "A2"] {
+        cluster.leave(server).unwrap();
+    }
+    cluster.settle().unwrap();
+    assert!(keys_at(&cluster, "A1").is_empty() && !keys_at(&cluster, "D1").is_empty());
+    for key in KEYS {
+        assert_eq!(cluster.client("Bob").get(key), Ok(Some(format!("value-of-{key}"))));
+    }
+    cluster.check(Guarantee::CausalConsistency).unwrap();
+}
+
+#[test]
+fn named_store_has_the_options_that_were_set_as_its_defaults() {
+    let server = KVSServer::new(Sharded::new(2, Abd), Sticky).replicas(5);
+    let architecture = server.clone().into_store(StoreInfo::named("big-abd")).unwrap().architecture();
+    assert_eq!((architecture.name(), architecture.servers, architecture.changes().count()), ("big-abd", 10, 0));
+    assert!(matches!(server.into_store(StoreInfo::named("Big ABD")), Err(Error::Invalid(_))));
+}
