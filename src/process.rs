@@ -1,15 +1,8 @@
 //! The door for a whole protocol.
 
-use std::marker::PhantomData;
-
-use kvs_core::zoo::Architecture;
-use kvs_core::zoo::ProcessOptions;
-use kvs_sim::Runner;
-use kvs_sim::check::invariants::Violation;
-use kvs_sim::explore::CustomCheck;
+use kvs_core::zoo::{Architecture, ProcessOptions};
 
 use crate::blueprint::Blueprint;
-use crate::violation::violation;
 use crate::{Backend, StateMachine, machine};
 
 pub use kvs_core::op::{Key, RequestId, Value};
@@ -88,23 +81,6 @@ pub use kvs_core::zoo::Servers;
 
 impl<M: StateMachine, P: Process<M, Options: ProcessOptions>> Backend<M> for Servers<P, M> {
     fn into_blueprint(self) -> Blueprint {
-        let mut blueprint = machine::specify::<M>(Blueprint::of(Architecture::without_retries(self)));
-        blueprint.invariants = Some(new_check::<P, M>);
-        blueprint
-    }
-}
-
-/// Checks a user's invariant.
-struct Invariant<P, M>(PhantomData<(P, M)>);
-
-fn new_check<P: Process<M>, M: StateMachine>() -> Box<dyn CustomCheck> {
-    Box::new(Invariant::<P, M>(PhantomData))
-}
-
-impl<P: Process<M>, M: StateMachine> CustomCheck for Invariant<P, M> {
-    fn after_step(&mut self, runner: &Runner) -> Result<(), Violation> {
-        let process = |node| runner.world().node(node).get::<P>();
-        let servers: Vec<&P> = runner.architecture().server_ids().filter_map(process).collect();
-        P::invariant(&servers).map_err(|why| violation("Invariant", format!("the invariant is broken: {why}"), runner))
+        machine::specify::<M>(Blueprint::of(Architecture::without_retries(self)))
     }
 }

@@ -18,6 +18,7 @@
 //! - [`machine`], [`data`], [`custom`]: the traits for a user's types.
 //! - [`zoo`]: a store as a value, with its components, [`options`](mod@options) and guarantees. [`fault`]: the
 //!   kinds of fault that can end a guarantee, or that a search injects.
+//! - [`invariant`]: the trait by which a store checks its own state and messages in a simulation.
 //! - [`stores`]: the built-in stores. [`catalog`]: their list.
 
 #![no_std]
@@ -43,6 +44,7 @@ pub mod environment;
 pub mod erased;
 pub mod fault;
 pub mod gossip;
+pub mod invariant;
 pub mod key;
 pub mod lattice;
 mod log;

@@ -39,13 +39,16 @@ fn violations_fail_a_schedule_unless_it_expects_them() {
         let found = fault(text).unwrap_or_default();
         assert!(found.contains(words), "{text}\n{found}");
     };
-    fails_with(twice, "add the line `expect invariant L1 broken`");
-    assert_eq!(fault(&format!("{twice}expect invariant L1 broken")), None);
+    fails_with(twice, "add the line `expect invariant \"reference map\" broken`");
+    assert_eq!(fault(&format!("{twice}expect invariant \"reference map\" broken")), None);
     fails_with(
-        &format!("{twice}expect invariant D1 broken"),
-        "line 9: expected invariant D1 broken, found invariant L1",
+        &format!("{twice}expect invariant \"durable prefix\" broken"),
+        "line 9: expected invariant \"durable prefix\" broken, found invariant \"reference map\"",
     );
-    fails_with("zoo local\nC1: put x=1 expect ok\nexpect invariant L1 broken", "found all invariants hold");
+    fails_with(
+        "zoo local\nC1: put x=1 expect ok\nexpect invariant \"reference map\" broken",
+        "found all invariants hold",
+    );
     let kept = "zoo replicated own-writes=off\nC1: put x=1 expect ok\nC1: delete x expect ok\nC1: get x expect 1\n";
     fails_with(kept, "if this is intended");
     assert_eq!(fault(&format!("{kept}expect read-your-writes broken")), None);

@@ -240,7 +240,7 @@ fn without_dedupe_one_duplicate_breaks_linearizability() {
     let without_dedupe = architecture("local", &[("dedupe", "off")]);
     let found = explore(&without_dedupe, &calls, Bounds { duplicates: 1, ..Bounds::default() }, &mut |_| true);
     let found = found.found.expect("it is there");
-    assert_eq!(found.breach.name(), "L1");
+    assert_eq!(found.breach.name(), "reference map");
     let text = Schedule::from_recording(&found.recording).to_string();
     let again = Schedule::parse(&text).unwrap_or_else(|error| panic!("{error}\n{text}")).run(&mut ());
     assert!(first_breach(&again.recording, found.at, true).is_some(), "{text}");

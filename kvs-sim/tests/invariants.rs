@@ -55,17 +55,17 @@ fn violations(text: &str, expected: &str, misses_commits: bool) -> Vec<&'static 
 }
 
 #[test]
-fn a_lock_that_ends_without_a_command_violates_x7() {
+fn a_lock_that_ends_without_a_command_violates_lock_ownership() {
     for ordering in ORDERINGS {
         let store = format!("zoo transactions shards=1 replicas=3 ordering={ordering}");
         let text = format!("{store}\nrun 3s\nC1: put a=1 expect ok\nrun 1s");
         assert_eq!(violations(&text, &store, false).first(), None, "{text}");
-        assert!(violations(&text, &store, true).contains(&"X7"), "{text}");
+        assert!(violations(&text, &store, true).contains(&"lock ownership"), "{text}");
     }
 }
 
 #[test]
-fn a_key_that_forgets_a_rollback_violates_x8() {
+fn a_key_that_forgets_a_rollback_is_caught() {
     for ordering in ORDERINGS {
         // C1 locks a, finds that b has changed, and rolls back. Then the servers get something else to do.
         let text = |notes: &str| {
@@ -90,13 +90,13 @@ fn a_key_that_forgets_a_rollback_violates_x8() {
             }
             None
         });
-        assert_eq!(found, [None, Some("X8")], "{ordering}");
+        assert_eq!(found, [None, Some("rollbacks stay")], "{ordering}");
     }
 }
 
 #[test]
-fn a_snapshot_with_a_member_that_was_never_added_violates_f15() {
+fn a_snapshot_with_a_member_that_was_never_added_is_caught() {
     let text = "zoo raft replicas=4 snapshot-every=1\nrun 3s\nC1: put x=1 expect ok\nrun 1s";
     assert_eq!(violations(text, "zoo raft replicas=4", false).first(), None);
-    assert_eq!(violations(text, "zoo raft replicas=3 spares=1", false).first(), Some(&"F15"));
+    assert_eq!(violations(text, "zoo raft replicas=3 spares=1", false).first(), Some(&"snapshot members"));
 }

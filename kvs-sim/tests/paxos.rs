@@ -145,7 +145,7 @@ fn votes_count_only_in_their_own_ballot() {
                 i-am-leader-check=60s";
     assert_eq!(first_violation(&format!("{head}\n{VOTES_ACROSS_BALLOTS}")), None);
     let violation = first_violation(&format!("{head} votes-by-ballot=off\n{VOTES_ACROSS_BALLOTS}"));
-    assert_eq!(violation.map(|violation| violation.id), Some("P5"));
+    assert_eq!(violation.map(|violation| violation.id), Some("learned values are chosen"));
 }
 
 /// A2 accepts L1's proposal and then loses its disk, so L2 doesn't learn of the proposal.
@@ -160,7 +160,7 @@ fn acceptor_that_loses_its_disk_breaks_its_promise() {
     };
     assert_eq!(first_violation(&text("crash A2")), None);
     let violation = first_violation(&text("wipe A2")).map(|violation| violation.id);
-    assert!(matches!(violation, Some("P1" | "P4")), "{violation:?}");
+    assert!(matches!(violation, Some("monotonic promises" | "chosen values stay")), "{violation:?}");
 }
 
 /// A proposer that forgets its ballot number reuses it for a different command.
@@ -172,7 +172,7 @@ fn reused_ballot_proposes_two_commands() {
     let head = "zoo linearizable latency-min=10ms latency-max=10ms i-am-leader-check=20s";
     assert_eq!(first_violation(&format!("{head}\n{rest}")), None);
     let violation = first_violation(&format!("{head} ballot-journal=off\n{rest}"));
-    assert_eq!(violation.map(|violation| violation.id), Some("P3"));
+    assert_eq!(violation.map(|violation| violation.id), Some("one proposal per ballot"));
 }
 
 /// A1 has accepted v in slot 1 at L1's ballot. At L2's higher ballot, A2 and A3 have chosen w. L3 then learns of both,
@@ -186,7 +186,7 @@ fn new_leader_adopts_the_command_with_the_highest_ballot() {
     let head = "zoo linearizable latency-min=10ms latency-max=10ms batch=1 i-am-leader-check=20s";
     assert_eq!(first_violation(&format!("{head}\n{rest}")), None);
     let violation = first_violation(&format!("{head} adopts=any\n{rest}"));
-    assert_eq!(violation.map(|violation| violation.id), Some("P4"));
+    assert_eq!(violation.map(|violation| violation.id), Some("chosen values stay"));
 }
 
 /// L1, L2 and L3 know nothing of each other, so their ballots are 1.1, 1.2 and 1.3. One acceptor has accepted v at 1.1.
@@ -220,7 +220,7 @@ fn deposed_leader_answers_if_acceptors_ignore_leases() {
         first_breach(&run.recording, run.end, true).map(|found| found.breach.name())
     };
     assert_eq!(broken_in(head), None);
-    assert_eq!(broken_in(&format!("{head} leases-bind=off")), Some("P12"));
+    assert_eq!(broken_in(&format!("{head} leases-bind=off")), Some("ballot lease"));
 }
 
 /// L1 has crashed and L3 leads. L2, which only the proxy can reach, still names L1 as the leader.

@@ -16,6 +16,7 @@ pub mod sharded;
 pub mod sharded_causal;
 pub mod sharded_raft;
 pub mod sharded_replicated;
+mod shared_invariants;
 pub mod transactions;
 pub mod versioned;
 pub mod vr;

@@ -6,12 +6,13 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::any::Any;
 use core::fmt::{self, Debug};
-use core::ops::{Deref, DerefMut};
+use core::ops::{Deref, DerefMut, Range};
 
 use serde::{Serialize, Serializer};
 
 use super::{Architecture, Claim, Figure, OptionError, Part, Role};
 use crate::consensus::ReadMode;
+use crate::invariant::{ClusterView, InvariantList};
 use crate::options::{OptionSpec, Options};
 use crate::process::{Mark, NodeId, Server};
 use crate::routing::Retries;
@@ -27,6 +28,18 @@ pub trait StoreProtocol: Options + ErasedOptions {
 
     /// Returns the guarantees with these options, without those that follow from them.
     fn claims(&self, store: &Architecture) -> Vec<Claim>;
+
+    /// Adds the protocol's invariants, for all of its instances. The search checks them after every step.
+    fn invariants(&self, store: &Architecture, list: &mut InvariantList) {
+        let _ = (store, list);
+    }
+
+    /// Whether the instance with these servers has stopped by design, because crashes have erased the state on all
+    /// servers that may lead. It then need not reply.
+    fn is_stuck(&self, store: &Architecture, servers: &Range<u32>, cluster: &dyn ClusterView) -> bool {
+        let _ = (store, servers, cluster);
+        false
+    }
 
     /// Returns what follows from the options for clients, checks and the search.
     fn properties(&self) -> Properties {

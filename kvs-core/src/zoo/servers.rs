@@ -1,10 +1,13 @@
+use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::fmt::{self, Debug};
 use core::marker::PhantomData;
+use core::ops::Range;
 
 use super::error::check;
 use super::{Architecture, Claim, OptionError, Part, Properties, StoreProtocol};
+use crate::invariant::{Checked, ClusterView, Facts, Invariant, InvariantList, violated};
 use crate::machine::{KeyValue, StateMachine};
 use crate::options::{OptionSpec, OptionValue, Options};
 use crate::process::{NodeId, Process, Server};
@@ -48,6 +51,12 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> StoreProtocol for 
 
     fn claims(&self, _store: &Architecture) -> Vec<Claim> {
         self.claims.clone()
+    }
+
+    fn invariants(&self, store: &Architecture, list: &mut InvariantList) {
+        for servers in store.groups() {
+            list.add_for(servers.clone(), || ProcessInvariant { servers, check: P::invariant });
+        }
     }
 
     fn properties(&self) -> Properties {
@@ -98,6 +107,20 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> PartialEq for Serv
 impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Debug for Servers<P, M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_tuple("Servers").field(&self.options).finish()
+    }
+}
+
+/// Checks [`Process::invariant`] on the servers of one instance.
+#[derive(Clone)]
+struct ProcessInvariant<P> {
+    servers: Range<u32>,
+    check: fn(&[&P]) -> Result<(), String>,
+}
+
+impl<P: Clone + 'static> Invariant for ProcessInvariant<P> {
+    fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
+        let up: Vec<&P> = self.servers.clone().filter_map(|node| cluster.node(NodeId(node)).get()).collect();
+        (self.check)(&up).or_else(|why| violated("process", format!("the invariant is broken: {why}")))
     }
 }
 

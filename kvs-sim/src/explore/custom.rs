@@ -14,7 +14,7 @@ use kvs_core::zoo::{Architecture, Guarantee};
 
 use super::RunCheck;
 use crate::Runner;
-use crate::check::invariants::Violation;
+use crate::check::invariants::{Invariants, Violation};
 
 /// The requests and checks of a search, in place of those that follow from the store's options.
 pub trait CustomSearch: fmt::Debug + Send + Sync {
@@ -45,8 +45,13 @@ pub trait CustomCheck {
 }
 
 impl RunCheck {
-    /// Creates the checks of a custom search.
+    /// Creates the checks of a custom search. If the servers run a user's process, they include its invariants.
     pub fn custom(architecture: &Architecture, search: &Arc<dyn CustomSearch>) -> Self {
-        Self { goal: search.goal(), custom: Some(search.checks()), ..Self::new(architecture, false) }
+        Self {
+            goal: search.goal(),
+            custom: Some(search.checks()),
+            invariants: Invariants::of_protocol(architecture),
+            ..Self::new(architecture, architecture.runs_process())
+        }
     }
 }

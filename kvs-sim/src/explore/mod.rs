@@ -46,7 +46,7 @@ use crate::check::explain::Explanation;
 use crate::check::invariants::{Invariants, Violation};
 use crate::check::{Anomaly, AnomalyKind, Judge, Proof, Run, have_caught_up, last_answer};
 use crate::schedule::{Line, Schedule, Statement};
-use crate::world::{Observer, WorldEvent};
+use crate::world::{Observer, World, WorldEvent};
 use crate::{HistoryEvent, Recording, Runner};
 
 /// An invariant or guarantee that does not hold.
@@ -61,7 +61,7 @@ pub enum Breach {
 }
 
 impl Breach {
-    /// Returns the ID of the invariant or the title of the guarantee. Two breaches with the same name are of the same
+    /// Returns the name of the invariant or the title of the guarantee. Two breaches with the same name are of the same
     /// kind.
     pub fn name(&self) -> &'static str {
         match self {
@@ -160,7 +160,7 @@ impl Finding {
     /// that.
     pub fn describe(&self) -> String {
         if let Breach::Invariant(Violation { id, .. }) = &self.breach {
-            return format!("invariant {id} is violated: {}", self.what());
+            return format!("invariant \"{id}\" is violated: {}", self.what());
         }
         self.explanation().map_or_else(|| self.breach.to_string(), |found| found.sentences().join("\n"))
     }
@@ -289,12 +289,22 @@ impl RunCheck {
             custom.after_step(runner).map_err(Breach::Invariant)?;
         }
         if self.watches_inside {
-            self.invariants.after_step(runner.world()).map_err(Breach::Invariant)?;
+            self.check_invariants(runner.world()).map_err(Breach::Invariant)?;
         }
         let new = &runner.history().events()[self.judged..];
         let has_returned = new.iter().any(|event| matches!(event, HistoryEvent::Returned(_)));
         self.judged = runner.history().events().len();
         if has_returned && self.judged >= self.due { self.judge(runner) } else { Ok(()) }
+    }
+
+    /// A user's invariant may panic, as a user's step may.
+    fn check_invariants(&mut self, world: &World) -> Result<(), Violation> {
+        let Some(guard) = &self.architecture.custom.guard else { return self.invariants.after_step(world) };
+        let mut checked = Ok(());
+        match guard.0.catch(&mut || checked = self.invariants.after_step(world)) {
+            Ok(()) => checked,
+            Err(what) => Err(Violation { id: PANIC, time: world.now(), node: NodeId::OUTSIDE, what }),
+        }
     }
 
     /// Checks whether servers have sent more messages than the task of a user's program allows.

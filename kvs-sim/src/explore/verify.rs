@@ -9,9 +9,9 @@ use crate::world::Observer;
 
 /// Like [`play`], but also checks the store's invariants and guarantees after every step.
 ///
-/// The first violated invariant must be named by a line such as `expect invariant F4 broken`. A guarantee may break
-/// only in a schedule that expects something to be broken, because one mistake often breaks several. Otherwise the last
-/// line fails. This takes some times longer than [`play`].
+/// The first violated invariant must be named by a line such as `expect invariant "leader completeness" broken`. A
+/// guarantee may break only in a schedule that expects something to be broken, because one mistake often breaks
+/// several. Otherwise the last line fails. This takes some times longer than [`play`].
 pub fn verify(schedule: &Schedule, observer: &mut dyn Observer) -> ScheduleOutcome {
     let mut outcome = play(schedule, observer);
     if outcome.failure.is_none() {
@@ -30,7 +30,7 @@ fn check_invariants(schedule: &Schedule, outcome: &ScheduleOutcome) -> Option<Fa
     }
     let (line, id) = expected.find(|(_, id)| found.as_ref().is_none_or(|found| found.breach.name() != *id))?;
     let found = found.map_or_else(|| "all invariants hold".to_string(), |found| found.describe());
-    Some(Failure { line, problem: Problem::Expected { expected: format!("invariant {id} broken"), found } })
+    Some(Failure { line, problem: Problem::Expected { expected: format!("invariant \"{id}\" broken"), found } })
 }
 
 fn check_guarantees(schedule: &Schedule, outcome: &ScheduleOutcome) -> Option<Failure> {
@@ -52,7 +52,9 @@ fn expected_violations(schedule: &Schedule) -> impl Iterator<Item = (u32, &str)>
 
 fn unexpected(schedule: &Schedule, found: &Finding) -> Failure {
     let (broken, expectation) = match &found.breach {
-        Breach::Invariant(violation) => (format!("invariant {}", violation.id), format!("invariant {}", violation.id)),
+        Breach::Invariant(violation) => {
+            (format!("invariant \"{}\"", violation.id), format!("invariant \"{}\"", violation.id))
+        }
         Breach::Claim(guarantee, _) | Breach::Goal(guarantee, _) => {
             (format!("“{}”", guarantee.title()), guarantee.name().to_string())
         }

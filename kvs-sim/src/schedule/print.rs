@@ -171,7 +171,7 @@ impl fmt::Display for NamedStatement<'_> {
             Statement::ExpectVerdict { guarantee, holds } => {
                 write!(f, "expect {} {}", guarantee.name(), if *holds { "holds" } else { "broken" })
             }
-            Statement::ExpectViolation(id) => write!(f, "expect invariant {id} broken"),
+            Statement::ExpectViolation(id) => write!(f, "expect invariant {} broken", quoted(id)),
             Statement::ExpectHeard { client, notices } => {
                 write!(f, "expect heard {}", name(client))?;
                 if notices.is_empty() {

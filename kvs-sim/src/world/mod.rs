@@ -24,13 +24,14 @@ use kvs_core::choice::{Purpose, Stream};
 use kvs_core::custom::{Guard, Part};
 use kvs_core::disk::{Disk, WriteNumber};
 use kvs_core::environment::{DiskOptions, LinkOptions, LoadOptions};
+use kvs_core::invariant::ClusterView;
+pub use kvs_core::invariant::{Loss, Sequence, WorldEvent};
 use kvs_core::process::{Effect, Event, NodeId, SourceLine, Timer};
 use kvs_core::server::{Message, Node};
 use kvs_core::sorted::SortedSet;
 use kvs_core::time::{Instant, Span, Time};
 use network::Network;
-pub use observer::{Loss, Observer, WorldEvent};
-pub use queue::Sequence;
+pub use observer::Observer;
 use queue::{Queue, Ticket};
 use serde::{Deserialize, Serialize};
 use timing::Pins;
@@ -375,5 +376,43 @@ impl World {
         let mut envelopes: Vec<_> = travelling.chain(held).chain(parked).collect();
         envelopes.sort_unstable_by_key(|(id, _, _)| *id);
         envelopes
+    }
+}
+
+impl ClusterView for World {
+    fn now(&self) -> Time {
+        self.now()
+    }
+
+    fn node_count(&self) -> usize {
+        self.nodes.len()
+    }
+
+    fn node(&self, node: NodeId) -> &Node {
+        self.node(node)
+    }
+
+    fn disk(&self, node: NodeId) -> &Disk {
+        self.disk(node)
+    }
+
+    fn is_up(&self, node: NodeId) -> bool {
+        self.is_up(node)
+    }
+
+    fn incarnation(&self, node: NodeId) -> u32 {
+        self.incarnation(node)
+    }
+
+    fn clock_offset_us(&self, node: NodeId) -> i64 {
+        self.clock_offset_us(node)
+    }
+
+    fn clock_speed(&self, node: NodeId) -> u32 {
+        self.clock_speed(node)
+    }
+
+    fn stopwatch(&self, node: NodeId) -> Instant {
+        self.stopwatch(node)
     }
 }

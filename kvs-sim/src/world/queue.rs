@@ -7,13 +7,8 @@ use alloc::collections::BinaryHeap;
 use alloc::vec::Vec;
 use core::cmp::Reverse;
 
+use kvs_core::invariant::Sequence;
 use kvs_core::time::Time;
-use serde::{Deserialize, Serialize};
-
-/// The number of a queued event, in order of creation. It also serves as the ID of a message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-#[serde(transparent)]
-pub struct Sequence(pub u64);
 
 /// A handle of a queued event, valid until the event leaves the queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

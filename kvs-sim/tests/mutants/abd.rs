@@ -17,7 +17,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         ],
         mix: Mix::Everything,
         off: ("read-writes-back", "off"),
-        seen_by: &["Q4", "Linearizable"],
+        seen_by: &["write quorum", "Linearizable"],
         budget: 150,
     },
     Mutant {
@@ -35,7 +35,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: LOSSY,
         mix: Mix::Everything,
         off: ("ask-majority", "off"),
-        seen_by: &["Q4", "Linearizable", "Durable"],
+        seen_by: &["write quorum", "Linearizable", "Durable"],
         budget: 20,
     },
     Mutant {
@@ -44,7 +44,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: LOSSY,
         mix: Mix::Everything,
         off: ("one-coordinator", "off"),
-        seen_by: &["Q3", "Linearizable"],
+        seen_by: &["one tag per write", "Linearizable"],
         budget: 20,
     },
     Mutant {
@@ -53,7 +53,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("duplication", "25%"), ("replicas", "3")],
         mix: Mix::Everything,
         off: ("dedupe", "off"),
-        seen_by: &["Q3", "Linearizable"],
+        seen_by: &["one tag per write", "Linearizable"],
         budget: 30,
     },
 ];

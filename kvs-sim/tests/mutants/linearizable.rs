@@ -12,7 +12,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("crash-fate", "dropped"), ("retries", "20")],
         mix: Mix::Everything,
         off: ("acceptor-journal", "off"),
-        seen_by: &["P1", "P4", "P5", "P6"],
+        seen_by: &["monotonic promises", "chosen values stay", "learned values are chosen", "equal states"],
         budget: 50,
     },
     Mutant {
@@ -21,7 +21,13 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("crash-fate", "dropped"), ("retries", "20"), ("sync-latency", "30ms")],
         mix: Mix::Everything,
         off: ("disk", "lying"),
-        seen_by: &["P1", "P3", "P4", "P5", "P6"],
+        seen_by: &[
+            "monotonic promises",
+            "one proposal per ballot",
+            "chosen values stay",
+            "learned values are chosen",
+            "equal states",
+        ],
         budget: 100,
     },
     Mutant {
@@ -30,7 +36,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("duplication", "25%"), ("retries", "20")],
         mix: Mix::NoCrashes,
         off: ("votes-counted", "messages"),
-        seen_by: &["P4", "P5"],
+        seen_by: &["chosen values stay", "learned values are chosen"],
         budget: 50,
     },
     Mutant {
@@ -50,7 +56,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         ],
         mix: Mix::Everything,
         off: ("fill-holes", "off"),
-        seen_by: &["W1"],
+        seen_by: &["liveness"],
         budget: 150,
     },
     Mutant {
@@ -59,7 +65,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("loss", "25%"), ("f", "1"), ("retries", "20"), ("reads", "log")],
         mix: Mix::Everything,
         off: ("proposed-again", "what-looks-open"),
-        seen_by: &["W1", "B8"],
+        seen_by: &["liveness", "replicas catch up"],
         budget: 100,
     },
     Mutant {
@@ -68,7 +74,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("fifo", "off"), ("retries", "20"), ("window", "16")],
         mix: Mix::Everything,
         off: ("gap-buffer", "none"),
-        seen_by: &["P6", "P7"],
+        seen_by: &["equal states", "exactly-once execution"],
         budget: 50,
     },
     Mutant {
@@ -77,7 +83,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("fifo", "off"), ("retries", "20"), ("window", "16")],
         mix: Mix::Everything,
         off: ("gap-buffer", "restarts"),
-        seen_by: &["P6", "P7", "P8", "W1"],
+        seen_by: &["equal states", "exactly-once execution", "slots execute once", "liveness"],
         budget: 50,
     },
     Mutant {
@@ -86,7 +92,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("loss", "25%"), ("retries", "20")],
         mix: Mix::Everything,
         off: ("dedupe", "off"),
-        seen_by: &["P7"],
+        seen_by: &["exactly-once execution"],
         budget: 50,
     },
     Mutant {
@@ -95,7 +101,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("checkpoint-frequency", "1"), ("retries", "20")],
         mix: Mix::Everything,
         off: ("table-in-snapshot", "off"),
-        seen_by: &["P6", "P7", "L3"],
+        seen_by: &["equal states", "exactly-once execution", "client table"],
         budget: 100,
     },
     Mutant {
@@ -104,7 +110,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("checkpoint-frequency", "1"), ("retries", "20")],
         mix: Mix::Everything,
         off: ("truncated-at", "one"),
-        seen_by: &["P9"],
+        seen_by: &["safe truncation"],
         budget: 50,
     },
 ];

@@ -10,7 +10,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("journal", "off")],
         mix: Mix::Everything,
         off: ("pipeline", "split"),
-        seen_by: &["L1"],
+        seen_by: &["reference map"],
         budget: 20,
     },
     Mutant {
@@ -19,7 +19,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("duplication", "25%"), ("journal", "off")],
         mix: Mix::Everything,
         off: ("dedupe", "off"),
-        seen_by: &["L1"],
+        seen_by: &["reference map"],
         budget: 20,
     },
     Mutant {
@@ -28,7 +28,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("journal", "on"), ("crash-fate", "dropped")],
         mix: Mix::Everything,
         off: ("sync-before-reply", "off"),
-        seen_by: &["D1"],
+        seen_by: &["durable prefix"],
         budget: 50,
     },
     Mutant {
@@ -37,7 +37,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("journal", "on"), ("crash-fate", "dropped")],
         mix: Mix::Everything,
         off: ("disk", "lying"),
-        seen_by: &["D1"],
+        seen_by: &["durable prefix"],
         budget: 50,
     },
 ];

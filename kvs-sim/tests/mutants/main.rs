@@ -141,8 +141,8 @@ fn schedules_detect_what_random_runs_miss() {
     // A disk that ignores syncs loses the view number as well.
     let lying = texts["vr_forgotten_view"].replace("keep-view=off", "disk=lying crash-fate=dropped");
     let (lying, _) = lying.split_once("\nfix ").expect("it has a second half");
-    assert_eq!(breach(&parse(lying)), Some("VR3"));
-    for (name, seen_by) in [("vr_forgotten_view", "VR3"), ("chain_tail_reads_alone", "Linearizable")] {
+    assert_eq!(breach(&parse(lying)), Some("monotonic views"));
+    for (name, seen_by) in [("vr_forgotten_view", "monotonic views"), ("chain_tail_reads_alone", "Linearizable")] {
         let breaches: Vec<_> = scenario(name).halves().map(breach).collect();
         assert_eq!(breaches, [Some(seen_by), None], "{name}, without and with the rule");
     }
@@ -169,6 +169,10 @@ fn schedules_break_leader_completeness_without_the_rule() {
             let run = half.run(&mut ());
             first_breach(&run.recording, run.end, true).map(|found| found.breach.name())
         });
-        assert_eq!(breaches.collect::<Vec<_>>(), [Some("F4"), None], "{name}, without and with the rule");
+        assert_eq!(
+            breaches.collect::<Vec<_>>(),
+            [Some("leader completeness"), None],
+            "{name}, without and with the rule"
+        );
     }
 }

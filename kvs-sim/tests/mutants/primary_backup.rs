@@ -10,7 +10,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("views", "service"), ("replicas", "3")],
         mix: Mix::Everything,
         off: ("primary-reads", "local"),
-        seen_by: &["A1", "Linearizable"],
+        seen_by: &["one primary per view", "Linearizable"],
         budget: 1000,
     },
     Mutant {
@@ -19,7 +19,15 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("replicas", "3"), ("clients", "3"), ("views", "service"), ("duplication", "25%")],
         mix: Mix::Races,
         off: ("view-fencing", "off"),
-        seen_by: &["A1", "A2", "A3", "A4", "A5", "A6", "Linearizable"],
+        seen_by: &[
+            "one primary per view",
+            "complete backups",
+            "equal backups",
+            "primary completeness",
+            "equal replies",
+            "operations in order",
+            "Linearizable",
+        ],
         budget: 2_000,
     },
     Mutant {
@@ -28,7 +36,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("views", "external"), ("replicas", "3")],
         mix: Mix::NoCrashes,
         off: ("state-transfer", "off"),
-        seen_by: &["A3", "A4", "Linearizable"],
+        seen_by: &["equal backups", "primary completeness", "Linearizable"],
         budget: 100,
     },
     Mutant {
@@ -37,7 +45,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("views", "service"), ("backups", "2"), ("replicas", "3"), ("loss", "25%")],
         mix: Mix::NoCrashes,
         off: ("resend", "once"),
-        seen_by: &["A3", "A6", "W1"],
+        seen_by: &["equal backups", "operations in order", "liveness"],
         budget: 100,
     },
     Mutant {
@@ -55,7 +63,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("journal", "on"), ("crash-fate", "dropped"), ("sync-latency", "30ms"), ("replicas", "3")],
         mix: Mix::Everything,
         off: ("disk", "lying"),
-        seen_by: &["A1", "A3", "A4", "Linearizable", "Durable"],
+        seen_by: &["one primary per view", "equal backups", "primary completeness", "Linearizable", "Durable"],
         budget: 500,
     },
     Mutant {
@@ -64,7 +72,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: CHAIN,
         mix: Mix::Everything,
         off: ("answered-by", "head"),
-        seen_by: &["A1", "A4", "A5", "Linearizable", "Durable"],
+        seen_by: &["one primary per view", "primary completeness", "equal replies", "Linearizable", "Durable"],
         budget: 200,
     },
     Mutant {
@@ -82,7 +90,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("views", "service"), ("primary-reads", "lease"), ("lease", "5s")],
         mix: Mix::NoCrashes,
         off: ("leases-bind", "off"),
-        seen_by: &["A7", "Linearizable"],
+        seen_by: &["primary lease", "Linearizable"],
         budget: 100,
     },
     Mutant {
@@ -91,7 +99,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("form", "chain"), ("views", "service"), ("primary-reads", "lease"), ("lease", "5s")],
         mix: Mix::NoCrashes,
         off: ("leases-bind", "off"),
-        seen_by: &["A7", "Linearizable"],
+        seen_by: &["primary lease", "Linearizable"],
         budget: 100,
     },
 ];

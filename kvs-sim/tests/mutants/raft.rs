@@ -10,7 +10,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: ELECTIONS,
         mix: Mix::Everything,
         off: ("vote-once", "off"),
-        seen_by: &["F6", "F1"],
+        seen_by: &["one vote per term", "election safety"],
         budget: 20,
     },
     Mutant {
@@ -19,7 +19,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: ELECTIONS,
         mix: Mix::Everything,
         off: ("keep-vote", "off"),
-        seen_by: &["F6", "F1"],
+        seen_by: &["one vote per term", "election safety"],
         budget: 500,
     },
     Mutant {
@@ -28,7 +28,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: ELECTIONS,
         mix: Mix::Everything,
         off: ("vote-for-whole-logs", "off"),
-        seen_by: &["F4", "F5", "P6", "Linearizable", "Durable"],
+        seen_by: &["leader completeness", "state machine safety", "equal states", "Linearizable", "Durable"],
         budget: 50,
     },
     Mutant {
@@ -37,7 +37,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: LATE_MESSAGES,
         mix: Mix::Races,
         off: ("truncate-on-conflict", "off"),
-        seen_by: &["F4", "F5", "P6", "Linearizable", "Durable"],
+        seen_by: &["leader completeness", "state machine safety", "equal states", "Linearizable", "Durable"],
         budget: 6_000,
     },
     Mutant {
@@ -53,7 +53,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         ],
         mix: Mix::NoCrashes,
         off: ("heed-leader", "off"),
-        seen_by: &["F8", "Linearizable"],
+        seen_by: &["leader lease", "Linearizable"],
         budget: 100,
     },
     Mutant {
@@ -62,7 +62,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("duplication", "25%"), ("replicas", "3"), ("reads", "log")],
         mix: Mix::Everything,
         off: ("dedupe", "off"),
-        seen_by: &["P7", "Linearizable"],
+        seen_by: &["exactly-once execution", "Linearizable"],
         budget: 20,
     },
     Mutant {
@@ -71,7 +71,15 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("replicas", "3"), ("crash-fate", "dropped")],
         mix: Mix::Everything,
         off: ("disk", "lying"),
-        seen_by: &["F4", "F5", "F6", "F7", "P6", "Linearizable", "Durable"],
+        seen_by: &[
+            "leader completeness",
+            "state machine safety",
+            "one vote per term",
+            "monotonic terms",
+            "equal states",
+            "Linearizable",
+            "Durable",
+        ],
         budget: 50,
     },
     Mutant {
@@ -80,7 +88,15 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("replicas", "3"), ("spares", "0")],
         mix: Mix::Everything,
         off: ("find-damage", "off"),
-        seen_by: &["F4", "F5", "F6", "F7", "P6", "Linearizable", "Durable"],
+        seen_by: &[
+            "leader completeness",
+            "state machine safety",
+            "one vote per term",
+            "monotonic terms",
+            "equal states",
+            "Linearizable",
+            "Durable",
+        ],
         budget: 200,
     },
     Mutant {
@@ -89,7 +105,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("replicas", "3"), ("spares", "2"), ("latency-max", "60ms"), ("election-timeout", "300ms")],
         mix: Mix::Everything,
         off: ("one-change-at-a-time", "off"),
-        seen_by: &["F1", "F4", "F5", "F9"],
+        seen_by: &["election safety", "leader completeness", "state machine safety", "overlapping majorities"],
         budget: 50,
     },
     Mutant {
@@ -106,7 +122,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         ],
         mix: Mix::Races,
         off: ("lease-from-request", "off"),
-        seen_by: &["F8", "Linearizable"],
+        seen_by: &["leader lease", "Linearizable"],
         budget: 500,
     },
 ];

@@ -10,7 +10,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[],
         mix: Mix::Everything,
         off: ("values", "lww-wrapper"),
-        seen_by: &["R1", "R2", "R3", "R4"],
+        seen_by: &["lattice laws", "monotonic state", "replica convergence", "replaced versions stay gone"],
         budget: 20,
     },
     Mutant {
@@ -19,7 +19,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("replicas", "4"), ("anti-entropy", "on")],
         mix: Mix::Everything,
         off: ("values", "dom-pair"),
-        seen_by: &["R1", "R4"],
+        seen_by: &["lattice laws", "replaced versions stay gone"],
         budget: 50,
     },
     Mutant {
@@ -28,7 +28,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: QUIET_RUMORS,
         mix: Mix::NoCrashes,
         off: ("rumor-identity", "key"),
-        seen_by: &["R3", "Eventually consistent", "Durable"],
+        seen_by: &["replica convergence", "Eventually consistent", "Durable"],
         budget: 50,
     },
     Mutant {
@@ -37,7 +37,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("rumors", "on"), ("counter-limit", "1"), ("direct-mail", "off")],
         mix: Mix::Everything,
         off: ("anti-entropy", "off"),
-        seen_by: &["R3", "Eventually consistent", "Durable"],
+        seen_by: &["replica convergence", "Eventually consistent", "Durable"],
         budget: 50,
     },
     Mutant {
@@ -58,7 +58,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         ],
         mix: Mix::NoCrashes,
         off: ("retention-sites", "0"),
-        seen_by: &["R8"],
+        seen_by: &["no resurrection"],
         budget: 600,
     },
     Mutant {
@@ -67,7 +67,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("values", "mv-register")],
         mix: Mix::Everything,
         off: ("new-incarnation", "off"),
-        seen_by: &["R5"],
+        seen_by: &["unique versions"],
         budget: 100,
     },
     Mutant {
@@ -85,7 +85,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("delivery", "causal"), ("replicas", "3"), ("anti-entropy", "on"), ("certificates", "kept")],
         mix: Mix::Everything,
         off: ("heed-causes", "off"),
-        seen_by: &["R7"],
+        seen_by: &["causal delivery"],
         budget: 50,
     },
     Mutant {
@@ -94,7 +94,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[],
         mix: Mix::Everything,
         off: ("replicated-into", "second-store"),
-        seen_by: &["R3", "Eventually consistent", "Durable"],
+        seen_by: &["replica convergence", "Eventually consistent", "Durable"],
         budget: 20,
     },
 ];

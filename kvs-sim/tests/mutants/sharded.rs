@@ -10,7 +10,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("shards", "3")],
         mix: Mix::Everything,
         off: ("client-hash", "text"),
-        seen_by: &["H2"],
+        seen_by: &["shard map agreement"],
         budget: 10,
     },
     Mutant {
@@ -19,7 +19,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("shards", "3")],
         mix: Mix::Everything,
         off: ("fencing", "off"),
-        seen_by: &["H1"],
+        seen_by: &["one owner per key"],
         budget: 20,
     },
     Mutant {
@@ -28,7 +28,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("journal", "on")],
         mix: Mix::Large,
         off: ("fencing", "off"),
-        seen_by: &["H1"],
+        seen_by: &["one owner per key"],
         budget: 20,
     },
     Mutant {
@@ -37,7 +37,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("shards", "4"), ("router", "ring")],
         mix: Mix::Everything,
         off: ("placed-by", "ordinal"),
-        seen_by: &["C7"],
+        seen_by: &["minimal movement"],
         budget: 100,
     },
     Mutant {
@@ -46,7 +46,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("shards", "3"), ("spares", "1"), ("loss", "25%")],
         mix: Mix::NoCrashes,
         off: ("handoff", "a-few-tries"),
-        seen_by: &["H5", "Durable", "Linearizable"],
+        seen_by: &["handoff before deletion", "Durable", "Linearizable"],
         budget: 500,
     },
 ];

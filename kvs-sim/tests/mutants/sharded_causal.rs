@@ -10,7 +10,13 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("replicas", "3"), ("values", "causal")],
         mix: Mix::Everything,
         off: ("values", "joined-clock"),
-        seen_by: &["R1", "R2", "R3", "R4", "Eventually consistent"],
+        seen_by: &[
+            "lattice laws",
+            "monotonic state",
+            "replica convergence",
+            "replaced versions stay gone",
+            "Eventually consistent",
+        ],
         budget: 200,
     },
     Mutant {

@@ -15,7 +15,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: MOVES,
         mix: Mix::Everything,
         off: ("fencing", "off"),
-        seen_by: &["S1", "S2", "Linearizable", "Durable"],
+        seen_by: &["one group per key", "one group per write", "Linearizable", "Durable"],
         budget: 200,
     },
     Mutant {
@@ -24,7 +24,14 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: MOVES,
         mix: Mix::Everything,
         off: ("map-in-log", "off"),
-        seen_by: &["P6", "P7", "A5", "S1", "Linearizable", "Durable"],
+        seen_by: &[
+            "equal states",
+            "exactly-once execution",
+            "equal replies",
+            "one group per key",
+            "Linearizable",
+            "Durable",
+        ],
         budget: 50,
     },
 ];

@@ -10,7 +10,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("replicas", "3"), ("batch", "1")],
         mix: Mix::Everything,
         off: ("coin", "private"),
-        seen_by: &["B7"],
+        seen_by: &["common coin"],
         budget: 30,
     },
     Mutant {
@@ -19,7 +19,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("replicas", "3"), ("batch", "1")],
         mix: Mix::Everything,
         off: ("without-majority", "random"),
-        seen_by: &["B2", "B3"],
+        seen_by: &["votes agree", "votes need a majority"],
         budget: 20,
     },
     Mutant {
@@ -28,7 +28,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("replicas", "3"), ("batch", "1")],
         mix: Mix::Everything,
         off: ("frozen-votes", "off"),
-        seen_by: &["B1"],
+        seen_by: &["no equivocation"],
         budget: 20,
     },
     Mutant {
@@ -37,7 +37,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("replicas", "3"), ("batch", "1")],
         mix: Mix::Everything,
         off: ("agree-on", "bit"),
-        seen_by: &["B5", "P6"],
+        seen_by: &["slot agreement", "equal states"],
         budget: 60,
     },
     Mutant {
@@ -46,7 +46,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("replicas", "3"), ("batch", "1")],
         mix: Mix::Everything,
         off: ("persist-votes", "off"),
-        seen_by: &["B1", "B5"],
+        seen_by: &["no equivocation", "slot agreement"],
         budget: 40,
     },
     Mutant {
@@ -55,7 +55,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("replicas", "3"), ("latency-max", "500ms"), ("eviction", "none"), ("max-entries", "10000")],
         mix: Mix::Everything,
         off: ("expiry", "local"),
-        seen_by: &["P6", "B11"],
+        seen_by: &["equal states", "ordered notifications"],
         budget: 100,
     },
     Mutant {
@@ -64,7 +64,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("replicas", "3"), ("batch", "1")],
         mix: Mix::Everything,
         off: ("dates", "local"),
-        seen_by: &["P6"],
+        seen_by: &["equal states"],
         budget: 20,
     },
     Mutant {
@@ -73,7 +73,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("replicas", "3"), ("eviction", "lru"), ("max-entries", "2"), ("reads", "local")],
         mix: Mix::Everything,
         off: ("touches", "local"),
-        seen_by: &["P6"],
+        seen_by: &["equal states"],
         budget: 20,
     },
     Mutant {
@@ -82,7 +82,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("replicas", "3"), ("batch", "1")],
         mix: Mix::Everything,
         off: ("batches", "stop-at-error"),
-        seen_by: &["B10", "Linearizable"],
+        seen_by: &["atomic batches", "Linearizable"],
         budget: 20,
     },
     Mutant {
@@ -91,7 +91,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("replicas", "3"), ("loss", "25%")],
         mix: Mix::Everything,
         off: ("answer-stragglers", "off"),
-        seen_by: &["W1", "B8"],
+        seen_by: &["liveness", "replicas catch up"],
         budget: 20,
     },
 ];

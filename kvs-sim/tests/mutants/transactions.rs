@@ -28,7 +28,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: USUAL,
         mix: Mix::Everything,
         off: ("primary-first", "off"),
-        seen_by: &["X1", "X3", "Snapshot isolation"],
+        seen_by: &["atomic commit", "primary commits first", "Snapshot isolation"],
         budget: 50,
     },
     Mutant {
@@ -37,7 +37,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("isolation", "snapshot"), ("clients", "3"), ("lock-timeout", "10ms"), ("latency-max", "60ms")],
         mix: Mix::Everything,
         off: ("note-rollbacks", "off"),
-        seen_by: &["X1", "X5", "Snapshot isolation"],
+        seen_by: &["atomic commit", "committed writes stay", "Snapshot isolation"],
         budget: 600,
     },
     Mutant {
@@ -46,7 +46,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: USUAL,
         mix: Mix::Everything,
         off: ("keep-timestamps", "off"),
-        seen_by: &["X1", "X2", "X4", "Snapshot isolation"],
+        seen_by: &["atomic commit", "one commit timestamp", "unique timestamps", "Snapshot isolation"],
         budget: 50,
     },
     Mutant {
@@ -55,7 +55,13 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: USUAL,
         mix: Mix::Everything,
         off: ("timestamps-from", "clock"),
-        seen_by: &["X1", "X2", "X3", "X5", "Snapshot isolation"],
+        seen_by: &[
+            "atomic commit",
+            "one commit timestamp",
+            "primary commits first",
+            "committed writes stay",
+            "Snapshot isolation",
+        ],
         budget: 50,
     },
 ];

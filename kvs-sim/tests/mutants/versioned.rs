@@ -10,7 +10,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("clients", "3"), ("reply-loss", "25%"), ("engine", "memory")],
         mix: Mix::NoCrashes,
         off: ("recovery", "false-recovery"),
-        seen_by: &["V2", "V3", "Linearizable"],
+        seen_by: &["one put per version", "versions count puts", "Linearizable"],
         budget: 50,
     },
     Mutant {
@@ -19,7 +19,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("clients", "3"), ("engine", "memory")],
         mix: Mix::NoCrashes,
         off: ("create", "overwrites"),
-        seen_by: &["V2", "V3", "Linearizable"],
+        seen_by: &["one put per version", "versions count puts", "Linearizable"],
         budget: 50,
     },
     Mutant {
@@ -28,7 +28,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("clients", "3"), ("engine", "memory")],
         mix: Mix::NoCrashes,
         off: ("retry", "blind"),
-        seen_by: &["V2", "V3", "Linearizable"],
+        seen_by: &["one put per version", "versions count puts", "Linearizable"],
         budget: 50,
     },
     Mutant {
@@ -37,7 +37,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("clients", "3"), ("latency-max", "5ms"), ("engine", "memory")],
         mix: Mix::NoCrashes,
         off: ("insert", "after-check"),
-        seen_by: &["V2"],
+        seen_by: &["one put per version"],
         budget: 100,
     },
     Mutant {
@@ -46,7 +46,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("duplication", "25%"), ("drop-copies", "on"), ("assume-no-dup", "on"), ("engine", "memory")],
         mix: Mix::NoCrashes,
         off: ("drop-copies", "off"),
-        seen_by: &["V3", "Linearizable"],
+        seen_by: &["versions count puts", "Linearizable"],
         budget: 50,
     },
     Mutant {
@@ -55,7 +55,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("duplication", "25%"), ("drop-copies", "off"), ("assume-no-dup", "off"), ("engine", "memory")],
         mix: Mix::NoCrashes,
         off: ("assume-no-dup", "on"),
-        seen_by: &["V3", "Linearizable"],
+        seen_by: &["versions count puts", "Linearizable"],
         budget: 50,
     },
     Mutant {
@@ -64,7 +64,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("engine", "flat-file"), ("flat-file", "atomic-replace"), ("crash-fate", "torn")],
         mix: Mix::Everything,
         off: ("flat-file", "rewrite-in-place"),
-        seen_by: &["V4", "V5", "Linearizable", "Durable"],
+        seen_by: &["confirmed puts on disk", "durable versions", "Linearizable", "Durable"],
         budget: 50,
     },
     Mutant {
@@ -73,7 +73,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("engine", "embedded"), ("crash-fate", "dropped")],
         mix: Mix::Everything,
         off: ("log-sync", "off"),
-        seen_by: &["V4", "V5"],
+        seen_by: &["confirmed puts on disk", "durable versions"],
         budget: 50,
     },
     Mutant {
@@ -82,7 +82,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("engine", "flat-file"), ("crash-fate", "dropped")],
         mix: Mix::Everything,
         off: ("disk", "lying"),
-        seen_by: &["V4", "V5"],
+        seen_by: &["confirmed puts on disk", "durable versions"],
         budget: 50,
     },
 ];

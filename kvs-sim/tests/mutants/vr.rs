@@ -10,7 +10,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("replicas", "3"), ("loss", "25%")],
         mix: Mix::Everything,
         off: ("longest-log", "off"),
-        seen_by: &["VR2", "P6", "Linearizable", "Durable"],
+        seen_by: &["committed requests stay", "equal states", "Linearizable", "Durable"],
         budget: 300,
     },
     Mutant {
@@ -19,7 +19,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("replicas", "3")],
         mix: Mix::Everything,
         off: ("recovery-quorum", "off"),
-        seen_by: &["VR1", "VR2", "P6", "Linearizable", "Durable"],
+        seen_by: &["one log per view", "committed requests stay", "equal states", "Linearizable", "Durable"],
         budget: 200,
     },
     Mutant {
@@ -28,7 +28,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: &[("duplication", "25%"), ("replicas", "3")],
         mix: Mix::Everything,
         off: ("dedupe", "off"),
-        seen_by: &["P7", "Linearizable"],
+        seen_by: &["exactly-once execution", "Linearizable"],
         budget: 50,
     },
 ];

@@ -18,6 +18,7 @@ use crate::server::RECOVERED;
 use crate::sharding;
 use crate::sharding::Forwarded;
 use crate::sorted::SortedMap;
+use crate::storage::LatticeKVSCore;
 use crate::storage::engine::StorageFault;
 use crate::storage::journal::Journal;
 use crate::storage::{Entries, KVSCore, Sessions};
@@ -147,19 +148,15 @@ impl DirectServer {
     }
 
     /// Whether the server `me` will protect the deletion of a key after a recovery from this disk: it has the dormant
-    /// death certificate, or will have it.
-    pub fn replays_certificate(&self, disk: &Disk, key: &Key, me: NodeId) -> bool {
+    /// death certificate, or will have it. `store` knows the type of the values.
+    pub(crate) fn replays_certificate(store: &LatticeKVSCore, disk: &Disk, key: &Key, me: NodeId) -> bool {
         let Checkpoint { entries, dormant, .. } = replayed(Journal::<_, _>::look(disk));
-        let stored = self.decoded(entries.get(key));
+        let stored = entries.get(key).and_then(|stored| store.decoded(stored));
         let certificate = stored.as_ref().and_then(Stored::certificate);
         let sites = certificate.and_then(|certificate| certificate.retained_by.as_deref());
         dormant.keys().any(|it| it == key) || sites.is_some_and(|sites| sites.contains(&me))
     }
 
-    fn decoded(&self, stored: Option<&Stored>) -> Option<Stored> {
-        let Entries::Lattice(store) = &self.entries else { return None };
-        store.decoded(stored?)
-    }
 }
 
 /// Applies the records of a recovered journal to its snapshot.

@@ -42,8 +42,7 @@
 //!
 //! # Invariants
 //!
-//! A replica never returns to an older value (Q1), a tag has one value (Q2), and a write has one tag (Q3).
-//! `check/invariants/abd.rs` checks them.
+//! A replica never returns to an older value, a tag has one value, and a write has one tag. See `invariants.rs`.
 //!
 //! # Pitfalls
 //!
@@ -54,6 +53,7 @@
 //!    stays down, the outcome is unknown: a second coordinator can't know whether the first one's Update will still
 //!    arrive.
 
+mod invariants;
 mod message;
 mod options;
 mod registers;

@@ -3,8 +3,10 @@ use alloc::vec::Vec;
 
 use strum::VariantNames;
 
+use super::invariants::AbdInvariants;
 use super::{Abd, Message, Options, Timer};
 use crate::fault::Fault;
+use crate::invariant::InvariantList;
 use crate::process::{NodeId, Server};
 use crate::routing::Retries;
 use crate::server::ClientOptions;
@@ -50,6 +52,12 @@ impl StoreProtocol for Options {
             return Vec::new();
         }
         vec![Claim::new(Guarantee::Linearizability, &[Fault::Wipe]), Claim::new(Guarantee::Durability, &[Fault::Wipe])]
+    }
+
+    fn invariants(&self, store: &Architecture, list: &mut InvariantList) {
+        for servers in store.groups() {
+            list.add_for(servers, || AbdInvariants::new(self, store.group_size()));
+        }
     }
 
     fn properties(&self) -> Properties {

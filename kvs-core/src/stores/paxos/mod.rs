@@ -18,6 +18,7 @@
 
 mod acceptor;
 mod enforcer;
+mod invariants;
 mod leader;
 mod message;
 mod options;

@@ -314,7 +314,7 @@ impl Replica {
     }
 
     /// Returns the first slot that the snapshot on a disk does not cover; 0 if there is no snapshot.
-    pub fn durable_slot(&self, disk: &Disk) -> u64 {
+    pub fn durable_slot(disk: &Disk) -> u64 {
         let kept = Journal::<Checkpoint, ()>::look(disk);
         kept.map_or(0, |(snapshot, _)| snapshot.slot_out)
     }

@@ -3,11 +3,14 @@ use alloc::vec::Vec;
 
 use strum::VariantNames;
 
+use super::invariants::PaxosInvariants;
 use super::{Acceptor, Cluster, Instance, Message, PaxosConfig, PaxosRole, Proposer, Proxy, Replica, Timer};
 use crate::consensus::ReadMode;
 use crate::fault::Fault;
+use crate::invariant::InvariantList;
 use crate::process::{NodeId, Server};
 use crate::server::ClientOptions;
+use crate::stores::shared_invariants::add_log_invariants;
 use crate::time::Span;
 use crate::zoo::{
     Architecture, Claim, Figure, Guarantee, OptionError, Part, Properties, Role, Store, StoreInfo, StoreProtocol,
@@ -62,6 +65,10 @@ impl StoreProtocol for PaxosConfig {
             }
             _ => vec![Claim::new(Guarantee::Linearizability, &[Fault::Wipe]), durability],
         }
+    }
+
+    fn invariants(&self, store: &Architecture, list: &mut InvariantList) {
+        add_log_invariants(self, store, list, PaxosInvariants::new);
     }
 
     fn properties(&self) -> Properties {

@@ -32,6 +32,7 @@
 
 mod backup;
 mod chain;
+mod invariants;
 mod lease;
 mod message;
 mod options;

@@ -1,12 +1,16 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
+use core::ops::Range;
 
 use strum::VariantNames;
 
+use super::invariants::{PrimaryBackupInvariants, is_stuck};
 use super::{Form, Message, Options, PrimaryBackup, Reads, Timer, ViewService, Views};
 use crate::fault::Fault;
+use crate::invariant::{ClusterView, InvariantList};
 use crate::process::{NodeId, Server};
 use crate::routing::RoutingOptions;
+use crate::stores::shared_invariants::add_log_invariants;
 use crate::zoo::{
     Architecture, Claim, Guarantee, OptionError, Part, Properties, Role, Store, StoreInfo, StoreProtocol, check, part,
 };
@@ -55,6 +59,14 @@ impl StoreProtocol for Options {
         let has_leases = self.reads == Reads::Lease;
         let ended_by: &[Fault] = if has_leases { &[Fault::Wipe, Fault::Drift] } else { &[Fault::Wipe] };
         vec![Claim::new(Guarantee::Linearizability, ended_by), Claim::new(Guarantee::Durability, lost_by)]
+    }
+
+    fn invariants(&self, store: &Architecture, list: &mut InvariantList) {
+        add_log_invariants(self, store, list, PrimaryBackupInvariants::new);
+    }
+
+    fn is_stuck(&self, store: &Architecture, servers: &Range<u32>, cluster: &dyn ClusterView) -> bool {
+        is_stuck(store, servers, cluster)
     }
 
     fn properties(&self) -> Properties {

@@ -24,6 +24,7 @@
 pub mod agreement;
 mod coin;
 mod durable;
+mod invariants;
 mod message;
 mod pending;
 mod store;

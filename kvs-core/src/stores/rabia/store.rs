@@ -3,11 +3,14 @@ use alloc::vec::Vec;
 
 use strum::VariantNames;
 
+use super::invariants::RabiaInvariants;
 use super::{Message, Rabia, RabiaOptions, Timer};
 use crate::consensus::ReadMode;
 use crate::fault::Fault;
+use crate::invariant::InvariantList;
 use crate::process::{NodeId, Server};
 use crate::storage::smr::KVStoreConfig;
+use crate::stores::shared_invariants::add_log_invariants;
 use crate::zoo::{
     Architecture, Claim, Guarantee, OptionError, Part, Properties, Role, StorageOptions, Store, StoreInfo,
     StoreProtocol, check, part,
@@ -51,6 +54,10 @@ impl StoreProtocol for RabiaOptions {
             ReadMode::Local => vec![durability],
             _ => vec![Claim::new(Guarantee::Linearizability, &[Fault::Wipe]), durability],
         }
+    }
+
+    fn invariants(&self, store: &Architecture, list: &mut InvariantList) {
+        add_log_invariants(self, store, list, RabiaInvariants::new);
     }
 
     fn properties(&self) -> Properties {

@@ -134,11 +134,7 @@
 //! | `Lease` | yes | a disk is lost, or clocks run at different speeds |
 //! | `Local` | no; durable only | – |
 //!
-//! `check/invariants/raft.rs` checks F1 to F8: the properties of figure 3 (election safety, leader append-only, log
-//! matching, leader completeness, state machine safety), one vote per term and terms that never decrease, also across
-//! restarts, and no election during a lease. It also checks that majorities of successive member sets overlap (F9),
-//! that a majority of the right members stores each committed entry (F10), and that the members are the requested ones
-//! once faults have ended (F11). Committed requests take effect once and in order (P7).
+//! `invariants.rs` checks the properties of figure 3, and the rules for crashes, leases and changes of members.
 //!
 //! # Pitfalls
 //!
@@ -180,6 +176,7 @@
 
 mod durable;
 mod election;
+mod invariants;
 mod log;
 mod members;
 mod message;

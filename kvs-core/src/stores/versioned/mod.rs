@@ -1,12 +1,15 @@
 //! A single server of versioned values, with conditional puts.
 
+mod invariants;
 mod server;
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
+use self::invariants::VersionedInvariants;
 pub use self::server::{ANSWER_DROPPED, CHECKED, COPY_DROPPED, VersionedServer};
 use crate::fault::Fault;
+use crate::invariant::InvariantList;
 use crate::options::Options;
 use crate::process::{NodeId, Server};
 use crate::server::{ClerkOptions, ClientOptions};
@@ -55,6 +58,12 @@ impl StoreProtocol for ConditionalPuts {
         let ended_by: &[Fault] = if is_durable { &[Fault::Wipe] } else { &[Fault::Crash, Fault::Wipe] };
         let lost_by = [ended_by, &[Fault::DamagedDisk]].concat();
         vec![Claim::new(Guarantee::Linearizability, ended_by), Claim::new(Guarantee::Durability, &lost_by)]
+    }
+
+    fn invariants(&self, store: &Architecture, list: &mut InvariantList) {
+        if let Some(options) = store.versioned() {
+            list.add(|| VersionedInvariants::new(*options));
+        }
     }
 
     fn properties(&self) -> Properties {

@@ -46,7 +46,7 @@
 //!
 //! # Invariants
 //!
-//! `check/invariants/vr.rs` checks VR1 to VR3, besides the invariants of all ordered stores.
+//! A view has one log, committed requests stay, and a replica never returns to an older view. See `invariants.rs`.
 //!
 //! # Pitfalls
 //!
@@ -65,6 +65,7 @@
 //! 6. *The log is truncated before the new log has arrived* (as 5.2 can be read): until then, this may be the last
 //!    copy.
 
+mod invariants;
 mod message;
 mod normal;
 mod options;

@@ -1,12 +1,16 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
+use core::ops::Range;
 
 use strum::VariantNames;
 
+use super::invariants::{VrInvariants, is_stuck};
 use super::{LONGEST_SILENCE, Message, Timer, Vr, VrOptions};
 use crate::fault::Fault;
+use crate::invariant::{ClusterView, InvariantList};
 use crate::process::{NodeId, Server};
 use crate::routing::RoutingOptions;
+use crate::stores::shared_invariants::add_log_invariants;
 use crate::zoo::{
     Architecture, Claim, Guarantee, OptionError, Part, Properties, Role, Store, StoreInfo, StoreProtocol, check, part,
 };
@@ -45,6 +49,14 @@ impl StoreProtocol for VrOptions {
         // When a majority has lost its state in memory, the store stops answering.
         let lost_by = [Fault::LostMemory, Fault::Wipe];
         vec![Claim::new(Guarantee::Linearizability, &[Fault::Wipe]), Claim::new(Guarantee::Durability, &lost_by)]
+    }
+
+    fn invariants(&self, store: &Architecture, list: &mut InvariantList) {
+        add_log_invariants(self, store, list, VrInvariants::new);
+    }
+
+    fn is_stuck(&self, _store: &Architecture, servers: &Range<u32>, cluster: &dyn ClusterView) -> bool {
+        is_stuck(servers, cluster)
     }
 
     fn properties(&self) -> Properties {

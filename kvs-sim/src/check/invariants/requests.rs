@@ -1,31 +1,29 @@
-//! Invariants of all stores: every answer belongs to a request, every value read was written, and no request is
-//! forgotten.
+//! Invariants of all stores.
+//!
+//! - **valid replies**: every answer belongs to a request and has the right type, and every operation ends at most
+//!   once.
+//! - **reads return written values**: every value read was written.
+//! - **atomic batches**: a batch is executed completely or not at all.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_core::command::{BatchData, BatchResult, KVStoreError};
+use kvs_core::invariant::{Checked, Facts, Invariant, WorldEvent, check, violated};
 use kvs_core::op::{BatchOperation, KVSOperation, KVSResponse, Key, Keyless, Outcome, RequestId, Value};
 use kvs_core::process::NodeId;
 use kvs_core::request::{Request, Response};
 use kvs_core::server::{Message, Return};
 use kvs_core::sorted::SortedSet;
-use kvs_core::storage::Sessions;
-use kvs_core::stores::primary_backup::PrimaryBackup;
-
-use super::{Facts, Found, Invariant, PreviousStates, SteppedNode, check};
-use crate::world::WorldEvent;
 
 #[derive(Clone, Default)]
 pub(super) struct RequestInvariants {
     written: SortedSet<(Key, Value)>,
     ended: SortedSet<RequestId>,
-    /// The last answers of each server. With a primary and backups: also the view whose state it has.
-    served: PreviousStates<(Option<u32>, Sessions)>,
 }
 
 impl Invariant for RequestInvariants {
-    fn saw(&mut self, event: &WorldEvent<'_>, facts: &Facts) -> Found {
+    fn on_event(&mut self, event: &WorldEvent<'_>, facts: &Facts) -> Checked {
         match event {
             WorldEvent::Told { message: Message::Called(request), .. } => {
                 let puts = request.op.puts().into_iter();
@@ -39,43 +37,26 @@ impl Invariant for RequestInvariants {
         }
     }
 
-    fn answered(&mut self, _server: NodeId, request: &Request, response: &Arc<Response>) -> Found {
-        check(is_answer(&request.op, &response.result), "G3", || {
+    fn on_reply(&mut self, _server: NodeId, request: &Request, response: &Arc<Response>) -> Checked {
+        check(is_answer(&request.op, &response.result), "valid replies", || {
             format!("{} was answered {}", request.op, response.result)
         })?;
-        check(!is_torn(&response.result), "B10", || {
+        check(!is_torn(&response.result), "atomic batches", || {
             format!("only a part of {} was executed: {}", request.op, response.result)
         })
-    }
-
-    /// Checks that a server remembers its last answer to each client (L3).
-    fn look(&mut self, change: &SteppedNode<'_>) -> Found {
-        let Some((now, sessions)) = change.server().and_then(|server| Some((server, server.sessions()?))) else {
-            return Ok(());
-        };
-        let view = now.primary_backup().map(PrimaryBackup::complete_in);
-        if self.served.get(change.node).is_some_and(|(known, served)| *known == view && served == sessions) {
-            return Ok(());
-        }
-        // A backup may have applied operations that its next primary doesn't know. No client got an answer to these.
-        let before = self.served.replace(change, (view, sessions.clone())).filter(|(known, _)| *known == view);
-        let Some((_, before)) = before else { return Ok(()) };
-        let mut served = before.iter().map(|served| served.id);
-        match served.find(|id| now.last_served(id.client) < id.sequence) {
-            None => Ok(()),
-            Some(id) => Err(("L3", format!("the last request of {} was forgotten", id.client.node))),
-        }
     }
 }
 
 impl RequestInvariants {
-    fn returned(&mut self, request: &Request, returned: &Return) -> Found {
-        check(self.ended.insert(returned.id), "G3", || format!("{} ended twice", returned.id))?;
+    fn returned(&mut self, request: &Request, returned: &Return) -> Checked {
+        check(self.ended.insert(returned.id), "valid replies", || format!("{} ended twice", returned.id))?;
         let Outcome::Ok(result) = &returned.outcome else { return Ok(()) };
         let was_written = |(key, value): &(&Key, &Value)| self.written.contains(&((*key).clone(), (*value).clone()));
         match read(&request.op, result).into_iter().find(|read| !was_written(read)) {
             None => Ok(()),
-            Some((key, value)) => Err(("G4", format!("{key} = {value} was read, but never written"))),
+            Some((key, value)) => {
+                violated("reads return written values", format!("{key} = {value} was read, but never written"))
+            }
         }
     }
 }

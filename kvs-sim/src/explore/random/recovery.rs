@@ -189,7 +189,7 @@ impl RandomRun<'_> {
         }
     }
 
-    /// Checks liveness (W1): without faults, every client must get a reply within two settling times. A client with few
+    /// Checks liveness: without faults, every client must get a reply within two settling times. A client with few
     /// retries may time out on a slow network; then it sends a new request.
     fn check_liveness(&mut self) -> Result<(), Breach> {
         if !has_long_timeouts(&self.hunt.architecture) {
@@ -239,7 +239,7 @@ impl RandomRun<'_> {
             what.extend(text.chars().take(QUOTED));
         }
         let has_program = self.hunt.architecture.program.is_some();
-        let id = if has_program { NO_REPLY } else { "W1" };
+        let id = if has_program { NO_REPLY } else { "liveness" };
         Breach::Invariant(Violation { id, time: self.now(), node: operation.client(), what })
     }
 

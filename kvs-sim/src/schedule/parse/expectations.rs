@@ -23,9 +23,7 @@ impl Cursor<'_> {
             return Ok(Statement::ExpectMark { mark, node: self.node()? });
         }
         if self.take_word("invariant") {
-            let is_id =
-                |word: &str| (2..=4).contains(&word.len()) && word.bytes().all(|byte| byte.is_ascii_alphanumeric());
-            let id = self.meaning("an invariant, such as F4", |word| is_id(word).then(|| word.to_ascii_uppercase()))?;
+            let id = self.text("an invariant, such as \"election safety\"")?;
             self.meaning("broken", |word| (word == "broken").then_some(()))?;
             return Ok(Statement::ExpectViolation(id));
         }

@@ -1,27 +1,38 @@
-//! Invariants of transactions, from what servers answer and store. A client tells the other keys of a transaction only
-//! what the primary key has answered.
+//! Invariants of transactions.
+//!
+//! - **atomic commit**: no transaction is committed at one key and rolled back at another.
+//! - **one commit timestamp**: all writes of a transaction have one commit timestamp.
+//! - **primary commits first**: a transaction is committed at its primary key before any other.
+//! - **unique timestamps**: no two requests get the same timestamp.
+//! - **committed writes stay** (when quiet): a committed transaction has its write, or still its lock, on each key that
+//!   it wrote.
+//! - **read locks** (if serializable): a transaction commits only if it has locked every key that it has read.
+//! - **lock ownership**: a lock ends only by a command that commits or rolls back its own transaction.
+//! - **rollbacks stay**: a key never forgets that a transaction was rolled back.
+//!
+//! They follow from what servers answer and store. A client tells the other keys of a transaction only what the primary
+//! key has answered.
 
 use alloc::sync::Arc;
 
-use kvs_core::op::{KVSOperation, KVSResponse, Key, RequestId};
-use kvs_core::process::NodeId;
-use kvs_core::request::{Request, Response};
-use kvs_core::server::Message;
-use kvs_core::sorted::{SortedMap, SortedSet};
-use kvs_core::storage::transactions::{Isolation, Records};
-use kvs_core::stores::primary_backup::PrimaryBackup;
-use kvs_core::transaction::{Action, Answer, Mutation, ShardCommand, Timestamp, TransactionOp};
-use kvs_core::zoo::Architecture;
-
-use super::{Facts, Found, FoundAt, Invariant, PreviousStates, SteppedNode, check};
-use crate::world::{World, WorldEvent};
+use crate::invariant::{
+    Checked, ClusterView, Facts, Invariant, PreviousStates, Step, WorldEvent, check, violated, violated_at,
+};
+use crate::op::{KVSOperation, KVSResponse, Key, RequestId};
+use crate::process::NodeId;
+use crate::request::{Request, Response};
+use crate::server::Message;
+use crate::sorted::{SortedMap, SortedSet};
+use crate::storage::transactions::{Isolation, Records};
+use crate::stores::shared_invariants::LogProtocol;
+use crate::transaction::{Action, Answer, Mutation, ShardCommand, Timestamp, TransactionOp};
 
 /// What is known about a transaction.
 #[derive(Clone, Default)]
 struct TransactionState {
     client: Option<NodeId>,
     primary: Option<Key>,
-    /// The keys that it was to change.
+    /// The keys that it was to step.
     written: SortedSet<Key>,
     /// The keys that it has locked.
     locked: SortedSet<Key>,
@@ -35,8 +46,9 @@ struct TransactionState {
     is_rolled_back: bool,
 }
 
-#[derive(Clone, Default)]
-pub(super) struct TransactionInvariants {
+#[derive(Clone)]
+pub(in crate::stores) struct TransactionInvariants {
+    protocol: Arc<dyn LogProtocol>,
     /// By start timestamp.
     transactions: SortedMap<Timestamp, TransactionState>,
     /// The request that got each timestamp.
@@ -46,13 +58,13 @@ pub(super) struct TransactionInvariants {
     /// The last operation of each client, and the keys that it has read in the transaction that it has begun.
     called: SortedMap<NodeId, KVSOperation>,
     read: SortedMap<NodeId, SortedSet<Key>>,
-    /// The keys of each server. With a primary and backups, also the view of this state: in a new view, a backup returns
-    /// to an older state if the next primary doesn't know its last operations.
-    past: PreviousStates<(Option<u32>, Records)>,
+    /// The keys of each server. With a primary and backups, also the view of this state: in a new view, a backup
+    /// returns to an older state if the next primary doesn't know its last operations.
+    past: PreviousStates<(u32, Records)>,
 }
 
 impl Invariant for TransactionInvariants {
-    fn saw(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Found {
+    fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Checked {
         match event {
             WorldEvent::Told { node, message: Message::Called(request) } => {
                 if request.op == KVSOperation::Transaction(TransactionOp::Begin) {
@@ -83,14 +95,14 @@ impl Invariant for TransactionInvariants {
         Ok(())
     }
 
-    fn answered(&mut self, _server: NodeId, request: &Request, response: &Arc<Response>) -> Found {
+    fn on_reply(&mut self, _server: NodeId, request: &Request, response: &Arc<Response>) -> Checked {
         let (KVSOperation::Transaction(op), KVSResponse::Transaction(answer)) = (&request.op, &response.result) else {
             return Ok(());
         };
         match (op, answer) {
             (_, Answer::Timestamp(timestamp)) => {
                 let first = *self.given.entry(*timestamp).or_insert(request.id);
-                check(first == request.id, "X4", || {
+                check(first == request.id, "unique timestamps", || {
                     format!("{first} and {} got the timestamp {timestamp}", request.id)
                 })?;
             }
@@ -100,16 +112,23 @@ impl Invariant for TransactionInvariants {
             (TransactionOp::Command(command), Answer::Committed(at)) => {
                 let known = self.transactions.entry(command.start).or_default();
                 if let Some(other) = known.at.filter(|other| other != at) {
-                    return Err(("X2", format!("transaction {} is committed at {other} and at {at}", command.start)));
+                    return violated(
+                        "one commit timestamp",
+                        format!("transaction {} is committed at {other} and at {at}", command.start),
+                    );
                 }
                 known.at = Some(*at);
                 known.committed.insert(command.key.clone());
-                check(known.primary.as_ref().is_none_or(|primary| known.committed.contains(primary)), "X3", || {
-                    format!(
-                        "transaction {} is committed at {}, but not yet at its primary key",
-                        command.start, command.key
-                    )
-                })?;
+                check(
+                    known.primary.as_ref().is_none_or(|primary| known.committed.contains(primary)),
+                    "primary commits first",
+                    || {
+                        format!(
+                            "transaction {} is committed at {}, but not yet at its primary key",
+                            command.start, command.key
+                        )
+                    },
+                )?;
                 return known.check(command.start);
             }
             // A key that was only read keeps no trace of the transaction.
@@ -123,43 +142,46 @@ impl Invariant for TransactionInvariants {
         Ok(())
     }
 
-    /// Checks that locks end only by their own transactions (X7), and that rollbacks are kept (X8).
-    fn look(&mut self, change: &SteppedNode<'_>) -> Found {
-        let Some(server) = change.server() else { return Ok(()) };
+    /// Checks that locks end only by their own transactions, and that rollbacks are kept.
+    fn on_step(&mut self, step: &Step<'_>) -> Checked {
+        let Some(server) = step.server() else { return Ok(()) };
         let Some(records) = server.storage().machine::<Records>() else { return Ok(()) };
-        let view = server.primary_backup().map(PrimaryBackup::complete_in);
+        let view = self.protocol.view(server);
         // This comparison is quick if nothing has changed, because then both share their entries.
-        if self.past.get(change.node).is_some_and(|before| before.0 == view && before.1 == *records) {
+        if self.past.get(step.node).is_some_and(|before| before.0 == view && before.1 == *records) {
             return Ok(());
         }
-        let before = self.past.replace(change, (view, records.clone()));
+        let before = self.past.replace(step, (view, records.clone()));
         let Some((_, before)) = before.filter(|before| before.0 == view) else { return Ok(()) };
         // A key without a record has moved to another shard.
         for (key, old, new) in before.iter().filter_map(|(key, old)| Some((key, old, records.get(key)?))) {
             if let Some(lock) = old.lock.as_ref().filter(|lock| new.lock.as_ref() != Some(lock)) {
                 let is_released = self.transactions.get(&lock.start).is_some_and(|known| known.released.contains(key));
-                check(is_released, "X7", || {
+                check(is_released, "lock ownership", || {
                     format!("transaction {} has lost its lock of {key}, without a commit or a rollback", lock.start)
                 })?;
             }
             if let Some(start) = old.rollbacks.iter().find(|start| !new.rollbacks.contains(*start)) {
-                return Err(("X8", format!("{key} has forgotten that transaction {start} was rolled back")));
+                return violated(
+                    "rollbacks stay",
+                    format!("{key} has forgotten that transaction {start} was rolled back"),
+                );
             }
         }
         Ok(())
     }
 
-    /// Checks that no write of a committed transaction is missing (X5).
-    fn when_quiet(&self, world: &World, _facts: &Facts) -> FoundAt {
+    /// Checks that no write of a committed transaction is missing.
+    fn when_quiet(&self, cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
         for (start, known) in self.transactions.iter().filter(|(_, known)| known.at.is_some()) {
             let is_kept = |key: &Key| {
-                let servers = world.node_ids().filter_map(|node| world.node(node).as_server());
+                let servers = cluster.node_ids().filter_map(|node| cluster.server(node));
                 let mut records = servers.filter_map(|server| server.storage().machine::<Records>()?.get(key));
                 records.any(|record| record.has(*start))
             };
             if let Some(key) = known.written.iter().find(|key| !is_kept(key)) {
                 let what = format!("transaction {start} is committed, but its write of {key} is missing");
-                return Err(("X5", NodeId(0), what));
+                return violated_at("committed writes stay", NodeId(0), what);
             }
         }
         Ok(())
@@ -167,21 +189,28 @@ impl Invariant for TransactionInvariants {
 }
 
 impl TransactionState {
-    fn check(&self, start: Timestamp) -> Found {
-        check(!self.is_rolled_back || self.at.is_none(), "X1", || {
+    fn check(&self, start: Timestamp) -> Checked {
+        check(!self.is_rolled_back || self.at.is_none(), "atomic commit", || {
             format!("transaction {start} is committed at one key and rolled back at another")
         })
     }
 }
 
 impl TransactionInvariants {
-    pub(super) fn new(architecture: &Architecture) -> Option<Self> {
-        let is_serializable = architecture.transactions()?.isolation == Isolation::Serializable;
-        Some(Self { is_serializable, ..Self::default() })
+    pub(in crate::stores) fn new(protocol: Arc<dyn LogProtocol>, isolation: Isolation) -> Self {
+        Self {
+            protocol,
+            transactions: SortedMap::new(),
+            given: SortedMap::new(),
+            is_serializable: isolation == Isolation::Serializable,
+            called: SortedMap::new(),
+            read: SortedMap::new(),
+            past: PreviousStates::default(),
+        }
     }
 
-    /// A client sends a command. Checks that it has locked what it has read (X6).
-    fn sent(&mut self, client: NodeId, command: &ShardCommand) -> Found {
+    /// A client sends a command. Checks that it has locked what it has read.
+    fn sent(&mut self, client: NodeId, command: &ShardCommand) -> Checked {
         let known = self.transactions.entry(command.start).or_default();
         if matches!(command.action, Action::Commit { .. } | Action::RollBack | Action::Decide { has_expired: true }) {
             known.released.insert(command.key.clone());
@@ -203,10 +232,10 @@ impl TransactionInvariants {
                 known.is_committing = true;
                 let read = self.read.get(&client).into_iter().flatten();
                 if let Some(key) = read.into_iter().find(|key| !known.locked.contains(*key)) {
-                    return Err((
-                        "X6",
+                    return violated(
+                        "read locks",
                         format!("transaction {} commits, and has not locked {key}, which it has read", command.start),
-                    ));
+                    );
                 }
             }
             _ => {}

@@ -1,22 +1,30 @@
-//! Invariants of Rabia, checked on the messages of replicas, even across crashes.
+//! Invariants of Rabia, which follow the conjectures in the paper's Ivy proof.
 //!
-//! Each check is one of the conjectures in the paper's Ivy proof.
+//! - **no equivocation**: a replica sends one proposal per slot, and one state and one vote per phase, even across
+//!   crashes.
+//! - **votes agree**: no two votes of a phase are for different values.
+//! - **votes need a majority**: a replica votes for a value only if a majority had it as their state.
+//! - **value locking**: once `f + 1` replicas have voted for a value, it is the state of all replicas in the next
+//!   phase.
+//! - **slot agreement**: a slot has the same content everywhere: either null, or what a majority proposed for it.
+//! - **validity**: slots contain only requests that clients have sent, and no request is in two slots.
+//! - **common coin**: a replica tosses the coin only if it received nothing but `?` votes, and the coin is the same
+//!   everywhere.
+//! - **request retention**: a replica that has sent state 1 for a slot keeps the slot's request, even across crashes.
 
 use core::ops::Range;
 
-use kvs_core::consensus::LogCommand;
-use kvs_core::op::{KVSOperation, RequestId};
-use kvs_core::process::NodeId;
-use kvs_core::quorum::majority;
-use kvs_core::server::Server;
-use kvs_core::sorted::SortedMap;
-use kvs_core::stores::rabia::Rule;
-use kvs_core::stores::rabia::agreement::Parameters;
-use kvs_core::stores::rabia::{Message, Missed, RabiaOptions};
-use kvs_core::zoo::Architecture;
-
-use super::{Facts, Found, Invariant, SteppedNode, check};
-use crate::world::{Loss, WorldEvent};
+use super::agreement::Parameters;
+use super::{Message, Missed, Rabia, RabiaOptions, Rule};
+use crate::consensus::LogCommand;
+use crate::invariant::{Checked, ClusterView, Facts, Invariant, Loss, Step, WorldEvent, check, violated};
+use crate::op::{KVSOperation, RequestId};
+use crate::process::NodeId;
+use crate::quorum::majority;
+use crate::server::{ReplicatedLog, Server};
+use crate::sorted::SortedMap;
+use crate::stores::shared_invariants::{LogProtocol, agreement};
+use crate::zoo::Architecture;
 
 /// A slot and a phase.
 type SlotPhase = (u64, u32);
@@ -39,7 +47,7 @@ pub(super) struct RabiaInvariants {
 }
 
 impl Invariant for RabiaInvariants {
-    fn saw(&mut self, event: &WorldEvent<'_>, facts: &Facts) -> Found {
+    fn on_event(&mut self, event: &WorldEvent<'_>, facts: &Facts) -> Checked {
         match event {
             WorldEvent::Delivered { from, to, message, .. }
                 if let Some(Message::Vote { slot, phase, vote }) = message.get() =>
@@ -57,25 +65,24 @@ impl Invariant for RabiaInvariants {
         }
     }
 
-    /// Checks that a replica that has sent state 1 for its open slot has the slot's request, even after a crash (B13).
+    /// Checks that a replica that has sent state 1 for its open slot has the slot's request, even after a crash.
     /// It may be the only one.
-    fn look(&mut self, change: &SteppedNode<'_>) -> Found {
-        let Some(rabia) = change.server().and_then(Server::rabia) else { return Ok(()) };
+    fn on_step(&mut self, step: &Step<'_>) -> Checked {
+        let Some(rabia) = step.server().and_then(agreement::<Rabia>) else { return Ok(()) };
         let slot = rabia.applied();
-        let has_sent = self.states.get(&(slot, 1)).is_some_and(|states| states.get(&change.node) == Some(&true));
+        let has_sent = self.states.get(&(slot, 1)).is_some_and(|states| states.get(&step.node) == Some(&true));
         // A replica with a damaged disk sends nothing for the slot any more.
         let is_bound = has_sent && self.options.rules.is_on(Rule::PersistVotes) && !rabia.is_silent();
-        check(!is_bound || rabia.agreement().most_proposed(self.rules(slot)).is_some(), "B13", || {
+        check(!is_bound || rabia.agreement().most_proposed(self.rules(slot)).is_some(), "request retention", || {
             format!("it has sent state 1 for slot {slot}, but lacks the request")
         })
     }
 }
 
 impl RabiaInvariants {
-    pub(super) fn new(architecture: &Architecture, servers: &Range<u32>) -> Option<Self> {
-        let options = architecture.rabia()?.clone();
+    pub(super) fn new(options: &RabiaOptions, architecture: &Architecture, servers: &Range<u32>) -> Self {
         let may_repeat = (options.batch_max > 1 && architecture.server.dedupe) || architecture.has_groups();
-        Some(Self { options, replicas: servers.end - servers.start, may_repeat, ..Self::default() })
+        Self { options: options.clone(), replicas: servers.end - servers.start, may_repeat, ..Self::default() }
     }
 
     fn rules(&self, slot: u64) -> Parameters<'_> {
@@ -83,11 +90,13 @@ impl RabiaInvariants {
     }
 
     /// Checks a message as it leaves a replica.
-    fn said(&mut self, from: NodeId, message: &Message, facts: &Facts) -> Found {
+    fn said(&mut self, from: NodeId, message: &Message, facts: &Facts) -> Checked {
         match message {
             Message::Proposal { slot, command } => {
                 let known = self.proposals.entry(*slot).or_default().entry(from).or_insert_with(|| command.clone());
-                check(known == command, "B1", || format!("it proposed {known} for slot {slot}, and now {command}"))
+                check(known == command, "no equivocation", || {
+                    format!("it proposed {known} for slot {slot}, and now {command}")
+                })
             }
             Message::State { slot, phase, value } => self.said_state(from, (*slot, *phase), *value),
             Message::Vote { slot, phase, vote } => self.said_vote(from, (*slot, *phase), *vote),
@@ -103,10 +112,12 @@ impl RabiaInvariants {
         }
     }
 
-    fn said_state(&mut self, from: NodeId, round: SlotPhase, value: bool) -> Found {
+    fn said_state(&mut self, from: NodeId, round: SlotPhase, value: bool) -> Checked {
         let (slot, phase) = round;
         let known = *self.states.entry(round).or_default().entry(from).or_insert(value);
-        check(known == value, "B1", || format!("it has changed its state in phase {phase} of slot {slot}"))?;
+        check(known == value, "no equivocation", || {
+            format!("it has changed its state in phase {phase} of slot {slot}")
+        })?;
         if phase <= 1 {
             return Ok(());
         }
@@ -121,42 +132,42 @@ impl RabiaInvariants {
         let rules = self.rules(slot);
         let questions = heard.values().filter(|vote| vote.is_none()).count();
         if questions < rules.heard_min() as usize {
-            return Err((
-                "B7",
+            return violated(
+                "common coin",
                 format!("it tosses the coin in phase {phase} of slot {slot}, but received only {questions} votes of ?"),
-            ));
+            );
         }
-        check(value == rules.coin(phase - 1), "B7", || {
+        check(value == rules.coin(phase - 1), "common coin", || {
             format!("in phase {phase} of slot {slot}, its coin differs from the common one")
         })
     }
 
-    fn said_vote(&mut self, from: NodeId, round: SlotPhase, vote: Option<bool>) -> Found {
+    fn said_vote(&mut self, from: NodeId, round: SlotPhase, vote: Option<bool>) -> Checked {
         let (slot, phase) = round;
         let votes = self.votes.entry(round).or_default();
-        check(*votes.entry(from).or_insert(vote) == vote, "B1", || {
+        check(*votes.entry(from).or_insert(vote) == vote, "no equivocation", || {
             format!("it has changed its vote in phase {phase} of slot {slot}")
         })?;
         let Some(value) = vote else { return Ok(()) };
-        check(!votes.values().any(|other| *other == Some(!value)), "B2", || {
+        check(!votes.values().any(|other| *other == Some(!value)), "votes agree", || {
             format!("phase {phase} of slot {slot} has votes for 0 and for 1")
         })?;
         let states = self.states.get(&round).into_iter().flat_map(SortedMap::values);
         let supporters = states.filter(|state| **state == value).count();
         if supporters < majority(self.replicas) as usize {
             let bit = u8::from(value);
-            return Err((
-                "B3",
+            return violated(
+                "votes need a majority",
                 format!(
                     "it votes {bit} in phase {phase} of slot {slot}, but only {supporters} replicas had that state"
                 ),
-            ));
+            );
         }
         self.decided_value_stays(round)
     }
 
-    /// Checks that once `f + 1` replicas have voted for a value, all states of the next phase have that value (B4).
-    fn decided_value_stays(&self, round: SlotPhase) -> Found {
+    /// Checks that once `f + 1` replicas have voted for a value, all states of the next phase have that value.
+    fn decided_value_stays(&self, round: SlotPhase) -> Checked {
         let (slot, phase) = round;
         let votes = || self.votes.get(&round).into_iter().flat_map(SortedMap::values);
         let is_decided = |value: &bool| {
@@ -166,20 +177,20 @@ impl RabiaInvariants {
         let next = self.states.get(&(slot, phase + 1)).into_iter().flat_map(SortedMap::values);
         match next.into_iter().any(|state| *state != value) {
             false => Ok(()),
-            true => Err((
-                "B4",
+            true => violated(
+                "value locking",
                 format!(
                     "phase {phase} of slot {slot} was decided, but another replica continues with a different value"
                 ),
-            )),
+            ),
         }
     }
 
-    fn decided(&mut self, from: NodeId, slot: u64, command: &LogCommand, facts: &Facts) -> Found {
+    fn decided(&mut self, from: NodeId, slot: u64, command: &LogCommand, facts: &Facts) -> Checked {
         if let Some((other, known)) = self.decisions.get(&slot) {
             return match known == command {
                 true => Ok(()),
-                false => Err(("B5", format!("slot {slot} is {command} here, but {known} at {other}"))),
+                false => violated("slot agreement", format!("slot {slot} is {command} here, but {known} at {other}")),
             };
         }
         self.decisions.insert(slot, (from, command.clone()));
@@ -188,19 +199,29 @@ impl RabiaInvariants {
         }
         let proposals = self.proposals.get(&slot).into_iter().flat_map(SortedMap::values);
         let supporters = proposals.filter(|proposal| *proposal == command).count();
-        check(supporters >= majority(self.replicas) as usize, "B5", || {
+        check(supporters >= majority(self.replicas) as usize, "slot agreement", || {
             format!("slot {slot} is {command}, but only {supporters} replicas proposed it")
         })?;
         for request in command.requests() {
             let is_of_server = matches!(request.op, KVSOperation::Move(_));
-            check(is_of_server || facts.requests.contains_key(&request.id), "B6", || {
+            check(is_of_server || facts.requests.contains_key(&request.id), "validity", || {
                 format!("slot {slot} contains {}, which no client has requested", request.id)
             })?;
             let known = *self.executed.entry(request.id).or_insert(slot);
-            check(known == slot || self.may_repeat, "B6", || {
+            check(known == slot || self.may_repeat, "validity", || {
                 format!("{} is executed in slot {known} and again in slot {slot}", request.id)
             })?;
         }
         Ok(())
+    }
+}
+
+impl LogProtocol for RabiaOptions {
+    fn log<'a>(&self, server: &'a Server) -> Option<&'a ReplicatedLog> {
+        Some(server.get::<ReplicatedLog<Rabia>>()?)
+    }
+
+    fn has_batches(&self) -> bool {
+        self.batch_max > 1
     }
 }

@@ -1,5 +1,7 @@
 //! Transactions over several shards. Clients run the protocol.
 
+pub(super) mod invariants;
+
 use crate::storage::transactions::TransactionOptions;
 use crate::zoo::{Architecture, Shards, StorageOptions, Store, StoreInfo};
 

@@ -1,13 +1,19 @@
 //! Replicas that gossip.
 
+mod invariants;
+
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use strum::VariantNames;
 
+use self::invariants::GossipInvariants;
+use super::sharded::invariants::ShardingInvariants;
+use super::shared_invariants::ClientTableInvariants;
 use crate::crdt::Values;
 use crate::fault::Fault;
 use crate::gossip::{Delivery, GossipConfig, Message, Timer};
+use crate::invariant::InvariantList;
 use crate::process::{NodeId, Server};
 use crate::routing::RoutingOptions;
 use crate::storage::Timestamps;
@@ -62,6 +68,14 @@ impl StoreProtocol for GossipConfig {
             claims.push(Claim::new(Guarantee::MonotonicReads, &ended_by));
         }
         claims
+    }
+
+    fn invariants(&self, store: &Architecture, list: &mut InvariantList) {
+        list.add(|| ClientTableInvariants::new(None));
+        list.add(|| GossipInvariants::new(self, &store.server));
+        if let Some(shards) = &store.sharding {
+            list.add(|| ShardingInvariants::new(store, shards));
+        }
     }
 
     fn properties(&self) -> Properties {

@@ -1,26 +1,38 @@
-//! Invariants of sharding: each key has one owner, all nodes agree on it, and a new shard map loses no keys and moves
-//! as few as possible.
+//! Invariants of shard maps and handoffs.
+//!
+//! - **one owner per key**: a server stores only keys of its own shard, and no two shards answer for one key.
+//! - **shard map agreement**: all nodes with the same shard map agree on the owner of every key, and an epoch has one
+//!   shard map.
+//! - **refusals are final**: a server never applies a request that it has refused.
+//! - **durable forwarding** (with a journal): a server knows even after a crash which writes it has forwarded.
+//! - **handoff before deletion**: a server deletes a key of another shard only after all servers of that shard have
+//!   acknowledged it.
+//! - **shards settle** (when quiet): all servers use the newest shard map, wait for no keys, and store no keys of other
+//!   shards.
+//! - **minimal movement** (with a ring): keys move only to a shard that joins or away from a shard that leaves.
+//! - **gossip within shards**: gossip stays within its shard.
 
 use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_core::op::{ClientId, Key, RequestId};
-use kvs_core::process::NodeId;
-use kvs_core::routing::map::{Placement, ShardMap};
-use kvs_core::routing::view::{ShardName, View};
-use kvs_core::server::{Client, Message, Server};
-use kvs_core::sharding;
-use kvs_core::sharding::{Ownership, Sharding};
-use kvs_core::sorted::{SortedMap, SortedSet};
-use kvs_core::storage::Sessions;
-use kvs_core::zoo::Architecture;
-
-use super::{Facts, Found, FoundAt, Invariant, PreviousStates, SteppedNode};
-use crate::world::{World, WorldEvent};
+use crate::gossip;
+use crate::invariant::{
+    Checked, ClusterView, Facts, Invariant, PreviousStates, Step, WorldEvent, violated, violated_at,
+};
+use crate::op::{ClientId, Key, RequestId};
+use crate::process::NodeId;
+use crate::routing::map::{Placement, ShardMap};
+use crate::routing::view::{ShardName, View};
+use crate::server::{Client, Message};
+use crate::sharding::{Message as ShardingMessage, Ownership, Sharding, digest};
+use crate::sorted::{SortedMap, SortedSet};
+use crate::storage::Sessions;
+use crate::stores::shared_invariants::{LogProtocol, sessions, sharding};
+use crate::zoo::{Architecture, Shards};
 
 #[derive(Clone)]
-pub(super) struct ShardingInvariants {
+pub(in crate::stores) struct ShardingInvariants {
     first: ShardMap,
     /// Whether a new shard map should move as few keys as possible.
     is_ring: bool,
@@ -54,7 +66,7 @@ pub(super) struct ShardingInvariants {
 }
 
 impl Invariant for ShardingInvariants {
-    fn saw(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Found {
+    fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Checked {
         match event {
             WorldEvent::Told { node, message: Message::Called(request) } => {
                 self.keys.extend(request.op.keys().iter().cloned());
@@ -63,17 +75,17 @@ impl Invariant for ShardingInvariants {
             WorldEvent::Crashed { node } => {
                 self.down.insert(*node, false);
             }
-            WorldEvent::Sent { from, to, message, .. } if message.get::<kvs_core::gossip::Message>().is_some() => {
-                self.gossiped.push((*from, *to))
+            WorldEvent::Sent { from, to, message, .. } if message.get::<gossip::Message>().is_some() => {
+                self.gossiped.push((*from, *to));
             }
-            WorldEvent::Sent { from, message: Message::Sharding(sharding::Message::Proxy(request)), .. } => {
+            WorldEvent::Sent { from, message: Message::Sharding(ShardingMessage::Proxy(request)), .. } => {
                 if let Some(forwarded) = self.forwarded.as_mut().filter(|_| request.op.is_write()) {
                     let last = forwarded.entry((*from, request.id.client)).or_insert(request.id);
                     *last = request.id.max(*last);
                 }
             }
             WorldEvent::Delivered {
-                to, message: Message::Sharding(sharding::Message::WrongShard { id, .. }), ..
+                to, message: Message::Sharding(ShardingMessage::WrongShard { id, .. }), ..
             } => {
                 self.forwarded
                     .iter_mut()
@@ -82,16 +94,16 @@ impl Invariant for ShardingInvariants {
             WorldEvent::Delivered {
                 from,
                 to,
-                message: Message::Sharding(sharding::Message::Handoff { epoch, parcels, .. }),
+                message: Message::Sharding(ShardingMessage::Handoff { epoch, parcels, .. }),
                 ..
             } => {
                 let keys = parcels.iter().map(|(key, _)| key.clone()).collect();
-                self.handoffs.insert((*from, *to, *epoch, sharding::digest(parcels)), keys);
+                self.handoffs.insert((*from, *to, *epoch, digest(parcels)), keys);
             }
             WorldEvent::Sent {
                 from,
                 to,
-                message: Message::Sharding(sharding::Message::HandoffAck { epoch, digest }),
+                message: Message::Sharding(ShardingMessage::HandoffAck { epoch, digest }),
                 ..
             } => {
                 let keys = self.handoffs.remove(&(*to, *from, *epoch, *digest)).unwrap_or_default();
@@ -100,7 +112,7 @@ impl Invariant for ShardingInvariants {
             // A copy of a request reaches a server.
             WorldEvent::Delivered {
                 to,
-                message: Message::Request(request) | Message::Sharding(sharding::Message::Proxy(request)),
+                message: Message::Request(request) | Message::Sharding(ShardingMessage::Proxy(request)),
                 ..
             } => {
                 let newest = self.arrived.entry((*to, request.id)).or_default();
@@ -110,12 +122,12 @@ impl Invariant for ShardingInvariants {
             // earlier one.
             WorldEvent::Sent {
                 from,
-                message: Message::Sharding(sharding::Message::WrongShard { id, epoch, .. }),
+                message: Message::Sharding(ShardingMessage::WrongShard { id, epoch, .. }),
                 ..
             }
             | WorldEvent::Lost {
                 from,
-                message: Message::Sharding(sharding::Message::WrongShard { id, epoch, .. }),
+                message: Message::Sharding(ShardingMessage::WrongShard { id, epoch, .. }),
                 ..
             } => {
                 let newest = self.refused.entry((*from, *id)).or_default();
@@ -126,68 +138,71 @@ impl Invariant for ShardingInvariants {
         Ok(())
     }
 
-    fn look(&mut self, change: &SteppedNode<'_>) -> Found {
-        let Some(server) = change.server() else { return Ok(()) };
-        let Some(sharding) = server.sharding() else { return Ok(()) };
-        let served = self.served.replace(change, server.sessions().cloned().unwrap_or_default()).unwrap_or_default();
-        self.check_refusals(change.node, &served, server)?;
-        if change.has_started {
+    fn on_step(&mut self, step: &Step<'_>) -> Checked {
+        let Some(server) = step.server() else { return Ok(()) };
+        let (Some(sharding), Some(sessions)) = (sharding(server), sessions(server)) else { return Ok(()) };
+        let served = self.served.replace(step, sessions.clone()).unwrap_or_default();
+        self.check_refusals(step.node, &served, sessions)?;
+        if step.has_started {
             // Copies of its messages can still be sent after it has lost its disk.
-            if self.down.remove(&change.node) == Some(true) {
-                self.forwarded.iter_mut().for_each(|it| it.retain(|(server, _), _| *server != change.node));
+            if self.down.remove(&step.node) == Some(true) {
+                self.forwarded.iter_mut().for_each(|it| it.retain(|(server, _), _| *server != step.node));
             }
-            self.check_forwarded(change.node, sharding)?;
+            self.check_forwarded(step.node, sharding)?;
         }
         let keys = server.storage().keys();
         // If another server has changed since, it was checked against this one.
         let is_same = |(known, stored): &(Sharding, Vec<Key>)| known == sharding && *stored == keys;
-        if !change.has_started && self.placed.get(change.node).is_some_and(is_same) {
+        if !step.has_started && self.placed.get(step.node).is_some_and(is_same) {
             return Ok(());
         }
-        if let Some((before, _)) = self.placed.get(change.node).filter(|_| !change.has_started) {
-            self.check_handed_over(change.node, before, sharding)?;
+        if let Some((before, _)) = self.placed.get(step.node).filter(|_| !step.has_started) {
+            self.check_handed_over(step.node, before, sharding)?;
         }
-        self.check_keys(change.node, &keys, sharding, change.world)?;
-        self.placed.replace(change, (sharding.clone(), keys));
+        self.check_keys(step.node, &keys, sharding, step.cluster)?;
+        self.placed.replace(step, (sharding.clone(), keys));
         Ok(())
     }
 
-    /// Checks where requests and gossip went in this step (H2, SR1).
-    fn after_step(&mut self, world: &World, _facts: &Facts) -> FoundAt {
+    /// Checks where requests and gossip went in this step.
+    fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
         // A disk can also be lost while its server is down.
         for (node, has_lost_disk) in self.down.iter_mut().filter(|(_, has_lost_disk)| !**has_lost_disk) {
-            if world.disk(*node).files().next().is_none() {
+            if cluster.disk(*node).files().next().is_none() {
                 *has_lost_disk = true;
                 // The server can't know what it has refused.
                 self.refused.retain(|(server, _), _| server != node);
             }
         }
         for client in core::mem::take(&mut self.routed) {
-            if let Some(sender) = world.node(client).as_client() {
-                self.check_routing(sender).map_err(|(id, what)| (id, client, what))?;
+            if let Some(sender) = cluster.node(client).as_client() {
+                self.check_routing(sender).map_err(|violated| violated.at(client))?;
             }
         }
         for (from, to) in core::mem::take(&mut self.gossiped) {
             if !self.have_met(from, to) {
-                return Err(("SR1", from, format!("it gossips with {to}, which belongs to another shard")));
+                return violated_at(
+                    "gossip within shards",
+                    from,
+                    format!("it gossips with {to}, which belongs to another shard"),
+                );
             }
         }
         Ok(())
     }
 
-    fn when_quiet(&self, world: &World, _facts: &Facts) -> FoundAt {
-        self.check_settled(world)
+    fn when_quiet(&self, cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
+        self.check_settled(cluster)
     }
 }
 
 impl ShardingInvariants {
-    pub(super) fn new(architecture: &Architecture) -> Option<Self> {
-        let shards = architecture.sharding.as_ref()?;
+    pub(in crate::stores) fn new(architecture: &Architecture, shards: &Shards) -> Self {
         let first = architecture.first_map();
         let views = SortedMap::from([(1, first.view().clone())]);
         let is_ring = matches!(shards.options.placement, Placement::Ring(_));
-        let is_single = architecture.gossip().is_none();
-        Some(Self {
+        let is_single = architecture.protocol.downcast_ref::<gossip::GossipConfig>().is_none();
+        Self {
             first,
             is_ring,
             is_single,
@@ -204,56 +219,61 @@ impl ShardingInvariants {
             placed: PreviousStates::default(),
             routed: Vec::new(),
             gossiped: Vec::new(),
-        })
+        }
     }
 
     fn map_of(&mut self, view: &Arc<View>) -> Arc<ShardMap> {
         self.maps.entry(view.epoch).or_insert_with(|| self.first.of(view.clone()).into()).clone()
     }
 
-    /// A client sends a request. Checks that it agrees with the servers on the owner of every key (H2).
-    fn check_routing(&mut self, client: &Client) -> Found {
+    /// A client sends a request. Checks that it agrees with the servers on the owner of every key.
+    fn check_routing(&mut self, client: &Client) -> Checked {
         let router = client.router();
         let map = self.map_of(router.map().view());
         match self.keys.iter().find(|key| router.shard(key) != map.owner(key)) {
             Some(key) => {
                 let names = &map.view().shards;
                 let (theirs, ours) = (&names[router.shard(key)].name, &names[map.owner(key)].name);
-                Err(("H2", format!("clients assign {key} to shard {theirs}, but servers to shard {ours}")))
+                violated(
+                    "shard map agreement",
+                    format!("clients assign {key} to shard {theirs}, but servers to shard {ours}"),
+                )
             }
             None => Ok(()),
         }
     }
 
-    /// Checks that a server applies no request that it has refused (H3). The client may have sent the request to
+    /// Checks that a server applies no request that it has refused. The client may have sent the request to
     /// another server since.
-    fn check_refusals(&self, node: NodeId, before: &Sessions, server: &Server) -> Found {
+    fn check_refusals(&self, node: NodeId, before: &Sessions, now: &Sessions) -> Checked {
         let is_new = |id: &RequestId| before.last_sequence(id.client) != id.sequence;
-        for id in server.served().map(|served| served.id).filter(is_new) {
+        for id in now.iter().map(|served| served.id).filter(is_new) {
             let (refused, arrived) = (self.refused.get(&(node, id)), self.arrived.get(&(node, id)));
             if let (Some(refused), Some(arrived)) = (refused, arrived)
                 && arrived <= refused
             {
-                return Err(("H3", format!("it applies {id}, which it had refused")));
+                return violated("refusals are final", format!("it applies {id}, which it had refused"));
             }
         }
         Ok(())
     }
 
-    /// Checks that a server still knows after a crash which writes it has forwarded (H4). Otherwise a retry could go to
+    /// Checks that a server still knows after a crash which writes it has forwarded. Otherwise a retry could go to
     /// another server.
-    fn check_forwarded(&self, node: NodeId, sharding: &Sharding) -> Found {
+    fn check_forwarded(&self, node: NodeId, sharding: &Sharding) -> Checked {
         let of_server = self.forwarded.iter().flatten().filter(|((server, _), _)| *server == node);
         let is_known =
             |id: RequestId| sharding.has_passed_on_after(RequestId { sequence: id.sequence.saturating_sub(1), ..id });
         match of_server.map(|(_, id)| *id).find(|id| !is_known(*id)) {
             None => Ok(()),
-            Some(id) => Err(("H4", format!("it has forwarded {id}, and has forgotten that in a crash"))),
+            Some(id) => {
+                violated("durable forwarding", format!("it has forwarded {id}, and has forgotten that in a crash"))
+            }
         }
     }
 
-    /// Checks that a server deletes a key that it does not own only after all owners have acknowledged it (H5).
-    fn check_handed_over(&self, node: NodeId, before: &Sharding, now: &Sharding) -> Found {
+    /// Checks that a server deletes a key that it does not own only after all owners have acknowledged it.
+    fn check_handed_over(&self, node: NodeId, before: &Sharding, now: &Sharding) -> Checked {
         let (map, left) = (before.map(), now.leaving());
         let is_deleted = |key: &Key| !left.holds(key) && now.ownership(key) == Ownership::Elsewhere;
         for key in before.leaving().keys().into_iter().filter(is_deleted) {
@@ -261,7 +281,10 @@ impl ShardingInvariants {
                 *owner == node || self.handed_over.contains(&(node, *owner, map.view().epoch, key.clone()))
             };
             if let Some(owner) = map.shard_of(&key).nodes.iter().find(|owner| !has_it(owner)) {
-                return Err(("H5", format!("it has deleted {key}, which {owner} has not acknowledged")));
+                return violated(
+                    "handoff before deletion",
+                    format!("it has deleted {key}, which {owner} has not acknowledged"),
+                );
             }
         }
         Ok(())
@@ -274,12 +297,12 @@ impl ShardingInvariants {
         views.any(|view| view.shard_of(one).is_some_and(|shard| shard.nodes.contains(&other)))
     }
 
-    fn check_keys(&mut self, node: NodeId, keys: &[Key], sharding: &Sharding, world: &World) -> Found {
+    fn check_keys(&mut self, node: NodeId, keys: &[Key], sharding: &Sharding, cluster: &dyn ClusterView) -> Checked {
         let map = sharding.map();
         let view = map.view();
         match self.views.get(&view.epoch) {
             Some(known) if known != view => {
-                return Err(("H2", format!("there are two shard maps with epoch {}", view.epoch)));
+                return violated("shard map agreement", format!("there are two shard maps with epoch {}", view.epoch));
             }
             Some(_) => {}
             None => {
@@ -293,15 +316,18 @@ impl ShardingInvariants {
         for key in keys {
             if sharding.ownership(key) == Ownership::Elsewhere {
                 let owner = &map.shard_of(key).name;
-                return Err((
-                    "H1",
+                return violated(
+                    "one owner per key",
                     format!("{key} is stored here, but belongs to shard {owner} in shard map {}", view.epoch),
-                ));
+                );
             }
             if sharding.ownership(key) == Ownership::Here
-                && let Some(other) = self.other_home(node, key, map, world)
+                && let Some(other) = self.other_home(node, key, map, cluster)
             {
-                return Err(("H1", format!("{key} is stored here and at {other}, and both serve it")));
+                return violated(
+                    "one owner per key",
+                    format!("{key} is stored here and at {other}, and both serve it"),
+                );
             }
         }
         Ok(())
@@ -309,23 +335,23 @@ impl ShardingInvariants {
 
     /// Returns a server of another shard that also answers for a key. If values can be merged, only servers with the
     /// same view count, because some may use an older one for a while.
-    fn other_home(&self, node: NodeId, key: &Key, map: &ShardMap, world: &World) -> Option<NodeId> {
+    fn other_home(&self, node: NodeId, key: &Key, map: &ShardMap, cluster: &dyn ClusterView) -> Option<NodeId> {
         let mine = &map.shard_of(key).name;
         let answers = |other: &NodeId| {
-            let Some(server) = world.node(*other).as_server() else { return false };
-            let Some(sharding) = server.sharding() else { return false };
+            let Some(server) = cluster.server(*other) else { return false };
+            let Some(sharding) = sharding(server) else { return false };
             let is_comparable = self.is_single || sharding.map().view().epoch == map.view().epoch;
             is_comparable
-                && world.is_up(*other)
+                && cluster.is_up(*other)
                 && sharding.map().shard_of(key).name != *mine
                 && sharding.ownership(key) == Ownership::Here
                 && server.storage().holds(key)
         };
-        world.node_ids().filter(|other| *other != node).find(answers)
+        cluster.node_ids().filter(|other| *other != node).find(answers)
     }
 
-    /// Checks that keys move only to shards that join and from shards that leave (C7).
-    fn check_moved_keys(&self, before: &ShardMap, after: &ShardMap) -> Found {
+    /// Checks that keys move only to shards that join and from shards that leave.
+    fn check_moved_keys(&self, before: &ShardMap, after: &ShardMap) -> Checked {
         if !self.is_ring {
             return Ok(());
         }
@@ -335,21 +361,21 @@ impl ShardingInvariants {
         for key in &self.keys {
             let (from, to) = (&before.shard_of(key).name, &after.shard_of(key).name);
             if from != to && old.contains(to) && new.contains(from) {
-                return Err((
-                    "C7",
+                return violated(
+                    "minimal movement",
                     format!("{key} moved from shard {from} to {to}, although both existed before and after"),
-                ));
+                );
             }
         }
         Ok(())
     }
 
-    /// Checks that all servers use the newest shard map and that no keys are left to move (C6).
-    fn check_settled(&self, world: &World) -> FoundAt {
+    /// Checks that all servers use the newest shard map and that no keys are left to move.
+    fn check_settled(&self, cluster: &dyn ClusterView) -> Checked {
         let newest = self.views.keys().next_back().copied().unwrap_or(1);
-        for node in world.node_ids().filter(|node| world.is_up(*node)) {
-            let Some(sharding) = world.node(node).as_server().and_then(Server::sharding) else { continue };
-            let fail = |what: String| Err(("C6", node, what));
+        for node in cluster.node_ids().filter(|node| cluster.is_up(*node)) {
+            let Some(sharding) = cluster.server(node).and_then(sharding) else { continue };
+            let fail = |what: String| violated_at("shards settle", node, what);
             if sharding.map().view().epoch != newest {
                 return fail(format!("it uses shard map {}, but the newest is {newest}", sharding.map().view().epoch));
             }

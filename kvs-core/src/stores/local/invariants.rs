@@ -1,21 +1,23 @@
-//! Invariants of a single server: it behaves like a map, executes each request once, and keeps acknowledged writes.
+//! Invariants of a single server.
+//!
+//! - **reference map**: the server equals a reference map that applies requests in order of arrival, each once.
+//! - **journal replay** (with a journal): replaying the journal gives the server's state.
+//! - **durable prefix** (with a journal): after a crash, a prefix of the writes is left that includes all acknowledged
+//!   ones.
 
 use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_core::disk::Disk;
-use kvs_core::lattice::VectorClock;
-use kvs_core::op::{ClientId, KVSOperation, KVSResponse, Key, RequestId, Value};
-use kvs_core::process::NodeId;
-use kvs_core::server::{Message, Request, Response, Server};
-use kvs_core::sorted::SortedMap;
-use kvs_core::storage::KVSCore;
-use kvs_core::stores::local::Unreplicated;
-use kvs_core::zoo::Architecture;
-
-use super::{Facts, Found, Invariant, SteppedNode, check, shown};
-use crate::world::WorldEvent;
+use crate::disk::Disk;
+use crate::invariant::{Checked, ClusterView, Facts, Invariant, Step, WorldEvent, check, violated};
+use crate::lattice::VectorClock;
+use crate::op::{ClientId, KVSOperation, KVSResponse, Key, RequestId, Value};
+use crate::process::NodeId;
+use crate::server::{DirectServer, Message, Request, Response, Server, ServerOptions};
+use crate::sorted::SortedMap;
+use crate::storage::{KVSCore, Sessions};
+use crate::stores::shared_invariants::shown;
 
 type ReferenceMap = SortedMap<Key, Value>;
 
@@ -45,7 +47,7 @@ pub(super) struct LocalInvariants {
 }
 
 impl Invariant for LocalInvariants {
-    fn saw(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Found {
+    fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Checked {
         match event {
             WorldEvent::Delivered { message: Message::Request(request), .. } => self.arrived(request),
             WorldEvent::Crashed { .. } => self.has_crashed = true,
@@ -54,21 +56,20 @@ impl Invariant for LocalInvariants {
         Ok(())
     }
 
-    fn answered(&mut self, _server: NodeId, _request: &Request, response: &Arc<Response>) -> Found {
+    fn on_reply(&mut self, _server: NodeId, _request: &Request, response: &Arc<Response>) -> Checked {
         self.check_answer(response)
     }
 
-    fn look(&mut self, change: &SteppedNode<'_>) -> Found {
-        let disk = change.world.disk(change.node);
-        change.server().map_or(Ok(()), |server| self.compare(server, disk))
+    fn on_step(&mut self, step: &Step<'_>) -> Checked {
+        let disk = step.cluster.disk(step.node);
+        let Some(server) = step.server() else { return Ok(()) };
+        self.compare(server, disk)
     }
 }
 
 impl LocalInvariants {
-    pub(super) fn new(architecture: &Architecture) -> Option<Self> {
-        (architecture.protocol.downcast_ref::<Unreplicated>().is_some() && architecture.sharding.is_none()).then(|| {
-            Self { has_journal: architecture.server.journal, has_dedupe: architecture.server.dedupe, ..Self::default() }
-        })
+    pub(super) fn new(options: &ServerOptions) -> Self {
+        Self { has_journal: options.journal, has_dedupe: options.dedupe, ..Self::default() }
     }
 
     /// A request arrives: applies it to the reference map, unless that was done before.
@@ -89,7 +90,7 @@ impl LocalInvariants {
     }
 
     /// An answer leaves the server. From now on, a crash must not erase the writes that it depends on.
-    fn check_answer(&mut self, response: &Response) -> Found {
+    fn check_answer(&mut self, response: &Response) -> Checked {
         let newest = self.expected.get(&response.id.client);
         let Some(ExpectedAnswer { values: expected, rests_on, .. }) =
             newest.filter(|newest| newest.sequence == response.id.sequence)
@@ -101,38 +102,39 @@ impl LocalInvariants {
             && values != expected
         {
             let expected = KVSResponse::GetResult { values: expected.clone(), context: VectorClock::default() };
-            return Err((
-                "L1",
+            return violated(
+                "reference map",
                 format!("{} was answered {}, but the reference map says {expected}", response.id, response.result),
-            ));
+            );
         }
         self.required = self.required.max(*rests_on);
         Ok(())
     }
 
-    fn compare(&mut self, server: &Server, disk: &Disk) -> Found {
+    fn compare(&mut self, server: &Server, disk: &Disk) -> Checked {
         let Some(core) = server.storage().machine::<KVSCore>() else { return Ok(()) };
+        let Some(server) = server.get::<DirectServer>() else { return Ok(()) };
         let held: ReferenceMap = core.iter().map(|(key, value)| (key.clone(), value.clone())).collect();
         if self.has_crashed {
             self.has_crashed = false;
-            self.check_recovery(server, &held)?;
+            self.check_recovery(server.sessions(), &held)?;
         }
         if held != self.map {
-            return Err((
-                "L1",
+            return violated(
+                "reference map",
                 format!("the server stores {}, but the reference map has {}", shown(&held), shown(&self.map)),
-            ));
+            );
         }
         // The server will notice damage, and not start.
         let is_intact = self.has_journal && !disk.has_rotted();
-        check(!is_intact || server.as_store().is_none_or(|store| store.replay(disk) == *core), "L2", || {
+        check(!is_intact || server.replay(disk) == *core, "journal replay", || {
             format!("replaying the journal doesn't lead to {}", shown(&held))
         })
     }
 
-    /// Checks the state after a crash (D1). With a journal, it must be the result of a prefix of the writes that
+    /// Checks the state after a crash. With a journal, it must be the result of a prefix of the writes that
     /// includes all acknowledged ones.
-    fn check_recovery(&mut self, server: &Server, held: &ReferenceMap) -> Found {
+    fn check_recovery(&mut self, sessions: &Sessions, held: &ReferenceMap) -> Checked {
         let kept = if self.has_journal {
             let mut map = ReferenceMap::new();
             let mut prefixes = Vec::from([map.clone()]);
@@ -142,7 +144,7 @@ impl LocalInvariants {
             }
             // Several prefixes can lead to equal states. Where the prefix ends, and whether a retry would count as a
             // new request, follows from the server's table of clients.
-            let is_forgotten = |(id, _): &(RequestId, KVSOperation)| server.last_served(id.client) < id.sequence;
+            let is_forgotten = |(id, _): &(RequestId, KVSOperation)| sessions.last_sequence(id.client) < id.sequence;
             let forgotten = self.writes.iter().position(is_forgotten).filter(|_| self.has_dedupe);
             let remembered = forgotten.unwrap_or(self.writes.len());
             let matching = prefixes[..=remembered].iter().rposition(|prefix| prefix == held);
@@ -152,13 +154,13 @@ impl LocalInvariants {
                     None => String::new(),
                 };
                 let (held, required) = (shown(held), self.required);
-                return Err((
-                    "D1",
+                return violated(
+                    "durable prefix",
                     format!(
                         "after a crash, the server holds {held}, not the result of its first {required} to \
                          {remembered} writes{last}"
                     ),
-                ));
+                );
             };
             kept
         } else {
@@ -169,7 +171,7 @@ impl LocalInvariants {
         self.map.clone_from(held);
         // The server's table of clients says which request of each client it has executed last.
         self.expected.clear();
-        for served in server.served() {
+        for served in sessions.iter() {
             let answer = match &served.result {
                 KVSResponse::GetResult { values, .. } => values.clone(),
                 _ => Vec::new(),

@@ -1,9 +1,15 @@
 //! A single server.
 
+mod invariants;
+
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
+use self::invariants::LocalInvariants;
+use super::sharded::invariants::ShardingInvariants;
+use super::shared_invariants::ClientTableInvariants;
 use crate::fault::Fault;
+use crate::invariant::InvariantList;
 use crate::options::Options;
 use crate::process::{NodeId, Server};
 use crate::server::DirectServer;
@@ -44,6 +50,14 @@ impl StoreProtocol for Unreplicated {
         let ended_by: &[Fault] = if store.server.journal { &[Fault::Wipe] } else { &[Fault::Crash, Fault::Wipe] };
         let lost_by = [ended_by, &[Fault::DamagedDisk]].concat();
         vec![Claim::new(Guarantee::Linearizability, ended_by), Claim::new(Guarantee::Durability, &lost_by)]
+    }
+
+    fn invariants(&self, store: &Architecture, list: &mut InvariantList) {
+        list.add(|| ClientTableInvariants::new(None));
+        match &store.sharding {
+            Some(shards) => list.add(|| ShardingInvariants::new(store, shards)),
+            None => list.add(|| LocalInvariants::new(&store.server)),
+        }
     }
 
     fn properties(&self) -> Properties {

@@ -1,21 +1,32 @@
-//! Invariants of Multi-Paxos, checked on messages and on the states of acceptors, proposers and replicas.
+//! Invariants of Multi-Paxos.
+//!
+//! - **monotonic promises**: the promised ballot of an acceptor never decreases, even across crashes.
+//! - **accepted within promise**: an acceptor has accepted no ballot above the one it has promised.
+//! - **one proposal per ballot**: a ballot proposes at most one command per slot.
+//! - **chosen values stay**: once a command is chosen for a slot, every higher ballot proposes the same command.
+//! - **learned values are chosen**: replicas learn one command per slot, and it was chosen.
+//! - **safe truncation**: acceptors delete only slots that `f + 1` replicas have in snapshots on disk.
+//! - **recovery before reads**: a leader passes on no read before it knows what was chosen before its ballot.
+//! - **one leader per ballot**: a ballot has one leader, and `f + 1` acceptors have promised it.
+//! - **ballot lease** (with leases): as long as a leader has a lease, `f + 1` acceptors would promise no higher ballot,
+//!   if clocks run alike.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::ops::Range;
 
-use kvs_core::consensus::{LogCommand, ReadMode};
-use kvs_core::op::RequestId;
-use kvs_core::process::NodeId;
-use kvs_core::server::Node;
-use kvs_core::sorted::{SortedMap, SortedSet};
-use kvs_core::stores::paxos::{Acceptor, Ballot, Leader, Message, P2a, Proposer, Replica};
-use kvs_core::time::{Instant, go_alike};
-use kvs_core::zoo::{Architecture, Role};
-
-use super::reference::Reference;
-use super::{Facts, Found, FoundAt, Invariant, PreviousStates, SteppedNode, after_power_loss, check};
-use crate::world::{Loss, World, WorldEvent};
+use super::{Acceptor, Ballot, Leader, Message, P2a, PaxosConfig, Proposer, Replica};
+use crate::consensus::{LogCommand, Progress, ReadMode};
+use crate::invariant::{
+    Checked, ClusterView, Facts, Invariant, Loss, PreviousStates, Step, WorldEvent, check, violated, violated_at,
+};
+use crate::op::RequestId;
+use crate::process::{NodeId, Server};
+use crate::server::{Node, ReplicatedLog};
+use crate::sorted::{SortedMap, SortedSet};
+use crate::stores::shared_invariants::{LogProtocol, Reference, after_power_loss, agreement};
+use crate::time::Instant;
+use crate::zoo::{Architecture, Role};
 
 #[derive(Clone, Default)]
 pub(super) struct PaxosInvariants {
@@ -51,7 +62,7 @@ pub(super) struct PaxosInvariants {
 }
 
 impl Invariant for PaxosInvariants {
-    fn saw(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Found {
+    fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Checked {
         match event {
             WorldEvent::Sent { from, message, .. }
             | WorldEvent::Lost { from, message, why: Loss::Random | Loss::Cut, .. }
@@ -63,29 +74,32 @@ impl Invariant for PaxosInvariants {
         }
     }
 
-    fn look(&mut self, change: &SteppedNode<'_>) -> Found {
-        match change.now {
+    fn on_step(&mut self, step: &Step<'_>) -> Checked {
+        match step.state {
             node if let Some(acceptor) = node.get::<Acceptor>() => {
-                let before = self.held.replace(change, acceptor.promised()).unwrap_or_default();
-                self.check_acceptor(change.node, before, acceptor, change.world)?;
-                self.check_granted(change.node, acceptor, change.world.stopwatch(change.node))?;
-                self.check_leases(change.world)
+                let before = self.held.replace(step, acceptor.promised()).unwrap_or_default();
+                self.check_acceptor(step.node, before, acceptor, step.cluster)?;
+                self.check_granted(step.node, acceptor, step.cluster.stopwatch(step.node))?;
+                self.check_leases(step.cluster)
             }
             node if let Some(proposer) = node.get::<Proposer>() => {
-                self.check_proposer(change.node, proposer)?;
-                self.check_leases(change.world)
+                self.check_proposer(step.node, proposer)?;
+                self.check_leases(step.cluster)
             }
-            node => node.as_server().map_or(Ok(()), |server| self.reference.look(server)),
+            Node::Server(server) if let Some(replica) = agreement::<Replica>(server) => {
+                self.reference.check(server, Progress::applied(replica))
+            }
+            _ => Ok(()),
         }
     }
 
-    /// Checks the leaders that have passed on reads in this step (P10).
-    fn after_step(&mut self, world: &World, _facts: &Facts) -> FoundAt {
+    /// Checks the leaders that have passed on reads in this step.
+    fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
         for node in core::mem::take(&mut self.passing_on) {
-            let Some(proposer) = world.node(node).get::<Proposer>() else { continue };
+            let Some(proposer) = cluster.node(node).get::<Proposer>() else { continue };
             if proposer.leader().is_some_and(|leader| !leader.knows_the_past()) {
                 let what = "it answers a read before it knows what earlier leaders have chosen".into();
-                return Err(("P10", node, what));
+                return violated_at("recovery before reads", node, what);
             }
         }
         Ok(())
@@ -93,21 +107,20 @@ impl Invariant for PaxosInvariants {
 }
 
 impl PaxosInvariants {
-    pub(super) fn new(architecture: &Architecture, nodes: &Range<u32>) -> Option<Self> {
-        let config = architecture.paxos()?;
+    pub(super) fn new(options: &PaxosConfig, architecture: &Architecture, nodes: &Range<u32>) -> Self {
         let replicas = nodes.clone().map(NodeId).filter(|node| architecture.role(*node) == Role::Replica).collect();
-        Some(Self {
-            f: config.f,
+        Self {
+            f: options.f,
             nodes: nodes.clone(),
             replicas,
             reference: Reference::new(architecture.first_group(NodeId(nodes.start))),
-            trusts_clocks: config.reads == ReadMode::Lease,
+            trusts_clocks: options.reads == ReadMode::Lease,
             ..Self::default()
-        })
+        }
     }
 
     /// Checks a message as it leaves a node.
-    fn said(&mut self, from: NodeId, message: &Message) -> Found {
+    fn said(&mut self, from: NodeId, message: &Message) -> Checked {
         match message {
             Message::P1b { promised, .. } => {
                 self.promises(from, *promised);
@@ -139,23 +152,23 @@ impl PaxosInvariants {
         *known = ballot.max(*known);
     }
 
-    fn proposes(&mut self, P2a { ballot, slot, command }: &P2a) -> Found {
+    fn proposes(&mut self, P2a { ballot, slot, command }: &P2a) -> Checked {
         let known = self.proposed.entry((*slot, *ballot)).or_insert_with(|| command.clone());
-        check(known == command, "P3", || {
+        check(known == command, "one proposal per ballot", || {
             format!("ballot {ballot} proposed {known} for slot {slot}, and then {command}")
         })?;
         match self.chosen.get(slot) {
-            Some((chosen_by, chosen)) if chosen_by < ballot && chosen != command => Err((
-                "P4",
+            Some((chosen_by, chosen)) if chosen_by < ballot && chosen != command => violated(
+                "chosen values stay",
                 format!(
                     "{chosen} was chosen for slot {slot} in ballot {chosen_by}, but ballot {ballot} proposes {command}"
                 ),
-            )),
+            ),
             _ => Ok(()),
         }
     }
 
-    fn accepts(&mut self, acceptor: NodeId, slot: u64, ballot: Ballot) -> Found {
+    fn accepts(&mut self, acceptor: NodeId, slot: u64, ballot: Ballot) -> Checked {
         let Some(command) = self.proposed.get(&(slot, ballot)) else { return Ok(()) };
         let votes = self.votes.entry((slot, ballot)).or_default();
         votes.insert(acceptor);
@@ -163,96 +176,112 @@ impl PaxosInvariants {
             return Ok(());
         }
         let (known_by, known) = self.chosen.entry(slot).or_insert_with(|| (ballot, command.clone()));
-        check(known == command, "P4", || format!("slot {slot} has two chosen commands: {known} and {command}"))?;
+        check(known == command, "chosen values stay", || {
+            format!("slot {slot} has two chosen commands: {known} and {command}")
+        })?;
         *known_by = ballot.min(*known_by);
         let later = self.proposed.range((slot, ballot)..).take_while(|((of, _), _)| *of == slot);
         match later.map(|((_, by), other)| (by, other)).find(|(_, other)| *other != command) {
-            Some((by, other)) => Err((
-                "P4",
+            Some((by, other)) => violated(
+                "chosen values stay",
                 format!("{command} was chosen for slot {slot} in ballot {ballot}, but ballot {by} proposes {other}"),
-            )),
+            ),
             None => Ok(()),
         }
     }
 
-    fn decides(&mut self, slot: u64, command: &LogCommand) -> Found {
+    fn decides(&mut self, slot: u64, command: &LogCommand) -> Checked {
         let known = self.decided.entry(slot).or_insert_with(|| command.clone());
-        check(known == command, "P5", || format!("slot {slot} was decided as {known}, and then as {command}"))?;
-        check(self.chosen.get(&slot).is_some_and(|(_, chosen)| chosen == command), "P5", || {
-            format!("slot {slot} was decided as {command}, but no ballot has chosen it")
+        check(known == command, "learned values are chosen", || {
+            format!("slot {slot} was decided as {known}, and then as {command}")
         })?;
+        check(
+            self.chosen.get(&slot).is_some_and(|(_, chosen)| chosen == command),
+            "learned values are chosen",
+            || format!("slot {slot} was decided as {command}, but no ballot has chosen it"),
+        )?;
         while let Some(next) = self.decided.get(&self.reference.executed()) {
             self.reference.execute(next);
         }
         Ok(())
     }
 
-    fn check_acceptor(&mut self, node: NodeId, before: Ballot, acceptor: &Acceptor, world: &World) -> Found {
+    fn check_acceptor(
+        &mut self,
+        node: NodeId,
+        before: Ballot,
+        acceptor: &Acceptor,
+        cluster: &dyn ClusterView,
+    ) -> Checked {
         let promised = acceptor.promised();
         let least = self.promised.get(&node).copied().unwrap_or_default().max(before);
-        check(promised >= least, "P1", || format!("it had promised {least}, and now promises {promised}"))?;
+        check(promised >= least, "monotonic promises", || {
+            format!("it had promised {least}, and now promises {promised}")
+        })?;
         if let Some((slot, value)) = acceptor.accepted().find(|(_, value)| value.ballot > promised) {
-            return Err(("P2", format!("it promised {promised}, but accepted {} in slot {slot}", value.ballot)));
+            return violated(
+                "accepted within promise",
+                format!("it promised {promised}, but accepted {} in slot {slot}", value.ballot),
+            );
         }
         let known = self.truncated.entry(node).or_default();
         let truncated = acceptor.truncated();
         if truncated > *known {
             *known = truncated;
             let has_it = |replica: &&NodeId| {
-                let disk = after_power_loss(world.disk(**replica));
-                let is_there = |replica: &Replica| replica.durable_slot(&disk) >= truncated;
+                let disk = after_power_loss(cluster.disk(**replica));
                 // A replica whose disk was damaged had it, or will get it from the others.
-                disk.has_rotted() || replica_at(world, **replica).is_some_and(is_there)
+                disk.has_rotted() || Replica::durable_slot(&disk) >= truncated
             };
             let holders = self.replicas.iter().filter(has_it).count();
-            check(holders > self.f as usize, "P9", || {
+            check(holders > self.f as usize, "safe truncation", || {
                 format!("it deletes slots before {truncated}, which only {holders} replicas have on disk")
             })?;
         }
         Ok(())
     }
 
-    /// Checks that an acceptor knows each lease that it has granted until that ends, even across crashes (P12).
-    fn check_granted(&mut self, node: NodeId, acceptor: &Acceptor, now: Instant) -> Found {
+    /// Checks that an acceptor knows each lease that it has granted until that ends, even across crashes.
+    fn check_granted(&mut self, node: NodeId, acceptor: &Acceptor, now: Instant) -> Checked {
         if let Some((_, until)) = acceptor.lease(now) {
             self.leased.insert(node, until);
         } else if self.leased.get(&node).is_some_and(|until| now < *until) && acceptor.promised() != Ballot::default() {
-            return Err(("P12", "it has forgotten a lease that it had granted".into()));
+            return violated("ballot lease", "it has forgotten a lease that it had granted".into());
         }
         Ok(())
     }
 
-    /// Checks that a ballot has one leader, and that `f + 1` acceptors have promised it (P11).
-    fn check_proposer(&mut self, node: NodeId, proposer: &Proposer) -> Found {
+    /// Checks that a ballot has one leader, and that `f + 1` acceptors have promised it.
+    fn check_proposer(&mut self, node: NodeId, proposer: &Proposer) -> Checked {
         let Some(ballot) = proposer.leader().map(Leader::ballot) else { return Ok(()) };
         let other = *self.leaders.entry(ballot).or_insert(node);
-        check(other == node, "P11", || format!("it leads ballot {ballot}, and so does {other}"))?;
+        check(other == node, "one leader per ballot", || format!("it leads ballot {ballot}, and so does {other}"))?;
         let supporters = self.supporters.get(&ballot).map_or(0, SortedSet::len);
-        check(supporters > self.f as usize, "P11", || {
+        check(supporters > self.f as usize, "one leader per ballot", || {
             format!("it leads ballot {ballot}, which only {supporters} acceptors have promised")
         })
     }
 
     /// Checks that as long as a leader has a lease, `f + 1` acceptors follow no higher ballot and would promise none
-    /// (P12). An acceptor that is down must know its lease when it starts.
-    fn check_leases(&mut self, world: &World) -> Found {
+    ///. An acceptor that is down must know its lease when it starts.
+    fn check_leases(&mut self, cluster: &dyn ClusterView) -> Checked {
         if !self.trusts_clocks {
             return Ok(());
         }
-        self.trusts_clocks = go_alike(world.node_ids().map(|node| world.clock_speed(node)));
+        self.trusts_clocks = cluster.has_bounded_drift();
         let nodes = self.nodes.clone().filter(|_| self.trusts_clocks).map(NodeId);
-        for node in nodes.filter(|node| world.is_up(*node)) {
-            let Some(proposer) = world.node(node).get::<Proposer>() else { continue };
-            let Some(leader) = proposer.leader().filter(|leader| leader.has_lease(world.stopwatch(node))) else {
+        for node in nodes.filter(|node| cluster.is_up(*node)) {
+            let Some(proposer) = cluster.node(node).get::<Proposer>() else { continue };
+            let Some(leader) = proposer.leader().filter(|leader| leader.has_lease(cluster.stopwatch(node))) else {
                 continue;
             };
             let ballot = leader.ballot();
-            let is_bound = |acceptor: NodeId| match world.node(acceptor).get::<Acceptor>() {
-                Some(it) => it.lease(world.stopwatch(acceptor)).is_some_and(|(leader, _)| leader == ballot),
+            let is_bound = |acceptor: NodeId| match cluster.node(acceptor).get::<Acceptor>() {
+                Some(it) => it.lease(cluster.stopwatch(acceptor)).is_some_and(|(leader, _)| leader == ballot),
                 _ => true,
             };
-            let left = self.held.0.iter().filter(|(node, promised)| **promised > ballot || !is_bound(**node)).count();
-            check(left <= self.f as usize, "P12", || {
+            let left = self.held.iter().filter(|(node, promised)| **promised > ballot || !is_bound(**node)).count();
+            check(left <= self.f as usize, "ballot lease", || {
                 format!("{node} has a lease for ballot {ballot}, but {left} acceptors can follow another")
             })?;
         }
@@ -260,8 +289,12 @@ impl PaxosInvariants {
     }
 }
 
-/// Returns the replica on a node, if there is one.
-fn replica_at(world: &World, node: NodeId) -> Option<&Replica> {
-    let Node::Server(server) = &**world.node(node) else { return None };
-    server.paxos()
+impl LogProtocol for PaxosConfig {
+    fn log<'a>(&self, server: &'a Server) -> Option<&'a ReplicatedLog> {
+        Some(server.get::<ReplicatedLog<Replica>>()?)
+    }
+
+    fn has_batches(&self) -> bool {
+        self.batch > 1
+    }
 }

@@ -1,22 +1,29 @@
-//! Invariants of versioned values: versions count without gaps, only one put per version is confirmed, and answers stay
-//! true after a crash.
+//! Invariants of versioned values.
+//!
+//! - **consecutive versions**: the versions of a key go 1, 2, 3, … without gaps within one incarnation, and no key
+//!   disappears.
+//! - **one put per version**: of the puts that name one version of a key, at most one is confirmed, by the server and
+//!   to clients.
+//! - **versions count puts** (when quiet): a version counts all confirmed puts, and otherwise only puts with an unknown
+//!   outcome.
+//! - **confirmed puts on disk** (if it survives crashes): a confirmed put is on disk.
+//! - **durable versions** (if it survives crashes): after a crash, a prefix of the writes is left that includes all
+//!   that clients have seen.
 
 use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_core::command::KVStoreError;
-use kvs_core::op::{KVSOperation, KVSResponse, Key, Outcome};
-use kvs_core::process::NodeId;
-use kvs_core::server::{Message, Request, Response, Server};
-use kvs_core::sorted::SortedMap;
-use kvs_core::storage::StorageRef;
-use kvs_core::storage::versioned::{KeyValueServer, VersionedOptions};
-use kvs_core::version::{Version, Versioned};
-use kvs_core::zoo::Architecture;
-
-use super::{Facts, Found, FoundAt, Invariant, after_power_loss, check, shown};
-use crate::world::{World, WorldEvent};
+use crate::command::KVStoreError;
+use crate::invariant::{Checked, ClusterView, Facts, Invariant, WorldEvent, check, violated, violated_at};
+use crate::op::{KVSOperation, KVSResponse, Key, Outcome};
+use crate::process::NodeId;
+use crate::server::{Message, Request, Response, Server};
+use crate::sorted::SortedMap;
+use crate::storage::StorageRef;
+use crate::storage::versioned::{KeyValueServer, VersionedOptions};
+use crate::stores::shared_invariants::{after_power_loss, shown};
+use crate::version::{Version, Versioned};
 
 type VersionMap = SortedMap<Key, Versioned>;
 
@@ -47,7 +54,7 @@ pub(super) struct VersionedInvariants {
 }
 
 impl Invariant for VersionedInvariants {
-    fn saw(&mut self, event: &WorldEvent<'_>, facts: &Facts) -> Found {
+    fn on_event(&mut self, event: &WorldEvent<'_>, facts: &Facts) -> Checked {
         match event {
             WorldEvent::Crashed { .. } => {
                 self.crashes += 1;
@@ -63,22 +70,22 @@ impl Invariant for VersionedInvariants {
         }
     }
 
-    fn answered(&mut self, _server: NodeId, request: &Request, response: &Arc<Response>) -> Found {
+    fn on_reply(&mut self, _server: NodeId, request: &Request, response: &Arc<Response>) -> Checked {
         self.check_answer(request, &response.result)
     }
 
-    fn after_step(&mut self, world: &World, _facts: &Facts) -> FoundAt {
-        self.check_store(world).map_err(|(id, what)| (id, SERVER, what))
+    fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
+        self.check_store(cluster).map_err(|violated| violated.at(SERVER))
     }
 
-    fn when_quiet(&self, _world: &World, _facts: &Facts) -> FoundAt {
+    fn when_quiet(&self, _world: &dyn ClusterView, _facts: &Facts) -> Checked {
         self.check_put_counts()
     }
 }
 
 impl VersionedInvariants {
-    pub(super) fn new(architecture: &Architecture) -> Option<Self> {
-        Some(Self { options: *architecture.versioned()?, ..Self::default() })
+    pub(super) fn new(options: VersionedOptions) -> Self {
+        Self { options, ..Self::default() }
     }
 
     fn is_durable(&self) -> bool {
@@ -91,7 +98,7 @@ impl VersionedInvariants {
     }
 
     /// An answer leaves the server.
-    fn check_answer(&mut self, request: &Request, result: &KVSResponse) -> Found {
+    fn check_answer(&mut self, request: &Request, result: &KVSResponse) -> Checked {
         let Some(key) = request.op.key() else { return Ok(()) };
         match (&request.op, result) {
             (KVSOperation::PutIf(_, _, named), KVSResponse::PutAt(version)) => {
@@ -100,10 +107,10 @@ impl VersionedInvariants {
                 let puts = self.confirmed.entry((crashes, key.clone(), *named)).or_default();
                 *puts += 1;
                 if *puts > 1 {
-                    return Err((
-                        "V2",
+                    return violated(
+                        "one put per version",
                         format!("{} is confirmed, but another put of @{named} was already", request.op),
-                    ));
+                    );
                 }
             }
             (_, KVSResponse::GetAt(Versioned { version, .. })) => self.answers.push((key.clone(), *version, false)),
@@ -116,14 +123,14 @@ impl VersionedInvariants {
     }
 
     /// A client reports the outcome of its operation.
-    fn returned(&mut self, request: &Request, outcome: &Outcome) -> Found {
+    fn returned(&mut self, request: &Request, outcome: &Outcome) -> Checked {
         let KVSOperation::PutIf(key, _, named) = &request.op else { return Ok(()) };
         match outcome {
             Outcome::Ok(KVSResponse::PutAt(_)) => {
                 *self.done.entry(key.clone()).or_default() += 1;
                 let puts = self.told.entry((key.clone(), *named)).or_default();
                 *puts += 1;
-                check(*puts <= 1 || self.has_forgotten(), "V2", || {
+                check(*puts <= 1 || self.has_forgotten(), "one put per version", || {
                     format!(
                         "a client got a confirmation of {}, but another put of @{named} was already confirmed",
                         request.op
@@ -136,30 +143,32 @@ impl VersionedInvariants {
         Ok(())
     }
 
-    fn check_store(&mut self, world: &World) -> Found {
-        let server = world.node(SERVER).as_server().filter(|_| world.is_up(SERVER));
+    fn check_store(&mut self, cluster: &dyn ClusterView) -> Checked {
+        let server = cluster.server(SERVER).filter(|_| cluster.is_up(SERVER));
         if let Some(StorageRef::Versioned(store)) = server.map(Server::storage) {
             if self.has_crashed {
                 self.has_crashed = false;
                 self.check_recovery(store)?;
             }
-            self.look(store)?;
+            self.check_versions(store)?;
         }
         for (key, version, confirms) in core::mem::take(&mut self.answers) {
             let is_it = |(k, versioned): &(Key, Versioned)| *k == key && versioned.version == version;
             if let Some(index) = self.writes.iter().rposition(is_it) {
                 self.required = self.required.max(index + 1);
             }
-            check(!confirms || !self.is_durable() || self.is_on_disk(world, &key, version), "V4", || {
-                format!("{key} @{version} is confirmed, but not on disk")
-            })?;
+            check(
+                !confirms || !self.is_durable() || self.is_on_disk(cluster, &key, version),
+                "confirmed puts on disk",
+                || format!("{key} @{version} is confirmed, but not on disk"),
+            )?;
         }
         Ok(())
     }
 
     /// Whether the server would have this version or a newer one if it crashed now.
-    fn is_on_disk(&self, world: &World, key: &Key, version: Version) -> bool {
-        let mut disk = after_power_loss(world.disk(SERVER));
+    fn is_on_disk(&self, cluster: &dyn ClusterView, key: &Key, version: Version) -> bool {
+        let mut disk = after_power_loss(cluster.disk(SERVER));
         match KeyValueServer::open(&self.options, &mut disk, self.crashes + 1) {
             Ok(store) => store.shown(key).is_some_and(|versioned| versioned.version >= version),
             // The server will notice the damage, and not start.
@@ -167,8 +176,8 @@ impl VersionedInvariants {
         }
     }
 
-    /// Checks that the versions of each key count 1, 2, 3, … (V1).
-    fn look(&mut self, store: &KeyValueServer) -> Found {
+    /// Checks that the versions of each key count 1, 2, 3, ….
+    fn check_versions(&mut self, store: &KeyValueServer) -> Checked {
         if store.iter().eq(self.held.iter()) {
             return Ok(());
         }
@@ -183,20 +192,20 @@ impl VersionedInvariants {
             };
             if !is_next {
                 let before = before.map_or_else(|| String::from("nothing"), |before| format!("{before}"));
-                return Err(("V1", format!("{key} was {before}, and is now {now}")));
+                return violated("consecutive versions", format!("{key} was {before}, and is now {now}"));
             }
             self.writes.push((key.clone(), now.clone()));
         }
         if let Some(gone) = self.held.keys().find(|key| store.shown(key).is_none()) {
-            return Err(("V1", format!("{gone} is gone, although no client can delete keys")));
+            return violated("consecutive versions", format!("{gone} is gone, although no client can delete keys"));
         }
         self.held = store.iter().map(|(key, versioned)| (key.clone(), versioned.clone())).collect();
         Ok(())
     }
 
     /// Checks that the state after a crash is the result of a prefix of the writes, which includes all that answers
-    /// depend on (V5).
-    fn check_recovery(&mut self, store: &KeyValueServer) -> Found {
+    /// depend on.
+    fn check_recovery(&mut self, store: &KeyValueServer) -> Checked {
         let found: VersionMap = store.iter().map(|(key, versioned)| (key.clone(), versioned.clone())).collect();
         let kept = if self.is_durable() {
             let mut map = VersionMap::new();
@@ -214,7 +223,7 @@ impl VersionedInvariants {
                     self.required,
                     self.writes.len()
                 );
-                return Err(("V5", what));
+                return violated("durable versions", what);
             };
             kept
         } else {
@@ -226,8 +235,8 @@ impl VersionedInvariants {
         Ok(())
     }
 
-    /// Checks that each version counts all confirmed puts, and at most those with an unknown outcome besides (V3).
-    fn check_put_counts(&self) -> FoundAt {
+    /// Checks that each version counts all confirmed puts, and at most those with an unknown outcome besides.
+    fn check_put_counts(&self) -> Checked {
         if self.has_forgotten() {
             return Ok(());
         }
@@ -239,7 +248,7 @@ impl VersionedInvariants {
                 let what = format!(
                     "{key} is @{version}, after {done} puts that succeeded and {unknown} that may have succeeded"
                 );
-                return Err(("V3", SERVER, what));
+                return violated_at("versions count puts", SERVER, what);
             }
         }
         Ok(())

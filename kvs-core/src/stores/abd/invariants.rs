@@ -1,17 +1,19 @@
-//! Invariants of ABD registers: replicas never return to older values, a tag has one value, and a write has one tag.
+//! Invariants of ABD registers.
+//!
+//! - **monotonic tags**: a replica never returns to an older tag than it has shown to others, even across crashes.
+//! - **unique tags**: no two values share a tag.
+//! - **one tag per write**: a write has one tag, however often its client sends it.
+//! - **write quorum**: a majority has what a client is told, or newer values.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_core::op::{KVSOperation, Key, RequestId, Value};
-use kvs_core::process::NodeId;
-use kvs_core::server::{Request, Response, Server};
-use kvs_core::sorted::SortedMap;
-use kvs_core::stores::abd::{Message, Register, RegisterList, Round, Tag};
-use kvs_core::zoo::Architecture;
-
-use super::{Facts, Found, FoundAt, Invariant, SteppedNode, check};
-use crate::world::{World, WorldEvent};
+use super::{Abd, Message, Options, Register, RegisterList, Round, Tag};
+use crate::invariant::{Checked, ClusterView, Facts, Invariant, Step, WorldEvent, check, violated};
+use crate::op::{KVSOperation, Key, RequestId, Value};
+use crate::process::NodeId;
+use crate::server::{Request, Response, Server};
+use crate::sorted::SortedMap;
 
 #[derive(Clone, Default)]
 pub(super) struct AbdInvariants {
@@ -30,7 +32,7 @@ pub(super) struct AbdInvariants {
 }
 
 impl Invariant for AbdInvariants {
-    fn saw(&mut self, event: &WorldEvent<'_>, facts: &Facts) -> Found {
+    fn on_event(&mut self, event: &WorldEvent<'_>, facts: &Facts) -> Checked {
         // A message that the network loses was sent, too.
         let (WorldEvent::Sent { from, to, message, .. } | WorldEvent::Lost { from, to, message, .. }) = event else {
             return Ok(());
@@ -54,36 +56,36 @@ impl Invariant for AbdInvariants {
         Ok(())
     }
 
-    fn answered(&mut self, server: NodeId, request: &Request, response: &Arc<Response>) -> Found {
+    fn on_reply(&mut self, server: NodeId, request: &Request, response: &Arc<Response>) -> Checked {
         self.replies.push((server, request.op.clone(), response.clone()));
         Ok(())
     }
 
-    fn after_step(&mut self, world: &World, _facts: &Facts) -> FoundAt {
+    fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
         for (server, op, response) in core::mem::take(&mut self.replies) {
-            self.check_reply(server, &op, &response, world).map_err(|(id, what)| (id, server, what))?;
+            self.check_reply(server, &op, &response, cluster).map_err(|violated| violated.at(server))?;
         }
         Ok(())
     }
 
-    /// Checks that a replica has all that it has shown to others, or newer values (Q1).
-    fn look(&mut self, change: &SteppedNode<'_>) -> Found {
-        let Some(abd) = change.server().and_then(Server::abd) else { return Ok(()) };
-        let mut shown = self.shown.get(&change.node).into_iter().flatten();
+    /// Checks that a replica has all that it has shown to others, or newer values.
+    fn on_step(&mut self, step: &Step<'_>) -> Checked {
+        let Some(abd) = step.server().and_then(Server::get::<Abd>) else { return Ok(()) };
+        let mut shown = self.shown.get(&step.node).into_iter().flatten();
         match shown.find(|(key, tag)| abd.tags().get(*key) < Some(*tag)) {
             None => Ok(()),
             Some((key, tag)) => {
                 let now = abd.tags().get(key).map_or_else(|| "none".into(), |tag| format!("{tag}"));
-                Err(("Q1", format!("its tag of {key} went back from {tag} to {now}")))
+                violated("monotonic tags", format!("its tag of {key} went back from {tag} to {now}"))
             }
         }
     }
 }
 
 impl AbdInvariants {
-    pub(super) fn new(architecture: &Architecture) -> Option<Self> {
-        let (_, quorum) = architecture.abd()?.quorums(architecture.servers);
-        Some(Self { quorum: quorum as usize, ..Self::default() })
+    pub(super) fn new(options: &Options, replicas: u32) -> Self {
+        let (_, quorum) = options.quorums(replicas);
+        Self { quorum: quorum as usize, ..Self::default() }
     }
 
     fn record_shown(&mut self, replica: NodeId, entries: &[Register]) {
@@ -94,10 +96,16 @@ impl AbdInvariants {
         }
     }
 
-    /// Checks that a write quorum has what a reply confirms or returns, or newer values (Q4). A deletion has no value
+    /// Checks that a write quorum has what a reply confirms or returns, or newer values. A deletion has no value
     /// by which its tag could be found.
-    fn check_reply(&self, server: NodeId, op: &KVSOperation, response: &Response, world: &World) -> Found {
-        let (Some(key), Some(own)) = (op.key(), world.node(server).as_server().and_then(Server::abd)) else {
+    fn check_reply(
+        &self,
+        server: NodeId,
+        op: &KVSOperation,
+        response: &Response,
+        cluster: &dyn ClusterView,
+    ) -> Checked {
+        let (Some(key), Some(own)) = (op.key(), cluster.server(server).and_then(Server::get::<Abd>)) else {
             return Ok(());
         };
         let tag = match response.result.values().and_then(<[Value]>::first) {
@@ -116,20 +124,22 @@ impl AbdInvariants {
         };
         let others = self.shown.iter().filter(has_shown).count();
         let has_it = usize::from(own.tags().get(key).is_some_and(|newest| *newest >= tag));
-        check(others + has_it >= self.quorum, "Q4", || {
+        check(others + has_it >= self.quorum, "write quorum", || {
             format!("{op} was answered, but only {} replicas have {key} @{tag}", others + has_it)
         })
     }
 
-    /// Checks that no two values share a tag (Q2).
-    fn check_value(&mut self, entry: &Register) -> Found {
+    /// Checks that no two values share a tag.
+    fn check_value(&mut self, entry: &Register) -> Checked {
         let known = self.values.entry((entry.key.clone(), entry.tag)).or_insert_with(|| entry.value.clone());
-        check(*known == entry.value, "Q2", || format!("{entry} has the tag of another value"))
+        check(*known == entry.value, "unique tags", || format!("{entry} has the tag of another value"))
     }
 
-    /// Checks that a write has one tag, however often its client has sent it (Q3).
-    fn check_tag(&mut self, id: RequestId, entry: &Register) -> Found {
+    /// Checks that a write has one tag, however often its client has sent it.
+    fn check_tag(&mut self, id: RequestId, entry: &Register) -> Checked {
         let known = *self.tags.entry(id).or_insert(entry.tag);
-        check(known == entry.tag, "Q3", || format!("{id} is stored as {entry}, but already had the tag {known}"))
+        check(known == entry.tag, "one tag per write", || {
+            format!("{id} is stored as {entry}, but already had the tag {known}")
+        })
     }
 }

@@ -1,19 +1,27 @@
-//! Invariants of Viewstamped Replication: a view has one log, committed requests stay, and a replica never returns to
-//! an older view.
+//! Invariants of Viewstamped Replication.
+//!
+//! - **one log per view**: replicas in normal status in one view have equal logs, up to the end of the shorter one.
+//! - **committed requests stay**: all replicas execute the same request in a slot, and every new primary has it in its
+//!   log.
+//! - **monotonic views**: a replica never takes part in a view older than one it has announced, even across crashes.
+//! - **acknowledged entries stay**: as long as a backup is in a view, it keeps what it has acknowledged there.
+//! - **view change quorum**: a replica leaves its view only if `f` others want that, and a view starts with the logs of
+//!   `f + 1` replicas.
+//! - **recovery quorum**: a replica that has lost its state takes part again only after a majority has answered it.
+//! - **prepare quorum**: a primary executes only what `f` backups have acknowledged in its view.
 
 use core::ops::Range;
 
-use kvs_core::consensus::LogCommand;
-use kvs_core::op::RequestId;
-use kvs_core::process::NodeId;
-use kvs_core::quorum::majority;
-use kvs_core::sorted::{SortedMap, SortedSet};
-use kvs_core::stores::vr::{Message as VrMessage, Vr};
-use kvs_core::zoo::Architecture;
-
-use super::reference::Reference;
-use super::{Facts, Found, Invariant, PreviousStates, SteppedNode, check};
-use crate::world::{World, WorldEvent};
+use super::{Message, Vr, VrOptions};
+use crate::consensus::{LogCommand, Progress};
+use crate::invariant::{Checked, ClusterView, Facts, Invariant, PreviousStates, Step, WorldEvent, check, violated};
+use crate::op::RequestId;
+use crate::process::{NodeId, Server};
+use crate::quorum::majority;
+use crate::server::ReplicatedLog;
+use crate::sorted::{SortedMap, SortedSet};
+use crate::stores::shared_invariants::{LogProtocol, Reference, agreement};
+use crate::zoo::Architecture;
 
 /// A replica after a step.
 #[derive(Clone, Copy)]
@@ -62,31 +70,31 @@ pub(super) struct VrInvariants {
 }
 
 impl Invariant for VrInvariants {
-    fn saw(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Found {
+    fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Checked {
         match event {
             WorldEvent::Delivered { from, to, message, .. }
-                if let Some(VrMessage::StartViewChange { view }) = message.get() =>
+                if let Some(Message::StartViewChange { view }) = message.get() =>
             {
                 self.wanted_by.entry((*to, *view)).or_default().insert(*from);
             }
             WorldEvent::Delivered { from, to, message, .. }
-                if let Some(VrMessage::DoViewChange { view, .. }) = message.get() =>
+                if let Some(Message::DoViewChange { view, .. }) = message.get() =>
             {
                 self.offered_by.entry((*to, *view)).or_default().insert(*from);
             }
             WorldEvent::Delivered { from, to, message, .. }
-                if let Some(VrMessage::RecoveryResponse { nonce, .. }) = message.get() =>
+                if let Some(Message::RecoveryResponse { nonce, .. }) = message.get() =>
             {
                 self.answered_by.entry((*to, *nonce)).or_default().insert(*from);
             }
-            WorldEvent::Sent { from, message, .. } if let Some(message) = message.get::<VrMessage>() => {
+            WorldEvent::Sent { from, message, .. } if let Some(message) = message.get::<Message>() => {
                 if let Some(view) = message.promised_view() {
                     let told = self.told.entry(*from).or_default();
                     *told = view.max(*told);
                 }
                 match message {
-                    VrMessage::DoViewChange { view, .. } => return self.check_offer(*from, *view),
-                    VrMessage::PrepareOk { view, op } => {
+                    Message::DoViewChange { view, .. } => return self.check_offer(*from, *view),
+                    Message::PrepareOk { view, op } => {
                         let known = self.acknowledged.entry((*from, *view)).or_default();
                         *known = (*known).max(*op);
                     }
@@ -98,42 +106,44 @@ impl Invariant for VrInvariants {
         Ok(())
     }
 
-    fn look(&mut self, change: &SteppedNode<'_>) -> Found {
-        let Some(server) = change.server() else { return Ok(()) };
-        let Some(vr) = server.vr() else { return Ok(()) };
-        let before = self.past.replace(change, VrState::of(vr));
-        if self.recovering.replace(change, vr.is_recovering()) == Some(true) && !vr.is_recovering() {
-            self.check_recovery(change.node, change.world.incarnation(change.node))?;
+    fn on_step(&mut self, step: &Step<'_>) -> Checked {
+        let Some(server) = step.server() else { return Ok(()) };
+        let Some(vr) = agreement::<Vr>(server) else { return Ok(()) };
+        let before = self.past.replace(step, VrState::of(vr));
+        if self.recovering.replace(step, vr.is_recovering()) == Some(true) && !vr.is_recovering() {
+            self.check_recovery(step.node, step.cluster.incarnation(step.node))?;
         }
-        self.check_replica(change.node, before, vr, change.world)?;
-        self.reference.look(server)
+        self.check_replica(step.node, before, vr, step.cluster)?;
+        self.reference.check(server, Progress::applied(vr))
     }
 }
 
 impl VrInvariants {
-    pub(super) fn new(architecture: &Architecture, servers: &Range<u32>) -> Option<Self> {
-        architecture.vr().map(|_| Self {
+    pub(super) fn new(_options: &VrOptions, architecture: &Architecture, servers: &Range<u32>) -> Self {
+        Self {
             servers: servers.clone(),
             others: majority(servers.end - servers.start) as usize - 1,
             reference: Reference::new(architecture.first_group(NodeId(servers.start))),
             ..Self::default()
-        })
+        }
     }
 
-    fn check_replica(&mut self, node: NodeId, before: Option<VrState>, now: &Vr, world: &World) -> Found {
+    fn check_replica(&mut self, node: NodeId, before: Option<VrState>, now: &Vr, cluster: &dyn ClusterView) -> Checked {
         if !now.is_normal() {
             return Ok(());
         }
-        check_backups(world, now.view(), &self.servers)?;
+        check_backups(cluster, now.view(), &self.servers)?;
         let view = now.view();
         let told = self.told.get(&node).copied().unwrap_or(0);
-        check(view >= told, "VR3", || format!("it takes part in view {view}, but has already announced view {told}"))?;
+        check(view >= told, "monotonic views", || {
+            format!("it takes part in view {view}, but has already announced view {told}")
+        })?;
         let was_here = before.filter(|before| before.normal_in == Some(view));
         let known = was_here.map_or(0, |before| before.length);
         let new = (1..).zip(now.log()).skip(known);
         for (op, request) in new {
             let (first, id) = *self.logs.entry((view, op)).or_insert((node, request.id));
-            check(id == request.id, "VR1", || {
+            check(id == request.id, "one log per view", || {
                 format!("slot {op} of view {view} contains {} here, but {id} at {first}", request.id)
             })?;
         }
@@ -142,7 +152,7 @@ impl VrInvariants {
         for (op, request) in (1_u64..).zip(now.log()).take(until).filter(|(op, _)| *op > done) {
             let (first, id, since) = self.committed.entry(op).or_insert((node, request.id, view));
             *since = view.min(*since);
-            check(*id == request.id, "VR2", || {
+            check(*id == request.id, "committed requests stay", || {
                 format!("slot {op} was executed as {} here, but as {id} at {first}", request.id)
             })?;
             if op == self.reference.executed() + 1 {
@@ -158,71 +168,85 @@ impl VrInvariants {
         Ok(())
     }
 
-    /// Checks that a majority has answered a replica since its last crash before it takes part again (VR7).
-    fn check_recovery(&self, node: NodeId, nonce: u32) -> Found {
+    /// Checks that a majority has answered a replica since its last crash before it takes part again.
+    fn check_recovery(&self, node: NodeId, nonce: u32) -> Checked {
         let answered = self.answered_by.get(&(node, nonce)).map_or(0, SortedSet::len);
-        check(answered > self.others, "VR7", || format!("it has recovered with the answers of only {answered} others"))
+        check(answered > self.others, "recovery quorum", || {
+            format!("it has recovered with the answers of only {answered} others")
+        })
     }
 
-    /// Checks that a replica sends its log to the next primary only after `f` others have asked for the view (VR5).
-    fn check_offer(&self, node: NodeId, view: u32) -> Found {
+    /// Checks that a replica sends its log to the next primary only after `f` others have asked for the view.
+    fn check_offer(&self, node: NodeId, view: u32) -> Checked {
         let wanted = self.wanted_by.get(&(node, view)).map_or(0, SortedSet::len);
-        check(wanted >= self.others, "VR5", || {
+        check(wanted >= self.others, "view change quorum", || {
             format!("it leaves its view for view {view}, but only {wanted} others have asked for that")
         })
     }
 
-    /// Checks that a view starts with the logs of `f` other replicas (VR5). All replicas start in the first view.
-    fn check_offers(&self, node: NodeId, view: u32, has_started: bool) -> Found {
+    /// Checks that a view starts with the logs of `f` other replicas. All replicas start in the first view.
+    fn check_offers(&self, node: NodeId, view: u32, has_started: bool) -> Checked {
         let offered = self.offered_by.get(&(node, view)).map_or(0, SortedSet::len);
-        check(offered >= self.others || has_started, "VR5", || {
+        check(offered >= self.others || has_started, "view change quorum", || {
             format!("it leads view {view} with the logs of only {offered} others")
         })
     }
 
-    /// Checks that `f` backups have acknowledged what a primary executes in its view (VR6).
-    fn check_acknowledged(&self, primary: NodeId, view: u32, op: u64) -> Found {
+    /// Checks that `f` backups have acknowledged what a primary executes in its view.
+    fn check_acknowledged(&self, primary: NodeId, view: u32, op: u64) -> Checked {
         let of_view = self.acknowledged.iter().filter(|((node, of), _)| *node != primary && *of == view);
         let holders = of_view.filter(|(_, known)| **known >= op).count();
-        check(holders >= self.others, "VR6", || {
+        check(holders >= self.others, "prepare quorum", || {
             format!("it executes slot {op}, which only {holders} backups have acknowledged in view {view}")
         })
     }
 
-    /// Checks that a new primary has all requests that were committed in earlier views (VR2). A replica that was away
+    /// Checks that a new primary has all requests that were committed in earlier views. A replica that was away
     /// may begin to lead a view that the others have already left.
-    fn check_primary(&self, now: &Vr) -> Found {
+    fn check_primary(&self, now: &Vr) -> Checked {
         let at = |op: u64| usize::try_from(op).ok()?.checked_sub(1).and_then(|index| now.log().get(index));
         let mut earlier = self.committed.iter().filter(|(_, (.., since))| *since < now.view());
         match earlier.find(|(op, (_, id, _))| at(**op).is_none_or(|request| request.id != *id)) {
             None => Ok(()),
             Some((op, (first, id, _))) => {
                 let view = now.view();
-                Err(("VR2", format!("it leads view {view} without slot {op}, {id}, which {first} has executed")))
+                violated(
+                    "committed requests stay",
+                    format!("it leads view {view} without slot {op}, {id}, which {first} has executed"),
+                )
             }
         }
     }
 }
 
 /// Checks that each backup in the view has all log entries that the primary counts as acknowledged by it.
-fn check_backups(world: &World, view: u32, servers: &Range<u32>) -> Found {
-    let replica = |node: NodeId| world.node(node).as_server().filter(|_| world.is_up(node))?.vr();
+fn check_backups(cluster: &dyn ClusterView, view: u32, servers: &Range<u32>) -> Checked {
+    let replica = |node: NodeId| agreement::<Vr>(cluster.server(node).filter(|_| cluster.is_up(node))?);
     let primaries = servers.clone().map(NodeId).filter_map(replica).filter(|vr| vr.leads() && vr.view() == view);
     for (node, op) in primaries.flat_map(Vr::acknowledged) {
         let has = replica(node).filter(|vr| vr.is_normal() && vr.view() == view).map(|vr| vr.log().len() as u64);
         if let Some(has) = has.filter(|has| *has < op) {
             let what =
                 format!("in view {view}, slot {op} counts as acknowledged by {node}, which has only {has} slots");
-            return Err(("VR4", what));
+            return violated("acknowledged entries stay", what);
         }
     }
     Ok(())
 }
 
 /// Whether so many replicas have lost their state that no majority is left that has it. The store then stops by design.
-pub(super) fn is_stuck(world: &World, servers: &Range<u32>) -> bool {
-    let replicas = || servers.clone().map(NodeId).filter_map(|node| Some((node, world.node(node).as_server()?.vr()?)));
-    let with_memory = replicas().filter(|(node, vr)| world.is_up(*node) && !vr.is_recovering()).count();
-    let all = replicas().count();
-    all > 0 && 2 * with_memory <= all
+pub(super) fn is_stuck(servers: &Range<u32>, cluster: &dyn ClusterView) -> bool {
+    let up = servers.clone().map(NodeId).filter(|node| cluster.is_up(*node));
+    let replicas = up.filter_map(|node| agreement::<Vr>(cluster.server(node)?));
+    2 * replicas.filter(|vr| !vr.is_recovering()).count() <= servers.len()
+}
+
+impl LogProtocol for VrOptions {
+    fn log<'a>(&self, server: &'a Server) -> Option<&'a ReplicatedLog> {
+        Some(server.get::<ReplicatedLog<Vr>>()?)
+    }
+
+    fn must_catch_up(&self, _node: NodeId, servers: &Range<u32>, cluster: &dyn ClusterView) -> bool {
+        !is_stuck(servers, cluster)
+    }
 }

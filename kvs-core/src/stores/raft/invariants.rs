@@ -1,19 +1,40 @@
-//! Invariants of Raft: the properties of figure 3 of the paper, and what must survive a crash.
+//! Invariants of Raft. The first five are those of figure 3 of the paper.
+//!
+//! - **election safety**: a term has at most one leader.
+//! - **leader append-only**: a leader never changes or deletes entries of its own log.
+//! - **log matching**: logs with an entry of the same index and term are equal up to that entry.
+//! - **leader completeness**: a new leader has all entries that were committed in earlier terms.
+//! - **state machine safety**: no two servers commit different entries at one index.
+//! - **one vote per term**: a server votes for at most one candidate per term, even across crashes.
+//! - **monotonic terms**: a server's term never decreases; after a crash, it is at least the highest term that the
+//!   server has sent to others.
+//! - **leader lease** (with leases): as long as a leader has a lease, a majority would vote in no later term, if clocks
+//!   run at nearly the same speed.
+//! - **overlapping majorities**: any majority of one configuration and any majority of the next have a server in
+//!   common.
+//! - **commit quorum**: a majority of the members has every entry that a leader treats as committed; on disk, if they
+//!   are down.
+//! - **match index**: a follower has all entries up to the index that the leader has recorded as matched.
+//! - **requested members** (when quiet): the members are those of the last requested configuration.
+//! - **pre-vote quorum** (with pre-votes): a server starts an election only with the pre-votes of a majority for
+//!   exactly that term.
+//! - **election quorum**: a leader has the votes of a majority.
+//! - **snapshot members**: a snapshot has the members that were committed last before its end.
 
 use alloc::vec::Vec;
 use core::ops::Range;
 
-use kvs_core::consensus::{LogCommand, Members, ReadMode};
-use kvs_core::process::NodeId;
-use kvs_core::server::Server;
-use kvs_core::sorted::{SortedMap, SortedSet};
-use kvs_core::stores::raft::{Log, Message, Raft};
-use kvs_core::time::go_alike;
-use kvs_core::zoo::Architecture;
-
-use super::reference::Reference;
-use super::{Facts, Found, FoundAt, Invariant, PreviousStates, SteppedNode, check};
-use crate::world::{World, WorldEvent};
+use super::{Log, Message, Raft, RaftOptions};
+use crate::consensus::{LogCommand, Members, Progress, ReadMode};
+use crate::disk::Disk;
+use crate::invariant::{
+    Checked, ClusterView, Facts, Invariant, PreviousStates, Step, WorldEvent, check, violated, violated_at,
+};
+use crate::process::NodeId;
+use crate::server::{ReplicatedLog, Server};
+use crate::sorted::{SortedMap, SortedSet};
+use crate::stores::shared_invariants::{LogProtocol, Reference, agreement};
+use crate::zoo::Architecture;
 
 /// An entry that some server treats as committed.
 #[derive(Clone)]
@@ -75,7 +96,7 @@ pub(super) struct RaftInvariants {
 }
 
 impl Invariant for RaftInvariants {
-    fn saw(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Found {
+    fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Checked {
         match event {
             WorldEvent::Sent { from, to, message, .. } if let Some(message) = message.get() => {
                 self.sent(*from, *to, message)
@@ -83,10 +104,9 @@ impl Invariant for RaftInvariants {
             WorldEvent::Delivered { from, to, message, .. }
                 if let Some(Message::PreVoteReply { term, granted: true }) = message.get() =>
             {
-                let received = self.pre_votes.as_mut().map(|votes| votes.entry((*to, *term)).or_default());
-                received.into_iter().for_each(|voters| {
-                    voters.insert(*from);
-                });
+                if let Some(votes) = &mut self.pre_votes {
+                    votes.entry((*to, *term)).or_default().insert(*from);
+                }
                 Ok(())
             }
             WorldEvent::Crashed { node } => {
@@ -99,37 +119,41 @@ impl Invariant for RaftInvariants {
         }
     }
 
-    fn look(&mut self, change: &SteppedNode<'_>) -> Found {
-        let Some(server) = change.server() else { return Ok(()) };
-        let Some(raft) = server.raft() else { return Ok(()) };
-        let before = self.past.replace(change, RaftState::of(raft));
-        self.check_server(change.node, before.as_ref(), raft, change.world)?;
-        self.reference.look(server)
+    fn on_step(&mut self, step: &Step<'_>) -> Checked {
+        let Some(server) = step.server() else { return Ok(()) };
+        let Some(raft) = agreement::<Raft>(server) else { return Ok(()) };
+        let before = self.past.replace(step, RaftState::of(raft));
+        self.check_server(step.node, before.as_ref(), raft, step.cluster)?;
+        self.reference.check(server, Progress::applied(raft))
     }
 
-    fn after_step(&mut self, world: &World, _facts: &Facts) -> FoundAt {
+    fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
         for node in core::mem::take(&mut self.crashed_alone) {
-            self.forget(node, &kept_log(node, world));
+            self.forget(node, &Raft::kept_log(cluster.disk(node)).unwrap_or_default());
         }
         Ok(())
     }
 
-    /// Checks that the members are those of the last requested configuration (F11).
-    fn when_quiet(&self, world: &World, _facts: &Facts) -> FoundAt {
-        let rafts = || servers(world, &self.servers).map(|(_, raft)| raft);
+    /// Checks that the members are those of the last requested configuration.
+    fn when_quiet(&self, cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
+        let rafts = || servers(cluster, &self.servers).map(|(_, raft)| raft);
         let asked = rafts().filter_map(Raft::asked_for).max_by_key(|asked| asked.view);
-        let (Some(asked), Some((leader, raft))) = (asked, leader(world, &self.servers)) else { return Ok(()) };
+        let (Some(asked), Some((leader, raft))) = (asked, leader(cluster, &self.servers)) else { return Ok(()) };
         if raft.members().servers == asked.servers {
             return Ok(());
         }
-        Err(("F11", leader, format!("its members are {}, but view {} requests {asked}", raft.members(), asked.view)))
+        violated_at(
+            "requested members",
+            leader,
+            format!("its members are {}, but view {} requests {asked}", raft.members(), asked.view),
+        )
     }
 }
 
 impl RaftInvariants {
-    pub(super) fn new(architecture: &Architecture, servers: &Range<u32>) -> Option<Self> {
+    pub(super) fn new(options: &RaftOptions, architecture: &Architecture, servers: &Range<u32>) -> Self {
         let reference = Reference::new(architecture.first_group(NodeId(servers.start)));
-        architecture.raft().map(|options| Self {
+        Self {
             servers: servers.clone(),
             first_members: Members::new(0, (servers.start..servers.end - options.spares).map(NodeId)),
             first: reference.clone(),
@@ -137,7 +161,7 @@ impl RaftInvariants {
             trusts_clocks: options.reads == ReadMode::Lease,
             reference,
             ..Self::default()
-        })
+        }
     }
 
     /// Handles a crash of a server that was the only member. Such a server commits an entry before its disk has it, but
@@ -157,7 +181,7 @@ impl RaftInvariants {
     }
 
     /// Checks a message that a server sends.
-    fn sent(&mut self, from: NodeId, to: NodeId, message: &Message) -> Found {
+    fn sent(&mut self, from: NodeId, to: NodeId, message: &Message) -> Checked {
         let vote = match message {
             Message::RequestVote { term, .. } => Some((*term, from)),
             Message::VoteReply { term, granted: true } => Some((*term, to)),
@@ -165,7 +189,7 @@ impl RaftInvariants {
         };
         if let Some((term, candidate)) = vote {
             let first = *self.votes.entry((from, term)).or_insert(candidate);
-            check(first == candidate, "F6", || {
+            check(first == candidate, "one vote per term", || {
                 format!("it votes for {candidate} in term {term}, but has already voted for {first}")
             })?;
         }
@@ -177,14 +201,20 @@ impl RaftInvariants {
         Ok(())
     }
 
-    fn check_server(&mut self, node: NodeId, before: Option<&RaftState>, raft: &Raft, world: &World) -> Found {
+    fn check_server(
+        &mut self,
+        node: NodeId,
+        before: Option<&RaftState>,
+        raft: &Raft,
+        cluster: &dyn ClusterView,
+    ) -> Checked {
         let term = raft.term();
         let told = self.terms.get(&node).copied().max(before.map(|before| before.term)).unwrap_or(0);
-        check(term >= told, "F7", || format!("it is in term {term}, but was already in term {told}"))?;
+        check(term >= told, "monotonic terms", || format!("it is in term {term}, but was already in term {told}"))?;
         let led = before.is_some_and(|before| before.led_in(term));
         if raft.leads() {
             let first = *self.leaders.entry(term).or_insert(node);
-            check(first == node, "F1", || format!("it leads in term {term}, and so does {first}"))?;
+            check(first == node, "election safety", || format!("it leads in term {term}, and so does {first}"))?;
         }
         // This comparison is quick if nothing has changed, because then both logs share their entries.
         let has_new_log = before.is_none_or(|before| before.log != *raft.log());
@@ -192,7 +222,7 @@ impl RaftInvariants {
             let first = raft.log().base().index + 1;
             let kept = before.log.iter().filter(|(index, _)| *index >= first);
             for (index, entry) in kept {
-                check(raft.log().get(index) == Some(entry), "F2", || {
+                check(raft.log().get(index) == Some(entry), "leader append-only", || {
                     format!("it leads, but has changed its own slot {index}")
                 })?;
             }
@@ -208,9 +238,9 @@ impl RaftInvariants {
             self.check_snapshot(raft.log())?;
         }
         if let Some(before) = before.filter(|before| before.leads && raft.committed() > before.committed) {
-            check_majority(before, raft, world)?;
+            check_majority(before, raft, cluster)?;
         }
-        check_followers(raft, world)?;
+        check_followers(raft, cluster)?;
         if raft.is_candidate() && before.is_some_and(|before| before.term < term) {
             self.check_candidate(node, raft)?;
         }
@@ -218,35 +248,35 @@ impl RaftInvariants {
             self.check_leader(raft)?;
             self.check_votes(node, before, raft)?;
         }
-        self.check_leases(world)
+        self.check_leases(cluster)
     }
 
-    /// Checks that a server starts an election only after a majority has granted pre-votes for exactly that term (F13).
-    fn check_candidate(&self, node: NodeId, raft: &Raft) -> Found {
+    /// Checks that a server starts an election only after a majority has granted pre-votes for exactly that term.
+    fn check_candidate(&self, node: NodeId, raft: &Raft) -> Checked {
         let Some(votes) = &self.pre_votes else { return Ok(()) };
         let voters = votes.get(&(node, raft.term()));
         let has_granted = |server: &&NodeId| **server == node || voters.is_some_and(|voters| voters.contains(server));
         let (granted, term) = (raft.members().servers.iter().filter(has_granted).count(), raft.term());
-        check(granted >= raft.members().majority() as usize, "F13", || {
+        check(granted >= raft.members().majority() as usize, "pre-vote quorum", || {
             format!("it starts an election for term {term} with pre-votes of only {granted} servers")
         })
     }
 
-    /// Checks that a majority of the members has voted for a new leader (F14). In the step in which it is elected, it
+    /// Checks that a majority of the members has voted for a new leader. In the step in which it is elected, it
     /// may also change the members.
-    fn check_votes(&self, node: NodeId, before: Option<&RaftState>, raft: &Raft) -> Found {
+    fn check_votes(&self, node: NodeId, before: Option<&RaftState>, raft: &Raft) -> Checked {
         let term = raft.term();
         let has_voted = |server: &&NodeId| **server == node || self.votes.get(&(**server, term)) == Some(&node);
         let votes = |members: &Members| members.servers.iter().filter(has_voted).count();
         let mut members = before.map(|before| before.log.members()).into_iter().chain([raft.members()]);
-        check(members.any(|members| votes(members) >= members.majority() as usize), "F14", || {
+        check(members.any(|members| votes(members) >= members.majority() as usize), "election quorum", || {
             format!("it leads in term {term} with only {} votes", votes(raft.members()))
         })
     }
 
     /// Checks log matching by induction: entries with the same index and term have the same command and the same
-    /// previous term (F3).
-    fn check_entries(&mut self, before: Option<&RaftState>, raft: &Raft) -> Found {
+    /// previous term.
+    fn check_entries(&mut self, before: Option<&RaftState>, raft: &Raft) -> Checked {
         let is_known = |index: u64, term: u64| {
             before
                 .is_some_and(|before| before.log.base() == raft.log().base() && before.log.term_at(index) == Some(term))
@@ -257,7 +287,7 @@ impl RaftInvariants {
             if !is_old {
                 let known = self.entries.entry((index, entry.term));
                 let (known, command) = known.or_insert_with(|| (previous, entry.command.clone()));
-                check(*known == previous && *command == entry.command, "F3", || {
+                check(*known == previous && *command == entry.command, "log matching", || {
                     format!(
                         "slot {index} of term {} is {} after term {previous}, but elsewhere {command} after term \
                          {known}",
@@ -270,8 +300,8 @@ impl RaftInvariants {
         Ok(())
     }
 
-    /// Checks state machine safety: all servers commit the same entries (F5).
-    fn check_commits(&mut self, node: NodeId, before: Option<&RaftState>, raft: &Raft) -> Found {
+    /// Checks state machine safety: all servers commit the same entries.
+    fn check_commits(&mut self, node: NodeId, before: Option<&RaftState>, raft: &Raft) -> Checked {
         // A leader's snapshot may have replaced the entry in this step, so also look in its previous log.
         let known = before.map_or(0, |before| before.committed);
         let led = before.filter(|before| before.led_in(raft.term()));
@@ -284,7 +314,7 @@ impl RaftInvariants {
                 seen_in: raft.term(),
                 by: node,
             });
-            check(first.term == entry.term && first.command == entry.command, "F5", || {
+            check(first.term == entry.term && first.command == entry.command, "state machine safety", || {
                 format!(
                     "slot {index} is committed as {} of term {}, but at {} as {} of term {}",
                     entry.command, entry.term, first.by, first.command, first.term
@@ -298,9 +328,9 @@ impl RaftInvariants {
         Ok(())
     }
 
-    /// Checks that a snapshot has the members of the last committed change that it covers (F15). A later change may
+    /// Checks that a snapshot has the members of the last committed change that it covers. A later change may
     /// still be deleted from the log.
-    fn check_snapshot(&self, log: &Log) -> Found {
+    fn check_snapshot(&self, log: &Log) -> Checked {
         let (end, found) = (log.base().index, log.base_members());
         // A single member can commit an entry and replace it in one step. Then the entry is not known here.
         if end == 0 || self.reference.executed() < end {
@@ -311,43 +341,45 @@ impl RaftInvariants {
             _ => None,
         });
         let expected = changed.unwrap_or(&self.first_members);
-        check(found.servers == expected.servers, "F15", || {
+        check(found.servers == expected.servers, "snapshot members", || {
             format!("its snapshot up to slot {end} has {found}, but {expected} were committed by then")
         })
     }
 
-    /// Checks that as long as a leader has a lease, a majority has voted in no later term, and would not (F8). A server
+    /// Checks that as long as a leader has a lease, a majority has voted in no later term, and would not. A server
     /// that is down must know its lease when it starts.
-    fn check_leases(&mut self, world: &World) -> Found {
+    fn check_leases(&mut self, cluster: &dyn ClusterView) -> Checked {
         if !self.trusts_clocks {
             return Ok(());
         }
-        self.trusts_clocks = go_alike(world.node_ids().map(|node| world.clock_speed(node)));
+        self.trusts_clocks = cluster.has_bounded_drift();
         for (node, leader) in
-            servers(world, &self.servers).filter(|(node, raft)| raft.has_lease(world.stopwatch(*node)))
+            servers(cluster, &self.servers).filter(|(node, raft)| raft.has_lease(cluster.stopwatch(*node)))
         {
             let (term, members) = (leader.term(), leader.members());
             let has_left =
                 |server: &&NodeId| self.votes.range((**server, term + 1)..=(**server, u64::MAX)).next().is_some();
             let is_free = |server: &&NodeId| {
-                let raft = world.node(**server).as_server().and_then(Server::raft);
-                world.is_up(**server) && raft.is_some_and(|raft| !raft.is_bound_by_lease(world.stopwatch(**server)))
+                let raft = cluster.server(**server).and_then(agreement::<Raft>);
+                cluster.is_up(**server) && raft.is_some_and(|raft| !raft.is_bound_by_lease(cluster.stopwatch(**server)))
             };
             let left = members.servers.iter().filter(|server| has_left(server) || is_free(server)).count();
-            check(!self.trusts_clocks || members.servers.len() - left >= members.majority() as usize, "F8", || {
-                format!("{node} has a lease in term {term}, but {left} of {members} can vote in a later term")
-            })?;
+            check(
+                !self.trusts_clocks || members.servers.len() - left >= members.majority() as usize,
+                "leader lease",
+                || format!("{node} has a lease in term {term}, but {left} of {members} can vote in a later term"),
+            )?;
         }
         Ok(())
     }
 
-    /// Checks leader completeness: a new leader has all entries that were committed in earlier terms (F4).
-    fn check_leader(&self, raft: &Raft) -> Found {
+    /// Checks leader completeness: a new leader has all entries that were committed in earlier terms.
+    fn check_leader(&self, raft: &Raft) -> Checked {
         let base = raft.log().base().index;
         for (index, committed) in self.committed.range(base + 1..) {
             check(
                 committed.seen_in >= raft.term() || raft.log().term_at(*index) == Some(committed.term),
-                "F4",
+                "leader completeness",
                 || {
                     format!(
                         "it leads in term {} without slot {index}, {}, which {} has committed",
@@ -363,45 +395,37 @@ impl RaftInvariants {
 }
 
 /// Returns the servers of a cluster that are up.
-fn servers<'a>(world: &'a World, servers: &Range<u32>) -> impl Iterator<Item = (NodeId, &'a Raft)> + use<'a> {
-    let up = servers.clone().map(NodeId).filter(|node| world.is_up(*node));
-    up.filter_map(|node| Some((node, world.node(node).as_server()?.raft()?)))
+fn servers<'a>(
+    cluster: &'a dyn ClusterView,
+    servers: &Range<u32>,
+) -> impl Iterator<Item = (NodeId, &'a Raft)> + use<'a> {
+    let up = servers.clone().map(NodeId).filter(|node| cluster.is_up(*node));
+    up.filter_map(|node| Some((node, agreement::<Raft>(cluster.server(node)?)?)))
 }
 
 /// Returns the leader of the highest term, if there is one.
-fn leader<'a>(world: &'a World, among: &Range<u32>) -> Option<(NodeId, &'a Raft)> {
-    servers(world, among).filter(|(_, raft)| raft.leads()).max_by_key(|(_, raft)| raft.term())
+fn leader<'a>(cluster: &'a dyn ClusterView, among: &Range<u32>) -> Option<(NodeId, &'a Raft)> {
+    servers(cluster, among).filter(|(_, raft)| raft.leads()).max_by_key(|(_, raft)| raft.term())
 }
 
-/// Returns the log that a server has on its disk.
-pub(super) fn kept_log(node: NodeId, world: &World) -> Log {
-    let raft = world.node(node).as_server().and_then(Server::raft);
-    raft.and_then(|raft| raft.kept_log(world.disk(node))).unwrap_or_default()
-}
-
-/// Whether a Raft server was the only member at some time since its snapshot.
-pub(super) fn was_alone(node: NodeId, log: &Log) -> bool {
+/// Whether a server was the only member at some time since its snapshot.
+fn was_alone(node: NodeId, log: &Log) -> bool {
     let mut members = log.changes().map(|(_, members)| members).chain([log.base_members()]);
     members.any(|members| *members.servers == [node])
 }
 
-/// Whether a server is a voting member, according to the leader.
-pub(super) fn is_member(node: NodeId, world: &World, servers: &Range<u32>) -> bool {
-    leader(world, servers).is_none_or(|(_, raft)| raft.members().has(node))
-}
-
-/// Checks that majorities of successive configurations overlap (F9).
-fn check_changes(before: Option<&RaftState>, raft: &Raft) -> Found {
+/// Checks that majorities of successive configurations overlap.
+fn check_changes(before: Option<&RaftState>, raft: &Raft) -> Checked {
     if before.is_some_and(|before| before.log.members_at() == raft.log().members_at()) {
         return Ok(());
     }
     let mut last = raft.log().base_members();
     for (index, next) in raft.log().changes().rev() {
         if !last.always_meet(next) {
-            return Err((
-                "F9",
+            return violated(
+                "overlapping majorities",
                 format!("slot {index} changes the members from {last} to {next}, which can have separate majorities"),
-            ));
+            );
         }
         last = next;
     }
@@ -409,37 +433,42 @@ fn check_changes(before: Option<&RaftState>, raft: &Raft) -> Found {
 }
 
 /// Checks that a follower has all entries that the leader has recorded as matched, unless a later leader has deleted
-/// them since (F12).
-fn check_followers(raft: &Raft, world: &World) -> Found {
-    for (node, matched) in raft.matched().filter(|(node, _)| world.is_up(*node)) {
+/// them since.
+fn check_followers(raft: &Raft, cluster: &dyn ClusterView) -> Checked {
+    for (node, matched) in raft.matched().filter(|(node, _)| cluster.is_up(*node)) {
         // Its vote protects entries that a damaged disk has lost.
-        let is_intact = |_: &&Server| !world.disk(node).has_rotted();
-        let server = world.node(node).as_server().filter(is_intact);
-        let Some(follower) = server.and_then(|server| server.raft()) else { continue };
+        let is_intact = |_: &&Server| !cluster.disk(node).has_rotted();
+        let server = cluster.server(node).filter(is_intact);
+        let Some(follower) = server.and_then(agreement::<Raft>) else { continue };
         let is_there =
             follower.log().base().index >= matched || follower.log().term_at(matched) == raft.log().term_at(matched);
-        check(follower.term() > raft.term() || raft.log().term_at(matched).is_none() || is_there, "F12", || {
-            format!("it counts slot {matched} as replicated to {node}, which has another entry there")
-        })?;
+        check(
+            follower.term() > raft.term() || raft.log().term_at(matched).is_none() || is_there,
+            "match index",
+            || format!("it counts slot {matched} as replicated to {node}, which has another entry there"),
+        )?;
     }
     Ok(())
 }
 
-/// Checks that a majority of the members has each committed entry; for members that are down, their disks count (F10).
+/// Checks that a majority of the members has each committed entry; for members that are down, their disks count.
 /// In one step, a leader may change the members several times and commit entries in between, so a majority of any of
 /// these member sets suffices.
-fn check_majority(before: &RaftState, raft: &Raft, world: &World) -> Found {
+fn check_majority(before: &RaftState, raft: &Raft, cluster: &dyn ClusterView) -> Checked {
     let committed = raft.committed();
     let known = raft.log().term_at(committed).or_else(|| before.log.term_at(committed));
     let Some(term) = known.filter(|_| raft.term() == before.term) else { return Ok(()) };
     let is_in = |log: &Log| log.base().index >= committed || log.term_at(committed) == Some(term);
-    let has = |server: &NodeId| match world.node(*server).as_server().and_then(|server| server.raft()) {
-        Some(raft) if world.is_up(*server) => is_in(raft.log()),
-        Some(raft) => raft.kept_log(world.disk(*server)).is_some_and(|log| is_in(&log)),
-        None => false,
+    let has = |server: &NodeId| match cluster
+        .server(*server)
+        .and_then(agreement::<Raft>)
+        .filter(|_| cluster.is_up(*server))
+    {
+        Some(raft) => is_in(raft.log()),
+        None => Raft::kept_log(cluster.disk(*server)).is_some_and(|log| is_in(&log)),
     };
     // The vote of a server with a damaged disk protects entries that it has lost.
-    let protects = |server: &NodeId| has(server) || world.disk(*server).has_rotted();
+    let protects = |server: &NodeId| has(server) || cluster.disk(*server).has_rotted();
     let holders = |members: &Members| members.servers.iter().filter(|server| protects(server)).count();
     let is_majority = |members: &Members| holders(members) >= members.majority() as usize;
     let new = raft.log().changes().take_while(|(index, _)| *index > before.log.last().index);
@@ -448,5 +477,32 @@ fn check_majority(before: &RaftState, raft: &Raft, world: &World) -> Found {
         return Ok(());
     }
     let (holders, members) = (holders(raft.members()), raft.members());
-    Err(("F10", format!("it treats slot {committed} as committed, but only {holders} of the {members} have it")))
+    violated(
+        "commit quorum",
+        format!("it treats slot {committed} as committed, but only {holders} of the {members} have it"),
+    )
+}
+
+impl LogProtocol for RaftOptions {
+    fn log<'a>(&self, server: &'a Server) -> Option<&'a ReplicatedLog> {
+        Some(server.get::<ReplicatedLog<Raft>>()?)
+    }
+
+    fn has_replayed_log(&self, server: &Server) -> bool {
+        let Some(raft) = agreement::<Raft>(server) else { return false };
+        raft.leads() && raft.knows_commit() && raft.applied() == raft.log().last().index
+    }
+
+    fn was_alone(&self, node: NodeId, server: &Server) -> bool {
+        agreement::<Raft>(server).is_some_and(|raft| was_alone(node, raft.log()))
+    }
+
+    fn last_slot_on(&self, disk: &Disk) -> u64 {
+        Raft::kept_log(disk).map_or(0, |log| log.last().index)
+    }
+
+    /// Only voting members must, according to the leader.
+    fn must_catch_up(&self, node: NodeId, servers: &Range<u32>, cluster: &dyn ClusterView) -> bool {
+        leader(cluster, servers).is_none_or(|(_, raft)| raft.members().has(node))
+    }
 }

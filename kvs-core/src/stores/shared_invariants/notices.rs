@@ -1,17 +1,16 @@
-//! Invariants of notifications: all subscribers get the same changes, in order, each once, and are told of gaps.
+//! Invariants of notifications.
+//!
+//! - **ordered notifications**: all subscribers get the same changes, in order, each once, and are told of gaps.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_core::op::Key;
-use kvs_core::process::NodeId;
-use kvs_core::server::{Message, Notice, Noticed};
-use kvs_core::sorted::SortedMap;
-use kvs_core::storage::smr::{ChangePosition, PublishedChange, Queued};
-use kvs_core::zoo::Architecture;
-
-use super::{Facts, Found, FoundAt, Invariant, check};
-use crate::world::{World, WorldEvent};
+use crate::invariant::{Checked, ClusterView, Facts, Invariant, WorldEvent, check, violated_at};
+use crate::op::Key;
+use crate::process::NodeId;
+use crate::server::{Message, Notice, Noticed};
+use crate::sorted::SortedMap;
+use crate::storage::smr::{ChangePosition, PublishedChange, Queued};
 
 #[derive(Clone, Default)]
 pub(super) struct NoticeInvariants {
@@ -32,26 +31,21 @@ struct ReceivedNotices {
 }
 
 impl Invariant for NoticeInvariants {
-    fn saw(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Found {
+    fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Checked {
         match event {
             WorldEvent::Told { node, message: Message::Noticed(noticed) } => self.told(*node, noticed),
             _ => Ok(()),
         }
     }
 
-    fn when_quiet(&self, _world: &World, _facts: &Facts) -> FoundAt {
+    fn when_quiet(&self, _world: &dyn ClusterView, _facts: &Facts) -> Checked {
         self.check_none_missed()
     }
 }
 
 impl NoticeInvariants {
-    pub(super) fn new(architecture: &Architecture) -> Option<Self> {
-        let notifies = architecture.smr()?.enable_notifications;
-        notifies.then(Self::default)
-    }
-
     /// A client gets a notification.
-    fn told(&mut self, client: NodeId, noticed: &Noticed) -> Found {
+    fn told(&mut self, client: NodeId, noticed: &Noticed) -> Checked {
         let new = || ReceivedNotices { prefix: noticed.prefix.clone(), latest: None, before: None, pairs: Vec::new() };
         let heard = self.heard.entry((client, noticed.id)).or_insert_with(new);
         let Notice::Queued(Queued::Change(published)) = &noticed.notice else {
@@ -59,27 +53,27 @@ impl NoticeInvariants {
             return Ok(());
         };
         let position = published.position;
-        check(heard.latest < Some(position), "B11", || {
+        check(heard.latest < Some(position), "ordered notifications", || {
             format!("it got notification {}.{} after a later one", position.slot, position.i)
         })?;
         heard.latest = Some(position);
         heard.pairs.extend(heard.before.map(|before| (before, position)));
         heard.before = Some(position);
         let known = self.known.entry(position).or_insert_with(|| published.clone());
-        check(known == published, "B11", || {
+        check(known == published, "ordered notifications", || {
             format!("its notification {}.{} differs from that of another client", position.slot, position.i)
         })
     }
 
     /// Checks that no subscription missed a change that another one was notified of.
-    fn check_none_missed(&self) -> FoundAt {
+    fn check_none_missed(&self) -> Checked {
         for ((client, _), ReceivedNotices { prefix, pairs, .. }) in &self.heard {
             for (one, next) in pairs {
                 let between = self.known.range(*one..*next).skip(1);
                 let missed = between.map(|(_, published)| published).find(|it| it.change.is_about(prefix.as_str()));
                 if let Some(PublishedChange { position, .. }) = missed.map(|published| &**published) {
                     let what = format!("it never got notification {}.{}", position.slot, position.i);
-                    return Err(("B11", *client, what));
+                    return violated_at("ordered notifications", *client, what);
                 }
             }
         }
@@ -89,9 +83,8 @@ impl NoticeInvariants {
 
 #[cfg(test)]
 mod tests {
-    use kvs_core::catalog;
-    use kvs_core::op::Value;
-    use kvs_core::storage::smr::{Cause, ChangeNotification};
+    use crate::op::Value;
+    use crate::storage::smr::{Cause, ChangeNotification};
 
     use super::*;
 
@@ -103,10 +96,6 @@ mod tests {
         Noticed { id: 1, server: NodeId(0), prefix: key, notice }
     }
 
-    fn watch() -> NoticeInvariants {
-        NoticeInvariants::new(&catalog::find("smr").expect("a store").architecture()).expect("it notifies")
-    }
-
     const ONE: NodeId = NodeId(3);
     const OTHER: NodeId = NodeId(4);
 
@@ -115,7 +104,7 @@ mod tests {
         for (client, wrong) in
             [(ONE, notification(2, "b")), (ONE, notification(1, "a")), (OTHER, notification(1, "other"))]
         {
-            let mut watch = watch();
+            let mut watch = NoticeInvariants::default();
             assert_eq!(watch.told(ONE, &notification(1, "a")), Ok(()));
             assert_eq!(watch.told(ONE, &notification(2, "b")), Ok(()));
             assert!(watch.told(client, &wrong).is_err(), "{wrong:?}");
@@ -126,7 +115,7 @@ mod tests {
     fn detects_unreported_gaps_in_notifications() {
         let lagged = Noticed { notice: Notice::Queued(Queued::Lagged { n: 1 }), ..notification(0, "") };
         for (loss, is_valid) in [(None, false), (Some(lagged), true)] {
-            let mut watch = watch();
+            let mut watch = NoticeInvariants::default();
             for (client, noticed) in [
                 (OTHER, notification(1, "a")),
                 (OTHER, notification(2, "b")),

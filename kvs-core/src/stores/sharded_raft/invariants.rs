@@ -1,47 +1,34 @@
-//! Invariants of shards whose servers agree on an order: which group answers for a key, also while keys move.
+//! Invariants of shards whose servers agree on an order.
+//!
+//! - **one group per key**: at most one group of servers answers for a key.
+//! - **one group per write**: a client's write takes effect in one group only.
+//! - **groups settle** (when quiet): all groups use the newest shard map, and each key is in its own group only.
+//! - **move before deletion**: a group deletes keys that have moved only after their new owner has stored them.
+//! - **complete moves**: keys arrive with everything that their former owner has stored.
 
-use kvs_core::op::{Key, RequestId};
-use kvs_core::process::NodeId;
-use kvs_core::routing::view::ShardName;
-use kvs_core::server::{Message, Server};
-use kvs_core::sharding;
-use kvs_core::sorted::{SortedMap, SortedSet};
-use kvs_core::storage::transactions::Records;
-use kvs_core::storage::{Group, Sessions};
-use kvs_core::stores::raft::Raft;
-use kvs_core::zoo::Architecture;
+use alloc::sync::Arc;
 
-use super::{Facts, Found, FoundAt, Invariant, PreviousStates, SteppedNode, check};
-use crate::world::{World, WorldEvent};
+use crate::invariant::{
+    Checked, ClusterView, Facts, Invariant, PreviousStates, Step, WorldEvent, check, violated, violated_at,
+};
+use crate::op::{Key, RequestId};
+use crate::process::NodeId;
+use crate::routing::view::ShardName;
+use crate::server::{Message, ReplicatedLog, Server};
+use crate::sharding;
+use crate::sorted::{SortedMap, SortedSet};
+use crate::storage::transactions::Records;
+use crate::storage::{Group, Sessions};
+use crate::stores::shared_invariants::{Decided, LogProtocol};
+use crate::zoo::Architecture;
 
-/// How many decided slots a server has executed.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct Decided {
-    /// With a primary and backups: the view, which begins with a transfer of the whole state. Otherwise 0.
-    view: u32,
-    slots: u64,
-}
-
-impl Decided {
-    /// Returns None if the server may also have executed requests that are not decided.
-    fn at(server: &Server) -> Option<Self> {
-        match server.primary_backup() {
-            Some(part) => part.completes().then(|| Self { view: part.view().number, slots: part.last_op() }),
-            None => Some(Self { view: 0, slots: server.applied()? }),
-        }
-    }
-}
-
-#[derive(Clone, Default)]
-pub(super) struct GroupInvariants {
+#[derive(Clone)]
+pub(in crate::stores) struct GroupInvariants {
+    protocol: Arc<dyn LogProtocol>,
     /// How far each group has got, with the keys that it owns then.
     groups: SortedMap<ShardName, (Decided, Group)>,
-    /// Whether a slot can have several requests. Then keys may change in the slot in which they arrive.
-    has_batches: bool,
     /// Whether a group has only one server. A crash can then undo what it has executed.
     are_single: bool,
-    /// Whether groups have a primary. It can be the only server that is left.
-    has_primaries: bool,
     /// The servers that were alone in their group and have crashed. Such a server executes its log again, and its state
     /// doesn't show that it answers for no key meanwhile.
     restarted: SortedSet<NodeId>,
@@ -55,7 +42,7 @@ pub(super) struct GroupInvariants {
 }
 
 impl Invariant for GroupInvariants {
-    fn saw(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Found {
+    fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Checked {
         match event {
             WorldEvent::Told { message: Message::Called(request), .. } => {
                 self.keys.extend(request.op.keys().iter().cloned());
@@ -66,7 +53,7 @@ impl Invariant for GroupInvariants {
             WorldEvent::Asked { message: Message::Sharding(sharding::Message::View { views }), .. } => {
                 self.newest = views.last().map_or(0, |view| view.epoch).max(self.newest);
             }
-            WorldEvent::Crashed { node } if self.are_single || self.has_primaries => {
+            WorldEvent::Crashed { node } if self.are_single || self.protocol.needs_no_majority() => {
                 if self.are_single {
                     self.restarted.insert(*node);
                     self.groups.retain(|name, (_, group)| !group.servers_of(name).contains(node));
@@ -81,27 +68,27 @@ impl Invariant for GroupInvariants {
         Ok(())
     }
 
-    fn look(&mut self, change: &SteppedNode<'_>) -> Found {
-        let Some(server) = change.server() else { return Ok(()) };
-        let (Some(group), Some(applied)) = (server.group(), Decided::at(server)) else { return Ok(()) };
-        let now = (group.clone(), applied, server.sessions().cloned().unwrap_or_default());
-        if let Some((before, executed, served)) = self.past.replace(change, now)
+    fn on_step(&mut self, step: &Step<'_>) -> Checked {
+        let Some(server) = step.server() else { return Ok(()) };
+        let Some(machine) = self.protocol.log(server).map(ReplicatedLog::machine) else { return Ok(()) };
+        let (Some(group), Some(applied)) = (machine.group(), self.protocol.decided(server)) else { return Ok(()) };
+        let now = (group.clone(), applied, machine.served.clone());
+        if let Some((before, executed, served)) = self.past.replace(step, now)
             && (before.epoch(), executed.view) == (group.epoch(), applied.view)
         {
             self.check_deletion(&before, group)?;
             if before.waiting_for() == group.waiting_for() {
-                self.check_writes(&served, server, group)?;
-            } else if executed.slots + 1 == applied.slots && !self.has_batches {
-                self.check_arrival(&before, server, group, change.world)?;
+                self.check_writes(&served, &machine.served, group)?;
+            } else if executed.slots + 1 == applied.slots && !self.protocol.has_batches() {
+                // In a batch, keys may change in the slot in which they arrive.
+                self.check_arrival(&before, server, group, step.cluster)?;
             }
         }
-        if self.restarted.contains(&change.node) {
-            let has_executed_all =
-                |raft: &Raft| raft.leads() && raft.knows_commit() && raft.applied() == raft.log().last().index;
-            if !server.raft().is_some_and(has_executed_all) {
+        if self.restarted.contains(&step.node) {
+            if !self.protocol.has_replayed_log(server) {
                 return Ok(());
             }
-            self.restarted.remove(&change.node);
+            self.restarted.remove(&step.node);
         }
         if self.groups.get(group.name()).is_some_and(|(known, _)| *known >= applied) {
             return Ok(());
@@ -111,12 +98,13 @@ impl Invariant for GroupInvariants {
         if has_changed { self.check_owners(group) } else { Ok(()) }
     }
 
-    /// Checks that all groups have the newest shard map, and that no keys are left to move (S3).
-    fn when_quiet(&self, world: &World, _facts: &Facts) -> FoundAt {
-        for node in world.node_ids().filter(|node| world.is_up(*node)) {
-            let Some(server) = world.node(node).as_server() else { continue };
-            let Some(group) = server.group().filter(|_| !server.is_idle()) else { continue };
-            let fail = |what| Err(("S3", node, what));
+    /// Checks that all groups have the newest shard map, and that no keys are left to move.
+    fn when_quiet(&self, cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
+        for node in cluster.node_ids().filter(|node| cluster.is_up(*node)) {
+            let Some(server) = cluster.server(node) else { continue };
+            let Some(log) = self.protocol.log(server).filter(|log| !log.agreement().is_idle()) else { continue };
+            let Some(group) = log.machine().group() else { continue };
+            let fail = |what| violated_at("groups settle", node, what);
             if group.epoch() < self.newest {
                 return fail(format!("its group uses shard map {}, but the newest is {}", group.epoch(), self.newest));
             }
@@ -132,44 +120,49 @@ impl Invariant for GroupInvariants {
 }
 
 impl GroupInvariants {
-    pub(super) fn new(architecture: &Architecture) -> Option<Self> {
-        architecture.has_groups().then(|| Self {
-            has_batches: architecture.paxos().is_some_and(|config| config.batch > 1)
-                || architecture.rabia().is_some_and(|options| options.batch_max > 1),
+    pub(in crate::stores) fn new(protocol: Arc<dyn LogProtocol>, architecture: &Architecture) -> Self {
+        Self {
+            protocol,
+            groups: SortedMap::new(),
             are_single: architecture.groups().any(|servers| servers.len() == 1),
-            has_primaries: architecture.primary_backup().is_some(),
+            restarted: SortedSet::new(),
+            past: PreviousStates::default(),
+            writes: SortedMap::new(),
+            keys: SortedSet::new(),
             newest: 1,
-            ..Self::default()
-        })
+        }
     }
 
-    /// Checks that no other group answers for a key of this one (S1).
-    fn check_owners(&self, group: &Group) -> Found {
+    /// Checks that no other group answers for a key of this one.
+    fn check_owners(&self, group: &Group) -> Checked {
         let others = || self.groups.values().map(|(_, other)| other).filter(|other| other.name() != group.name());
         for key in self.keys.iter().filter(|key| group.serves(key)) {
             if let Some(other) = others().find(|other| other.serves(key)) {
-                return Err(("S1", format!("shards {} and {} both answer for {key}", group.name(), other.name())));
+                return violated(
+                    "one group per key",
+                    format!("shards {} and {} both answer for {key}", group.name(), other.name()),
+                );
             }
         }
         Ok(())
     }
 
-    /// Checks that only one group executes a client's write (S2). `before`: its last responses, to which no other group
+    /// Checks that only one group executes a client's write. `before`: its last responses, to which no other group
     /// has added any.
-    fn check_writes(&mut self, before: &Sessions, server: &Server, group: &Group) -> Found {
+    fn check_writes(&mut self, before: &Sessions, now: &Sessions, group: &Group) -> Checked {
         let is_new = |id: &RequestId| before.last_sequence(id.client) != id.sequence;
-        for id in server.served().map(|response| response.id).filter(is_new) {
+        for id in now.iter().map(|response| response.id).filter(is_new) {
             let Some(executed_by) = self.writes.get_mut(&id) else { continue };
             let other = executed_by.get_or_insert_with(|| group.name().clone());
-            check(other == group.name(), "S2", || {
+            check(other == group.name(), "one group per write", || {
                 format!("{id} takes effect here, and has taken effect in shard {other}")
             })?;
         }
         Ok(())
     }
 
-    /// Checks that a group deletes keys that have moved only after their new owner has stored them (S4).
-    fn check_deletion(&self, before: &Group, now: &Group) -> Found {
+    /// Checks that a group deletes keys that have moved only after their new owner has stored them.
+    fn check_deletion(&self, before: &Group, now: &Group) -> Checked {
         let is_missing = |receiver: &&ShardName| {
             self.groups.get(*receiver).is_some_and(|(_, receiver)| {
                 receiver.epoch() < now.epoch()
@@ -178,23 +171,25 @@ impl GroupInvariants {
         };
         let mut deleted = before.leaving().iter().filter(|receiver| !now.leaving().contains(*receiver));
         match deleted.find(is_missing) {
-            Some(receiver) => {
-                Err(("S4", format!("it deletes the keys of shard {receiver}, which doesn't have them yet")))
-            }
+            Some(receiver) => violated(
+                "move before deletion",
+                format!("it deletes the keys of shard {receiver}, which doesn't have them yet"),
+            ),
             None => Ok(()),
         }
     }
 
     /// The group has just stored keys that another one handed over. Checks that it got all that the other one has about
-    /// them (S5).
-    fn check_arrival(&self, before: &Group, server: &Server, group: &Group, world: &World) -> Found {
+    /// them.
+    fn check_arrival(&self, before: &Group, server: &Server, group: &Group, cluster: &dyn ClusterView) -> Checked {
         for giver in before.waiting_for().iter().filter(|giver| !group.waiting_for().contains(*giver)) {
             let hands_over = |other: &&Server| {
-                other.group().filter(|_| Decided::at(other).is_some()).is_some_and(|it| {
+                let log = self.protocol.log(other).filter(|_| self.protocol.decided(other).is_some());
+                log.and_then(|log| log.machine().group()).is_some_and(|it| {
                     it.name() == giver && it.epoch() == group.epoch() && it.leaving().contains(group.name())
                 })
             };
-            let mut servers = world.node_ids().filter_map(|node| world.node(node).as_server());
+            let mut servers = cluster.node_ids().filter_map(|node| cluster.server(node));
             let Some(other) = servers.find(hands_over) else { continue };
             let (mine, theirs) = (server.storage(), other.storage());
             let is_whole = |key: &Key| match (mine.machine::<Records>(), theirs.machine::<Records>()) {
@@ -202,7 +197,10 @@ impl GroupInvariants {
                 _ => !theirs.holds(key) || mine.kept(key) == theirs.kept(key),
             };
             if let Some(key) = self.keys.iter().find(|key| group.owns(key) && !is_whole(key)) {
-                return Err(("S5", format!("it got {key} from shard {giver}, but not all that was stored there")));
+                return violated(
+                    "complete moves",
+                    format!("it got {key} from shard {giver}, but not all that was stored there"),
+                );
             }
         }
         Ok(())

@@ -1,5 +1,7 @@
 //! Shards whose servers each agree on an order.
 
+pub(super) mod invariants;
+
 use super::paxos::PaxosConfig;
 use super::primary_backup::{self, Form};
 use super::rabia::RabiaOptions;

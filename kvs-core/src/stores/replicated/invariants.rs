@@ -1,36 +1,57 @@
-//! Invariants of gossip: the state of a replica only grows, a version identifies one value, and replicas converge.
+//! Invariants of gossip.
+//!
+//! - **reads return written values**: a replica answers a read with what it stores.
+//! - **lattice laws**: merging the states that were reached is commutative, associative and idempotent.
+//! - **monotonic state**: the state of a replica only grows (in its lattice) within one incarnation.
+//! - **replica convergence** (when quiet): all replicas have equal data, which reflects every acknowledged write that
+//!   no crash has taken.
+//! - **replaced versions stay gone**: a version that a replica has replaced never reappears there within one
+//!   incarnation.
+//! - **unique versions**: a version identifies one value, on all replicas.
+//! - **removed rumors stay removed**: a removed rumor stays removed; only a newer version of the key becomes infective
+//!   again.
+//! - **causal delivery** (with causal delivery): a replica applies an update only after all its dependencies.
+//! - **causal version order** (with causal values): a version is greater than all versions that it depends on.
+//! - **complete dependencies** (with causal values): a version, even that of a deletion, depends on everything that its
+//!   client had seen.
+//! - **no resurrection** (when quiet): a deleted key stays deleted as long as some server should have its dormant death
+//!   certificate.
+//! - **deletion timestamps**: a deletion gets its timestamp from a client's delete, and from nothing else.
+//! - **certificate retention**: a death certificate is kept, and then kept dormant, until it is as old as the options
+//!   say.
 
 use alloc::string::ToString;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::fmt;
 
-use kvs_core::crdt::{Causal, DeathCertificate, LastWriteWins, Siblings, Stored};
-use kvs_core::disk::WriteNumber;
-use kvs_core::gossip::{Certificates, Dormant, EpidemicGossip, Rumors};
-use kvs_core::lattice::{
-    Dependencies, Dot, HybridTimestamp, Max, ReplicaId, UpDownCounter, VectorClock, check_laws, is_at_most,
+use crate::crdt::{Causal, DeathCertificate, LastWriteWins, Siblings, Stored};
+use crate::disk::WriteNumber;
+use crate::gossip::{Certificates, Dormant, EpidemicGossip, GossipConfig, Rumors};
+use crate::invariant::{
+    Checked, ClusterView, Facts, Invariant, PreviousStates, Step, WorldEvent, check, violated, violated_at,
 };
-use kvs_core::op::{KVSOperation, KVSResponse, Key, Keyless, RequestId, Value};
-use kvs_core::process::NodeId;
-use kvs_core::server::{Message, Request, Response, Server};
-use kvs_core::sharding;
-use kvs_core::sharding::Ownership;
-use kvs_core::sorted::{SortedMap, SortedSet};
-use kvs_core::storage::{LatticeKVSCore, StorageRef};
-use kvs_core::time::Time;
-use kvs_core::zoo::Architecture;
-
-use super::{Facts, Found, FoundAt, Invariant, PreviousStates, SteppedNode, check};
-use crate::check::replicas::groups;
-use crate::world::{World, WorldEvent};
+use crate::lattice::{
+    CausalVersion, Dependencies, Dot, HybridTimestamp, Max, ReplicaId, UpDownCounter, VectorClock, check_laws,
+    is_at_most,
+};
+use crate::op::{KVSOperation, KVSResponse, Key, Keyless, RequestId, Value};
+use crate::process::NodeId;
+use crate::routing::view::Shard;
+use crate::server::{DirectServer, Message, Request, Response, Server, ServerOptions};
+use crate::sharding::Message as ShardingMessage;
+use crate::sharding::Ownership;
+use crate::sorted::{SortedMap, SortedSet};
+use crate::storage::{LatticeKVSCore, StorageRef};
+use crate::stores::shared_invariants::{LogProtocol, sharding};
+use crate::time::Time;
 
 /// Identifies a version: by replica and count, by timestamp, or, if values have neither, by the value.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum VersionId {
     Dot(Dot),
     Stamp(HybridTimestamp, ReplicaId),
-    Causal(kvs_core::lattice::CausalVersion),
+    Causal(CausalVersion),
     Value(Value),
 }
 
@@ -45,7 +66,7 @@ impl fmt::Display for VersionId {
     }
 }
 
-/// The maximum number of states per key that R1 is checked with.
+/// The maximum number of states per key that the lattice laws are checked with.
 const STATES_MAX: usize = 7;
 
 /// A replica after a step. The copies share their entries with the replica.
@@ -61,7 +82,7 @@ struct ReplicaState {
 
 impl ReplicaState {
     fn of(server: &Server, store: &LatticeKVSCore) -> Self {
-        let gossip = server.gossip();
+        let gossip = gossip(server);
         Self {
             store: store.clone(),
             rumors: gossip.map(|gossip| gossip.rumors().clone()),
@@ -77,7 +98,7 @@ pub(super) struct GossipInvariants {
     values: SortedMap<(Key, VersionId), Value>,
     /// By replica: versions that it has replaced in this incarnation.
     gone: SortedMap<NodeId, SortedSet<(Key, VersionId)>>,
-    /// Different states of a key that were reached, for R1.
+    /// Different states of a key that were reached, for the lattice laws.
     states: SortedMap<Key, Vec<Stored>>,
     /// The writes that have reached a server, and those of them that may be lost, because every server that had them
     /// has crashed since.
@@ -99,7 +120,7 @@ pub(super) struct GossipInvariants {
     /// Whether a request takes effect only once per incarnation.
     has_dedupe: bool,
     /// The dependencies of each version, if versions have dependencies.
-    causes: SortedMap<(Key, kvs_core::lattice::CausalVersion), Arc<Dependencies>>,
+    causes: SortedMap<(Key, CausalVersion), Arc<Dependencies>>,
     /// The answers of the present step: to reads, if they leave at once, and to writes, if versions have dependencies.
     reads: Vec<(NodeId, Key, Arc<Response>)>,
     writes: Vec<(NodeId, Arc<Response>)>,
@@ -114,11 +135,11 @@ pub(super) struct GossipInvariants {
 }
 
 impl Invariant for GossipInvariants {
-    fn saw(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Found {
+    fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Checked {
         match event {
             WorldEvent::Delivered {
                 to,
-                message: Message::Request(request) | Message::Sharding(sharding::Message::Proxy(request)),
+                message: Message::Request(request) | Message::Sharding(ShardingMessage::Proxy(request)),
                 ..
             } => self.asked(*to, request),
             WorldEvent::Crashed { node } => {
@@ -131,7 +152,7 @@ impl Invariant for GossipInvariants {
         Ok(())
     }
 
-    fn answered(&mut self, server: NodeId, request: &Request, response: &Arc<Response>) -> Found {
+    fn on_reply(&mut self, server: NodeId, request: &Request, response: &Arc<Response>) -> Checked {
         if request.op.is_write() {
             // A step can serve several waiting requests. This write may have replaced what an earlier read of the step
             // returned.
@@ -143,82 +164,82 @@ impl Invariant for GossipInvariants {
         Ok(())
     }
 
-    fn look(&mut self, change: &SteppedNode<'_>) -> Found {
-        let Some(server) = change.server() else { return Ok(()) };
+    fn on_step(&mut self, step: &Step<'_>) -> Checked {
+        let Some(server) = step.server() else { return Ok(()) };
         let StorageRef::Lattice(store) = server.storage() else { return Ok(()) };
-        let before = self.past.replace(change, ReplicaState::of(server, store));
+        let before = self.past.replace(step, ReplicaState::of(server, store));
         let old_store = before.as_ref().map(|before| &before.store);
-        let now = change.world.now().shifted(change.world.clock_offset_us(change.node));
+        let now = step.cluster.now().shifted(step.cluster.clock_offset_us(step.node));
         // This comparison is quick if nothing has changed, because then both share their entries.
         if old_store != Some(store) {
-            self.check_store(change.node, old_store, server, store, now)?;
+            self.check_store(step.node, old_store, server, store, now)?;
         }
-        if let (Some(before), Some(certificates), Some(gossip)) = (&before, &self.certificates, server.gossip())
+        if let (Some(before), Some(certificates), Some(gossip)) = (&before, &self.certificates, gossip(server))
             && (before.store != *store || before.dormant != *gossip.dormant())
         {
-            check_dormant(change.node, before, server, store, certificates, now)?;
+            check_dormant(step.node, before, server, store, certificates, now)?;
         }
         if self.has_journal && self.certificates.is_some() {
-            self.check_recovered(change, server, store, now)?;
+            self.check_recovered(step, server, store, now)?;
         }
         causes(before.as_ref(), server)?;
         rumors(before.as_ref(), server)
     }
 
-    fn after_step(&mut self, world: &World, facts: &Facts) -> FoundAt {
+    fn after_step(&mut self, cluster: &dyn ClusterView, facts: &Facts) -> Checked {
         for node in core::mem::take(&mut self.crashed) {
-            self.on_crash(node, world, facts);
+            self.on_crash(node, cluster, facts);
         }
         for (node, key, response) in core::mem::take(&mut self.reads) {
-            if let Some(server) = world.node(node).as_server() {
-                returns_what_is_stored(&key, &response, server).map_err(|(id, what)| (id, node, what))?;
+            if let Some(server) = cluster.server(node) {
+                returns_what_is_stored(&key, &response, server).map_err(|violated| violated.at(node))?;
             }
         }
         for (node, response) in core::mem::take(&mut self.writes) {
             if let (Some(request), Some(made)) = (facts.requests.get(&response.id), &response.seen.versions) {
-                self.check_dependencies(request, made).map_err(|(id, what)| (id, node, what))?;
+                self.check_dependencies(request, made).map_err(|violated| violated.at(node))?;
             }
         }
         Ok(())
     }
 
-    fn when_quiet(&self, world: &World, facts: &Facts) -> FoundAt {
+    fn when_quiet(&self, cluster: &dyn ClusterView, facts: &Facts) -> Checked {
         for (key, states) in &self.states {
-            check_laws(states).map_err(|violation| ("R1", NodeId(0), format!("{key}: {violation}")))?;
+            if let Err(law) = check_laws(states) {
+                return violated_at("lattice laws", NodeId(0), format!("{key}: {law}"));
+            }
         }
         let acknowledged: Vec<&Arc<Request>> =
             facts.acknowledged.iter().filter_map(|id| facts.requests.get(id)).collect();
-        for group in groups(world) {
-            self.check_shard_when_quiet(world, &group, &acknowledged)?;
+        for group in shards(cluster) {
+            self.check_shard_when_quiet(cluster, &group, &acknowledged)?;
         }
         Ok(())
     }
 
-    fn is_quiet(&self, _world: &World, _facts: &Facts) -> bool {
+    fn is_quiet(&self, _world: &dyn ClusterView, _facts: &Facts) -> bool {
         // Equal replicas are enough, and the check above takes long.
         true
     }
 }
 
 impl GossipInvariants {
-    pub(super) fn new(architecture: &Architecture) -> Option<Self> {
+    pub(super) fn new(gossip: &GossipConfig, server: &ServerOptions) -> Self {
         // Without anti-entropy, replicas may never notice that a deleted value has reappeared.
-        let gossip = architecture.gossip()?;
         let has_certificates = gossip.anti_entropy && gossip.certificates.is_limited();
-        Some(Self {
+        Self {
             certificates: has_certificates.then(|| gossip.certificates.clone()),
-            has_dedupe: architecture.server.dedupe,
-            has_journal: architecture.server.journal,
+            has_dedupe: server.dedupe,
+            has_journal: server.journal,
             ..Self::default()
-        })
+        }
     }
 
-    /// Handles a crash. Writes that no other server has seen may be lost, so R3 no longer expects them.
-    fn on_crash(&mut self, node: NodeId, world: &World, facts: &Facts) {
-        self.durable.insert(node, world.disk(node).last_write());
-        let others = world.node_ids().filter(|other| *other != node && world.is_up(*other));
-        let others: Vec<(NodeId, &Server)> =
-            others.filter_map(|other| Some((other, world.node(other).as_server()?))).collect();
+    /// Handles a crash. Writes that no other server has seen may be lost, so convergence no longer needs them.
+    fn on_crash(&mut self, node: NodeId, cluster: &dyn ClusterView, facts: &Facts) {
+        self.durable.insert(node, cluster.disk(node).last_write());
+        let others = cluster.node_ids().filter(|other| *other != node && cluster.is_up(*other));
+        let others: Vec<(NodeId, &Server)> = others.filter_map(|other| Some((other, cluster.server(other)?))).collect();
         let requests = facts.requests.values().filter(|request| request.op.is_write());
         let is_elsewhere = |request: &Request| others.iter().any(|(_, server)| self.has_seen(request, server));
         let may_be_lost = |request: &&Arc<Request>| self.reached.contains(&request.id) && !is_elsewhere(request);
@@ -228,52 +249,46 @@ impl GossipInvariants {
         // site.
         let keeps = |key: &Key, (other, server): &(NodeId, &Server)| {
             let StorageRef::Lattice(store) = server.storage() else { return false };
-            let is_asleep = server.gossip().is_some_and(|gossip| gossip.dormant().keys().any(|it| it == key));
+            let is_asleep = gossip(server).is_some_and(|gossip| gossip.dormant().keys().any(|it| it == key));
             let certificate = store.get(key).and_then(Stored::certificate);
             let sites = certificate.and_then(|certificate| certificate.retained_by.as_deref());
             is_asleep || sites.is_some_and(|sites| sites.contains(other))
         };
         let recovers = |key: &Key| {
-            let store = world.node(node).as_server().and_then(Server::as_store).filter(|_| self.has_journal);
-            store.is_some_and(|store| store.replays_certificate(world.disk(node), key, node))
+            let before = self.past.get(node).filter(|_| self.has_journal);
+            before.is_some_and(|before| DirectServer::replays_certificate(&before.store, cluster.disk(node), key, node))
         };
         let is_kept = |key: &Key| others.iter().any(|other| keeps(key, other)) || recovers(key);
         let deleted = self.deleted.iter().filter(|(key, _)| !is_kept(key));
         self.forgotten.extend(deleted.map(|(key, (rank, _))| (key.clone(), *rank)));
     }
 
-    /// Checks that a retention site still has the death certificates that were on its disk when it crashed (R10).
-    fn check_recovered(
-        &mut self,
-        change: &SteppedNode<'_>,
-        server: &Server,
-        store: &LatticeKVSCore,
-        now: Time,
-    ) -> Found {
-        let (Some(gossip), Some(certificates)) = (server.gossip(), &self.certificates) else { return Ok(()) };
-        let (node, dormant) = (change.node, gossip.dormant());
+    /// Checks that a retention site still has the death certificates that were on its disk when it crashed.
+    fn check_recovered(&mut self, step: &Step<'_>, server: &Server, store: &LatticeKVSCore, now: Time) -> Checked {
+        let (Some(gossip), Some(certificates)) = (gossip(server), &self.certificates) else { return Ok(()) };
+        let (node, dormant) = (step.node, gossip.dormant());
         let is_kept = |key: &Key| store.get(key).is_some() || dormant.get(key).is_some();
-        if change.has_started {
+        if step.has_started {
             let durable = self.durable.get(&node).copied().unwrap_or_default();
             let of_site = self.on_disk.iter().filter(|((site, _), _)| *site == node);
             // The numbers of writes begin again if the disk was replaced while the server was down. A key can have
             // moved to another shard.
-            let is_same_disk = change.world.disk(node).last_write() >= durable;
+            let is_same_disk = step.cluster.disk(node).last_write() >= durable;
             let is_here =
-                |key: &Key| server.sharding().is_none_or(|sharding| sharding.ownership(key) == Ownership::Here);
+                |key: &Key| sharding(server).is_none_or(|sharding| sharding.ownership(key) == Ownership::Here);
             let mut must_exist = of_site
                 .filter(|((_, key), (write, until))| is_same_disk && is_here(key) && *write <= durable && now < *until);
             if let Some(((_, key), _)) = must_exist.find(|((_, key), _)| !is_kept(key)) {
-                return Err((
-                    "R10",
+                return violated(
+                    "certificate retention",
                     format!("the death certificate of {key} was on its disk, and is gone after a crash"),
-                ));
+                );
             }
         }
-        self.on_disk.retain(|(site, key), _| *site != node || !change.has_started && is_kept(key));
+        self.on_disk.retain(|(site, key), _| *site != node || !step.has_started && is_kept(key));
         let active = store.iter().filter_map(|(key, stored)| Some((key, stored.certificate()?)));
         let asleep = dormant.keys().filter_map(|key| Some((key, dormant.get(key)?)));
-        let last_write = change.world.disk(node).last_write();
+        let last_write = step.cluster.disk(node).last_write();
         for (key, certificate) in active.chain(asleep).filter(|(_, certificate)| is_site(certificate, node)) {
             let until = certificate.activated + certificates.lifetime();
             self.on_disk.entry((node, key.clone())).or_insert((last_write, until));
@@ -315,20 +330,19 @@ impl GossipInvariants {
         }
     }
 
-    /// A write was answered: the version that it made must depend on everything that its client had seen (C3). That
+    /// A write was answered: the version that it made must depend on everything that its client had seen. That
     /// includes deletions: a client that sees the deletion must also see its causes.
-    fn check_dependencies(&self, request: &Request, made: &Dependencies) -> Found {
+    fn check_dependencies(&self, request: &Request, made: &Dependencies) -> Checked {
         let Some(seen) = request.seen.versions.as_deref() else { return Ok(()) };
         for (key, Max(version)) in &made.0 {
             let Some(causes) = self.causes.get(&(key.clone(), *version)) else { continue };
-            let is_missing =
-                |(cause, needed): &(&Key, &Max<kvs_core::lattice::CausalVersion>)| causes.0.get(*cause) < Some(*needed);
+            let is_missing = |(cause, needed): &(&Key, &Max<CausalVersion>)| causes.0.get(*cause) < Some(*needed);
             if let Some((cause, _)) = seen.0.iter().find(is_missing) {
                 let what = format!(
                     "{} has made {version}, which does not depend on what its client had seen of {cause}",
                     request.op
                 );
-                return Err(("C3", what));
+                return violated("complete dependencies", what);
             }
         }
         Ok(())
@@ -341,7 +355,7 @@ impl GossipInvariants {
         server: &Server,
         store: &LatticeKVSCore,
         now: Time,
-    ) -> Found {
+    ) -> Checked {
         for (key, stored) in store.iter() {
             let old = old_store.and_then(|store| store.get(key));
             if !old.is_some_and(|old| old.is_same(stored)) {
@@ -350,14 +364,17 @@ impl GossipInvariants {
         }
         let old_entries = old_store.into_iter().flat_map(LatticeKVSCore::iter);
         for (key, stored) in old_entries.filter(|(key, _)| store.get(key).is_none()) {
-            let has_moved = server.sharding().is_some_and(|sharding| sharding.ownership(key) == Ownership::Elsewhere);
-            check(stored.certificate().is_some() || has_moved, "R2", || format!("{key} is gone"))?;
+            let has_moved = sharding(server).is_some_and(|sharding| sharding.ownership(key) == Ownership::Elsewhere);
+            check(stored.certificate().is_some() || has_moved, "monotonic state", || format!("{key} is gone"))?;
             if let (Some(certificate), Some(certificates)) = (stored.certificate(), &self.certificates)
                 && !has_moved
                 && now.since(certificate.activated) < certificates.age
             {
                 let (age, least) = (now.since(certificate.activated), certificates.age);
-                return Err(("R10", format!("the death certificate of {key} was dropped after {age}, not {least}")));
+                return violated(
+                    "certificate retention",
+                    format!("the death certificate of {key} was dropped after {age}, not {least}"),
+                );
             }
             // The key has moved away, or its certificate has expired. Replaced versions may now reappear until a
             // dormant certificate awakens.
@@ -368,7 +385,7 @@ impl GossipInvariants {
         Ok(())
     }
 
-    fn check_key(&mut self, node: NodeId, key: &Key, old: Option<&Stored>, new: &Stored) -> Found {
+    fn check_key(&mut self, node: NodeId, key: &Key, old: Option<&Stored>, new: &Stored) -> Checked {
         let states = self.states.entry(key.clone()).or_default();
         if states.len() < STATES_MAX && !states.contains(new) {
             states.push(new.clone());
@@ -376,7 +393,7 @@ impl GossipInvariants {
         if let Some(old) = old
             && !is_at_most(old, new)
         {
-            return Err(("R2", format!("the new value of {key} has lost a part of the old one")));
+            return violated("monotonic state", format!("the new value of {key} has lost a part of the old one"));
         }
         if let Some(wrapper) = new.get::<Causal>() {
             self.causes.entry((key.clone(), wrapper.version)).or_insert_with(|| wrapper.dependencies.clone());
@@ -386,7 +403,10 @@ impl GossipInvariants {
             && let Some((cause, _)) =
                 wrapper.dependencies.0.iter().find(|(_, version)| version.0.lamport >= wrapper.version.lamport)
         {
-            return Err(("C2", format!("{key}: version {} is not newer than its dependency {cause}", wrapper.version)));
+            return violated(
+                "causal version order",
+                format!("{key}: version {} is not newer than its dependency {cause}", wrapper.version),
+            );
         }
         if let (Some(certificates), Some(lww), Some(certificate)) =
             (&self.certificates, new.get::<LastWriteWins>(), new.certificate())
@@ -399,11 +419,16 @@ impl GossipInvariants {
         for (version, value) in &versions {
             let name = (key.clone(), version.clone());
             let known = self.values.entry(name).or_insert_with(|| value.clone());
-            check(known == value, "R5", || format!("{key}: version {version} means both {known} and {value}"))?;
+            check(known == value, "unique versions", || {
+                format!("{key}: version {version} means both {known} and {value}")
+            })?;
         }
         let gone = self.gone.entry(node).or_default();
         if let Some(back) = versions.keys().find(|version| gone.contains(&(key.clone(), (*version).clone()))) {
-            return Err(("R4", format!("{key}: {back} was replaced here, but has reappeared")));
+            return violated(
+                "replaced versions stay gone",
+                format!("{key}: {back} was replaced here, but has reappeared"),
+            );
         }
         let replaced = old.map(self::versions).unwrap_or_default();
         gone.extend(
@@ -415,9 +440,9 @@ impl GossipInvariants {
         Ok(())
     }
 
-    /// A deletion gets its timestamp when a client requests it, and keeps it (R9). A new timestamp would also delete
+    /// A deletion gets its timestamp when a client requests it, and keeps it. A new timestamp would also delete
     /// later writes.
-    fn check_deletion(&mut self, key: &Key, new: &Stored) -> Found {
+    fn check_deletion(&mut self, key: &Key, new: &Stored) -> Checked {
         let Some(lww) = new.get::<LastWriteWins>() else { return Ok(()) };
         if new.certificate().is_none() || !self.has_dedupe {
             return Ok(());
@@ -430,30 +455,35 @@ impl GossipInvariants {
             return Ok(());
         }
         let (count, time) = (stamped.len(), lww.time);
-        Err((
-            "R9",
+        violated(
+            "deletion timestamps",
             format!("clients deleted {key} {asked} times at one server, which made {count} timestamps, such as {time}"),
-        ))
+        )
     }
 
     /// Checks the replicas of one shard.
-    fn check_shard_when_quiet(&self, world: &World, group: &[NodeId], acknowledged: &[&Arc<Request>]) -> FoundAt {
-        let stores = group.iter().filter_map(|node| match world.node(*node).as_server()?.storage() {
+    fn check_shard_when_quiet(
+        &self,
+        cluster: &dyn ClusterView,
+        group: &[NodeId],
+        acknowledged: &[&Arc<Request>],
+    ) -> Checked {
+        let stores = group.iter().filter_map(|node| match cluster.server(*node)?.storage() {
             StorageRef::Lattice(store) => Some((*node, store)),
             _ => None,
         });
         let stores: Vec<(NodeId, &LatticeKVSCore)> = stores.collect();
         let Some((one, first)) = stores.first().copied() else { return Ok(()) };
-        let sharding = world.node(one).as_server().and_then(Server::sharding);
+        let sharding = cluster.server(one).and_then(sharding);
         let is_theirs = |key: &Key| sharding.is_none_or(|sharding| sharding.ownership(key) != Ownership::Elsewhere);
-        self.check_deletions(world, first)?;
+        self.check_deletions(cluster, first)?;
         for (node, store) in stores.iter().copied() {
             if !first.visible().eq(store.visible()) {
-                return Err((
-                    "R3",
+                return violated_at(
+                    "replica convergence",
                     node,
                     "its data differs from the first replica's, and no update is in flight".to_string(),
-                ));
+                );
             }
         }
         // A crash erases writes that only that replica had.
@@ -465,35 +495,37 @@ impl GossipInvariants {
                 && let Some((_, value)) = register.versions().find(|(dot, _)| request.context.covers(*dot))
             {
                 let what = format!("{} was acknowledged, but has not replaced {value}, which it had seen", request.op);
-                return Err(("R3", NodeId(0), what));
+                return violated_at("replica convergence", NodeId(0), what);
             }
             if let KVSOperation::Put(key, value) = &request.op
                 // Replicas that agree that a key is deleted can have death certificates of different deletions.
                 && !stores.iter().any(|(_, store)| self.is_reflected(key, value, store))
             {
-                return Err((
-                    "R3",
+                return violated_at(
+                    "replica convergence",
                     NodeId(0),
                     format!("put {key}={value} was acknowledged, but no replica has received it"),
-                ));
+                );
             }
         }
         Ok(())
     }
 
-    /// Checks that no deleted value has reappeared while a certificate should prevent it (R8).
-    fn check_deletions(&self, world: &World, store: &LatticeKVSCore) -> FoundAt {
+    /// Checks that no deleted value has reappeared while a certificate should prevent it.
+    fn check_deletions(&self, cluster: &dyn ClusterView, store: &LatticeKVSCore) -> Checked {
         let back = self.deleted.iter().find(|(key, (rank, until))| {
             let is_older = |stored: &Stored| {
                 stored.get::<LastWriteWins>().is_some_and(|lww| lww.certificate().is_none() && lww.rank() < *rank)
             };
             let is_forgotten = self.forgotten.get(key).is_some_and(|forgotten| forgotten >= rank);
-            world.now() < *until && !is_forgotten && store.get(key).is_some_and(is_older)
+            cluster.now() < *until && !is_forgotten && store.get(key).is_some_and(is_older)
         });
         match back {
-            Some((key, ((time, _), _))) => {
-                Err(("R8", NodeId(0), format!("{key} was deleted at {time}, but an older value has reappeared")))
-            }
+            Some((key, ((time, _), _))) => violated_at(
+                "no resurrection",
+                NodeId(0),
+                format!("{key} was deleted at {time}, but an older value has reappeared"),
+            ),
             None => Ok(()),
         }
     }
@@ -524,15 +556,29 @@ impl GossipInvariants {
     }
 }
 
-/// Checks that a replica answers a read with what it stores (G4). Reads the store directly, since the server's own read
+fn gossip(server: &Server) -> Option<&EpidemicGossip> {
+    server.get().and_then(DirectServer::gossip)
+}
+
+/// Returns the replicas that are up, by their shard in the newest shard map.
+fn shards(cluster: &dyn ClusterView) -> Vec<Vec<NodeId>> {
+    let is_replica = |node: &NodeId| cluster.is_up(*node) && cluster.server(*node).is_some();
+    let views = cluster.node_ids().filter_map(|node| Some(sharding(cluster.server(node)?)?.map().view()));
+    let replicas: Vec<NodeId> = cluster.node_ids().filter(is_replica).collect();
+    let Some(view) = views.max_by_key(|view| view.epoch) else { return vec![replicas] };
+    let members = |shard: &Shard| replicas.iter().copied().filter(|node| shard.nodes.contains(node)).collect();
+    view.shards.iter().map(members).collect()
+}
+
+/// Checks that a replica answers a read with what it stores. Reads the store directly, since the server's own read
 /// path is what this checks.
-fn returns_what_is_stored(key: &Key, response: &Response, server: &Server) -> Found {
+fn returns_what_is_stored(key: &Key, response: &Response, server: &Server) -> Checked {
     let StorageRef::Lattice(store) = server.storage() else { return Ok(()) };
     let held = store.get(key);
     let values = held.map(Stored::values).unwrap_or_default();
     let context = held.map(Stored::context).unwrap_or_default();
     let held = KVSResponse::GetResult { values, context };
-    check(held == response.result, "G4", || {
+    check(held == response.result, "reads return written values", || {
         format!("a read of {key} was answered {}, but the store has {held}", response.result)
     })
 }
@@ -560,7 +606,7 @@ fn is_site(certificate: &DeathCertificate, node: NodeId) -> bool {
 }
 
 /// Checks that a retention site keeps each death certificate dormant until it has expired, awakens, or moves to another
-/// shard (R10).
+/// shard.
 fn check_dormant(
     node: NodeId,
     before: &ReplicaState,
@@ -568,18 +614,21 @@ fn check_dormant(
     store: &LatticeKVSCore,
     certificates: &Certificates,
     now: Time,
-) -> Found {
-    let Some(dormant) = server.gossip().map(EpidemicGossip::dormant) else { return Ok(()) };
+) -> Checked {
+    let Some(dormant) = gossip(server).map(EpidemicGossip::dormant) else { return Ok(()) };
     let active = before.store.iter().filter_map(|(key, stored)| Some((key, stored.certificate()?)));
     let asleep = before.dormant.keys().filter_map(|key| Some((key, before.dormant.get(key)?)));
     let awakened = before.dormant.keys().filter(|key| dormant.get(key).is_none());
     let mut awakened = awakened.filter_map(|key| Some((key, store.get(key)?.certificate()?)));
     if let Some((key, _)) = awakened.find(|(_, certificate)| now.since(certificate.activated) >= certificates.age) {
-        return Err(("R10", format!("the death certificate of {key} has awakened, but it would expire at once")));
+        return violated(
+            "certificate retention",
+            format!("the death certificate of {key} has awakened, but it would expire at once"),
+        );
     }
     let mut known = active.filter(|(_, certificate)| is_site(certificate, node)).chain(asleep);
     let is_lost = |(key, certificate): &(&Key, &DeathCertificate)| {
-        let has_moved = server.sharding().is_some_and(|sharding| sharding.ownership(key) == Ownership::Elsewhere);
+        let has_moved = sharding(server).is_some_and(|sharding| sharding.ownership(key) == Ownership::Elsewhere);
         let is_kept = store.get(key).is_some() || dormant.get(key).is_some() || has_moved;
         !is_kept && now.since(certificate.activated) < certificates.lifetime()
     };
@@ -587,21 +636,24 @@ fn check_dormant(
         None => Ok(()),
         Some((key, certificate)) => {
             let (age, least) = (now.since(certificate.activated), certificates.lifetime());
-            Err(("R10", format!("the dormant death certificate of {key} was dropped after {age}, not {least}")))
+            violated(
+                "certificate retention",
+                format!("the dormant death certificate of {key} was dropped after {age}, not {least}"),
+            )
         }
     }
 }
 
-/// Checks that newly applied updates came after all their dependencies (R7).
-fn causes(before: Option<&ReplicaState>, server: &Server) -> Found {
-    let Some(now) = server.gossip().and_then(EpidemicGossip::updates) else { return Ok(()) };
+/// Checks that newly applied updates came after all their dependencies.
+fn causes(before: Option<&ReplicaState>, server: &Server) -> Checked {
+    let Some(now) = gossip(server).and_then(EpidemicGossip::updates) else { return Ok(()) };
     let before = before.and_then(|before| before.applied.as_ref());
     for (replica, count) in now.applied().iter() {
         for count in before.map_or(0, |before| before.get(replica)) + 1..=count {
             let item = now.get(Dot { replica, count });
             check(
                 item.is_some_and(|item| item.deps.as_ref().is_some_and(|deps| now.applied().has_seen(deps))),
-                "R7",
+                "causal delivery",
                 || format!("update {count} of {replica} was applied before its dependencies"),
             )?;
         }
@@ -609,15 +661,17 @@ fn causes(before: Option<&ReplicaState>, server: &Server) -> Found {
     Ok(())
 }
 
-/// Checks that rumors stay removed until their key changes (R6).
-fn rumors(before: Option<&ReplicaState>, server: &Server) -> Found {
+/// Checks that rumors stay removed until their key changes.
+fn rumors(before: Option<&ReplicaState>, server: &Server) -> Checked {
     let old = before.and_then(|before| before.rumors.as_ref());
-    let (Some(old), Some(new)) = (old, server.gossip().map(EpidemicGossip::rumors)) else { return Ok(()) };
+    let (Some(old), Some(new)) = (old, gossip(server).map(EpidemicGossip::rumors)) else { return Ok(()) };
     if old == new {
         return Ok(());
     }
     for key in old.keys() {
-        check(new.get(key) >= old.get(key), "R6", || format!("the rumor of {key} is gone, or is older than before"))?;
+        check(new.get(key) >= old.get(key), "removed rumors stay removed", || {
+            format!("the rumor of {key} is gone, or is older than before")
+        })?;
     }
     Ok(())
 }

@@ -1,5 +1,7 @@
 //! Servers that each store a part of the keys.
 
+pub(super) mod invariants;
+
 use crate::zoo::{Shards, Store, StoreInfo};
 
 const INFO: StoreInfo = StoreInfo {
