@@ -2,6 +2,7 @@
 //! protocols' own state, with the history, or with a value that follows from the schedule.
 
 use kvs_core::process::NodeId;
+use kvs_core::server::ReplicatedLog;
 use kvs_core::stores::raft::Raft;
 use kvs_core::time::Time;
 use kvs_draw::figure::{Drawing, Figure, View, draw};
@@ -86,7 +87,7 @@ fn logs_count_only_copies_of_the_same_term_as_in_figure_8_of_the_raft_paper() {
 }
 
 fn raft(world: &World, node: NodeId) -> &Raft {
-    world.node(node).as_server().unwrap().raft().unwrap()
+    world.node(node).get::<ReplicatedLog<Raft>>().unwrap().agreement()
 }
 
 /// Compares each count in the logs with Raft's own. Returns how many counts there are.

@@ -57,7 +57,7 @@ fn rumor(config: &GossipConfig, seed: u64) -> (f64, f64) {
         let world = sim.world();
         world.node_ids().filter_map(move |node| world.node(node).as_server()).cloned().collect::<Vec<_>>()
     };
-    let is_hot = |sim: &Sim| servers(sim).iter().any(|server| server.gossip().is_some_and(|gossip| gossip.hot() > 0));
+    let is_hot = |sim: &Sim| servers(sim).iter().any(|server| server.status().spreading > 0);
     for cycle in 1..=200_u64 {
         sim.advance_to(Time::ZERO + CYCLE.saturating_mul(cycle) + Span::from_ms(90), &mut told);
         if !is_hot(&sim) {

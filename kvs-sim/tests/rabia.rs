@@ -11,6 +11,7 @@ use kvs_core::op::{ClientId, KVSOperation, Key, RequestId, Value};
 use kvs_core::process::{Clocks, Effect, Event, NodeId};
 use kvs_core::process::{Host, PeerMessage, Server};
 use kvs_core::request::Request;
+use kvs_core::server::ReplicatedLog;
 use kvs_core::stores::rabia::agreement::{Parameters, Said, SlotAgreement, Turn};
 use kvs_core::stores::rabia::{Message, Rabia, RabiaOptions, TOO_FAR};
 use kvs_core::time::Time;
@@ -136,7 +137,7 @@ impl Alone {
     }
 
     fn rabia(&self) -> &Rabia {
-        self.0.as_ref().and_then(Server::rabia).expect("it has heard a message")
+        self.0.as_ref().and_then(Server::get::<ReplicatedLog<Rabia>>).expect("it has heard a message").agreement()
     }
 }
 

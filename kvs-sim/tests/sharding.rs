@@ -155,7 +155,7 @@ fn moves(outcome: &ScheduleOutcome) -> (usize, BTreeMap<String, u32>) {
     let mut kept: BTreeMap<Key, BTreeSet<String>> = BTreeMap::new();
     for server in recording.architecture.server_ids() {
         let server = world.node(server).as_server().expect("a server");
-        let map = server.sharding().expect("shards").map();
+        let map = server.status().shards.expect("shards").map;
         for key in server.storage().keys() {
             kept.entry(key.clone()).or_default().insert(map.shard_of(&key).name.to_string());
         }

@@ -4,7 +4,6 @@
 pub mod abd;
 pub mod dynamo;
 pub mod followers;
-mod internals;
 pub mod local;
 pub mod own;
 pub mod paxos;

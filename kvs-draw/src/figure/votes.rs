@@ -118,7 +118,7 @@ fn omits_a_vote(rounds: &[Round], first_slot: u64, acceptor: NodeId, message: &M
 
 /// Returns how many voters must agree in a round.
 fn quorum(run: Run<'_>, round: &Round, majority: usize) -> usize {
-    let Some(options) = run.store.abd() else { return majority };
+    let Some(options) = run.store.protocol.downcast_ref::<abd::Options>() else { return majority };
     let (read, write) = options.quorums(run.store.servers);
     (if round.value.is_empty() { read } else { write }) as usize
 }
@@ -186,7 +186,8 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
     };
     let group = run.store.groups().find(|group| group.contains(&last)).unwrap_or_default();
     rounds.retain(|round| group.contains(&round.leader.0));
-    let votes = |node: &NodeId| run.store.abd().is_some() || run.store.role(*node) == Role::Acceptor;
+    let is_abd = run.store.protocol.downcast_ref::<abd::Options>().is_some();
+    let votes = |node: &NodeId| is_abd || run.store.role(*node) == Role::Acceptor;
     let voters: Vec<NodeId> = group.map(NodeId).filter(votes).collect();
     let majority = voters.len() / 2 + 1;
     // A no-op that was chosen tells nothing.
@@ -203,12 +204,7 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
         canvas.text(look, (MARGIN, row(index)), START, run.name(*voter));
     }
     if !canvas.is_narrow() {
-        canvas.text(
-            "muted",
-            (MARGIN, HEAD - 10.0),
-            START,
-            if run.store.abd().is_some() { "replicas" } else { "acceptors" },
-        );
+        canvas.text("muted", (MARGIN, HEAD - 10.0), START, if is_abd { "replicas" } else { "acceptors" });
     }
     for (column, round) in rounds.iter().enumerate() {
         let x = left + width * (column as f64 + 0.5);
@@ -240,7 +236,7 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
                     ("tint", "bad", "forgot".into(), "its vote".into())
                 }
                 Some(Vote::Yes(has)) if has.is_empty() => ("tint", color, String::new(), "promises".into()),
-                Some(Vote::Yes(has)) if run.store.abd().is_some() => ("tint", color, has.clone(), String::new()),
+                Some(Vote::Yes(has)) if is_abd => ("tint", color, has.clone(), String::new()),
                 Some(Vote::Yes(has)) => ("tint thick", color, format!("has {has}"), "promises".into()),
                 Some(Vote::No(higher)) => ("stroke", "muted", "no".into(), format!("promised {higher}")),
                 Some(Vote::Lost(why)) => ("stroke dashed", "bad", String::new(), (*why).into()),

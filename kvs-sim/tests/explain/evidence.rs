@@ -171,7 +171,7 @@ fn has_happened(event: &Event, asked: Option<&Key>, cited: &[Sequence], run: &Ru
             command(node, at).zip(command(*first, *then)).is_some_and(|(one, other)| one != other)
         }
         EventKind::Acquired => {
-            let owns = |at| state(node, at).and_then(|it| Some(it.as_server()?.shard_map()?.owns(node, key?)));
+            let owns = |at| state(node, at).and_then(|it| Some(it.status().shards?.map.owns(node, key?)));
             owns(at) == Some(true) && owns(before(at)) != Some(true)
         }
         EventKind::Answered { had, asked, holders, .. } => {

@@ -42,7 +42,7 @@ fn each_fault_hits_each_role_of_each_store() {
             let has_disk = all.iter().any(|sights| sights.with_disk.contains(&role));
             let applies = |fault: &Fault| match fault {
                 FlippedBit | DamagedFile => has_disk,
-                Wipe => store.architecture().gossip().is_some(),
+                Wipe => store.properties().gossip_round.is_some(),
                 // The clocks of clients are set instead.
                 Skew | Drift => store.name != "transactions",
                 // These have no timers.

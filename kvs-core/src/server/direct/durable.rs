@@ -156,7 +156,6 @@ impl DirectServer {
         let sites = certificate.and_then(|certificate| certificate.retained_by.as_deref());
         dormant.keys().any(|it| it == key) || sites.is_some_and(|sites| sites.contains(&me))
     }
-
 }
 
 /// Applies the records of a recovered journal to its snapshot.

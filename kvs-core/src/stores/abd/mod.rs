@@ -224,7 +224,7 @@ impl Process for Abd {
 
 impl Abd {
     /// Returns the tags of all keys, including deleted ones.
-    pub fn tags(&self) -> &SortedMap<Key, Tag> {
+    fn tags(&self) -> &SortedMap<Key, Tag> {
         self.registers.tags()
     }
 

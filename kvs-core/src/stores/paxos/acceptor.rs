@@ -250,7 +250,7 @@ impl Acceptor {
 
     /// Returns the ballot of the leader to which a lease binds this acceptor, and when it ends. `now` is the acceptor's
     /// monotonic clock.
-    pub fn lease(&self, now: Instant) -> Option<(Ballot, Instant)> {
+    pub(super) fn lease(&self, now: Instant) -> Option<(Ballot, Instant)> {
         let Lease { ballot, until } = self.lease?;
         if now < until && self.config.rules.is_on(Rule::LeasesBind) { Some((ballot, until)) } else { None }
     }

@@ -15,7 +15,8 @@ use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::ops::Range;
 
-use super::{Acceptor, Ballot, Leader, Message, P2a, PaxosConfig, Proposer, Replica};
+use super::leader::Leader;
+use super::{Acceptor, Ballot, Message, P2a, PaxosConfig, Proposer, Replica};
 use crate::consensus::{LogCommand, Progress, ReadMode};
 use crate::invariant::{
     Checked, ClusterView, Facts, Invariant, Loss, PreviousStates, Step, WorldEvent, check, violated, violated_at,

@@ -71,7 +71,7 @@ struct Leases {
 
 /// The state of a proposer that leads, with one ballot.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Leader {
+pub(super) struct Leader {
     #[serde(skip)]
     config: Arc<PaxosConfig>,
     #[serde(skip)]
@@ -123,19 +123,18 @@ impl Leader {
         }
     }
 
-    /// Returns the leader's ballot.
-    pub fn ballot(&self) -> Ballot {
+    pub(super) fn ballot(&self) -> Ballot {
         self.ballot
     }
 
     /// Whether the leader knows all commands that were chosen before it led.
-    pub fn knows_the_past(&self) -> bool {
+    pub(super) fn knows_the_past(&self) -> bool {
         self.commit > self.own_slot
     }
 
     /// Whether the leader holds a lease: a majority of acceptors follows no one else for now. `now` is this node's
     /// monotonic clock.
-    pub fn has_lease(&self, now: Instant) -> bool {
+    pub(super) fn has_lease(&self, now: Instant) -> bool {
         self.leases.until.is_some_and(|until| now < until)
     }
 

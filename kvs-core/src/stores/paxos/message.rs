@@ -212,8 +212,7 @@ pub enum Timer {
 }
 
 impl Timer {
-    /// Describes what happens when the timer fires.
-    pub fn label(&self) -> Label<'_> {
+    pub(super) fn label(&self) -> Label<'_> {
         let words = match self {
             Self::SendIAmLeader => "sends a heartbeat",
             Self::CheckIAmLeader => "checks for a leader's heartbeat",

@@ -31,7 +31,7 @@ use alloc::sync::Arc;
 
 pub use acceptor::{Acceptor, LEASED, LOST_VOTES, STALE_BALLOT};
 pub use enforcer::SlotOrderEnforcer;
-pub use leader::{FILLED, Leader, NO_LEASE, QUEUED, STALE_VOTE};
+pub use leader::{FILLED, NO_LEASE, QUEUED, STALE_VOTE};
 pub use message::{LogValue, Message, Timer};
 pub use options::{Adopts, Cluster, GapBuffer, PaxosConfig, PaxosRole, Reproposes, Rule, TruncatesAt};
 pub use proposer::{LEADS, Proposer, STEPPED_DOWN};

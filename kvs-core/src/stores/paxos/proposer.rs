@@ -373,7 +373,7 @@ impl Proposer {
     }
 
     /// Returns the leader state, if this proposer leads.
-    pub fn leader(&self) -> Option<&Leader> {
+    pub(super) fn leader(&self) -> Option<&Leader> {
         match &self.phase {
             Phase::Lead(leader) => Some(leader),
             Phase::Follower | Phase::Prepare(_) => None,

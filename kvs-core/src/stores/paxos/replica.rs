@@ -309,12 +309,12 @@ impl Replica {
     }
 
     /// Returns the first slot that is not executed.
-    pub fn applied(&self) -> u64 {
+    pub(super) fn applied(&self) -> u64 {
         self.enforcer.next()
     }
 
     /// Returns the first slot that the snapshot on a disk does not cover; 0 if there is no snapshot.
-    pub fn durable_slot(disk: &Disk) -> u64 {
+    pub(super) fn durable_slot(disk: &Disk) -> u64 {
         let kept = Journal::<Checkpoint, ()>::look(disk);
         kept.map_or(0, |(snapshot, _)| snapshot.slot_out)
     }

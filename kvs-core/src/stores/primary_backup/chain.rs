@@ -63,7 +63,7 @@ impl PrimaryBackup {
     }
 
     /// Returns the last operation that the tail is known to have.
-    pub fn finished(&self) -> u64 {
+    pub(super) fn finished(&self) -> u64 {
         self.pending.first_key_value().map_or(self.last_op, |(opn, _)| opn.saturating_sub(1))
     }
 

@@ -37,7 +37,7 @@ impl PrimaryBackup {
 
     /// Whether the server holds a lease, so that no newer view exists in which another server answers reads. `now` is
     /// this server's monotonic clock.
-    pub fn has_lease(&self, now: Instant) -> bool {
+    pub(super) fn has_lease(&self, now: Instant) -> bool {
         let is_held = |at: Instant| now < at + self.options.held_lease();
         self.options.reads == Reads::Lease && self.is_reader() && self.leased_at.is_some_and(is_held)
     }

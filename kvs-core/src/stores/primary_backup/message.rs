@@ -139,8 +139,7 @@ pub enum Timer {
 }
 
 impl Timer {
-    /// Describes what happens when the timer fires.
-    pub fn label(&self) -> Label<'_> {
+    pub(super) fn label(&self) -> Label<'_> {
         let words = match self {
             Self::Ping => "sends a ping",
             Self::PingCheck => "checks for pings",

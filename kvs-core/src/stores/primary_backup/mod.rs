@@ -380,42 +380,42 @@ impl PrimaryBackup {
     // ---- status
 
     /// Returns the view that the server is in.
-    pub fn view(&self) -> &PrimaryView {
+    fn view(&self) -> &PrimaryView {
         &self.view
     }
 
     /// Returns the newest view for which the server has the complete state; 0 if it has lost its state.
-    pub fn complete_in(&self) -> u32 {
+    fn complete_in(&self) -> u32 {
         self.complete_in
     }
 
     /// Returns the number of the last operation applied here.
-    pub fn last_op(&self) -> u64 {
+    fn last_op(&self) -> u64 {
         self.last_op
     }
 
     /// Returns the last operations applied: number, view, request.
-    pub fn recent(&self) -> &[(u64, u32, Arc<Request>)] {
+    fn recent(&self) -> &[(u64, u32, Arc<Request>)] {
         &self.recent
     }
 
     /// Whether this incarnation of the server is the primary of its view.
-    pub fn leads(&self) -> bool {
+    fn leads(&self) -> bool {
         self.view.primary.is_some_and(|primary| self.is_me(primary))
     }
 
     /// Whether this incarnation of the server is a backup of its view.
-    pub fn follows(&self) -> bool {
+    fn follows(&self) -> bool {
         self.view.backups.iter().any(|backup| self.is_me(*backup))
     }
 
     /// Whether this incarnation of the server is in its view. Otherwise it is idle, and its state may be old.
-    pub fn is_member(&self) -> bool {
+    fn is_member(&self) -> bool {
         self.leads() || self.follows()
     }
 
     /// Whether the server is primary and all its backups have the state, so that it replies to clients.
-    pub fn is_in_place(&self) -> bool {
+    fn is_in_place(&self) -> bool {
         self.leads() && self.is_in_place
     }
 
@@ -443,7 +443,7 @@ impl PrimaryBackup {
 
     /// Whether all members have applied every operation that this server has applied. True for a primary in place and
     /// for the tail of a chain, because they apply last.
-    pub fn completes(&self) -> bool {
+    fn completes(&self) -> bool {
         match self.options.form {
             Form::PrimaryBackup => self.is_in_place(),
             Form::Chain => self.is_tail() && self.complete_in == self.view.number,
@@ -451,27 +451,27 @@ impl PrimaryBackup {
     }
 
     /// Whether the server replies to clients that sent their request to another server.
-    pub fn answers_for_others(&self) -> bool {
+    fn answers_for_others(&self) -> bool {
         self.options.form == Form::Chain
     }
 
     /// Returns the last view whose operations this server has completely.
-    pub fn has_all_until(&self) -> u32 {
+    fn has_all_until(&self) -> u32 {
         self.complete_in.max(self.idle_until)
     }
 
     /// Whether the server has the state with which a view starts.
-    pub fn has_state_for(&self, view: &PrimaryView) -> bool {
+    fn has_state_for(&self, view: &PrimaryView) -> bool {
         self.has_all_until() >= view.from
     }
 
     /// Returns the external view with this number, if the server knows it.
-    pub fn known(&self, number: u32) -> Option<&PrimaryView> {
+    fn known(&self, number: u32) -> Option<&PrimaryView> {
         self.known.iter().find(|view| view.number == number).map(|view| &**view)
     }
 
     /// Whether this incarnation of the server was running when an external view was announced.
-    pub fn was_there_before(&self, number: u32) -> bool {
+    fn was_there_before(&self, number: u32) -> bool {
         self.born_in.is_some_and(|born_in| born_in < number)
     }
 

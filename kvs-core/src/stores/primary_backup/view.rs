@@ -31,17 +31,17 @@ pub struct PrimaryView {
 
 impl PrimaryView {
     /// Returns the empty view, without a primary.
-    pub fn none() -> Self {
+    pub(super) fn none() -> Self {
         Self { number: 0, primary: None, backups: Arc::new([]), from: 0 }
     }
 
     /// Returns the first view: the first of these servers is primary, the others are backups.
-    pub fn first(servers: &[NodeId]) -> Self {
+    pub(super) fn first(servers: &[NodeId]) -> Self {
         Self::of(1, 0, servers)
     }
 
     /// Makes a view from one that an administrator has announced. The server with the lowest number is primary.
-    pub fn announced(members: &View) -> Self {
+    pub(super) fn announced(members: &View) -> Self {
         let mut nodes: Vec<NodeId> = members.nodes().collect();
         nodes.sort_unstable();
         Self::of(members.epoch, members.epoch.saturating_sub(1), &nodes)
@@ -54,17 +54,11 @@ impl PrimaryView {
     }
 
     /// Returns all members, the primary first.
-    pub fn members(&self) -> impl Iterator<Item = Member> + '_ {
+    pub(super) fn members(&self) -> impl Iterator<Item = Member> + '_ {
         self.primary.iter().chain(self.backups.iter()).copied()
     }
 
-    /// Whether a server is a backup.
-    pub fn is_backup(&self, node: NodeId) -> bool {
+    pub(super) fn is_backup(&self, node: NodeId) -> bool {
         self.backups.iter().any(|member| member.node == node)
-    }
-
-    /// Whether a server is the primary.
-    pub fn is_primary(&self, node: NodeId) -> bool {
-        self.primary.is_some_and(|member| member.node == node)
     }
 }

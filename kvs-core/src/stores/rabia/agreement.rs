@@ -64,12 +64,12 @@ pub struct Parameters<'a> {
 
 impl Parameters<'_> {
     /// Returns `f`, the number of replicas that may fail.
-    pub fn faulty_max(&self) -> u32 {
+    pub(super) fn faulty_max(&self) -> u32 {
         self.replicas.saturating_sub(1) / 2
     }
 
     /// Returns `n - f`, the number of replicas to wait for. Waiting for more could block forever.
-    pub fn heard_min(&self) -> u32 {
+    pub(super) fn heard_min(&self) -> u32 {
         self.replicas - self.faulty_max()
     }
 
@@ -216,7 +216,7 @@ impl SlotAgreement {
     }
 
     /// For votes that are not frozen: returns a new vote if the states received since then change the result.
-    pub fn vote_again(&self, me: NodeId, rules: Parameters<'_>) -> Option<Turn> {
+    pub(super) fn vote_again(&self, me: NodeId, rules: Parameters<'_>) -> Option<Turn> {
         let Awaited::Votes(phase) = self.stage else { return None };
         let mine = *self.phases.get(&phase)?.votes.get(&me)?;
         let vote = self.of_majority(phase, rules);

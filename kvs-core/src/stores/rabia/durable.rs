@@ -88,7 +88,7 @@ impl Rabia {
     }
 
     /// Whether the replica may have sent messages about the open slot that it has lost.
-    pub fn is_silent(&self) -> bool {
+    pub(super) fn is_silent(&self) -> bool {
         self.slot < self.silent_until
     }
 

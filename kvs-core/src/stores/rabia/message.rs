@@ -102,8 +102,7 @@ pub enum Timer {
 }
 
 impl Timer {
-    /// Describes what happens when the timer fires.
-    pub fn label(&self) -> Label<'_> {
+    pub(super) fn label(&self) -> Label<'_> {
         let words = match self {
             Self::Resend => "resends its messages about the slot",
             Self::SendBatch => "stops waiting for more requests",

@@ -93,7 +93,7 @@ impl Raft {
     }
 
     /// Returns the log stored on a disk.
-    pub fn kept_log(disk: &Disk) -> Option<Log> {
+    pub(super) fn kept_log(disk: &Disk) -> Option<Log> {
         let kept = RaftJournal::look(disk);
         kept.map(|(durable, records)| durable.after(records).log)
     }

@@ -66,7 +66,7 @@ impl Raft {
     }
 
     /// Whether a lease keeps this server from voting for anyone else. `now` is its monotonic clock.
-    pub fn is_bound_by_lease(&self, now: Instant) -> bool {
+    pub(super) fn is_bound_by_lease(&self, now: Instant) -> bool {
         self.options.rules.is_on(Rule::HeedLeader) && self.has_granted_lease(now)
     }
 

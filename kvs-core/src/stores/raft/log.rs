@@ -44,7 +44,7 @@ pub struct Log {
 
 impl Log {
     /// Creates a log that continues after a snapshot, which ends at `base` with the members `base_members`.
-    pub fn new(base: Position, base_members: Members, entries: Vec<Entry>) -> Self {
+    pub(super) fn new(base: Position, base_members: Members, entries: Vec<Entry>) -> Self {
         let (covered, changes) = (Shared::new(), Shared::new());
         let mut log = Self { base, base_members, entries: entries.into(), covered, changes };
         log.find_changes();
@@ -58,12 +58,12 @@ impl Log {
     }
 
     /// Returns the members at the end of the snapshot.
-    pub fn base_members(&self) -> &Members {
+    pub(super) fn base_members(&self) -> &Members {
         &self.base_members
     }
 
     /// Returns the membership changes after the snapshot with their indices, newest first.
-    pub fn changes(&self) -> impl DoubleEndedIterator<Item = (u64, &Members)> {
+    pub(super) fn changes(&self) -> impl DoubleEndedIterator<Item = (u64, &Members)> {
         self.changes.iter().rev().filter_map(|index| match &self.get(*index)?.command {
             LogCommand::Members(members) => Some((*index, members)),
             _ => None,
@@ -71,22 +71,21 @@ impl Log {
     }
 
     /// Returns the current members: those of the newest membership entry, committed or not.
-    pub fn members(&self) -> &Members {
+    pub(super) fn members(&self) -> &Members {
         self.changes().next().map_or(&self.base_members, |(_, members)| members)
     }
 
     /// Returns the index of the newest membership entry. If the snapshot covers it, returns the snapshot's last index.
-    pub fn members_at(&self) -> u64 {
+    pub(super) fn members_at(&self) -> u64 {
         self.changes().next().map_or(self.base.index, |(index, _)| index)
     }
 
     /// Returns the last position that the snapshot covers.
-    pub fn base(&self) -> Position {
+    pub(super) fn base(&self) -> Position {
         self.base
     }
 
-    /// Returns the last position of the log.
-    pub fn last(&self) -> Position {
+    pub(super) fn last(&self) -> Position {
         let term = self.entries.last().map_or(self.base.term, |entry| entry.term);
         Position { term, index: self.base.index.saturating_add(self.entries.len() as u64) }
     }
@@ -101,7 +100,7 @@ impl Log {
     }
 
     /// Returns the term of the entry at an index. Also works for the last entry that the snapshot covers.
-    pub fn term_at(&self, index: u64) -> Option<u64> {
+    pub(super) fn term_at(&self, index: u64) -> Option<u64> {
         if index == self.base.index {
             return Some(self.base.term);
         }
@@ -109,18 +108,18 @@ impl Log {
     }
 
     /// Returns the position at an index, if its term is known.
-    pub fn position(&self, index: u64) -> Option<Position> {
+    pub(super) fn position(&self, index: u64) -> Option<Position> {
         Some(Position { term: self.term_at(index)?, index })
     }
 
     /// Returns the entries with their indices.
-    pub fn iter(&self) -> impl DoubleEndedIterator<Item = (u64, &Entry)> + ExactSizeIterator {
+    pub(super) fn iter(&self) -> impl DoubleEndedIterator<Item = (u64, &Entry)> + ExactSizeIterator {
         let first = self.base.index.saturating_add(1);
         self.entries.iter().enumerate().map(move |(offset, entry)| (first.saturating_add(offset as u64), entry))
     }
 
     /// Returns the entries after an index, `at_most` of them.
-    pub fn after(&self, index: u64, at_most: u32) -> Arc<[Entry]> {
+    pub(super) fn after(&self, index: u64, at_most: u32) -> Arc<[Entry]> {
         let rest =
             self.offset(index.saturating_add(1)).and_then(|offset| self.entries.get(offset..)).unwrap_or_default();
         rest.iter().take(at_most as usize).cloned().collect()
@@ -128,7 +127,7 @@ impl Log {
 
     /// Returns the entries after an index, `at_most` of them, and the position before them. None if they are no longer
     /// available.
-    pub fn following(&self, index: u64, at_most: u32) -> Option<(Position, Arc<[Entry]>)> {
+    pub(super) fn following(&self, index: u64, at_most: u32) -> Option<(Position, Arc<[Entry]>)> {
         if let Some(position) = self.position(index) {
             return Some((position, self.after(index, at_most)));
         }
@@ -140,19 +139,19 @@ impl Log {
     }
 
     /// Returns the first index of the term that the entry at `index` belongs to.
-    pub fn first_of_term_at(&self, index: u64) -> u64 {
+    pub(super) fn first_of_term_at(&self, index: u64) -> u64 {
         let Some(term) = self.term_at(index) else { return index };
         let earlier = self.iter().rev().skip_while(|(at, _)| *at > index);
         earlier.take_while(|(_, entry)| entry.term == term).last().map_or(index, |(first, _)| first)
     }
 
     /// Returns the last index of a term, if the log has an entry of it.
-    pub fn last_of_term(&self, term: u64) -> Option<u64> {
+    pub(super) fn last_of_term(&self, term: u64) -> Option<u64> {
         self.iter().rev().find(|(_, entry)| entry.term == term).map(|(index, _)| index)
     }
 
     /// Replaces all entries after an index with these.
-    pub fn replace_after(&mut self, index: u64, entries: &[Entry]) {
+    pub(super) fn replace_after(&mut self, index: u64, entries: &[Entry]) {
         if let Some(offset) = self.offset(index.saturating_add(1)) {
             let all = self.entries.to_mut();
             all.truncate(offset);
@@ -169,7 +168,7 @@ impl Log {
     }
 
     /// Moves the entries up to an index to `covered`, because a snapshot has replaced them.
-    pub fn compact(&mut self, upto: u64) {
+    pub(super) fn compact(&mut self, upto: u64) {
         if let (Some(base), Some(offset)) = (self.position(upto), self.offset(upto.saturating_add(1))) {
             let covered = self.changes().find(|(index, _)| *index <= upto).map(|(_, members)| members.clone());
             self.base_members = covered.unwrap_or_else(|| self.base_members.clone());

@@ -12,12 +12,12 @@ use crate::routing::view::View;
 impl Raft {
     /// Returns the current members by this server's log. A membership entry counts as soon as it is in the log, until
     /// it is truncated.
-    pub fn members(&self) -> &Members {
+    pub(super) fn members(&self) -> &Members {
         self.log.members()
     }
 
     /// Returns the members that an administrator requested last, as far as this server knows.
-    pub fn asked_for(&self) -> Option<&Members> {
+    pub(super) fn asked_for(&self) -> Option<&Members> {
         self.asked.as_ref()
     }
 
@@ -34,7 +34,7 @@ impl Raft {
     }
 
     /// Takes an administrator's request for new members; ignores it if it is not newer than the last one.
-    pub fn ask_for(&mut self, view: &View, cx: &mut Cx<'_>) {
+    pub(super) fn ask_for(&mut self, view: &View, cx: &mut Cx<'_>) {
         if self.asked.as_ref().is_none_or(|asked| asked.view < view.epoch) {
             self.asked = Some(Members::new(view.epoch, view.nodes()));
             if let RaftRole::Leader(leadership) = &mut self.role {

@@ -161,8 +161,7 @@ pub enum Timer {
 }
 
 impl Timer {
-    /// Describes what happens when the timer fires.
-    pub fn label(&self) -> Label<'_> {
+    pub(super) fn label(&self) -> Label<'_> {
         let words = match self {
             Self::Election => "election timeout fires",
             Self::Heartbeat => "time to send heartbeats",

@@ -462,7 +462,7 @@ impl Raft {
     }
 
     /// Returns the current term.
-    pub fn term(&self) -> u64 {
+    fn term(&self) -> u64 {
         self.term
     }
 
@@ -472,17 +472,17 @@ impl Raft {
     }
 
     /// Whether the server leads, as far as it knows.
-    pub fn leads(&self) -> bool {
+    fn leads(&self) -> bool {
         matches!(self.role, RaftRole::Leader(_))
     }
 
     /// Whether the server collects votes to become leader.
-    pub fn is_candidate(&self) -> bool {
+    fn is_candidate(&self) -> bool {
         matches!(self.role, RaftRole::Candidate(_))
     }
 
     /// Returns, if this server leads, the index up to which each follower is known to store the log.
-    pub fn matched(&self) -> impl Iterator<Item = (NodeId, u64)> + '_ {
+    fn matched(&self) -> impl Iterator<Item = (NodeId, u64)> + '_ {
         let leadership = match &self.role {
             RaftRole::Leader(leadership) => Some(leadership),
             RaftRole::Follower | RaftRole::PreCandidate(_) | RaftRole::Candidate(_) => None,
@@ -496,7 +496,7 @@ impl Raft {
     }
 
     /// Returns the index of the last executed entry.
-    pub fn applied(&self) -> u64 {
+    fn applied(&self) -> u64 {
         self.applied
     }
 }

@@ -51,13 +51,13 @@ impl Raft {
 
     /// Whether this leader has committed an entry of its own term. Only then does it know which earlier entries are
     /// committed.
-    pub fn knows_commit(&self) -> bool {
+    pub(super) fn knows_commit(&self) -> bool {
         self.log.term_at(self.commit) == Some(self.term)
     }
 
     /// Whether a majority has answered a round so recently that no other server can have been elected. `now` is this
     /// server's monotonic clock.
-    pub fn has_lease(&self, now: Instant) -> bool {
+    pub(super) fn has_lease(&self, now: Instant) -> bool {
         let RaftRole::Leader(leadership) = &self.role else { return false };
         let confirmed = leadership.confirmed_round(self.members());
         let began = if self.options.lease_from_request {

@@ -107,7 +107,7 @@ pub enum Message {
 
 impl Message {
     /// Returns the view that the sender takes part in or wants to start. None for messages that only ask for state.
-    pub fn promised_view(&self) -> Option<u32> {
+    pub(super) fn promised_view(&self) -> Option<u32> {
         match self {
             Self::Prepare { view, .. }
             | Self::PrepareOk { view, .. }
@@ -173,8 +173,7 @@ pub enum Timer {
 }
 
 impl Timer {
-    /// Describes what happens when the timer fires.
-    pub fn label(&self) -> Label<'_> {
+    pub(super) fn label(&self) -> Label<'_> {
         let words = match self {
             Self::ViewChange => "view change timeout: no heartbeat from the primary",
             Self::Again => "resends unanswered messages",

@@ -251,7 +251,7 @@ impl Progress for Vr {
 
 impl Vr {
     /// Creates a replica that has not booted.
-    pub fn new(options: Arc<VrOptions>, servers: Arc<[NodeId]>, me: NodeId) -> Self {
+    fn new(options: Arc<VrOptions>, servers: Arc<[NodeId]>, me: NodeId) -> Self {
         Self {
             options,
             servers,
@@ -340,33 +340,31 @@ impl Vr {
         usize::try_from(op).ok().and_then(|index| self.log.get(index..)).unwrap_or_default()
     }
 
-    /// Returns the view-number.
-    pub fn view(&self) -> u32 {
+    fn view(&self) -> u32 {
         self.view
     }
 
-    /// Returns the log.
-    pub fn log(&self) -> &[Arc<Request>] {
+    fn log(&self) -> &[Arc<Request>] {
         &self.log
     }
 
     /// Whether the status is normal: the replica is primary or backup of its view.
-    pub fn is_normal(&self) -> bool {
+    fn is_normal(&self) -> bool {
         matches!(self.status, Status::Normal(_))
     }
 
     /// Whether the replica has lost its state and not recovered it yet.
-    pub fn is_recovering(&self) -> bool {
+    fn is_recovering(&self) -> bool {
         matches!(self.status, Status::Recovering(_))
     }
 
     /// Whether the replica is primary, as far as it knows.
-    pub fn leads(&self) -> bool {
+    fn leads(&self) -> bool {
         self.is_normal() && self.primary_of(self.view) == self.me
     }
 
     /// Returns, if this replica is primary, the op-number up to which each backup is known to have the log.
-    pub fn acknowledged(&self) -> impl Iterator<Item = (NodeId, u64)> + '_ {
+    fn acknowledged(&self) -> impl Iterator<Item = (NodeId, u64)> + '_ {
         let known = match &self.status {
             Status::Normal(acknowledged) if self.leads() => Some(acknowledged),
             _ => None,
@@ -375,7 +373,7 @@ impl Vr {
     }
 
     /// Returns how many slots the replica has executed.
-    pub fn applied(&self) -> u64 {
+    fn applied(&self) -> u64 {
         self.commit
     }
 }

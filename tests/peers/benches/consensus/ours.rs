@@ -76,7 +76,7 @@ impl Cluster {
             for node in 0..cluster.members.len() {
                 let has_leader =
                     cluster.members.iter().any(|member| member.node.status().leads);
-                if has_leader && architecture.raft().is_some() {
+                if has_leader && architecture.protocol.part().name == "raft" {
                     break;
                 }
                 let due = cluster.members[node].timers.pop_first();
