@@ -115,7 +115,7 @@ impl Session {
         Sim::new(&self.architecture, 0, &mut ()).check(&input(client)).map_err(|refusal| {
             let why = match refusal {
                 Refusal::OtherWorkload => "it keeps a counter or a set: use add and read".into(),
-                Refusal::OnlyOwn => "that needs the store gossip with values=counter or values=set".into(),
+                Refusal::NeedsWorkload => "that needs the store gossip with values=counter or values=set".into(),
                 Refusal::NoTransactions => "that needs the store transactions".into(),
                 Refusal::NoCommand | Refusal::NoNotifications => "it doesn't support that; see kvs --help".into(),
                 other => other.to_string(),

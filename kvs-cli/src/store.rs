@@ -11,7 +11,7 @@ use crate::{Result, error};
 /// Returns the store with this name. The error lists all names.
 pub(crate) fn find_store(name: &str) -> Result<&'static Store> {
     // Not a user's own store: its program needs the page's engine.
-    catalog::find(name).filter(|store| store.name != "own").ok_or_else(|| {
+    catalog::find(name).ok_or_else(|| {
         let hint = suggestion(
             name,
             catalog::stores().iter().flat_map(|store| store.other_names.iter().copied().chain([store.name])),

@@ -10,7 +10,8 @@
 //! # Modules
 //!
 //! - The step function and what it may use: [`process`], [`time`], [`choice`] (randomness), [`disk`], [`environment`].
-//! - Operations and their results: [`key`], [`op`], [`command`], [`version`], [`request`], [`transaction`].
+//! - Operations and their results: [`key`], [`op`], [`command`], [`version`], [`request`], [`transaction`],
+//!   [`workload`].
 //! - The components of a store: [`lattice`] and [`crdt`] (values that merge), [`storage`] (how values are stored),
 //!   [`routing`] (which server gets a request), [`gossip`] (how replicas exchange writes without agreement),
 //!   [`consensus`] (how servers agree on an order of requests), [`sharding`] (how keys are divided among servers).
@@ -70,6 +71,7 @@ pub mod stores;
 pub mod time;
 pub mod transaction;
 pub mod version;
+pub mod workload;
 pub mod zoo;
 
 /// The part of the preludes of `std` and `kvs-zoo` that Followers and Dynamo use.

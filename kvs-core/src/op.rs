@@ -1,5 +1,6 @@
 //! Operations on a key-value store, and their responses.
 
+use alloc::borrow::Cow;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::fmt;
@@ -42,11 +43,10 @@ pub enum OperationOf<B> {
     Batch(B),
     /// Store a value only if the key has this version, or, with [`Version::ABSENT`], only if the key does not exist.
     PutIf(Key, Value, Version),
-    /// Compare and set: store the second value only if the key has the first. In simulations, only users' programs
-    /// support it.
+    /// Compare and set: store the second value only if the key has the first. In simulations, only the workload
+    /// of [registers](crate::workload::DataModel::Registers) has it.
     Cas(Key, Value, Value),
-    /// An operation on something else than keys with values. Users' programs support these, and gossip stores those for
-    /// a set or a counter.
+    /// An operation on something else than keys with values. See [`workload`](crate::workload).
     Keyless(Keyless),
     /// Move keys between groups of replicas. Only servers request this.
     Move(KeyMove),
@@ -89,51 +89,61 @@ impl fmt::Display for KeyMove {
     }
 }
 
-/// An operation on something else than keys with values, as in Maelstrom's workloads.
+/// An operation on something else than keys with values.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Keyless {
-    /// Return this value.
-    Echo(Value),
-    /// Return an ID that no other request gets.
-    Generate,
-    /// Send this value to all servers.
-    Broadcast(Value),
     /// Add this element to the set, or this number to the counter.
     Add(Value),
     /// Return all values, or the counter.
     Read,
-    /// Append a message to the log with this name, and return its offset.
-    Send(Key, Value),
-    /// Return the messages of a log from this offset on, with their offsets.
-    Poll(Key, u64),
-    /// Save how far consumers have processed a log.
-    Commit(Key, u64),
-    /// Return the saved offset of a log.
-    Committed(Key),
-    /// Append this value to the list of a key. Only for batches.
-    Append(Key, Value),
+    /// An operation that the store's [workload](crate::workload::Workload::verbs) declares.
+    Named(Arc<NamedOp>),
+}
+
+/// An operation that only its store understands. It is written as `verb`, `verb k`, `verb v` or `verb k=v`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NamedOp {
+    /// The name of its [`Verb`](crate::workload::Verb).
+    pub verb: Cow<'static, str>,
+    /// The name of what it is about. Routing and the checks of keys ignore it.
+    pub key: Option<Key>,
+    /// The argument.
+    pub value: Option<Value>,
+    /// Whether it may change the store.
+    pub is_write: bool,
 }
 
 impl Keyless {
     /// Whether the operation may change the store.
     pub fn is_write(&self) -> bool {
-        matches!(self, Self::Broadcast(_) | Self::Add(_) | Self::Send(..) | Self::Commit(..) | Self::Append(..))
+        match self {
+            Self::Add(_) => true,
+            Self::Read => false,
+            Self::Named(op) => op.is_write,
+        }
+    }
+
+    /// Returns the value that the client sends, if it sends one.
+    pub fn value(&self) -> Option<&Value> {
+        match self {
+            Self::Add(value) => Some(value),
+            Self::Read => None,
+            Self::Named(op) => op.value.as_ref(),
+        }
     }
 }
 
 impl fmt::Display for Keyless {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Echo(value) => write!(f, "echo {value}"),
-            Self::Generate => f.write_str("generate"),
-            Self::Broadcast(value) => write!(f, "broadcast {value}"),
             Self::Add(value) => write!(f, "add {value}"),
             Self::Read => f.write_str("read"),
-            Self::Send(log, message) => write!(f, "send {log}={message}"),
-            Self::Poll(log, offset) => write!(f, "poll {log}={offset}"),
-            Self::Commit(log, offset) => write!(f, "commit {log}={offset}"),
-            Self::Committed(log) => write!(f, "committed {log}"),
-            Self::Append(key, value) => write!(f, "append {key}={value}"),
+            Self::Named(op) => match (&op.key, &op.value) {
+                (None, None) => f.write_str(&op.verb),
+                (Some(key), None) => write!(f, "{} {key}", op.verb),
+                (None, Some(value)) => write!(f, "{} {value}", op.verb),
+                (Some(key), Some(value)) => write!(f, "{} {key}={value}", op.verb),
+            },
         }
     }
 }

@@ -90,7 +90,8 @@ pub(crate) enum Needs {
 }
 
 // The headings of the form.
-pub(crate) const CLUSTER: OptionSpec = OptionSpec::below("Cluster");
+/// The group of options that say which nodes there are, and what clients ask them for.
+pub const CLUSTER: OptionSpec = OptionSpec::below("Cluster");
 pub(crate) const GOSSIP: OptionSpec = OptionSpec::below("Gossip");
 pub(crate) const ORDER: OptionSpec = OptionSpec::below("Order");
 pub(crate) const STORE: OptionSpec = OptionSpec::below("Store");

@@ -1,6 +1,5 @@
 //! Every way to change the player, as one enum. Buttons, keys, links and scripts all send these commands.
 
-use kvs_core::server::Program;
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::Architecture;
 use kvs_sim::{Input, Recording};
@@ -43,8 +42,9 @@ pub enum Command {
         /// The new value.
         value: String,
     },
-    /// Replace the program of the user's own store, and repeat the run up to the present.
-    Program(Program),
+    /// Replace the [source code](kvs_core::zoo::StoreProtocol::source) of the servers, and repeat the run up to the
+    /// present.
+    SetSource(String),
     /// Repeat the run with other options. Another store starts without inputs, with the same seed.
     Compose(Box<Architecture>),
     /// Return to the run that a restart, a change of the architecture or [`Command::Open`] has replaced, at the instant

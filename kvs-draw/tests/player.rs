@@ -6,7 +6,7 @@ use kvs_core::catalog;
 use kvs_core::op::{KVSOperation, Key, Value};
 use kvs_core::process::NodeId;
 use kvs_core::routing::map::moved;
-use kvs_core::server::{Call, Program, Traffic};
+use kvs_core::server::{Call, Traffic};
 use kvs_core::time::{Span, Time};
 use kvs_draw::command::{Command, Speed};
 use kvs_draw::keyspace::Keyspace;
@@ -235,18 +235,4 @@ fn replaced_runs_are_restored_one_by_one() {
     apply(&mut player, Command::Compose(Box::new(larger)));
     apply(&mut player, Command::Load(Box::new(first.0), first.1));
     assert!(!player.can_restore_replaced());
-}
-
-#[test]
-fn inputs_can_be_undone_after_an_edit_of_the_program() {
-    let mut player = Player::new(Recording::new(catalog::get("own").architecture(), 1));
-    apply(&mut player, put(3, "x"));
-    apply(&mut player, put(3, "y"));
-    apply(&mut player, Command::Undo);
-    let edited = Program::new("// edited").expect("short");
-    apply(&mut player, Command::Program(edited.clone()));
-    apply(&mut player, Command::Redo);
-    assert_eq!(player.recording().inputs().len(), 2);
-    (0..2).for_each(|_| apply(&mut player, Command::Undo));
-    assert!(player.recording().inputs().is_empty() && player.architecture().program == Some(edited));
 }

@@ -304,9 +304,9 @@ pub enum Refusal {
     /// The store has no transactions.
     #[error("this store has no transactions: use `zoo transactions`")]
     NoTransactions,
-    /// Only users' programs support this operation.
-    #[error("this request needs a store of your own: `zoo own`")]
-    OnlyOwn,
+    /// Only a store with another workload supports this operation.
+    #[error("this request needs a store with another workload")]
+    NeedsWorkload,
     /// The store's values have no versions.
     #[error("this store can't create a key only if it doesn't exist: its values have no versions")]
     NoVersions,
@@ -322,13 +322,13 @@ pub enum Refusal {
     /// The store does not support subscriptions.
     #[error("clients can't subscribe to changes in this store")]
     NoNotifications,
-    /// The program's workload has no such operation.
+    /// The store's workload has no such operation.
     #[error("clients can't send this here: see the option `workload`")]
     OtherWorkload,
-    /// Only servers use the service of users' programs.
+    /// Only servers use a service.
     #[error("clients can't use this service, only servers can")]
     NotForClients,
-    /// The service of users' programs does not fail.
+    /// A service does not fail.
     #[error("this service never fails: cut its links instead")]
     Service,
 }

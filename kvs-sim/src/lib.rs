@@ -55,6 +55,6 @@ pub use history::{Ended, History, HistoryEvent, Operation, RecentHistory};
 pub use input::{Fate, Input, Links, Pattern, Refusal, SLOWEST, SPEEDS};
 pub use recording::{Recording, Replay};
 pub use runner::Runner;
-pub use sim::Sim;
+pub use sim::{Coordinator, Sim};
 pub use trace::{Trace, TraceEntry, TraceEvent, TraceHash};
 pub use words::{describe, describe_input};

@@ -8,7 +8,7 @@ use kvs_core::disk::FileDamage;
 use kvs_core::environment::LinkOptions;
 use kvs_core::op::{KVSResponse, Outcome};
 use kvs_core::process::NodeId;
-use kvs_core::server::{Message, ProgramMessage};
+use kvs_core::server::Message;
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::{Names, OptionValue};
 
@@ -39,17 +39,8 @@ pub fn describe(entry: &TraceEntry, names: &Names) -> Option<String> {
         TraceEvent::Told { node, message: Message::Noticed(noticed) } => {
             format!("{} gets a notification from {}: {}", name(node), name(&noticed.server), noticed.notice)
         }
-        TraceEvent::Told {
-            node,
-            message:
-                Message::Program(
-                    text @ (ProgramMessage::Printed(_) | ProgramMessage::NotSent(_) | ProgramMessage::Improper(_)),
-                ),
-        } => {
-            format!("{} prints: {text}", name(node))
-        }
-        TraceEvent::Told { node, message: Message::Program(ProgramMessage::Stopped(why)) } => {
-            format!("{}: the program has stopped: {why}", name(node))
+        TraceEvent::Told { node, message: message @ Message::Custom(_) } => {
+            format!("{}{}: {message}", name(node), if message.kind() == Message::PRINT { " prints" } else { "" })
         }
         TraceEvent::Told { node, message: Message::Returned(returned) } => match &returned.outcome {
             Outcome::Ok(response) if response.refusal().is_some() => format!("{} is told: {response}", name(node)),

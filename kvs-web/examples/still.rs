@@ -17,6 +17,7 @@ use kvs_draw::command::Command;
 use kvs_draw::figure::{Figure, View, to_svg};
 use kvs_draw::picture::to_styled_svg_string;
 use kvs_draw::player::Player;
+use kvs_maelstrom::ProgramStore;
 use kvs_sim::check::play;
 use kvs_sim::schedule::{Front, Schedule};
 use kvs_web::model::embed::Start;
@@ -24,6 +25,7 @@ use kvs_web::model::embed::Start;
 const USAGE: &str = "usage: still FILE.kvs|LINK [figure=NAME] [at=1.5s] [half=2] [width=780] [height=300]";
 
 fn still(arguments: &[String]) -> Result<String, Box<dyn Error>> {
+    kvs_web::model::own_store();
     let (run, settings) = arguments.split_first().ok_or(USAGE)?;
     let (mut figure, mut at, mut half, mut width, mut height) = (None, None, 1, 780_u16, 300_u16);
     for setting in settings {
@@ -65,7 +67,7 @@ fn still(arguments: &[String]) -> Result<String, Box<dyn Error>> {
 
 fn refuse_program(store: &Architecture) -> Result<(), &'static str> {
     const WHY: &str = "the servers of this run execute a program, which this command can't: use add-stills.mjs";
-    if store.program.is_some() { Err(WHY) } else { Ok(()) }
+    if store.program().is_some() { Err(WHY) } else { Ok(()) }
 }
 
 fn main() -> ExitCode {

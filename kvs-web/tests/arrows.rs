@@ -1,11 +1,9 @@
 //! The arrows that explain an anomaly. Each one that isn't missing must be a message of the run.
 
-use kvs_core::catalog;
-use kvs_core::server::Program;
-use kvs_core::server::program::{ProgramStep, set_engine};
 use kvs_core::zoo::Architecture;
 use kvs_draw::command::Command;
 use kvs_draw::player::{Player, violations};
+use kvs_maelstrom::{Program, ProgramStep, ProgramStore, set_engine};
 use kvs_sim::TraceEvent;
 use kvs_sim::schedule::Schedule;
 use kvs_web::model::anomaly::Explained;
@@ -51,7 +49,7 @@ fn arrows(schedule: &str, architecture: Option<Architecture>) -> Vec<String> {
 #[test]
 fn an_arrow_is_a_message_of_the_run() {
     set_engine(forget);
-    let own = Architecture { program: Program::new("forget"), ..catalog::get("own").architecture() };
+    let own = kvs_web::model::own_store().architecture().with_program(Program::new("forget").expect("short"));
     let arrows_of_own = arrows("zoo own\nC1: put x=1 -> N1 expect ok\nC2: get x -> N2 expect none\nrun 1s", Some(own));
     assert_eq!(arrows_of_own, ["C1 → N1: request", "N2 → C2: wrong answer"]);
 

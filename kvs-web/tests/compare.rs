@@ -6,11 +6,11 @@ use std::collections::BTreeMap;
 use kvs_core::catalog;
 use kvs_core::op::{KVSOperation, Key, Value};
 use kvs_core::process::NodeId;
-use kvs_core::server::{Call, Message, Program, Traffic};
+use kvs_core::server::{Call, Message, Traffic};
 use kvs_core::time::{Span, Time};
-use kvs_core::zoo::Architecture;
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
+use kvs_maelstrom::{Program, ProgramStore};
 use kvs_sim::explore::{FaultScenario, Figures, Measure, Sample, survey};
 use kvs_sim::world::{Moment, Sequence};
 use kvs_sim::{Fate, Input, Recording, Refusal, TraceEvent};
@@ -199,7 +199,7 @@ fn a_link_restores_the_comparison() {
     let vr = catalog::find("vr").expect("a store").architecture();
     assert_eq!(ComparisonLink::with(&vr).stores.len(), 3);
     assert_eq!(ComparisonLink::with(&vr).stores[0], vr);
-    let own = Architecture { program: Program::new("// é %"), ..catalog::get("own").architecture() };
+    let own = kvs_web::model::own_store().architecture().with_program(Program::new("// é %").expect("short"));
     assert_eq!(ComparisonLink::decode(&ComparisonLink::with(&own).encode()), Ok(ComparisonLink::with(&own)));
 }
 

@@ -12,5 +12,6 @@ mod fuzz_seeds;
 mod links;
 mod load;
 mod long_runs;
+mod own;
 mod verdicts;
 mod work;

@@ -10,7 +10,7 @@ const JUDGE = "judge judge_worker threads show offline process_worker processes 
 const COPIED = [
   ...["LICENSE-MIT", "LICENSE-APACHE", "kvs-web/package/README.md", "kvs-web/package/with_texts.js"],
   ...JUDGE.map((name) => `kvs-web/program/${name}.js`),
-  ...["kvs-web/program/prelude.py", "kvs-core/src/server/program/starter.js"],
+  ...["kvs-web/program/prelude.py", "kvs-maelstrom/src/starter.js"],
 ];
 
 const [dist, folder] = process.argv.slice(2);

@@ -8,7 +8,7 @@ import { assertPasses, changed, failure, isLong } from "./judge.mjs";
 import { majority, right, solutions, survivor } from "./solutions.mjs";
 import { wrong } from "./wrong.mjs";
 
-const usual = readFileSync(resolve(import.meta.dirname, "../../kvs-core/src/server/program/starter.js"), "utf8");
+const usual = readFileSync(resolve(import.meta.dirname, "../../kvs-maelstrom/src/starter.js"), "utf8");
 const solved = { ...solutions, majority: majority(usual), survivor };
 
 /** Returns the whole program with this beginning, and the options of its challenge. */

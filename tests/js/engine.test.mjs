@@ -270,7 +270,7 @@ test("the page gets the variables, and the entries of the store", () => {
 });
 
 test("a service shows what it stores, and nothing else", () => {
-  const program = readFileSync(resolve(import.meta.dirname, "../../kvs-core/src/server/program/service.js"), "utf8");
+  const program = readFileSync(resolve(import.meta.dirname, "../../kvs-maelstrom/src/service.js"), "utf8");
   const service = new Server(program, open);
   const rows = (dest, body) =>
     service.read(JSON.stringify({ src: "n0", dest, body })).filter((line) => line.startsWith("row "));

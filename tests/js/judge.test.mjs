@@ -12,7 +12,7 @@ import { kvsZoo, package_ } from "./command.mjs";
 const folder = mkdtempSync(join(tmpdir(), "kvs-zoo-judge-"));
 after(() => rmSync(folder, { recursive: true }));
 
-const starter = readFileSync(resolve(import.meta.dirname, "../../kvs-core/src/server/program/starter.js"), "utf8");
+const starter = readFileSync(resolve(import.meta.dirname, "../../kvs-maelstrom/src/starter.js"), "utf8");
 /** The same program with its mistake corrected: a read makes sure that a majority has what it returns. */
 const corrected = starter.replace(
   /const \{ value \} = newest\((.*)\);\n/,

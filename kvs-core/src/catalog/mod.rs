@@ -22,6 +22,13 @@ use crate::stores;
 use crate::zoo::{AnyProtocol, Architecture, Store};
 
 static STORES: OnceBox<Vec<Store>> = OnceBox::new();
+static UNLISTED: OnceBox<Unlisted> = OnceBox::new();
+
+/// A link of a list that grows without a lock.
+struct Unlisted {
+    store: Store,
+    next: OnceBox<Self>,
+}
 
 /// Returns the built-in stores, in the order in which a newcomer should meet them.
 pub fn built_in() -> Vec<Store> {
@@ -74,7 +81,7 @@ pub fn install(stores: Vec<Store>) -> Result<(), InstallError> {
     STORES.set(Box::new(stores)).map_err(|_| InstallError::InUse)
 }
 
-/// Returns all stores that run without a program from outside.
+/// Returns the listed stores.
 pub fn stores() -> &'static [Store] {
     STORES.get_or_init(|| Box::new(built_in()))
 }
@@ -89,10 +96,22 @@ pub fn composed() -> Vec<&'static Store> {
     stores().iter().filter(|store| store.properties().has_server_options).collect()
 }
 
-/// Returns the listed stores, and the one whose servers run a program from outside.
+/// Lets links and schedules name a store that [`stores`] doesn't list, such as one that can't run everywhere. It can be
+/// called at any time. If a store with this name has been added before, that one stays and is returned.
+pub fn add_unlisted(store: &Store) -> &'static Store {
+    let mut next = &UNLISTED;
+    loop {
+        let link = next.get_or_init(|| Box::new(Unlisted { store: store.clone(), next: OnceBox::new() }));
+        if link.store == *store {
+            return &link.store;
+        }
+        next = &link.next;
+    }
+}
+
+/// Returns the listed stores, and then the unlisted ones.
 fn all() -> impl Iterator<Item = &'static Store> {
-    static OWN: OnceBox<Store> = OnceBox::new();
-    stores().iter().chain([OWN.get_or_init(|| Box::new(stores::own::store()))])
+    stores().iter().chain(core::iter::successors(UNLISTED.get(), |link| link.next.get()).map(|link| &link.store))
 }
 
 /// Returns the store with this name or other name, in upper or lower case.
@@ -188,17 +207,20 @@ impl<'de> Deserialize<'de> for Store {
     }
 }
 
-/// The protocol of an architecture as it is encoded: its name, and the values of its options.
-type EncodedProtocol = (String, Vec<(String, String)>);
+/// The protocol of an architecture as it is encoded: its name, the values of its options, and its source code.
+type EncodedProtocol = (String, Vec<(String, String)>, Option<String>);
 
 /// Returns the protocol of this store, or of an unnamed one, that has been encoded like this.
-fn decode_protocol(store: Option<&Store>, (name, values): &EncodedProtocol) -> Option<AnyProtocol> {
+fn decode_protocol(store: Option<&Store>, (name, values, source): &EncodedProtocol) -> Option<AnyProtocol> {
     let chosen = store.and_then(|store| (store.protocols?.protocol)(name));
     let named = || all().map(|store| store.architecture().protocol).find(|protocol| protocol.part().name == name);
     let mut protocol = chosen.or_else(|| Some(store?.architecture().protocol)).or_else(named)?;
     for option in protocol.specs() {
         let (_, text) = values.iter().find(|(name, _)| name == option.name)?;
         protocol.set(option.name, option.kind.parse(text)?);
+    }
+    if let Some(source) = source {
+        protocol.set_source(source);
     }
     Some(protocol)
 }

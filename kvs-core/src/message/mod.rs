@@ -6,7 +6,6 @@ mod client;
 mod label;
 pub mod open_traffic;
 mod peer;
-mod program;
 pub(crate) mod sharding;
 pub mod subscriptions;
 
@@ -18,7 +17,6 @@ pub use clerk::ClerkMessage;
 pub use client::{Call, Fill, PacketLoss, Return, Traffic};
 pub use label::{Label, Payload};
 pub use peer::{PeerMessage, Timer, TimerName};
-pub use program::ProgramMessage;
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantNames};
 use subscriptions::{Noticed, Watch};
@@ -61,8 +59,8 @@ pub enum Message {
     Clerk(ClerkMessage),
     /// User to clerks and servers of versioned values: drop messages at these rates.
     PacketLoss(PacketLoss),
-    /// Between the user and a server whose program comes from outside.
-    Program(ProgramMessage),
+    /// Between the user and a server: a message of a type that the store declares. The event log shows a server's.
+    Custom(PeerMessage),
     /// Shard maps, handoffs and forwarded requests.
     Sharding(sharding::Message),
     /// User to client: open traffic.
@@ -72,6 +70,9 @@ pub enum Message {
 }
 
 impl Message {
+    /// The [kind](Self::kind) of a [custom](Self::Custom) message that is a line of a server's output.
+    pub const PRINT: &str = "Print";
+
     /// Returns the kinds of the common messages that travel between nodes.
     pub fn common_kinds() -> impl Iterator<Item = &'static str> {
         let of_requests: &[&str] = &["Request", "Response", "Redirect"];
@@ -86,7 +87,7 @@ impl Message {
     /// Describes the message.
     pub fn label(&self) -> Label<'_> {
         match self {
-            Self::Peer(message) => message.label(),
+            Self::Peer(message) | Self::Custom(message) => message.label(),
             Self::Sharding(message) => Label::lazy(message.into(), message),
             Self::Clerk(message) => Label::lazy(message.into(), self),
             Self::Subscription(message) => Label::lazy(message.into(), self),
@@ -99,10 +100,10 @@ impl Message {
         self.label().kind
     }
 
-    /// Returns a message between servers if it has the type `T`.
+    /// Returns a message of the store's own if it has the type `T`.
     pub fn get<T: 'static>(&self) -> Option<&T> {
         match self {
-            Self::Peer(message) => message.get(),
+            Self::Peer(message) | Self::Custom(message) => message.get(),
             _ => None,
         }
     }
@@ -166,10 +167,9 @@ impl fmt::Display for Message {
             Self::Watch(watch) => f.write_str(if watch.is_on { "subscribe" } else { "unsubscribe" }),
             Self::Noticed(noticed) => noticed.notice.fmt(f),
             Self::Subscription(message) => message.fmt(f),
-            Self::Program(message) => message.fmt(f),
             Self::Sharding(message) => message.fmt(f),
             Self::OpenTraffic(message) => message.fmt(f),
-            Self::Peer(message) => message.label().fmt(f),
+            Self::Peer(message) | Self::Custom(message) => message.label().fmt(f),
         }
     }
 }

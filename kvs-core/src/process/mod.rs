@@ -78,6 +78,11 @@ pub trait Process<M: StateMachine = KeyValue>: Clone + Debug + Send + Sync + 'st
         ServerValues::Pairs(Vec::new())
     }
 
+    /// Returns the state as text, for the figures of a server [without values](Server::without_values).
+    fn sketch(&self) -> Option<Sketch<'_>> {
+        None
+    }
+
     /// Returns the state as a tree, for the inspector: `Some(self)` if it implements `Serialize`. By default, the
     /// inspector shows the `Debug` text of each field.
     fn inspect(&self) -> Option<&dyn Inspect> {
@@ -95,6 +100,15 @@ pub trait Process<M: StateMachine = KeyValue>: Clone + Debug + Send + Sync + 'st
         label.kind = Label::debug(timer, "Timer").kind;
         label
     }
+}
+
+/// The state of a server as text. Figures show it, and no check reads it.
+#[derive(Clone, Debug)]
+pub struct Sketch<'a> {
+    /// The entries that the server stores, such as `x = 1`.
+    pub rows: Vec<&'a str>,
+    /// A word below the server's name, such as `stopped`. It may be empty.
+    pub badge: &'static str,
 }
 
 /// The messages and timers that a [`Context`] takes: those of a [`Process`], or of a [part](Context::part) of one.

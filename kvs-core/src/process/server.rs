@@ -12,7 +12,7 @@ use once_cell::race::OnceBox;
 use serde::{Serialize, Serializer};
 
 use super::saved::Saved;
-use super::{Context, Event, Host, Inspect, NodeId, Process};
+use super::{Context, Event, Host, Inspect, NodeId, Process, Sketch};
 use super::{Effect, Leaves, SourceLine};
 use crate::machine::{StateMachine, from_request};
 use crate::message::Message;
@@ -122,6 +122,11 @@ impl Server {
         status
     }
 
+    /// Returns the state as text, if the process shows it.
+    pub fn sketch(&self) -> Option<Sketch<'_>> {
+        self.hosted.sketch()
+    }
+
     /// Whether the process keeps its values in a built-in store.
     pub fn has_storage(&self) -> bool {
         matches!(self.hosted.values(), ServerValues::Storage(_))
@@ -204,6 +209,7 @@ trait AnyHosted: Send + Sync {
     fn state(&self) -> Option<&dyn Any>;
     fn debug(&self) -> Option<&dyn Debug>;
     fn inspect(&self) -> Option<&dyn Inspect>;
+    fn sketch(&self) -> Option<Sketch<'_>>;
     fn status(&self) -> ServerStatus<'_>;
     fn values(&self) -> ServerValues<'_>;
 }
@@ -235,6 +241,10 @@ impl<P: Process<M>, M: StateMachine> AnyHosted for Hosted<P, M> {
 
     fn debug(&self) -> Option<&dyn Debug> {
         Some(self.process.as_ref()?)
+    }
+
+    fn sketch(&self) -> Option<Sketch<'_>> {
+        self.process.as_ref()?.sketch()
     }
 
     fn inspect(&self) -> Option<&dyn Inspect> {

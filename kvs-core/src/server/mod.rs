@@ -6,14 +6,13 @@
 //! | [`ReplicatedLog`] | Raft, Multi-Paxos, Rabia, Viewstamped Replication, primary-backup | order, execute, reply |
 //!
 //! Both can be one of several shards ([`sharding`](crate::sharding)). Clients pick the server
-//! ([`routing`](crate::routing)). A [`ProgramServer`] runs a program from outside, such as a user's own store.
+//! ([`routing`](crate::routing)).
 
 mod client;
 mod direct;
 mod node;
 mod notifier;
 mod packet_loss;
-pub mod program;
 mod replicated_log;
 mod subscriber;
 mod timestamps;
@@ -26,14 +25,13 @@ pub use client::{
 pub use direct::{DirectServer, DirectTimer, PARKED, Pipeline, ReplicatedInto, ServerOptions, ServerRule};
 pub use node::{Node, Work};
 pub use packet_loss::PacketLossWrapper;
-pub use program::{Program, ProgramServer};
 pub use replicated_log::{LogTimer, ReplicatedLog};
 pub use subscriber::Subscription;
 pub use timestamps::{RESERVED, TimestampServer};
 
 pub use crate::message::open_traffic::{self, OpenTraffic};
 pub use crate::message::subscriptions::{self, Notice, Noticed, Watch};
-pub use crate::message::{Call, ClerkMessage, Fill, Message, PacketLoss, ProgramMessage, Return, Traffic};
+pub use crate::message::{Call, ClerkMessage, Fill, Message, PacketLoss, Return, Traffic};
 use crate::process::Mark;
 pub use crate::process::{Server, Timer};
 pub use crate::request::{Request, Response, Seen};

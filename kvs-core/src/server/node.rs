@@ -1,8 +1,7 @@
 use serde::Serialize;
 
-use super::program::ProgramServer;
 use super::{Client, Message};
-use crate::process::{Event, Host, Server};
+use crate::process::{Event, Host, Server, Sketch};
 use crate::status::ServerStatus;
 
 /// A node of any store.
@@ -69,9 +68,12 @@ impl Node {
         }
     }
 
-    /// Returns the server with a program from outside, if the node is one and is up.
-    pub fn as_program(&self) -> Option<&ProgramServer> {
-        self.get()
+    /// Returns the node's sketch, if it is a server that is up and shows one.
+    pub fn sketch(&self) -> Option<Sketch<'_>> {
+        match self {
+            Self::Server(server) => server.sketch(),
+            Self::Client(_) => None,
+        }
     }
 
     /// Returns the client, if the node is one.

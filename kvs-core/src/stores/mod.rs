@@ -5,7 +5,6 @@ pub mod abd;
 pub mod dynamo;
 pub mod followers;
 pub mod local;
-pub mod own;
 pub mod paxos;
 pub mod primary_backup;
 pub mod rabia;

@@ -1,6 +1,7 @@
 //! The protocol, components and options of a store.
 
 use alloc::vec::Vec;
+use core::any::Any;
 use core::ops::Range;
 
 use serde::{Deserialize, Serialize};
@@ -12,12 +13,12 @@ use crate::environment::{DiskOptions, LinkOptions, LoadOptions};
 use crate::process::NodeId;
 use crate::routing::RoutingOptions;
 use crate::routing::view::ShardName;
-use crate::server::program::{Service, Task, Workload};
-use crate::server::{ClientOptions, PacketLoss, Program, ServerOptions};
+use crate::server::{ClientOptions, PacketLoss, ServerOptions};
 use crate::storage::smr::KVStoreConfig;
 use crate::storage::transactions::TransactionOptions;
 use crate::storage::versioned::VersionedOptions;
 use crate::time::Span;
+use crate::workload::{DataModel, Workload};
 
 /// The components and options of a store, its clients, links and disks.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -53,10 +54,6 @@ pub struct Architecture {
     pub disks: DiskOptions,
     /// The time that servers need for messages.
     pub load: LoadOptions,
-    /// The program of the servers, if it comes from outside. The options of built-in servers then have no effect.
-    pub program: Option<Program>,
-    /// The task of that program.
-    pub task: Task,
     /// The parts that a user has written in Rust. No link or schedule has them.
     #[serde(skip)]
     pub custom: CustomParts,
@@ -95,8 +92,6 @@ impl Architecture {
             links: LinkOptions::default(),
             disks: DiskOptions::default(),
             load: LoadOptions::default(),
-            program: None,
-            task: Task::default(),
             custom: CustomParts::default(),
         }
     }
@@ -147,8 +142,6 @@ impl Architecture {
     pub fn role(&self, node: NodeId) -> Role {
         if !self.is_server(node) {
             Role::Client
-        } else if self.service() == Some(node) {
-            Role::Service
         } else if self.timestamp_server() == Some(node) {
             Role::TimestampServer
         } else {
@@ -157,37 +150,24 @@ impl Architecture {
         }
     }
 
-    /// Returns the requests that clients send: those of the task if a user's program runs, and otherwise those that fit
+    /// Returns the requests that clients send: those of the protocol if it has its own, and otherwise those that fit
     /// the values.
-    pub fn workload(&self) -> Workload {
-        match self.storage {
-            StorageOptions::Lattice(Values::Set) => Workload::GSet,
-            StorageOptions::Lattice(Values::Counter) => Workload::PnCounter,
-            _ => self.task.workload,
-        }
+    pub fn workload(&self) -> &'static dyn Workload {
+        self.protocol.workload().unwrap_or(match self.storage {
+            StorageOptions::Lattice(Values::Set) => &DataModel::Set,
+            StorageOptions::Lattice(Values::Counter) => &DataModel::Counter,
+            _ => &DataModel::Map,
+        })
     }
 
-    /// Returns this store with another program. If that may use services, it has all of them, as in Maelstrom.
-    #[must_use]
-    pub fn running(mut self, program: Program) -> Self {
-        if self.task.service == Service::None && program.may_use_services() {
-            self.task.service = Service::All;
-            self.servers += 1;
-        }
-        self.program = Some(program);
-        self
+    /// Returns the protocol's [extension](StoreProtocol::extensions) of this type, if it has one.
+    pub fn extension<T: Any>(&self) -> Option<&'static T> {
+        self.protocol.extensions().iter().find_map(|extension| extension.downcast_ref())
     }
 
-    /// Whether this is the same task as another one, whatever programs of users they run, and whether these use
-    /// services.
-    pub fn is_same_task(&self, other: &Self) -> bool {
-        let task = |store: &Self| Self {
-            servers: store.servers - u32::from(store.service().is_some()),
-            task: Task { service: Service::None, ..store.task.clone() },
-            program: None,
-            ..store.clone()
-        };
-        task(self) == task(other)
+    /// Whether only the replies of the servers can be checked: see [`Properties::is_black_box`].
+    pub fn is_black_box(&self) -> bool {
+        self.properties().is_black_box
     }
 
     /// Whether the servers bring their own storage and client table, as a user's [`Process`](crate::process::Process)
@@ -306,10 +286,10 @@ impl Architecture {
         (self.role(last) == Role::ViewService).then_some(last)
     }
 
-    /// Returns the store that users' programs use, if there is one: the last node that is not a client.
+    /// Returns the [service](Role::Service), if there is one: the last node that is not a client.
     pub fn service(&self) -> Option<NodeId> {
-        let has_one = self.program.is_some() && self.task.service != Service::None;
-        has_one.then(|| NodeId(self.servers.saturating_sub(1)))
+        let last = NodeId(self.servers.checked_sub(1)?);
+        (self.role(last) == Role::Service).then_some(last)
     }
 
     /// Whether shard maps, primaries or members are announced from outside.

@@ -123,8 +123,7 @@ impl Guarantee {
                     && (matches!(store.storage, StorageOptions::Lattice(_))
                         || store.protocol.part().name == "followers")
             }
-            // The data of a user's program has no known meaning.
-            Self::Durability => store.program.is_none(),
+            Self::Durability => !store.is_black_box(),
             _ => true,
         }
     }

@@ -55,6 +55,6 @@ pub enum OptionError {
 }
 
 /// Returns an error with this sentence unless the condition holds.
-pub(crate) fn check(holds: bool, otherwise: impl FnOnce() -> String) -> Result<(), OptionError> {
+pub fn check(holds: bool, otherwise: impl FnOnce() -> String) -> Result<(), OptionError> {
     if holds { Ok(()) } else { Err(OptionError::Contradiction(otherwise())) }
 }

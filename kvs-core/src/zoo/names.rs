@@ -81,9 +81,7 @@ pub struct Names {
 impl Names {
     /// The names of an architecture's nodes.
     pub fn new(architecture: &Architecture) -> Self {
-        let letter = architecture.info().letter;
-        // Maelstrom counts the servers of a user's program from 0.
-        let first = u32::from(architecture.program.is_none());
+        let (letter, first) = (architecture.info().letter, architecture.info().first_number);
         let mut counts: SortedMap<(Role, Option<char>), u32> = SortedMap::new();
         let has_groups = architecture.shard_size().is_some_and(|size| size > 1);
         let server = |node: NodeId| {

@@ -12,8 +12,7 @@ use crate::routing::Router;
 use crate::routing::hash::HashOf;
 use crate::routing::map::{Placement, ShardMap};
 use crate::routing::view::{Shard, ShardName, View};
-use crate::server::program::{ProgramCluster, Task};
-use crate::server::{Client, DirectServer, Node, Program, ProgramServer, ReplicatedLog, TimestampServer};
+use crate::server::{Client, DirectServer, Node, ReplicatedLog, TimestampServer};
 use crate::sharding::Sharding;
 use crate::storage::smr::KVStoreSMR;
 use crate::storage::transactions::Records;
@@ -22,10 +21,8 @@ use crate::storage::{Entries, Group, KVSCore, LatticeKVSCore, Machine};
 impl Architecture {
     /// Creates the nodes: servers first, then clients.
     pub fn build(&self) -> Vec<Node> {
-        let mut servers = match &self.program {
-            Some(program) => self.program_servers(program),
-            None => self.groups().flat_map(|group| self.protocol.build(self, &group.map(NodeId).collect())).collect(),
-        };
+        let mut servers: Vec<Server> =
+            self.groups().flat_map(|group| self.protocol.build(self, &group.map(NodeId).collect())).collect();
         if let Some(me) = self.timestamp_server() {
             servers.push(Server::new::<TimestampServer, _>(Arc::default(), [me].into()).without_values());
         }
@@ -37,18 +34,6 @@ impl Architecture {
         let rules_off = self.rules_off();
         let servers = servers.into_iter().map(|server| Node::Server(server.without_rules(rules_off.clone())));
         servers.chain(clients).collect()
-    }
-
-    /// Creates the servers that run a program from outside.
-    pub(crate) fn program_servers(&self, program: &Program) -> Vec<Server> {
-        let service_program = self.service().map(|_| Program::of_services());
-        let programs = self.servers - u32::from(service_program.is_some());
-        let Task { workload, service, .. } = self.task;
-        let cluster = ProgramCluster { servers: programs, workload, service };
-        let servers: Arc<[NodeId]> = self.server_ids().collect();
-        let server = |program| Server::new::<ProgramServer, _>(Arc::new((program, cluster)), servers.clone());
-        let all = (0..programs).map(|_| program.clone()).chain(service_program);
-        all.map(|program| server(program).without_values()).collect()
     }
 
     /// Creates one more client. Its first request goes to the server with index `index`, modulo the number of servers.
@@ -69,7 +54,7 @@ impl Architecture {
         let client = Client::new(Arc::new(options.clone()), router).asking_for(self.workload());
         match (self.transactions(), self.timestamp_server()) {
             (Some(options), Some(server)) => client.with_transactions(*options, server),
-            _ if self.program.is_some() => client.counting_across_sessions(),
+            _ if properties.is_black_box => client.counting_across_sessions(),
             _ => client,
         }
     }

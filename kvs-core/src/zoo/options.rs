@@ -46,10 +46,6 @@ macro_rules! component {
 const COMPONENTS: &[Component] = &[
     Component { get: |store| Some(store), get_mut: |store| Some(store) },
     component!(sharding: Some(it) => it),
-    Component {
-        get: |store| store.program.as_ref().map(|_| &store.task as &dyn Options),
-        get_mut: |store| store.program.as_ref().map(|_| &mut store.task as &mut dyn Options),
-    },
     component!(sharding: Some(Shards { options, .. }) => options),
     component!(sharding: Some(Shards { moves, .. }) => moves),
     component!(sharding: Some(Shards { options: ShardingOptions { placement: Placement::Ring(it), .. }, .. }) => it),
@@ -190,7 +186,7 @@ impl Architecture {
 
     /// Whether the store has what an option needs.
     fn has(&self, needs: Needs) -> bool {
-        if needs == Needs::Component || self.program.is_some() {
+        if needs == Needs::Component || self.is_black_box() {
             return matches!(needs, Needs::Component | Needs::SeveralCopies);
         }
         if self.runs_process() {
@@ -383,7 +379,7 @@ mod tests {
             let of = |option| some_values(option).into_iter().map(move |value| (option, value));
             store.options().flat_map(|(option, _)| of(option)).collect()
         };
-        for info in catalog::stores().iter().chain([catalog::get("own")]) {
+        for info in catalog::stores() {
             let build = |settings: [(&str, &str); 2]| {
                 let (mut store, mut given) = (info.architecture(), DistinctOptions::default());
                 for (name, value) in settings {

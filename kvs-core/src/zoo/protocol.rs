@@ -17,6 +17,7 @@ use crate::options::{OptionSpec, Options};
 use crate::process::{Mark, NodeId, Server};
 use crate::routing::Retries;
 use crate::time::Span;
+use crate::workload::Workload;
 
 /// All that the simulator, the page and `kvs` know about a protocol. Its options implement this trait.
 pub trait StoreProtocol: Options + ErasedOptions {
@@ -62,6 +63,27 @@ pub trait StoreProtocol: Options + ErasedOptions {
         let _ = store;
         Ok(())
     }
+
+    /// Returns the requests of clients, if they are not those that fit the store's values.
+    fn workload(&self) -> Option<&'static dyn Workload> {
+        None
+    }
+
+    /// Returns the source code that the servers run, if it is a setting. It is encoded with the options.
+    fn source(&self) -> Option<&str> {
+        None
+    }
+
+    /// Replaces the [source code](Self::source).
+    fn set_source(&mut self, source: &str) {
+        let _ = source;
+    }
+
+    /// Returns values of types that other crates define, and look up with [`Architecture::extension`]. The simulator
+    /// looks for a `Coordinator`, a `ReplyCheck` and a `Harness`.
+    fn extensions(&self) -> &'static [&'static dyn Any] {
+        &[]
+    }
 }
 
 impl StoreProtocol for () {
@@ -92,6 +114,9 @@ pub struct Properties {
     /// Whether servers hand keys over when the shard map changes. Otherwise each shard is an instance of the protocol,
     /// whose keys are fixed.
     pub moves_keys: bool,
+    /// Whether the servers have no disk, their state has no known meaning, and their steps are slow. Checks then use
+    /// only their replies, and don't count a refusal as one. Their clients never reuse a sequence number.
+    pub is_black_box: bool,
     /// The longest time until servers react to the failure of one of them. None if they don't have to.
     pub reacts_within: Option<Span>,
     /// The read mode, if the protocol has several.
@@ -136,6 +161,7 @@ impl Default for Properties {
             has_own_journal: false,
             has_server_options: false,
             moves_keys: false,
+            is_black_box: false,
             reacts_within: None,
             reads: None,
             retries: Retries::SameServer,
@@ -256,13 +282,13 @@ impl Debug for AnyProtocol {
     }
 }
 
-/// Writes the name, and the value of each option as text. To be read back, the protocol must be in the
+/// Writes the name, the value of each option as text, and the source code. To be read back, the protocol must be in the
 /// [catalog](crate::catalog).
 impl Serialize for AnyProtocol {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let value = |spec: &'static OptionSpec| Some((spec.name, self.get(spec.name)?.to_string()));
         let values: Vec<(&str, String)> = self.specs().into_iter().filter_map(value).collect();
-        (self.part().name, values).serialize(serializer)
+        (self.part().name, values, self.source()).serialize(serializer)
     }
 }
 

@@ -13,7 +13,7 @@ pub enum Role {
     Replica,
     /// Decides which server is primary.
     ViewService,
-    /// A store that users' programs use.
+    /// A store that only servers use. It never fails, and random runs keep its links fast and reliable.
     Service,
     /// Gives out timestamps for transactions.
     TimestampServer,

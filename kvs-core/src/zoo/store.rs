@@ -32,6 +32,8 @@ pub struct StoreInfo {
     pub picture: &'static str,
     /// The letter in the names of servers, such as `S1`.
     pub letter: char,
+    /// The number in the name of the first server.
+    pub first_number: u32,
     /// The figure that shows its idea, if that is not the [usual one](Figure::of) for its components.
     pub figure: Option<Figure>,
     /// The protocols among which users can choose, if there are several.
@@ -50,6 +52,7 @@ impl StoreInfo {
             try_this: "",
             picture: "put x=1\ntraffic every 300ms\nrun 420ms",
             letter: 'S',
+            first_number: 1,
             figure: None,
             protocols: None,
         }

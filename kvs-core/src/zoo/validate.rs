@@ -10,20 +10,12 @@ impl Architecture {
         check(self.routing != RoutingOptions::Leader || self.is_ordered(), || {
             "routing=leader needs a store with a leader".into()
         })?;
-        self.validate_program()?;
         self.validate_shards()?;
         self.validate_effects()?;
         check(self.sharding.is_none() || self.workload().has_keys(), || {
             "values=set and values=counter need all data on every server: these requests name no keys".into()
         })?;
         self.protocol.validate(self)
-    }
-
-    fn validate_program(&self) -> Result<(), OptionError> {
-        const SERVERS_MAX: u32 = 25;
-        check(self.program.is_none() || self.servers <= SERVERS_MAX, || {
-            format!("{} servers are too many: a program of your own runs on at most {SERVERS_MAX}", self.servers)
-        })
     }
 
     fn validate_shards(&self) -> Result<(), OptionError> {

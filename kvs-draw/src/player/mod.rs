@@ -17,7 +17,7 @@ use std::cell::Ref;
 
 use kvs_core::catalog;
 use kvs_core::process::NodeId;
-use kvs_core::server::{Message, Node, Program};
+use kvs_core::server::{Message, Node};
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::{Architecture, Names, OptionError};
 use kvs_sim::check::{Anomaly, AnomalyKind, Run};
@@ -429,12 +429,14 @@ impl Player {
             Command::Reseed(seed) => self.replace(Recording::new(self.architecture().clone(), seed)),
             Command::Choose(kind) => {
                 let mut architecture = catalog::get(kind).architecture();
-                if let (Some(default), Some(own)) = (&mut architecture.program, &self.architecture().program) {
-                    *default = own.clone();
+                if let Some(source) =
+                    self.architecture().protocol.source().filter(|_| self.architecture().name() == kind)
+                {
+                    architecture.protocol.set_source(source);
                 }
                 self.compose(architecture)
             }
-            Command::Program(program) => self.reprogram(program),
+            Command::SetSource(source) => self.set_source(&source),
             Command::Compose(architecture) => {
                 architecture.validate()?;
                 self.compose(*architecture)
@@ -624,30 +626,22 @@ impl Player {
         changes
     }
 
-    /// Repeats the run up to the present with another program. Goes on playing if it did. The inputs stay the same, and
-    /// can still be undone.
-    ///
-    /// If the program is the first that may use services, a new run begins, because these are one more node.
-    fn reprogram(&mut self, program: Program) -> Changes {
-        if self.architecture().program.as_ref() != Some(&program) {
-            let next = self.architecture().clone().running(program.clone());
-            if next.servers != self.architecture().servers {
-                return self.compose(next);
-            }
-        }
+    /// Repeats the run up to the present with other source code. Goes on playing if it did. The inputs stay the same,
+    /// and can still be undone.
+    fn set_source(&mut self, source: &str) -> Changes {
         let playing = self.playing;
         let mut same = self.leave();
-        same.recording.architecture.program = Some(program);
+        same.recording.architecture.protocol.set_source(source);
         self.replaced_by.clear();
         let changes = self.return_to(same);
         self.playing = playing;
         changes
     }
 
-    /// Repeats the run in the same store with other options. Another store, or a program, starts a new run with the
-    /// same seed.
+    /// Repeats the run in the same store with other options. Another store, or one with source code, starts a new
+    /// run with the same seed.
     fn compose(&mut self, architecture: Architecture) -> Changes {
-        if architecture.name() != self.architecture().name() || architecture.program.is_some() {
+        if architecture.name() != self.architecture().name() || architecture.protocol.source().is_some() {
             return self.replace(Recording::new(architecture, self.recording().seed));
         }
         let (recording, at) = kvs_sim::edit::with_options(self.recording(), self.now(), &architecture);

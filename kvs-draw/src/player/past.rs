@@ -241,8 +241,8 @@ impl Held {
                 let siblings = siblings.iter().map(ToString::to_string).collect();
                 all.push(Self { key: key.to_string(), value: read.to_string(), siblings, clock, stamp });
             }
-        } else if let Some(program) = node.as_program() {
-            for line in program.entries().take(KEYS_MAX) {
+        } else if let Some(sketch) = node.sketch() {
+            for line in sketch.rows.into_iter().take(KEYS_MAX) {
                 let (key, value) = line.split_once(" = ").unwrap_or(("state", line));
                 all.push(Self {
                     key: key.into(),

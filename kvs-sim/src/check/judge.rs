@@ -12,7 +12,6 @@ use kvs_core::fault::Fault;
 use kvs_core::op::KVSOperation;
 use kvs_core::routing::map::ShardMap;
 use kvs_core::server::Request;
-use kvs_core::server::program::Workload;
 use kvs_core::sorted::SortedSet;
 use kvs_core::storage::smr::Eviction;
 use kvs_core::time::Time;
@@ -21,10 +20,10 @@ use kvs_core::zoo::{Architecture, Claim, Guarantee, Names, Role};
 use super::history::RunHistory;
 use super::mistake::Mistake;
 use super::proof::Proof;
-use super::replies::was_undisturbed;
+use super::replies::{ReplyCheck, is_excused};
 use super::run::Run;
 use super::sessions::SessionChecks;
-use super::{batches, isolation, replicas};
+use super::{isolation, replicas};
 use crate::{HistoryEvent, Input};
 
 /// The verdict on a guarantee, next to the store's claim.
@@ -62,8 +61,6 @@ pub struct Judge {
     sessions: SessionChecks,
     /// The shard map at the start.
     first: Arc<ShardMap>,
-    /// The requests that clients send to a user's program.
-    workload: Workload,
     /// The first reply that breaks the rule of the workload.
     mistake: Option<Mistake>,
     /// See [`Judge::out_of_budget`].
@@ -84,7 +81,6 @@ impl Judge {
             history: RunHistory::new(Semantics { is_atomic: smr.is_some(), evicts }),
             sessions: SessionChecks::new(architecture, first.clone()),
             first,
-            workload: architecture.workload(),
             mistake: None,
             out_of_budget: Vec::new(),
         }
@@ -201,8 +197,12 @@ impl Judge {
             Guarantee::MonotonicWrites => self.sessions.judge_session(SessionGuarantee::MonotonicWrites),
             Guarantee::WritesFollowReads => self.sessions.judge_session(SessionGuarantee::WritesFollowReads),
             Guarantee::Replies => {
-                let verdict = self.mistake.clone().map_or_else(|| batches::judge_long(run, budget), Verdict::Broken);
-                verdict.map(|mistake| Proof { operations: mistake.operations(), what: mistake.what() })
+                let verdict = match (&self.mistake, run.architecture.extension::<ReplyCheck>()) {
+                    (Some(mistake), _) => Verdict::Broken(mistake.clone()),
+                    (None, Some(check)) => (check.run)(run, budget),
+                    (None, None) => Verdict::Holds,
+                };
+                verdict.map(|Mistake { operations, what, .. }| Proof { operations, what })
             }
             Guarantee::StrictSerializability => isolation_of(run, IsolationLevel::StrictSerializable, budget),
             Guarantee::SnapshotIsolation => isolation_of(run, IsolationLevel::StrongSnapshot, budget),
@@ -278,12 +278,11 @@ impl Judge {
 
     /// Checks a reply by the rule of the workload.
     fn check_reply(&mut self, run: &Run<'_>, index: usize) {
-        if self.mistake.is_some() || self.workload.has_keys() {
+        if self.mistake.is_some() || run.architecture.workload().has_keys() {
             return;
         }
-        let operations = run.history.operations();
-        self.mistake = Mistake::of(self.workload, run.architecture.task.isolation, operations, index)
-            .filter(|mistake| !mistake.is_late() || was_undisturbed(mistake, operations, run.world, run.inputs));
+        self.mistake = Mistake::of(run.architecture, run.history.operations(), index)
+            .filter(|mistake| !is_excused(mistake, run.world, run.inputs));
     }
 }
 

@@ -6,14 +6,12 @@
 
 mod anomaly;
 mod attempt;
-mod batches;
 pub mod explain;
 mod history;
 pub mod invariants;
 mod isolation;
 mod judge;
 mod live;
-mod logs;
 mod mistake;
 pub(crate) mod observed;
 mod play;
@@ -23,7 +21,6 @@ mod replies;
 mod run;
 mod sessions;
 mod translation;
-mod unseen;
 
 pub(crate) use anomaly::last_answer;
 pub use anomaly::{Anomaly, AnomalyKind};
@@ -32,9 +29,9 @@ pub use invariants::is_stuck;
 pub use isolation::judge_isolation;
 pub use judge::{Judge, Judgement};
 pub use live::LiveCheck;
-pub use mistake::Mistake;
-pub(crate) use mistake::{SPREADING, answered, sum_words};
+pub use mistake::{Mistake, Phrases, SPREADING, answered, spreading_began};
 pub use play::{play, play_within};
 pub use proof::Proof;
 pub use replicas::{catching_up_time, have_caught_up, settling_time, states};
+pub use replies::{ReplyCheck, wrong_read};
 pub use run::Run;

@@ -187,8 +187,8 @@ fn may_be_converging(run: &Run<'_>) -> bool {
 /// ordered store, that is a few elections at most, since it doesn't depend on random contacts.
 pub fn catching_up_time(architecture: &Architecture) -> Span {
     let settling = settling_time(architecture);
-    if architecture.program.is_some() {
-        // The servers of a program are not compared.
+    if architecture.is_black_box() {
+        // Such servers are not compared.
         return Span::ZERO;
     }
     if architecture.has_groups() {
@@ -205,8 +205,8 @@ pub fn settling_time(architecture: &Architecture) -> Span {
     const ROUNDS: u64 = 30;
     let Properties { gossip_round, reacts_within, .. } = architecture.properties();
     let round = gossip_round.max(reacts_within).max(architecture.sharding.is_some().then_some(HANDOFF_RESEND));
-    if architecture.program.is_some() {
-        // A user's program should recover about as quickly as the stores that elect a leader.
+    if architecture.is_black_box() {
+        // It should recover about as quickly as the stores that elect a leader.
         return Span::from_secs(10);
     }
     let has_copies = gossip_round.is_some() || architecture.is_one_copy() || architecture.runs_process();
@@ -423,8 +423,7 @@ fn may_be_served(run: &Run<'_>, key: &Key, value: &Value) -> bool {
 /// Whether a server has this value, or will have it after a restart or after a message in flight.
 pub(super) fn is_kept(run: &Run<'_>, key: &Key, value: &Value) -> bool {
     let Run { world, architecture, .. } = run;
-    if architecture.program.is_some() {
-        // What the variables of a program mean can't be seen from outside.
+    if architecture.is_black_box() {
         return true;
     }
     let keeps = |node: NodeId| match server(world, node) {

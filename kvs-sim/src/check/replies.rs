@@ -2,15 +2,15 @@
 
 use alloc::vec::Vec;
 
+use kvs_check::{Budget, Verdict};
 use kvs_core::op::{KVSOperation, Keyless, Outcome, Value};
-use kvs_core::server::program::Workload;
 use kvs_core::sorted::SortedSet;
 use kvs_core::time::Time;
-use kvs_core::transaction::IsolationLevel;
+use kvs_core::workload::DataModel;
+use kvs_core::zoo::Architecture;
 
-use super::mistake::{Mistake, SPREADING, answered};
-use super::unseen::unseen_write;
-use super::{batches, logs};
+use super::mistake::{Mistake, Phrases, SPREADING, answered, spreading_began};
+use super::run::Run;
 use crate::world::{MessageStatus, Moment, World};
 use crate::{Input, Operation};
 
@@ -22,55 +22,40 @@ struct Sent<'a> {
     is_old: bool,
 }
 
+/// The check of the guarantee [`Replies`](kvs_core::zoo::Guarantee::Replies) for a store with a workload of its own.
+/// It is an [extension](kvs_core::zoo::StoreProtocol::extensions) of the store's protocol.
+pub struct ReplyCheck {
+    /// Checks the reply to the operation with this index, as [`Mistake::of`] does.
+    pub reply: fn(&Architecture, &[Operation], usize) -> Option<Mistake>,
+    /// Checks a run in which each reply has passed, for what takes too long to check after each one.
+    pub run: fn(&Run<'_>, Budget) -> Verdict<Mistake>,
+}
+
 impl Mistake {
     /// Checks the reply to the operation with this index. None if it is right, or if there is no reply yet.
-    ///
-    /// `isolation` is what transactions must have.
-    pub(crate) fn of(
-        workload: Workload,
-        isolation: IsolationLevel,
-        operations: &[Operation],
-        index: usize,
-    ) -> Option<Self> {
-        if workload.has_transactions() {
-            return batches::mistake(workload, isolation, operations, index)
-                .or_else(|| unseen_write(operations, index));
-        }
-        let asked = &operations[index];
-        let KVSOperation::Keyless(op) = asked.op() else { return None };
-        if workload == Workload::Kafka {
-            return logs::mistake(operations, index);
-        }
-        let (at, values) = reply(asked)?;
-        match op {
-            Keyless::Echo(value) => (values != [value.clone()]).then_some(Self::Changed { asked: index }),
-            Keyless::Generate => {
-                let mut others = (0..operations.len()).filter(|other| *other != index);
-                let has_same =
-                    |other: &usize| reply(&operations[*other]).is_some_and(|(then, id)| then <= at && id == values);
-                others.find(has_same).map(|other| Self::Repeated { asked: index, other })
-            }
-            Keyless::Read => {
-                let sent = sent(operations, asked.called, at);
-                if workload.counts() { wrong_sum(index, values, &sent) } else { wrong_set(index, values, &sent) }
-            }
-            _ => None,
+    pub fn of(store: &Architecture, operations: &[Operation], index: usize) -> Option<Self> {
+        match store.extension::<ReplyCheck>() {
+            Some(check) => (check.reply)(store, operations, index),
+            None => wrong_read(store.workload().model(), operations, index),
         }
     }
 }
 
-/// Returns when a read was answered, and the values in the reply.
-fn reply(operation: &Operation) -> Option<(Time, &[Value])> {
-    answered(operation).and_then(|(at, response)| Some((at, response.values()?)))
+/// Checks the reply to the operation with this index, if it is a read of a set or a counter.
+pub fn wrong_read(model: DataModel, operations: &[Operation], index: usize) -> Option<Mistake> {
+    let read = &operations[index];
+    let KVSOperation::Keyless(Keyless::Read) = read.op() else { return None };
+    let (at, response) = answered(read)?;
+    let check = if model == DataModel::Counter { wrong_sum } else { wrong_set };
+    check(index, response.values()?, &sent(operations, read.called, at), spreading_began(read))
 }
 
 /// Returns the writes that a read may contain.
 fn sent(operations: &[Operation], called: Time, at: Time) -> Vec<Sent<'_>> {
     let known = operations.iter().enumerate().filter(|(_, operation)| operation.called <= at);
     let sent = known.filter_map(|(index, operation)| {
-        let KVSOperation::Keyless(Keyless::Broadcast(value) | Keyless::Add(value)) = operation.op() else {
-            return None;
-        };
+        let KVSOperation::Keyless(op) = operation.op() else { return None };
+        let value = op.value()?;
         let (end, response) = match operation.ended.as_ref().map(|ended| (ended.at, &ended.outcome)) {
             Some((end, Outcome::Ok(response))) => (Some(end), Some(response)),
             _ => (None, None),
@@ -83,20 +68,24 @@ fn sent(operations: &[Operation], called: Time, at: Time) -> Vec<Sent<'_>> {
     sent.collect()
 }
 
-fn wrong_set(read: usize, values: &[Value], sent: &[Sent<'_>]) -> Option<Mistake> {
+fn wrong_set(read: usize, values: &[Value], sent: &[Sent<'_>], since: Time) -> Option<Mistake> {
     let all: SortedSet<&Value> = sent.iter().map(|write| write.value).collect();
     if let Some(value) = values.iter().find(|value| !all.contains(value)) {
-        return Some(Mistake::Invented { read, value: value.clone() });
+        return Some(Mistake::invented(read, value));
     }
     let found: SortedSet<&Value> = values.iter().collect();
     if let Some((_, value)) = values.iter().enumerate().find(|(index, value)| values[..*index].contains(value)) {
-        return Some(Mistake::Twice { read, value: value.clone() });
+        let value = value.clone();
+        return Some(Mistake::new(vec![read], format!("a read returned {value} twice"), move |about| {
+            let Phrases { client, at, .. } = about(read);
+            format!("{client} read {value} twice in one reply{at}")
+        }));
     }
     let missing = sent.iter().find(|write| write.is_old && !found.contains(&write.value))?;
-    Some(Mistake::Late { read, write: missing.index, value: missing.value.clone() })
+    Some(Mistake::lacking(read, missing.index, "", missing.value, Some(since)))
 }
 
-fn wrong_sum(read: usize, values: &[Value], sent: &[Sent<'_>]) -> Option<Mistake> {
+fn wrong_sum(read: usize, values: &[Value], sent: &[Sent<'_>], since: Time) -> Option<Mistake> {
     let number = |value: &Value| value.as_str().parse::<i64>().ok();
     let found = values.first().and_then(number);
     // Additions that need not have arrived widen the range.
@@ -109,31 +98,29 @@ fn wrong_sum(read: usize, values: &[Value], sent: &[Sent<'_>]) -> Option<Mistake
     };
     let is_in = |(least, most): (i64, i64)| found.is_some_and(|found| (least..=most).contains(&found));
     let (possible, in_time) = (between(&|_| false), between(&|write| write.is_old));
-    match (is_in(possible), is_in(in_time)) {
-        (false, _) => Some(Mistake::WrongSum { read, between: possible, is_late: false }),
-        (true, false) => Some(Mistake::WrongSum { read, between: in_time, is_late: true }),
-        (true, true) => None,
-    }
+    let ((least, most), excused_after) = match (is_in(possible), is_in(in_time)) {
+        (false, _) => (possible, None),
+        (true, false) => (in_time, Some(since)),
+        (true, true) => return None,
+    };
+    let sum = if least == most { format!("{least}") } else { format!("between {least} and {most}") };
+    let mut mistake =
+        Mistake::new(vec![read], format!("a read returned a wrong sum: it must be {sum}"), move |about| {
+            let Phrases { client, reply, at, .. } = about(read);
+            format!("{client} read {reply}{at}, although the sum is {sum}")
+        });
+    mistake.excused_after = excused_after;
+    Some(mistake)
 }
 
-/// Whether nothing has kept servers from exchanging messages in the time that a missing value had to arrive: since
-/// [`SPREADING`] before the read, and for transactions since the write.
-pub(super) fn was_undisturbed(
-    mistake: &Mistake,
-    operations: &[Operation],
-    world: &World,
-    inputs: &[(Moment, Input)],
-) -> bool {
+/// Whether a write is only late, and something has kept servers from exchanging messages while it had to arrive.
+pub(super) fn is_excused(mistake: &Mistake, world: &World, inputs: &[(Moment, Input)]) -> bool {
+    let Some(since) = mistake.excused_after else { return false };
     let is_away = |node| !world.is_up(node) || world.is_paused(node);
     let is_held = world.in_flight().iter().any(|(_, status, _)| *status == MessageStatus::Held);
-    if is_held || world.cuts().next().is_some() || world.node_ids().any(is_away) {
-        return false;
-    }
     let last = inputs.iter().rev().find(|(_, input)| !input.makes_requests());
-    let last = last.map_or(Time::ZERO, |(moment, _)| moment.time);
-    if let Mistake::Unseen { since, .. } = mistake {
-        return last <= *since;
-    }
-    let read = mistake.operations().last().and_then(|index| operations.get(*index));
-    read.is_some_and(|read| last + SPREADING <= read.called)
+    is_held
+        || world.cuts().next().is_some()
+        || world.node_ids().any(is_away)
+        || last.is_some_and(|(moment, _)| moment.time > since)
 }

@@ -60,7 +60,7 @@ impl<'a> Run<'a> {
     }
 
     /// Returns the calls and returns that have happened.
-    pub(super) fn events_so_far(&self) -> &'a [HistoryEvent] {
+    pub fn events_so_far(&self) -> &'a [HistoryEvent] {
         let events = self.history.events();
         &events[..self.events.min(events.len())]
     }

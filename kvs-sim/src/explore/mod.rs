@@ -12,7 +12,6 @@ mod custom;
 pub mod exhaustive;
 mod figures;
 pub mod load_curve;
-mod lost_value;
 mod random;
 mod scenario;
 mod scenario_run;
@@ -24,18 +23,16 @@ mod verify;
 
 use alloc::boxed::Box;
 use alloc::string::{String, ToString};
-use alloc::sync::Arc;
 use core::fmt;
 
-pub use custom::{CustomCheck, CustomSearch};
+pub use custom::{CustomCheck, CustomSearch, Harness};
 pub use figures::{Figures, Measure, Percentiles, Sample};
 use kvs_check::{Budget, Verdict};
 use kvs_core::process::NodeId;
-use kvs_core::server::{Message, ProgramMessage};
+use kvs_core::server::Message;
 use kvs_core::time::Time;
 use kvs_core::zoo::{Architecture, Guarantee, Names};
-pub use lost_value::LostValue;
-pub use random::{Hunt, RandomRun, RequestMix, Tally, setting};
+pub use random::{Hunt, Random, RandomRun, RequestMix, Tally, has_long_timeouts, setting};
 pub use scenario::FaultScenario;
 pub use scenario_run::{FaultPeriod, PeriodFault, ScenarioRun};
 pub use served::{Share, served};
@@ -109,7 +106,7 @@ impl Finding {
         }
         // The run can also have violated an invariant that the search didn't watch.
         let mut watch = RunCheck::for_invariants(&self.recording.architecture);
-        if self.recording.architecture.program.is_none()
+        if !self.recording.architecture.is_black_box()
             && let Some(found) = first_found(&mut watch, &self.recording, self.at)
         {
             add(Statement::ExpectViolation(found.breach.name().into()));
@@ -148,9 +145,9 @@ impl Finding {
             Breach::Invariant(Violation { node: NodeId::OUTSIDE, what, .. }) => what.clone(),
             Breach::Invariant(Violation { node, what, .. }) => {
                 let names = Names::new(&self.recording.architecture);
-                // In a user's program, `n1` is the first server.
-                let has_program = self.recording.architecture.program.is_some();
-                let what = if has_program { what.clone() } else { names.replace_ids(what) };
+                // A black box has its own names for nodes.
+                let is_verbatim = self.recording.architecture.is_black_box();
+                let what = if is_verbatim { what.clone() } else { names.replace_ids(what) };
                 format!("{}: {what}", names.name(*node))
             }
         }
@@ -168,21 +165,8 @@ impl Finding {
 
 /// The name of the violation when a part that a user has written panics.
 pub const PANIC: &str = "Panic";
-/// The name of the violation when a program from outside has stopped.
-const PROGRAM_STOPPED: &str = "Program stopped";
-/// The name of the violation when servers send more messages than the task allows.
-const TOO_MANY_MESSAGES: &str = "Too many messages";
-/// The name of the violation when a program from outside has printed a message that can't be sent.
-const NOT_SENT: &str = "Message not sent";
-/// The name of the violation when a program from outside has sent a message that Maelstrom would refuse.
-const IMPROPER: &str = "Message refused by Maelstrom";
-/// The name of the violation when a client gets no reply from a program from outside, although no fault prevents it.
+/// The name of the violation when a client gets no reply from a black box, although no fault prevents it.
 pub const NO_REPLY: &str = "No reply";
-/// The name of the violation when a run of a program from outside has reached its deadline.
-const TOO_LONG: &str = "Run too long";
-/// The deadline of a run of a program from outside, in steps. 25 servers with a timer every millisecond take 80
-/// simulated seconds for these.
-const PROGRAM_STEPS_MAX: u32 = 2_000_000;
 
 /// Up to this many calls and returns, transactions are judged after every return.
 const SHORT_HISTORY: usize = 400;
@@ -204,12 +188,10 @@ pub struct RunCheck {
     judged: usize,
     /// The number of events from which guarantees are judged again.
     due: usize,
-    /// The first failure of a program from outside.
-    failed: Option<Violation>,
-    /// The last text that a program from outside has printed.
-    printed: Option<Arc<str>>,
-    /// The number of messages between servers.
-    messages: u32,
+    /// The checks of the store's [`Harness`].
+    own: Option<Box<dyn CustomCheck>>,
+    /// The last line that a server has printed.
+    printed: Option<Message>,
     /// The number of events and inputs.
     steps: u32,
     /// The checks of a [`CustomSearch`]. With them, the judge checks only the goal.
@@ -229,9 +211,8 @@ impl RunCheck {
             judge: Judge::new(architecture),
             judged: 0,
             due: 0,
-            failed: None,
+            own: architecture.extension::<Harness>().map(|harness| (harness.checks)(architecture)),
             printed: None,
-            messages: 0,
             steps: 0,
             custom: None,
             is_undecided: false,
@@ -265,18 +246,10 @@ impl RunCheck {
 
     /// Checks the invariants, and the guarantees if an operation has ended. Must be called after every event and input.
     pub fn after_step(&mut self, runner: &Runner) -> Result<(), Breach> {
-        if let Some(failed) = self.failed.take() {
-            return Err(Breach::Invariant(failed));
+        if let Some(own) = &mut self.own {
+            own.after_step(runner).map_err(Breach::Invariant)?;
         }
         self.steps = self.steps.saturating_add(1);
-        if self.steps > PROGRAM_STEPS_MAX && self.architecture.program.is_some() {
-            let (time, messages) = (runner.now(), self.messages);
-            let what = format!(
-                "the run has not ended after {PROGRAM_STEPS_MAX} steps. By {time}, servers have sent each other \
-                 {messages} messages. Use longer timers or fewer servers"
-            );
-            return Err(Breach::Invariant(Violation { id: TOO_LONG, time, node: NodeId::OUTSIDE, what }));
-        }
         if let Some((node, what)) = runner.world().first_panic() {
             return Err(Breach::Invariant(Violation {
                 id: PANIC,
@@ -307,18 +280,10 @@ impl RunCheck {
         }
     }
 
-    /// Checks whether servers have sent more messages than the task of a user's program allows.
-    fn count_messages(&self, runner: &Runner) -> Result<(), Breach> {
-        let allowed = self.architecture.task.messages;
-        let requests = u32::try_from(runner.history().operations().len()).unwrap_or(u32::MAX);
-        if allowed == 0 || self.messages <= allowed.saturating_mul(requests) {
-            return Ok(());
-        }
-        let messages = self.messages;
-        let what = format!(
-            "servers sent {messages} messages for {requests} requests; on average, {allowed} are allowed for each"
-        );
-        Err(Breach::Invariant(Violation { id: TOO_MANY_MESSAGES, time: runner.now(), node: NodeId::OUTSIDE, what }))
+    /// Checks a random run whose phase without faults has ended.
+    fn finish(&mut self, runner: &Runner) -> Result<(), Breach> {
+        self.judge(runner)?;
+        self.own.as_mut().map_or(Ok(()), |own| own.finish(runner)).map_err(Breach::Invariant)
     }
 
     /// Whether all servers have equal data, which includes every acknowledged write, and agree on who belongs to the
@@ -373,21 +338,13 @@ impl Observer for RunCheck {
         if self.watches_inside {
             self.invariants.saw(now, event);
         }
-        if let WorldEvent::Sent { from, to, .. } = event
-            && self.architecture.is_server(from)
-            && self.architecture.is_server(to)
-        {
-            self.messages = self.messages.saturating_add(1);
+        if let Some(own) = &mut self.own {
+            own.saw(now, event);
         }
-        if let WorldEvent::Told { node, message: Message::Program(message) } = event {
-            let (id, what) = match message {
-                ProgramMessage::Stopped(why) => (PROGRAM_STOPPED, format!("the program has stopped: {why}")),
-                ProgramMessage::NotSent(why) => (NOT_SENT, why.to_string()),
-                ProgramMessage::Improper(_) => (IMPROPER, message.to_string()),
-                ProgramMessage::Printed(text) => return self.printed = Some(text.clone()),
-                ProgramMessage::Begin => return,
-            };
-            self.failed.get_or_insert(Violation { id, time: now, node, what });
+        if let WorldEvent::Told { message: message @ Message::Custom(_), .. } = event
+            && message.kind() == Message::PRINT
+        {
+            self.printed = Some(message.clone());
         }
     }
 }

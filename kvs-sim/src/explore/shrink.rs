@@ -39,17 +39,17 @@ fn shrink_with(
     custom: Option<&Arc<dyn CustomSearch>>,
     may_go_on: &mut dyn FnMut(&Progress) -> bool,
 ) -> Finding {
-    /// The most steps of all replays of a user's program. More would take minutes.
+    /// The most steps of all replays of a black box. More would take minutes.
     const STEPS_MAX: u32 = 1_000_000;
     /// The number of seeds with which calls are tried in place of random traffic.
     const SEEDS_FOR_CALLS: u64 = 8;
-    let has_program = finding.recording.architecture.program.is_some();
-    // After a change, all later messages have other latencies, so the wrong reply of a program may come later.
-    let slack = if has_program { Span::from_secs(1) } else { Span::ZERO };
+    let is_black_box = finding.recording.architecture.is_black_box();
+    // After a change, all later messages have other latencies, so the wrong reply may come later.
+    let slack = if is_black_box { Span::from_secs(1) } else { Span::ZERO };
     let mut shrinker = Shrinker::new(finding.recording.clone(), finding.at);
     let (mut best, mut steps) = (finding.clone(), 0_u32);
     let mut seeds = 0..SEEDS_FOR_CALLS;
-    while !has_program || steps <= STEPS_MAX {
+    while !is_black_box || steps <= STEPS_MAX {
         if shrinker.is_done() {
             let Some(calls) = seeds.next().and_then(|nth| with_calls_for_traffic(&best, nth)) else { break };
             let replays = shrinker.replays;
@@ -57,7 +57,7 @@ fn shrink_with(
             shrinker.replays = replays;
         }
         shrinker.attempt(&mut |recording, until| {
-            if has_program && !is_same_task(recording, &best.recording) {
+            if is_black_box && !is_same_task(recording, &best.recording) {
                 return None;
             }
             let mut check = match finding.breach {
@@ -92,7 +92,7 @@ fn with_calls_for_traffic(finding: &Finding, nth_seed: u64) -> Option<Recording>
     (calls.inputs().len() <= INPUTS_MAX).then_some(calls)
 }
 
-/// Whether a changed run is still a test of the task that a user's program was written for: it has the same cluster,
+/// Whether a changed run is still a test of the task that a black box was written for: it has the same cluster,
 /// says which server gets each request, and keeps the services fast and reliable.
 fn is_same_task(changed: &Recording, original: &Recording) -> bool {
     let calls_without_server = |run: &Recording| {

@@ -7,11 +7,11 @@ use kvs_check::foreign::{MODEL_COMMENT, ModelName};
 use kvs_check::transactions::CommitStatus;
 use kvs_core::command::{BatchData, BatchResult, KVStoreError};
 use kvs_core::op::{BatchOperation, KVSOperation, KVSResponse, Key, Keyless, OperationOf, Outcome, Value};
-use kvs_core::server::program::Workload;
 use kvs_core::sorted::SortedMap;
 use kvs_core::storage::smr::Eviction;
 use kvs_core::transaction::TransactionOp;
 use kvs_core::version::{Version, Versioned};
+use kvs_core::workload::{DataModel, Workload};
 use kvs_core::zoo::{Architecture, StorageOptions};
 
 use crate::check::observed::{Access, transactions};
@@ -26,15 +26,15 @@ use crate::{Ended, History, HistoryEvent, Operation};
 /// {:process 0, :type :ok, :f :put, :key "k", :value "v", :time 21000000, :index 1}
 /// ```
 ///
-/// - The first line is a comment. It names the model with which `kvs_check::foreign` checks the history. The
-///   workloads `echo`, `unique-ids` and `kafka` have none.
+/// - The first line is a comment. It names the model with which `kvs_check::foreign` checks the history. Some
+///   workloads have none.
 /// - Operations that the model lacks are left out if they change no value: moves, and what the store can only refuse.
 /// - For a counter or a set, `:f` is `:add` or `:read`, which returns a number or a vector.
 /// - `:f` is `:put`, `:get` or `:delete`. The `:value` of a completed get is `nil`, a string, or a vector of concurrent
 ///   values. `:mget` and `:getall` have maps from keys to such values.
 /// - If values have versions, a put is invoked with `["v" 2]`, where 2 is the version to replace. Its return has the
 ///   new version.
-/// - For a user's own store with compare-and-set, `:f` is `:read`, `:write` or `:cas`, whose `:value` is
+/// - For a store with compare-and-set, `:f` is `:read`, `:write` or `:cas`, whose `:value` is
 ///   `["old" "new"]`.
 /// - For a replicated state machine, `:f` can also be `:put-for`, `:exists` (`true` or `false`), `:keys` (a vector),
 ///   `:size` (a number), `:clear`, or `:batch`, whose `:value` is a vector of operations like `[:put "k" "v"]`.
@@ -153,7 +153,9 @@ fn requests(commands: &[BatchOperation], response: Option<&KVSResponse>, has_lis
     let mut items = response.map_or(&[][..], KVSResponse::items).iter();
     let each = commands.iter().filter_map(|command| match command {
         BatchOperation::Put(key, value) => Some(request("w", key, text(value.as_str()))),
-        BatchOperation::Keyless(Keyless::Append(key, value)) => Some(request("append", key, text(value.as_str()))),
+        BatchOperation::Keyless(Keyless::Named(op)) => {
+            Some(request(&op.verb, op.key.as_ref()?, text(op.value.as_ref()?.as_str())))
+        }
         BatchOperation::Get(key) => Some(match items.next() {
             Some(item) if has_lists => {
                 request("r", key, Datum::List(item.values.iter().map(|value| text(value.as_str())).collect()))
@@ -172,19 +174,19 @@ fn request(name: &str, key: &Key, value: Datum) -> Datum {
 
 /// Whether clients may compare and set values. No other model has that.
 fn has_registers(architecture: &Architecture) -> bool {
-    architecture.workload() == Workload::LinKv
+    architecture.workload().model() == DataModel::Registers
 }
 
 /// Returns the model with which a history of this store is checked.
 fn model(architecture: &Architecture) -> Option<ModelName> {
-    Some(match architecture.workload() {
-        Workload::Echo | Workload::UniqueIds | Workload::Kafka => return None,
-        Workload::LinKv => ModelName::CasRegister,
-        Workload::Broadcast | Workload::GSet => ModelName::Set,
-        Workload::GCounter | Workload::PnCounter => ModelName::Counter,
-        Workload::TxnListAppend => ModelName::ListAppend,
-        Workload::TxnRwRegister => ModelName::RwRegister,
-        Workload::ReadWrite => match architecture.storage {
+    Some(match architecture.workload().model() {
+        DataModel::Other => return None,
+        DataModel::Registers => ModelName::CasRegister,
+        DataModel::Set => ModelName::Set,
+        DataModel::Counter => ModelName::Counter,
+        DataModel::ListTransactions => ModelName::ListAppend,
+        DataModel::Transactions => ModelName::RwRegister,
+        DataModel::Map => match architecture.storage {
             _ if architecture.transactions().is_some() => ModelName::RwRegister,
             StorageOptions::Versioned(_) => ModelName::Versioned,
             StorageOptions::Smr(config) if config.eviction == Eviction::None => ModelName::Store,
@@ -197,7 +199,7 @@ fn model(architecture: &Architecture) -> Option<ModelName> {
 /// Writes a call, or a return if `ended` is given.
 fn write_event(
     out: &mut impl fmt::Write,
-    workload: Workload,
+    workload: &dyn Workload,
     process: usize,
     function: &str,
     operation: &Operation,
@@ -216,14 +218,14 @@ fn write_event(
         Some(Outcome::Ok(response)) => Some(response),
         _ => None,
     };
-    let op = operation.op();
+    let (op, counts) = (operation.op(), workload.model() == DataModel::Counter);
     let value = match op {
         KVSOperation::Batch(commands) if workload.has_transactions() => {
-            requests(commands, response, workload == Workload::TxnListAppend)
+            requests(commands, response, workload.model() == DataModel::ListTransactions)
         }
-        KVSOperation::Keyless(Keyless::Add(amount)) if workload.counts() => whole(amount).unwrap_or(Datum::Nil),
+        KVSOperation::Keyless(Keyless::Add(amount)) if counts => whole(amount).unwrap_or(Datum::Nil),
         KVSOperation::Keyless(Keyless::Read) => match response {
-            Some(KVSResponse::GetResult { values, .. }) if workload.counts() => {
+            Some(KVSResponse::GetResult { values, .. }) if counts => {
                 values.first().and_then(whole).unwrap_or_else(|| found(values))
             }
             Some(KVSResponse::GetResult { values, .. }) => {
@@ -243,7 +245,7 @@ fn write_event(
     writeln!(out, ", :time {}, :index {index}}}", u128::from(time.as_us()) * 1_000)
 }
 
-fn name<B>(op: &OperationOf<B>) -> &'static str {
+fn name<B>(op: &OperationOf<B>) -> &str {
     match op {
         OperationOf::Put(..) | OperationOf::PutIf(..) => "put",
         OperationOf::Get(_) => "get",
@@ -257,16 +259,10 @@ fn name<B>(op: &OperationOf<B>) -> &'static str {
         OperationOf::Size => "size",
         OperationOf::Batch(_) => "batch",
         OperationOf::Cas(..) => "cas",
-        OperationOf::Keyless(Keyless::Echo(_)) => "echo",
-        OperationOf::Keyless(Keyless::Generate) => "generate",
-        OperationOf::Keyless(Keyless::Broadcast(_)) => "broadcast",
         OperationOf::Keyless(Keyless::Add(_)) => "add",
         OperationOf::Keyless(Keyless::Read) => "read",
-        OperationOf::Keyless(Keyless::Send(..)) => "send",
-        OperationOf::Keyless(Keyless::Poll(..)) => "poll",
-        OperationOf::Keyless(Keyless::Commit(..)) | OperationOf::Transaction(TransactionOp::Commit) => "commit",
-        OperationOf::Keyless(Keyless::Committed(_)) => "committed",
-        OperationOf::Keyless(Keyless::Append(..)) => "append",
+        OperationOf::Keyless(Keyless::Named(op)) => &op.verb,
+        OperationOf::Transaction(TransactionOp::Commit) => "commit",
         OperationOf::Move(_) => "move",
         OperationOf::Custom(_) => "custom",
         OperationOf::Transaction(TransactionOp::Begin) => "begin",
@@ -299,13 +295,6 @@ fn value(op: &KVSOperation, response: Option<&KVSResponse>) -> Datum {
             Datum::List([expected, value].map(|value| text(value.as_str())).into())
         }
         (_, Some(KVSResponse::GetResult { values, .. })) => found(values),
-        (
-            KVSOperation::Keyless(
-                Keyless::Echo(value) | Keyless::Broadcast(value) | Keyless::Add(value) | Keyless::Send(_, value),
-            ),
-            _,
-        ) => text(value.as_str()),
-        (KVSOperation::Keyless(Keyless::Commit(_, offset)), _) => Datum::Other(offset.to_string()),
         (_, Some(KVSResponse::GetAt(Versioned { value, version }))) => versioned(value, *version),
         (_, Some(KVSResponse::Exists(is_there))) => Datum::Bool(*is_there),
         (_, Some(KVSResponse::Size(size))) => Datum::Other(size.to_string()),
@@ -313,6 +302,7 @@ fn value(op: &KVSOperation, response: Option<&KVSResponse>) -> Datum {
         (_, Some(KVSResponse::Items(items) | KVSResponse::All { items, .. })) => {
             Datum::Map(items.iter().map(|item| (text(item.key.as_str()), found(&item.values))).collect())
         }
+        (KVSOperation::Keyless(op), _) => op.value().map_or(Datum::Nil, |value| text(value.as_str())),
         (KVSOperation::MGet(keys), _) => Datum::Map(keys.iter().map(|key| (text(key.as_str()), Datum::Nil)).collect()),
         (KVSOperation::GetAll, _) => Datum::Map(Vec::new()),
         (KVSOperation::Batch(commands), response) => {

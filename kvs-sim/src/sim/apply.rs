@@ -48,7 +48,7 @@ impl Sim {
     pub fn apply(&mut self, input: &Input, observer: &mut dyn Observer) -> Result<(), Refusal> {
         self.check(input)?;
         self.apply_checked(input, observer)?;
-        self.begin_programs(observer);
+        self.coordinate(observer);
         Ok(())
     }
 
@@ -180,7 +180,7 @@ impl Sim {
                 match self.task {
                     Some(workload) if !workload.has(op) => return Err(Refusal::OtherWorkload),
                     None if matches!(op, KVSOperation::Cas(..) | KVSOperation::Keyless(_)) => {
-                        return Err(Refusal::OnlyOwn);
+                        return Err(Refusal::NeedsWorkload);
                     }
                     _ if matches!(op, KVSOperation::Custom(_)) && !self.has_custom_types => {
                         return Err(Refusal::NoCommand);

@@ -7,11 +7,10 @@ use alloc::vec::Vec;
 
 use kvs_core::process::{NodeId, SourceLine};
 use kvs_core::routing::view::{ShardName, View, ViewError};
-use kvs_core::server::ProgramMessage;
-use kvs_core::server::program::Workload;
 use kvs_core::server::{Message, PacketLoss};
 use kvs_core::sharding;
 use kvs_core::time::Time;
+use kvs_core::workload::Workload;
 use kvs_core::zoo::{Architecture, StorageOptions};
 
 use crate::world::{Moment, Observer, Sequence, World, WorldEvent};
@@ -23,6 +22,10 @@ struct MessageRule {
     pattern: Pattern,
     what: Hit,
 }
+
+/// Returns the messages that nodes get from outside after an event or an input, for example when all have booted. It is
+/// an [extension](kvs_core::zoo::StoreProtocol::extensions) of a store's protocol.
+pub struct Coordinator(pub fn(&World) -> Vec<(NodeId, Message)>);
 
 /// A world of server and client nodes, with the user's rules for messages.
 #[derive(Clone)]
@@ -50,8 +53,7 @@ pub struct Sim {
     /// Whether values have versions. Then puts are conditional, and there are no deletions.
     has_versions: bool,
     /// The requests that clients may send, if the store doesn't support those of most stores.
-    task: Option<Workload>,
-    /// The store that such programs use.
+    task: Option<&'static dyn Workload>,
     service: Option<NodeId>,
     /// The packet loss at clients and servers: from the options, if the store has it, and from the last
     /// [`Input::PacketLoss`].
@@ -60,8 +62,7 @@ pub struct Sim {
     orders: Vec<MessageRule>,
     /// The messages that declared shards lost, for servers that restart.
     lost: Vec<sharding::Message>,
-    /// Whether servers run a user's program.
-    has_programs: bool,
+    coordinator: Option<&'static Coordinator>,
     /// Whether servers bring their own client table, if they have one.
     runs_process: bool,
     /// Whether a user has written the values, the state machine or the servers in Rust.
@@ -95,19 +96,20 @@ impl Sim {
             has_transactions: architecture.transactions().is_some(),
             notifies: architecture.smr().is_some_and(|config| config.enable_notifications),
             has_versions: architecture.versioned().is_some(),
-            task: Some(architecture.workload()).filter(|task| architecture.program.is_some() || !task.has_keys()),
+            task: Some(architecture.workload())
+                .filter(|task| architecture.protocol.workload().is_some() || !task.has_keys()),
             service: architecture.service(),
             first_loss: architecture.packet_loss(),
             told_loss: None,
             orders: Vec::new(),
             lost: Vec::new(),
             runs_process: architecture.runs_process(),
-            has_programs: architecture.program.is_some(),
+            coordinator: architecture.extension(),
             has_custom_types: custom.values.is_some()
                 || custom.machine.is_some()
                 || (architecture.runs_process() && custom.guard.is_some()),
         };
-        new.begin_programs(observer);
+        new.coordinate(observer);
         new
     }
 
@@ -170,26 +172,14 @@ impl Sim {
     /// Executes the next event. Returns false if there is none.
     pub fn step(&mut self, observer: &mut dyn Observer) -> bool {
         let is_step = self.apply_with_rules(observer, |world, watch| world.step(watch));
-        self.begin_programs(observer);
+        self.coordinate(observer);
         is_step
     }
 
-    /// Lets users' programs get requests once all of them have answered `init`, as Maelstrom does.
-    fn begin_programs(&mut self, observer: &mut dyn Observer) {
-        if !self.has_programs {
-            return;
-        }
-        let servers = (0..self.servers).map(NodeId).filter(|node| Some(*node) != self.service);
-        let running = servers.filter(|node| self.world.is_up(*node));
-        let programs: Vec<_> = running.filter_map(|node| Some((node, self.world.node(node).as_program()?))).collect();
-        if !programs.iter().all(|(_, program)| program.has_answered_init()) {
-            return;
-        }
-        let waiting = programs.iter().filter(|(_, program)| program.waits_for_others()).map(|(node, _)| *node);
-        for node in waiting.collect::<Vec<_>>() {
-            self.apply_with_rules(observer, |world, watch| {
-                world.ask(node, Message::Program(ProgramMessage::Begin), watch)
-            });
+    fn coordinate(&mut self, observer: &mut dyn Observer) {
+        let Some(Coordinator(due)) = self.coordinator else { return };
+        for (node, message) in due(&self.world) {
+            self.apply_with_rules(observer, |world, watch| world.ask(node, message, watch));
         }
     }
 

@@ -483,25 +483,6 @@ fn the_export_of_every_store_is_read_back() {
 }
 
 #[test]
-fn the_export_of_a_workload_names_its_model() {
-    for (workload, request, model) in [
-        ("read-write", "put k=1", "map"),
-        ("lin-kv", "cas 1=1 to 2", "cas-register"),
-        ("broadcast", "broadcast 3", "set"),
-        ("g-set", "add 3", "set"),
-        ("g-counter", "add 3", "counter"),
-        ("pn-counter", "add -3", "counter"),
-        ("txn-rw-register", "batch { get 1, put 1=2 }", "rw-register"),
-        ("txn-list-append", "batch { get 1, append 1=2 }", "list-append"),
-    ] {
-        let schedule = Schedule::parse(&format!("zoo own workload={workload}\nC1: {request}\nrun 1s")).expect(request);
-        let history = schedule.run(&mut ()).history;
-        assert_eq!(read_back(&schedule.architecture, &history).model.name(), model);
-        assert!(written(|out| export::jepsen(out, &schedule.architecture, &history)).contains(":invoke"), "{workload}");
-    }
-}
-
-#[test]
 fn exported_counters_and_sets_are_judged() {
     for values in ["counter", "set"] {
         for (server, expected) in [("R1", "linearizable"), ("R2", "not linearizable")] {

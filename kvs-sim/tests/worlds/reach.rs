@@ -70,12 +70,11 @@ fn each_fault_hits_each_role_of_each_store() {
 #[test]
 fn each_option_and_each_choice_is_used() {
     let used: BTreeSet<&(&str, String)> = sights(None).into_iter().flat_map(|sights| &sights.settings).collect();
-    // Users' programs and the examples have tests of their own.
-    let others: Vec<_> =
-        ["followers", "dynamo", "own"].into_iter().map(|name| catalog::get(name).architecture()).collect();
-    let of_programs: Vec<_> = others.iter().flat_map(Architecture::options).map(|(option, _)| option.help).collect();
+    // The examples have tests of their own.
+    let others: Vec<_> = ["followers", "dynamo"].into_iter().map(|name| catalog::get(name).architecture()).collect();
+    let of_examples: Vec<_> = others.iter().flat_map(Architecture::options).map(|(option, _)| option.help).collect();
     let mut missing = BTreeSet::new();
-    for option in options().filter(|option| option.group != "Cluster" || !of_programs.contains(&option.help)) {
+    for option in options().filter(|option| option.group != "Cluster" || !of_examples.contains(&option.help)) {
         match option.kind {
             Kind::Choice(names) => {
                 let safe = names.iter().map(|(name, _)| *name).filter(|name| is_safe(option, name));

@@ -5,6 +5,7 @@ use std::fmt::Write;
 use kvs_core::process::{NodeId, SourceLine};
 use kvs_core::time::Time;
 use kvs_core::zoo::{Architecture, OptionValue};
+use kvs_maelstrom::ProgramStore;
 use kvs_sim::world::Sequence;
 use kvs_sim::{Replay, Trace, TraceEntry, TraceEvent, describe};
 
@@ -39,7 +40,7 @@ impl Ran {
 
 /// Whether a store's steps can have lines. Of users' programs, only modules report them.
 pub fn is_known(store: &Architecture) -> bool {
-    store.program.as_ref().is_none_or(|program| program.as_str().starts_with("wasm:"))
+    store.program().is_none_or(|program| program.as_str().starts_with("wasm:"))
 }
 
 /// Returns the line that has sent a message. None unless the message is in flight, or was sent at the present instant.
@@ -89,7 +90,7 @@ fn last_reply(trace: &[TraceEntry], run: &GuidedPlayer) -> Option<Ran> {
 fn ahead(run: &GuidedPlayer) -> Option<Ran> {
     let recording = run.player.recording();
     // The steps of users' programs take too long.
-    if run.player.progress() > AHEAD_MAX || recording.architecture.program.is_some() {
+    if run.player.progress() > AHEAD_MAX || recording.architecture.program().is_some() {
         return None;
     }
     let (mut replay, mut trace) = (Replay::new(recording, &mut ()), Trace::default());

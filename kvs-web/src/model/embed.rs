@@ -1,10 +1,9 @@
 //! Parses the attributes of a `<kvs-zoo>` element and the options of a script into the [`Start`] of a run.
 
 use kvs_core::catalog;
-use kvs_core::server::Program;
-use kvs_core::server::program::has_engine;
 use kvs_core::time::Time;
 use kvs_core::zoo::{Architecture, DistinctOptions, OptionError, parse_span};
+use kvs_maelstrom::{Program, ProgramStore, has_engine};
 use kvs_sim::Recording;
 use kvs_sim::check::play_within;
 use kvs_sim::schedule::{Failure, Front, ParseError, Schedule};
@@ -111,7 +110,7 @@ pub enum EmbedError {
 }
 
 fn store_names() -> String {
-    catalog::stores().iter().chain([catalog::get("own")]).map(|store| store.name).collect::<Vec<_>>().join(", ")
+    catalog::stores().iter().chain([crate::model::own_store()]).map(|store| store.name).collect::<Vec<_>>().join(", ")
 }
 
 /// The error without the sentence about the new run: an embedded element shows none.
@@ -271,13 +270,13 @@ impl Start {
     fn without_inputs(written: &AttributeValues<'_>) -> Result<Self, EmbedError> {
         let program =
             written.get("program").map(|text| Program::new(text).ok_or(EmbedError::LongProgram)).transpose()?;
-        let usual = if program.is_some() { catalog::get("own") } else { catalog::default_store() };
+        let usual = if program.is_some() { crate::model::own_store() } else { catalog::default_store() };
         let mut architecture = named_store(written)?.unwrap_or(usual).architecture();
         if let Some(program) = program {
-            if architecture.program.is_none() {
+            if architecture.program().is_none() {
                 return Err(EmbedError::NoProgram(architecture.name()));
             }
-            architecture.program = Some(program);
+            architecture = architecture.with_program(program);
         }
         let recording = Recording::new(
             with_options(architecture, written.get("options").unwrap_or_default())?,
@@ -350,7 +349,7 @@ impl Start {
 
 /// Returns an error if the store has a program that nothing can execute. Its run would look as if no server answered.
 pub fn check_engine(store: &Architecture) -> Result<(), EmbedError> {
-    if store.program.is_some() && !has_engine() { Err(EmbedError::NoEngine) } else { Ok(()) }
+    if store.program().is_some() && !has_engine() { Err(EmbedError::NoEngine) } else { Ok(()) }
 }
 
 /// The lines of a schedule up to the one that names the store. Empty if none does.
@@ -375,7 +374,7 @@ fn seed(written: &AttributeValues<'_>) -> Result<Option<u64>, EmbedError> {
 /// lessons nor schedules, so workers don't have to download their code.
 pub fn program_store(program: &str, options: &str) -> Result<Architecture, EmbedError> {
     let program = Program::new(program.trim()).ok_or(EmbedError::LongProgram)?;
-    with_options(Architecture { program: Some(program), ..catalog::get("own").architecture() }, options)
+    with_options(crate::model::own_store().architecture().with_program(program), options)
 }
 
 /// Sets the options from the `options` attribute, such as `replicas=5 loss=10%`.
@@ -442,7 +441,7 @@ mod tests {
         let start = parse(&[("program", "let x;"), ("options", "replicas=5")]).expect("it is valid");
         let architecture = start.recording.architecture;
         assert_eq!((architecture.name(), architecture.servers), ("own", 5));
-        assert_eq!(architecture.program.as_ref().map(Program::as_str), Some("let x;"));
+        assert_eq!(architecture.program().map(Program::as_str), Some("let x;"));
     }
 
     #[test]

@@ -27,6 +27,12 @@ pub mod texts;
 pub mod transcript;
 pub mod work;
 
+/// Returns the store whose servers run a user's program. Links and schedules can name it after the first call.
+pub fn own_store() -> &'static kvs_core::zoo::Store {
+    static OWN: std::sync::OnceLock<kvs_core::zoo::Store> = std::sync::OnceLock::new();
+    kvs_core::catalog::add_unlisted(OWN.get_or_init(kvs_maelstrom::store))
+}
+
 /// Turns a text into a sentence: adds a period unless it is a question, and capitalizes the first word unless it
 /// contains anything but letters.
 pub fn sentence(text: &str) -> String {

@@ -15,6 +15,8 @@
 //!
 //! To add a page, add a variant to [`Route`], a line to [`Route::parse`] and an arm to `ui::root::Root`.
 
+use kvs_maelstrom::ProgramStore;
+
 use std::rc::Rc;
 
 use crate::model::compare::{ComparisonError, ComparisonLink};
@@ -116,8 +118,8 @@ impl Route {
     pub fn needs_engine(&self) -> bool {
         match self {
             Self::Front | Self::Shelf(_) => false,
-            Self::Run(start) => start.recording.architecture.program.is_some(),
-            Self::Comparison(link) => link.stores.iter().any(|store| store.program.is_some()),
+            Self::Run(start) => start.recording.architecture.program().is_some(),
+            Self::Comparison(link) => link.stores.iter().any(|store| store.program().is_some()),
         }
     }
 

@@ -10,9 +10,9 @@ use std::fmt::Write;
 
 use base64ct::{Base64UrlUnpadded, Encoding};
 use kvs_core::catalog;
-use kvs_core::server::Program;
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::{Architecture, DistinctOptions, GivenNames, OptionError, parse_span};
+use kvs_maelstrom::{Program, ProgramStore};
 use kvs_sim::world::Moment;
 use kvs_sim::{Input, Recording, Sim};
 use xxhash_rust::xxh64::xxh64;
@@ -224,8 +224,8 @@ pub fn decode_in(fragment: &str, guide: Option<Architecture>) -> Result<(Recordi
             "back" => _ = value.parse::<u32>().map_err(|_| ShareError::BadPart("back"))?,
             "seed" => recording.seed = value.parse().map_err(|_| ShareError::BadPart("seed"))?,
             "at" => at = parse_span(&value).map(|span| Time::ZERO + span).ok_or(ShareError::BadPart("at"))?,
-            "code" if recording.architecture.program.is_some() => {
-                recording.architecture.program = Some(decode_program(&value)?);
+            "code" if recording.architecture.program().is_some() => {
+                recording.architecture = recording.architecture.with_program(decode_program(&value)?);
             }
             "run" => run = Some(Base64UrlUnpadded::decode_vec(&value).map_err(|_| ShareError::Damaged)?),
             "sum" => {
@@ -263,7 +263,7 @@ pub fn decode_in(fragment: &str, guide: Option<Architecture>) -> Result<(Recordi
 /// Returns the program of the user's own store, as links contain it. None if there is none, or if it is the one that
 /// users begin with.
 pub(super) fn encode_program(architecture: &Architecture) -> Option<String> {
-    let program = architecture.program.as_ref().filter(|program| **program != Program::default())?;
+    let program = architecture.program().filter(|program| **program != Program::default())?;
     Some(Base64UrlUnpadded::encode_string(&deflated(program.as_str().as_bytes())))
 }
 
@@ -489,10 +489,10 @@ mod tests {
 
     #[test]
     fn a_link_contains_the_program() {
-        let mut recording = Recording::new(catalog::get("own").architecture(), 1);
+        let mut recording = Recording::new(crate::model::own_store().architecture(), 1);
         assert!(!encode(&recording, Time::ZERO).contains("code="), "the starter program is left out");
         for code in ["", "// é\nlet a;", &"console.log(1);\n".repeat(1_000)] {
-            recording.architecture.program = Program::new(code);
+            recording.architecture = recording.architecture.with_program(Program::new(code).expect("short"));
             let link = encode(&recording, Time::ZERO);
             assert!(link.len() < 500, "{link}");
             assert_eq!(decode(&link), Ok((recording.clone(), Time::ZERO)));
@@ -504,7 +504,7 @@ mod tests {
             char::from(b'0' + u8::try_from(state >> 26).expect("6 bits"))
         };
         let longest: String = (0..Program::BYTES_MAX).map(|_| random()).collect();
-        recording.architecture.program = Program::new(&longest);
+        recording.architecture = recording.architecture.with_program(Program::new(&longest).expect("short"));
         assert_eq!(decode(&encode(&recording, Time::ZERO)), Ok((recording.clone(), Time::ZERO)));
         assert_eq!(decode("own?code=AAAA%"), Err(ShareError::Damaged));
         let bomb = Base64UrlUnpadded::encode_string(&deflated(&vec![b' '; Program::BYTES_MAX + 1]));

@@ -29,4 +29,5 @@ pub fn prepare(stores: Vec<Store>) {
     if let Err(why) = catalog::install(stores) {
         panic!("{why}");
     }
+    crate::model::own_store();
 }

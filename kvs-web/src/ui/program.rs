@@ -6,11 +6,9 @@
 use std::cell::RefCell;
 
 use js_sys::Promise;
-use kvs_core::catalog;
-use kvs_core::server::Program;
-use kvs_core::server::program::{ProgramStep, set_engine};
 use kvs_core::time::Time;
 use kvs_core::zoo::Architecture;
+use kvs_maelstrom::{Program, ProgramStep, ProgramStore, set_engine};
 use kvs_sim::Recording;
 use wasm_bindgen::prelude::*;
 use web_sys::Element;
@@ -198,7 +196,7 @@ impl ProgramChallenge {
     fn own_task(architecture: Architecture) -> Option<Self> {
         let editors = EDITORS.with_borrow(Clone::clone)?;
         let [title, goal, hint] = <[String; 3]>::default();
-        let architecture = Architecture { program: Some(Program::default()), ..architecture };
+        let architecture = architecture.with_program(Program::default());
         Some(Self { editors, name: OWN_TASK.into(), title, goal, hint, architecture })
     }
 
@@ -269,7 +267,7 @@ pub fn recall(architecture: Architecture) -> Architecture {
     let mut tasks: Vec<ProgramChallenge> =
         ProgramChallenge::all().into_iter().chain(ProgramChallenge::saved_task()).collect();
     let last = EDITORS.with_borrow(|editors| editors.as_ref()?.present(None));
-    let is_usual = architecture == catalog::get("own").architecture();
+    let is_usual = architecture == crate::model::own_store().architecture();
     let is_meant =
         |task: &ProgramChallenge| if is_usual { Some(&task.name) == last.as_ref() } else { task.is_of(&architecture) };
     match tasks.iter().position(is_meant).or_else(|| (is_usual && !tasks.is_empty()).then_some(0)) {

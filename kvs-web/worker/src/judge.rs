@@ -1,6 +1,7 @@
 //! Judges programs of users, for `kvs-zoo judge`.
 
-use kvs_sim::explore::{Finding, Hunt, LostValue, shrink};
+use kvs_maelstrom::LostValue;
+use kvs_sim::explore::{Finding, Hunt, shrink};
 use kvs_sim::schedule::Schedule;
 use kvs_web::model::embed::program_store;
 use kvs_web::model::{sentence, share};
@@ -43,7 +44,7 @@ impl FailedRun {
             Some(explanation) => explanation.sentences(),
             None => vec![sentence(&finding.what())],
         };
-        let LostValue { at, how } = finding.lost_value().unwrap_or(LostValue { at: finding.at, how: None });
+        let LostValue { at, how } = LostValue::of(finding).unwrap_or(LostValue { at: finding.at, how: None });
         says.extend(how);
         Self {
             seed,

@@ -22,11 +22,10 @@ use serde::{Serialize, Serializer};
 use strum::{IntoStaticStr, VariantNames};
 use transaction::{Coordinator, Next};
 
-use super::program::Workload;
 use super::{Message, Subscription};
 use crate::lattice::{Max, Merge, VectorClock};
 use crate::message::{Call, ClerkMessage, Fill, Return, Traffic};
-use crate::op::{ClientId, KVSOperation, KVSResponse, Kept, Key, Keyless, Outcome, RequestId, Value};
+use crate::op::{ClientId, KVSOperation, KVSResponse, Kept, Key, Outcome, RequestId, Value};
 use crate::options::{CLIENTS, Condition, Needs, choices, options};
 use crate::process::{Context, Event, Mark, NodeId};
 use crate::process::{Detached, Host, Label, Protocol, Timer};
@@ -38,6 +37,7 @@ use crate::sorted::SortedMap;
 use crate::storage::transactions::TransactionOptions;
 use crate::time::Span;
 use crate::transaction::{Answer, TransactionOp};
+use crate::workload::{DataModel, Workload};
 
 const CAUSAL_VALUES: &[Condition] = &[Condition::Is("values", "causal")];
 
@@ -193,11 +193,11 @@ pub struct Client {
     traffic: Option<Traffic>,
     /// What random requests ask for.
     #[serde(skip)]
-    workload: Workload,
+    workload: &'static dyn Workload,
     values_invented: u32,
-    /// The log and the offset of the last message that a poll has returned.
+    /// The next random write and read, if the workload derives them from a response.
     #[serde(skip)]
-    polled: Option<(Key, u64)>,
+    follow_ups: Option<Box<[KVSOperation; 2]>>,
     /// The subscriptions to changes.
     pub(super) subscriptions: Vec<Subscription>,
     pub(super) subscriptions_made: u32,
@@ -229,9 +229,9 @@ impl Client {
             contexts: SortedMap::new(),
             seen: Seen::default(),
             traffic: None,
-            workload: Workload::ReadWrite,
+            workload: &DataModel::Map,
             values_invented: 0,
-            polled: None,
+            follow_ups: None,
             subscriptions: Vec::new(),
             subscriptions_made: 0,
             clerk,
@@ -249,11 +249,11 @@ impl Client {
 
     /// Sets what random requests ask for.
     #[must_use]
-    pub fn asking_for(self, workload: Workload) -> Self {
+    pub(crate) fn asking_for(self, workload: &'static dyn Workload) -> Self {
         Self { workload, ..self }
     }
 
-    /// Makes the client number its requests 1, 2, 3, … across all sessions. Programs get this number as `msg_id`.
+    /// Makes the client number its requests 1, 2, 3, … across all sessions.
     #[must_use]
     pub(crate) fn counting_across_sessions(self) -> Self {
         Self { keeps_counting: true, ..self }
@@ -566,8 +566,8 @@ impl Client {
         for Kept { key, context, .. } in response.result.items() {
             self.contexts.entry(key.clone()).or_default().merge(context);
         }
-        if let (KVSOperation::Keyless(Keyless::Poll(log, _)), Some(last)) = (op, response.result.items().last()) {
-            self.polled = last.key.as_str().parse().ok().map(|offset| (log.clone(), offset));
+        if let Some(follow_ups) = self.workload.follow_ups(op, &response.result) {
+            self.follow_ups = Some(follow_ups.into());
         }
         self.seen.updates.merge(&response.seen.updates);
         self.seen.time = self.seen.time.max(response.seen.time);
@@ -743,10 +743,9 @@ impl Client {
 
     /// Makes a read or a write of the key with this number, as random traffic does.
     fn invent_operation(&mut self, key: u32, is_read: bool, me: NodeId) -> Option<KVSOperation> {
-        // As in Maelstrom, a client commits only an offset that it has polled, and never polls beyond the end of a log.
-        if let Some((log, offset)) = self.polled.take() {
-            let op = if is_read { Keyless::Poll(log, offset.saturating_add(1)) } else { Keyless::Commit(log, offset) };
-            return Some(KVSOperation::Keyless(op));
+        if let Some(follow_ups) = self.follow_ups.take() {
+            let [write, read] = *follow_ups;
+            return Some(if is_read { read } else { write });
         }
         // At most ten clients, whose numbers follow each other, so that each value is sent only once.
         let number = (self.values_invented + 1) * 10 + me.0 % 10;
@@ -759,7 +758,7 @@ impl Client {
         if is_read {
             return Some(KVSOperation::Get(key));
         }
-        let is_number = self.workload == Workload::LinKv;
+        let is_number = self.workload.model() == DataModel::Registers;
         let value = if is_number { format!("{number}") } else { format!("{}.{}", me.0, self.values_invented) };
         Some(KVSOperation::Put(key, Value::new(&value).ok()?))
     }

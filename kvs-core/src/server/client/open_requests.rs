@@ -11,9 +11,9 @@ use crate::op::{ClientId, KVSOperation, Value};
 use crate::process::{Context, Effect, Event, NodeId};
 use crate::server;
 use crate::server::open_traffic::{Message, OpenTraffic};
-use crate::server::program::Workload;
 use crate::sorted::SortedMap;
 use crate::time::{Instant, Span};
+use crate::workload::DataModel;
 
 /// The open requests of a node. Each is in a session of its own, as if it came from another client.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -144,7 +144,7 @@ impl Client {
         open.await_arrival(cx);
         let Some(mut op) = op else { return };
         if let KVSOperation::Put(_, value) = &mut op
-            && self.workload != Workload::LinKv
+            && self.workload.model() != DataModel::Registers
         {
             open.puts += 1;
             *value = Value::abridged(&format!("{}-{}", cx.me().0, open.puts));

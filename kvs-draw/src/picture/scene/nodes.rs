@@ -121,8 +121,8 @@ impl Artist<'_> {
         status: Option<&StatusSnapshot>,
     ) -> (&'static str, String, Vec<Element>) {
         let server = self.world().node(node).as_server();
-        let program = self.world().node(node).as_program();
-        let held = || server.map(Server::lines).or_else(|| Some(program?.entries().map(String::from).collect()));
+        let sketch = self.world().node(node).sketch();
+        let held = || server.map(Server::lines).or_else(|| Some(sketch?.rows.into_iter().map(String::from).collect()));
         let held = if state == NodeState::Down { None } else { held() };
         let mut label = match (state, held.as_deref()) {
             (NodeState::Down, _) => String::from("Its memory is gone."),
@@ -204,8 +204,8 @@ impl Artist<'_> {
         if state != NodeState::Up {
             return state.word().into();
         }
-        if self.world().node(node).as_program().is_some_and(|program| program.stopped().is_some()) {
-            return "stopped".into();
+        if let Some(sketch) = self.world().node(node).sketch() {
+            return sketch.badge.into();
         }
         let status = self.world().node(node).status();
         if let Some(words) = status.shards.and_then(|shards| sharding_badge(node, shards)) {

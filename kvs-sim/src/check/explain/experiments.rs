@@ -83,7 +83,7 @@ impl<'a> Lab<'a> {
             }
         }
         suspects.extend(changed_options(store, anomaly.guarantee));
-        let events = if store.program.is_some() { EVENTS_MAX / PROGRAM_EVENTS } else { EVENTS_MAX };
+        let events = if store.is_black_box() { EVENTS_MAX / PROGRAM_EVENTS } else { EVENTS_MAX };
         let is_small = *is_small;
         Self { record, anomaly, contradiction, is_small, witnesses, steps, suspects, events, is_exhausted: false }
     }
@@ -216,9 +216,7 @@ impl<'a> Lab<'a> {
             Contradiction::Siblings(key) => {
                 found(&run.operations()[subject], key).is_some_and(|values| values.len() > 1) && self.is_broken(run)
             }
-            Contradiction::Mistake(_) => {
-                Mistake::of(store.workload(), store.task.isolation, run.operations(), subject).is_some()
-            }
+            Contradiction::Mistake(_) => Mistake::of(store, run.operations(), subject).is_some(),
             _ => false,
         }
     }
@@ -310,15 +308,17 @@ fn is_same_outcome(one: Option<&Outcome>, other: Option<&Outcome>, has_timestamp
 pub(super) fn with_option(store: &Architecture, option: &OptionSpec, value: OptionValue) -> Option<Architecture> {
     let mut changed = store.clone();
     changed.set(option.name, &value.to_string()).and_then(|()| changed.validate()).ok()?;
-    let shape = |it: &Architecture| (it.servers, it.clients, it.workload(), it.task.clone());
-    (shape(&changed) == shape(store)).then_some(changed)
+    let shape = |it: &Architecture| (it.servers, it.clients, it.workload());
+    // The options of a protocol with its own workload say what is tested.
+    let is_same_test = store.protocol.workload().is_none() || changed.protocol == store.protocol;
+    (is_same_test && shape(&changed) == shape(store)).then_some(changed)
 }
 
 /// Whether all parts of a store are those of the catalog, so that its options say what it does.
 pub(super) fn is_built_in(store: &Architecture) -> bool {
     let CustomParts { values, machine, engine, router, guard } = &store.custom;
     guard.is_none()
-        && store.program.is_none()
+        && !store.is_black_box()
         && values.is_none()
         && machine.is_none()
         && engine.is_none()

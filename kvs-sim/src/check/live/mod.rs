@@ -15,17 +15,15 @@ use key::{ClientOutcome, KeyContradiction, KeyHistory};
 use kvs_check::model::{Access, Modification, Observed, StoreOp};
 use kvs_core::crdt::Values;
 use kvs_core::op::{BatchOperation, ClientId, KVSOperation, Key, Outcome, RequestId, Value};
-use kvs_core::server::program::Workload;
 use kvs_core::server::{Message, Request};
 use kvs_core::sorted::{SortedMap, SortedSet};
 use kvs_core::storage::smr::Eviction;
 use kvs_core::time::Time;
-use kvs_core::transaction::IsolationLevel;
 use kvs_core::zoo::{Architecture, Guarantee, Names, StorageOptions};
 
 use super::anomaly::{Anomaly, AnomalyKind};
 use super::mistake::Mistake;
-use super::replies::was_undisturbed;
+use super::replies::is_excused;
 use super::run::Run;
 use super::translation::{answered, called, id};
 use super::{isolation, replicas};
@@ -48,7 +46,7 @@ pub struct LiveCheck {
     /// In stores with transactions: all operations. Keys aren't judged separately there.
     transactions: Option<(Arc<Names>, History)>,
     /// All requests without keys. None if clients ask for keys.
-    keyless: Option<(Workload, IsolationLevel, History)>,
+    keyless: Option<(Arc<Architecture>, History)>,
     /// A reply that is wrong if nothing has kept servers from exchanging messages.
     suspect: Option<Mistake>,
     /// Whether a lack of isolation was reported. Later transactions would only repeat it.
@@ -72,9 +70,7 @@ impl LiveCheck {
             keys: SortedMap::new(),
             clears: Vec::new(),
             transactions: architecture.transactions().map(|_| (Names::new(architecture).into(), History::default())),
-            keyless: Some(architecture.workload())
-                .filter(|workload| !workload.has_keys())
-                .map(|workload| (workload, architecture.task.isolation, History::default())),
+            keyless: (!architecture.workload().has_keys()).then(|| (architecture.clone().into(), History::default())),
             suspect: None,
             has_found_transactions: false,
             looked_for: None,
@@ -122,18 +118,17 @@ impl LiveCheck {
     /// Checks whether the last reply lacks a value that should have arrived by now: one for which nothing has kept
     /// servers from exchanging messages. Must be called after each step, with all inputs so far.
     pub fn look_for_missing_values(&mut self, world: &World, inputs: &[(Moment, Input)]) {
-        let Some((mistake, (_, _, history))) = self.suspect.take().zip(self.keyless.as_ref()) else { return };
-        if was_undisturbed(&mistake, history.operations(), world, inputs) {
+        if let Some(mistake) = self.suspect.take().filter(|mistake| !is_excused(mistake, world, inputs)) {
             self.found = anomaly(&mistake, world.now());
         }
     }
 
     /// Checks a reply to a request without a key.
     fn keyless_returned(&mut self, now: Time) {
-        let Some((workload, isolation, history)) = &self.keyless else { return };
+        let Some((store, history)) = &self.keyless else { return };
         let Some(HistoryEvent::Returned(index)) = history.events().last() else { return };
-        match Mistake::of(*workload, *isolation, history.operations(), *index) {
-            Some(mistake) if mistake.is_late() => self.suspect = Some(mistake),
+        match Mistake::of(store, history.operations(), *index) {
+            Some(mistake) if mistake.excused_after.is_some() => self.suspect = Some(mistake),
             Some(mistake) => self.found = anomaly(&mistake, now),
             None => {}
         }
@@ -242,7 +237,7 @@ impl LiveCheck {
 impl Observer for LiveCheck {
     fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
         let WorldEvent::Told { message, .. } = event else { return };
-        if let Some((_, _, history)) = &mut self.keyless {
+        if let Some((_, history)) = &mut self.keyless {
             history.saw(now, event);
         }
         if let Some((_, history)) = &mut self.transactions {
@@ -265,7 +260,7 @@ impl Observer for LiveCheck {
 }
 
 fn anomaly(mistake: &Mistake, at: Time) -> Option<Anomaly> {
-    let operations = mistake.operations();
+    let operations = mistake.operations.clone();
     let subject = *operations.last()?;
     Some(Anomaly { kind: AnomalyKind::WrongAnswer, operations, subject, guarantee: Guarantee::Replies, at })
 }

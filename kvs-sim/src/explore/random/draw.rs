@@ -8,10 +8,11 @@ use kvs_core::environment::LinkOptions;
 use kvs_core::fault::Fault;
 use kvs_core::op::{BatchOperation, KVSOperation, Key, Value};
 use kvs_core::process::NodeId;
-use kvs_core::server::{Call, Client, OpenTraffic, PacketLoss, Watch as Subscription, program};
+use kvs_core::server::{Call, Client, OpenTraffic, PacketLoss, Watch as Subscription};
 use kvs_core::time::Span;
 use kvs_core::transaction::TransactionOp;
 use kvs_core::version::Version;
+use kvs_core::workload::DataModel;
 
 use super::{RandomRun, RequestMix};
 use crate::world::Sequence;
@@ -21,26 +22,30 @@ use crate::{Fate, Input, Links, Pattern};
 const QUEUED_MAX: usize = 8;
 
 /// The random choices of a run.
-pub(super) struct Random(pub(super) Stream);
+pub struct Random(pub(super) Stream);
 
 impl Random {
     pub(super) fn new(seed: u64) -> Self {
         Self(Stream::new(seed, Purpose::Workload))
     }
 
-    pub(super) fn below(&mut self, bound: u32) -> u32 {
+    /// Draws a number below `bound`.
+    pub fn below(&mut self, bound: u32) -> u32 {
         self.0.choose(bound)
     }
 
-    pub(super) fn one_in(&mut self, n: u32) -> bool {
+    /// Returns true in one of `n` calls.
+    pub fn one_in(&mut self, n: u32) -> bool {
         self.below(n) == 0
     }
 
-    pub(super) fn percent(&mut self, percent: u32) -> bool {
+    /// Returns true in this percentage of calls.
+    pub fn percent(&mut self, percent: u32) -> bool {
         self.below(100) < percent
     }
 
-    pub(super) fn pick<T: Copy>(&mut self, from: &[T], otherwise: T) -> T {
+    /// Draws an element, or returns `otherwise` if there is none.
+    pub fn pick<T: Copy>(&mut self, from: &[T], otherwise: T) -> T {
         let length = u32::try_from(from.len()).unwrap_or(u32::MAX);
         if length == 0 { otherwise } else { from[self.below(length) as usize] }
     }
@@ -96,7 +101,7 @@ impl RandomRun<'_> {
             return Some(KVSOperation::Delete(key));
         }
         let value = self.new_value()?;
-        if self.hunt.architecture.workload() == program::Workload::LinKv && self.random.one_in(2) {
+        if self.hunt.architecture.workload().model() == DataModel::Registers && self.random.one_in(2) {
             // Mostly the value that the key has.
             let last = self.value(self.values.saturating_sub(1))?;
             return Some(KVSOperation::Cas(key, last, value));
@@ -116,7 +121,7 @@ impl RandomRun<'_> {
     }
 
     /// Returns a request of a workload in which requests are not about one key.
-    pub(super) fn request(&mut self, reads: bool) -> Option<KVSOperation> {
+    pub fn request(&mut self, reads: bool) -> Option<KVSOperation> {
         let request = self.hunt.architecture.workload().request(reads, self.unique_number(self.values + 1))?;
         self.values += 1;
         Some(request)
@@ -156,14 +161,15 @@ impl RandomRun<'_> {
         Span::from_ms(u64::from(self.random.pick(&[1_u32, 50, 500, 3_000], 50)))
     }
 
-    pub(super) fn new_value(&mut self) -> Option<Value> {
+    /// Returns a value that no write has had.
+    pub fn new_value(&mut self) -> Option<Value> {
         self.values += 1;
         self.value(self.values)
     }
 
-    /// Returns the value of the write with this index: in `lin-kv` a whole number, as in Maelstrom.
+    /// Returns the value of the write with this index: for registers, a whole number.
     fn value(&self, index: u32) -> Option<Value> {
-        let is_number = self.hunt.architecture.workload() == program::Workload::LinKv;
+        let is_number = self.hunt.architecture.workload().model() == DataModel::Registers;
         let (prefix, number) = if is_number { ("", self.unique_number(index)) } else { ("w", index) };
         Value::new(&format!("{prefix}{number}")).ok()
     }
@@ -173,7 +179,8 @@ impl RandomRun<'_> {
         index * 10 + (self.hunt.architecture.servers + 8) % 10
     }
 
-    pub(super) fn draw(&mut self) -> Option<Input> {
+    /// Draws a request or a fault, or nothing.
+    pub fn draw(&mut self) -> Option<Input> {
         let server = self.random.pick(&self.servers, NodeId(0));
         let other = self.random.pick(&self.servers, NodeId(0));
         let client = self.random.pick(&self.clients, NodeId(self.hunt.architecture.servers));
@@ -219,8 +226,6 @@ impl RandomRun<'_> {
                 let to = (roams && self.hunt.architecture.takes_requests(server)).then_some(server);
                 Some(Input::Call { client, call: Call { op, to }.into() })
             }
-            // See `is_stuck`: a user's program must survive only one crash.
-            6 if self.hunt.architecture.program.is_some() && self.runner.world().crashes() > 0 => None,
             6 if has.contains(Fault::Crash) => Some(Input::Crash(server)),
             7 | 8 if has.contains(Fault::Crash) => Some(Input::Restart(server)),
             9 if has.contains(Fault::Wipe) => Some(Input::Wipe(server)),

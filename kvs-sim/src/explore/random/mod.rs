@@ -3,7 +3,6 @@
 
 mod draw;
 mod pass;
-mod programs;
 mod recovery;
 mod sequences;
 
@@ -14,13 +13,13 @@ use kvs_core::environment::LinkOptions;
 use kvs_core::fault::{Fault, Faults};
 use kvs_core::process::NodeId;
 use kvs_core::server::Traffic;
-use kvs_core::server::program::Trouble;
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::{Architecture, Guarantee};
 
-use self::draw::Random;
+pub use self::draw::Random;
 pub use self::pass::{Tally, setting};
-use super::{Breach, CustomSearch, Finding, NO_REPLY, RunCheck};
+pub use self::recovery::has_long_timeouts;
+use super::{Breach, CustomSearch, Finding, Harness, NO_REPLY, RunCheck};
 use crate::world::Observer;
 use crate::{Fate, Input, Links, Pattern, Recording, Runner};
 
@@ -81,35 +80,23 @@ impl Hunt {
         if architecture.disks.finds_damage {
             faults = faults.without(&[Fault::FlippedBit, Fault::DamagedFile]);
         }
-        if architecture.program.is_some() {
-            // Leaves out the faults that Maelstrom leaves out. A program has no disk, and need not recognise copies of
-            // a request.
-            let network = faults
-                .without(&[Fault::Crash, Fault::Pause, Fault::Overload, Fault::Duplicate, Fault::Roaming])
-                .without(&[Fault::Skew, Fault::Drift, Fault::EarlyTimer]);
-            let faults = match architecture.task.faults {
-                Trouble::Nothing => Faults::NONE,
-                Trouble::Network => network,
-                Trouble::Crash => network.with(&[Fault::Crash]),
-            };
-            // In the same time, short runs find about as many mistakes as long ones. Most of these are in replies to
-            // reads.
-            let workload = RequestMix { moves: 10, keys: 2, reads_percent: 60, deletes_percent: 0 };
-            return Self {
-                architecture,
-                workload,
-                faults,
-                goal: None,
-                watches_inside: false,
-                judges_liveness: true,
-                custom: None,
-            };
-        }
         let mut workload = RequestMix::default();
         if architecture.runs_process() {
             workload.deletes_percent = 0;
         }
-        Self { architecture, workload, faults, goal: None, watches_inside: true, judges_liveness: true, custom: None }
+        let mut hunt = Self {
+            architecture,
+            workload,
+            faults,
+            goal: None,
+            watches_inside: true,
+            judges_liveness: true,
+            custom: None,
+        };
+        if let Some(harness) = hunt.architecture.extension::<Harness>() {
+            (harness.prepare)(&mut hunt);
+        }
+        hunt
     }
 
     /// Returns the guarantees of a store that a search can be told to break.
@@ -191,20 +178,23 @@ fn draw_faults(hunt: &Hunt, random: &mut Random, own: &mut Random) -> Faults {
 
 /// One random run.
 pub struct RandomRun<'a> {
-    hunt: &'a Hunt,
-    random: Random,
+    /// The search that the run belongs to.
+    pub hunt: &'a Hunt,
+    /// The source of the run's choices.
+    pub random: Random,
     /// The kinds of fault in this run.
-    has: Faults,
+    pub has: Faults,
     runner: Runner,
     watch: RunCheck,
     observer: &'a mut dyn Observer,
-    servers: Vec<NodeId>,
+    /// The servers that can fail: all but the service.
+    pub servers: Vec<NodeId>,
     clients: Vec<NodeId>,
     values: u32,
     /// The server whose disk can be damaged. The guarantees hold for a minority of them.
     damaged: NodeId,
-    /// The patterns of messages that are held until they are released.
-    delayed: Vec<Pattern>,
+    /// The patterns of messages that are held. The phase without faults releases them.
+    pub delayed: Vec<Pattern>,
     /// Whether a view was announced to some servers only.
     is_partly_announced: bool,
     /// When the links stopped losing the messages that the store's own options make them lose.
@@ -284,14 +274,42 @@ impl<'a> RandomRun<'a> {
         self.watch.after_step(&self.runner)
     }
 
-    /// Changes all links, except for those to the services of users' programs.
-    fn set_links(&mut self, links: LinkOptions) -> Result<(), Breach> {
+    /// Runs until the condition holds, but no longer than `limit`. The condition can use what the observer has found.
+    pub fn run_until<O: Observer>(
+        &mut self,
+        limit: Span,
+        observer: &mut O,
+        is_done: impl Fn(&Runner, &O) -> bool,
+    ) -> Result<(), Breach> {
+        let until = self.now() + limit;
+        while !is_done(&self.runner, observer) {
+            let mut usual = (&mut self.watch, &mut *self.observer);
+            if !self.runner.has_step_by(until) {
+                self.runner.advance_to(until, &mut usual);
+                break;
+            }
+            self.runner.step(&mut (&mut usual, &mut *observer));
+            self.watch.after_step(&self.runner)?;
+        }
+        Ok(())
+    }
+
+    /// Draws worse options for all links, if this run has that kind of fault.
+    pub fn disturb_links(&mut self) -> Result<(), Breach> {
+        if !self.has.contains(Fault::BadLinks) {
+            return Ok(());
+        }
+        let links = self.draw_links();
+        self.set_links(links)
+    }
+
+    /// Changes all links, except for those to the service.
+    pub fn set_links(&mut self, links: LinkOptions) -> Result<(), Breach> {
         self.act(Input::LinksEverywhere(links))?;
         self.speed_up_services()
     }
 
-    /// As in Maelstrom, servers can always reach the services of users' programs, which reply almost at once: many
-    /// programs wait only 100 ms.
+    /// Lets servers always reach the service, which replies almost at once.
     fn speed_up_services(&mut self) -> Result<(), Breach> {
         let Some(service) = self.hunt.architecture.service() else { return Ok(()) };
         let usual = self.hunt.architecture.links;
@@ -306,13 +324,10 @@ impl<'a> RandomRun<'a> {
     /// Runs the fault phase.
     pub fn faults(&mut self) -> Result<(), Breach> {
         self.speed_up_services()?;
-        if self.hunt.architecture.program.is_some() {
-            return self.test_program();
+        if let Some(harness) = self.hunt.architecture.extension::<Harness>() {
+            return (harness.faults)(self);
         }
-        if self.has.contains(Fault::BadLinks) {
-            let links = self.draw_links();
-            self.set_links(links)?;
-        }
+        self.disturb_links()?;
         if self.random.one_in(3) && self.hunt.custom.is_none() {
             let every = Span::from_ms(u64::from(self.random.pick(&[20_u32, 100, 400], 100)));
             let RequestMix { keys, reads_percent, .. } = self.hunt.workload;

@@ -22,7 +22,7 @@ impl Hunt {
         if let Some(goal) = self.goal {
             return format!("this guarantee: {}", goal.title());
         }
-        if self.architecture.program.is_some() {
+        if self.architecture.protocol.workload().is_some() {
             return "the rules of the workload".into();
         }
         let claims: Vec<String> = self.architecture.own_claims().iter().map(Claim::title).collect();
@@ -137,9 +137,9 @@ impl Tally {
     }
 }
 
-/// Whether a store has requests of both kinds. A user's types and tasks need not.
+/// Whether a store has requests of both kinds. A user's types and workloads need not.
 fn has_reads_and_writes(store: &Architecture) -> bool {
-    store.program.is_none()
+    store.protocol.workload().is_none()
         && store.custom.values.is_none()
         && store.custom.machine.is_none()
         && !(store.runs_process() && store.custom.guard.is_some())

@@ -1,5 +1,6 @@
 //! The phase without faults, after which the store must have recovered.
 
+use alloc::string::ToString;
 use alloc::vec::Vec;
 
 use kvs_core::choice::Probability;
@@ -14,15 +15,15 @@ use kvs_core::zoo::Architecture;
 use super::RandomRun;
 use crate::check::invariants::Violation;
 use crate::check::{SPREADING, catching_up_time, is_stuck, settling_time};
-use crate::explore::{Breach, NO_REPLY};
+use crate::explore::{Breach, Harness, NO_REPLY};
 use crate::{Fate, Input, Operation};
 
 /// Why a client should get a reply, in the phase without faults.
-pub(super) const NO_FAULT: &str = "although no fault prevents it";
+const NO_FAULT: &str = "although no fault prevents it";
 
 /// Whether clients wait long enough for a reply to arrive. If they don't, an unanswered request is not the store's
 /// fault.
-pub(super) fn has_long_timeouts(architecture: &Architecture) -> bool {
+pub fn has_long_timeouts(architecture: &Architecture) -> bool {
     /// The messages before an agreement: a redirect, then some to elect a leader.
     const ELECTION: u64 = 8;
     /// The messages of an agreement.
@@ -99,23 +100,23 @@ impl RandomRun<'_> {
         // Wait for all operations, including queued ones. Then let replicas catch up.
         let deadline = self.now() + Span::from_secs(600);
         while !self.clients_are_idle() && self.now() < deadline && self.step()? {}
-        if self.hunt.architecture.is_one_copy() || self.hunt.architecture.program.is_some() {
+        let harness = self.hunt.architecture.extension::<Harness>();
+        if self.hunt.architecture.is_one_copy() || harness.is_some() {
             self.announce_all_servers()?;
             if self.hunt.goal.is_none() {
                 self.check_liveness()?;
             }
         }
-        if self.hunt.architecture.program.is_some() {
-            self.end_program()?;
+        if let Some(harness) = harness {
+            (harness.ending)(self)?;
         } else {
             self.catch_up()?;
-            if self.hunt.architecture.workload().spreads() {
+            if !self.hunt.architecture.workload().has_keys() {
                 self.read_everywhere()?;
             }
         }
         self.end_custom_search()?;
-        self.watch.judge(&self.runner)?;
-        self.watch.count_messages(&self.runner)
+        self.watch.finish(&self.runner)
     }
 
     /// Makes the last calls of a custom search.
@@ -132,12 +133,7 @@ impl RandomRun<'_> {
 
     /// Lets time pass.
     fn let_pass(&mut self, span: Span) -> Result<(), Breach> {
-        let until = self.now() + span;
-        while self.runner.has_step_by(until) {
-            self.step()?;
-        }
-        self.runner.advance_to(until, &mut (&mut self.watch, &mut *self.observer));
-        Ok(())
+        self.run_until(span, &mut (), |_, ()| false)
     }
 
     /// Waits until all servers have the same data, up to the time that they may take.
@@ -217,18 +213,18 @@ impl RandomRun<'_> {
 
     /// Returns the operations without a reply, except for the first ones.
     pub(super) fn unanswered(&self, first: usize) -> impl DoubleEndedIterator<Item = &Operation> + Clone {
-        let has_program = self.hunt.architecture.program.is_some();
+        let is_black_box = self.hunt.architecture.is_black_box();
         let is_served = move |outcome: &Outcome| match outcome {
-            // A refusal by a user's program does not count as a reply: it could refuse every request.
-            Outcome::Ok(response) => !has_program || response.refusal().is_none(),
+            // A refusal by a black box does not count as a reply: it could refuse every request.
+            Outcome::Ok(response) => !is_black_box || response.refusal().is_none(),
             _ => false,
         };
         let asked = self.runner.history().operations()[first..].iter();
         asked.filter(move |operation| !operation.ended.as_ref().is_some_and(|ended| is_served(&ended.outcome)))
     }
 
-    /// `why` says why there should be a reply.
-    pub(super) fn no_reply(&self, operation: &Operation, why: &str) -> Breach {
+    /// Returns the violation for an operation that has no reply, or a refusal. `why` says why it should have succeeded.
+    pub fn no_reply(&self, operation: &Operation, why: &str) -> Breach {
         /// The number of characters that are quoted.
         const QUOTED: usize = 200;
         let is_refused = operation.ended.as_ref().is_some_and(|ended| matches!(ended.outcome, Outcome::Ok(_)));
@@ -236,10 +232,10 @@ impl RandomRun<'_> {
         let mut what = format!("{} {got}, {why}", operation.op());
         if let Some(text) = &self.watch.printed {
             what.push_str(". The last text that a server has logged: ");
-            what.extend(text.chars().take(QUOTED));
+            what.extend(text.to_string().chars().take(QUOTED));
         }
-        let has_program = self.hunt.architecture.program.is_some();
-        let id = if has_program { NO_REPLY } else { "liveness" };
+        let is_black_box = self.hunt.architecture.is_black_box();
+        let id = if is_black_box { NO_REPLY } else { "liveness" };
         Breach::Invariant(Violation { id, time: self.now(), node: operation.client(), what })
     }
 

@@ -4,45 +4,34 @@ use alloc::borrow::ToOwned;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_core::op::{BatchOperation, KVSOperation, Key, Keyless, Value};
+use kvs_core::op::{BatchOperation, KVSOperation, Key, Keyless, NamedOp, Value};
 use kvs_core::process::NodeId;
 use kvs_core::server::Call;
 use kvs_core::time::Span;
 use kvs_core::transaction::TransactionOp;
 use kvs_core::version::Version;
+use kvs_core::workload::{Arguments, Verb};
 
 use super::super::Statement;
 use super::super::tokens::Token;
 use super::cursor::{Cursor, Parsed};
 
-pub(super) const OPERATIONS: [&str; 24] = [
-    "put",
-    "get",
-    "delete",
-    "exists",
-    "mget",
-    "getall",
-    "keys",
-    "size",
-    "clear",
-    "batch",
-    "cas",
-    "echo",
-    "generate",
-    "broadcast",
-    "add",
-    "read",
-    "send",
-    "poll",
-    "commit",
-    "committed",
-    "begin",
-    "abort",
-    "transfer",
-    "txn",
+const OPERATIONS: [&str; 18] = [
+    "put", "get", "delete", "exists", "mget", "getall", "keys", "size", "clear", "batch", "cas", "add", "read",
+    "begin", "commit", "abort", "transfer", "txn",
 ];
 
 impl Cursor<'_> {
+    /// Returns the first words of all operations, with those of the store's workload.
+    pub(super) fn operations(&self) -> Vec<&'static str> {
+        let own = self.schedule.architecture.workload().verbs().iter().map(|verb| verb.name);
+        OPERATIONS.into_iter().chain(own.filter(|name| !OPERATIONS.contains(name))).collect()
+    }
+
+    fn verb(&self, word: &str) -> Option<&'static Verb> {
+        self.schedule.architecture.workload().verbs().iter().find(|verb| verb.name == word)
+    }
+
     pub(super) fn call(&mut self, client: NodeId, verb: &str) -> Parsed<Statement> {
         if verb == "transfer" {
             // It stands for several operations, so it has no server and no outcome of its own.
@@ -51,6 +40,7 @@ impl Cursor<'_> {
             return Ok(Statement::Call { client, call: Call { op, to: None }.into(), expect: None });
         }
         let op = match verb {
+            _ if let Some(verb) = self.verb(verb) => KVSOperation::Keyless(self.named(verb)?),
             "put" => match self.put()? {
                 (key, value, None) => match self.version()? {
                     None => KVSOperation::Put(key, value),
@@ -67,23 +57,11 @@ impl Cursor<'_> {
             "clear" => KVSOperation::Clear,
             "batch" => self.batch()?,
             "cas" => self.cas()?,
-            "echo" => KVSOperation::Keyless(Keyless::Echo(self.value()?)),
-            "generate" => KVSOperation::Keyless(Keyless::Generate),
-            "broadcast" => KVSOperation::Keyless(Keyless::Broadcast(self.value()?)),
             "add" => KVSOperation::Keyless(Keyless::Add(self.value()?)),
             "read" => KVSOperation::Keyless(Keyless::Read),
             "begin" => KVSOperation::Transaction(TransactionOp::Begin),
-            "commit" if self.schedule.architecture.transactions().is_some() => {
-                KVSOperation::Transaction(TransactionOp::Commit)
-            }
+            "commit" => KVSOperation::Transaction(TransactionOp::Commit),
             "abort" => KVSOperation::Transaction(TransactionOp::Abort),
-            "send" => {
-                let (log, message, _) = self.put()?;
-                KVSOperation::Keyless(Keyless::Send(log, message))
-            }
-            "poll" => self.offset(Keyless::Poll)?,
-            "commit" => self.offset(Keyless::Commit)?,
-            "committed" => KVSOperation::Keyless(Keyless::Committed(self.key()?)),
             _ => KVSOperation::Delete(self.key()?),
         };
         let to = if self.take_sign("->") { Some(self.server()?) } else { None };
@@ -153,17 +131,21 @@ impl Cursor<'_> {
         Ok((key, value, Some(self.span()?)))
     }
 
-    /// Parses `k=3`: a log and an offset.
-    fn offset(&mut self, op: fn(Key, u64) -> Keyless) -> Parsed<KVSOperation> {
-        let log = self.key()?;
-        self.sign("=")?;
-        match self.word().and_then(|word| word.parse().ok()) {
-            Some(offset) => {
-                self.index += 1;
-                Ok(KVSOperation::Keyless(op(log, offset)))
+    /// Parses the arguments of an operation that the store's workload declares.
+    fn named(&mut self, verb: &Verb) -> Parsed<Keyless> {
+        let (key, value) = match verb.arguments {
+            Arguments::None => (None, None),
+            Arguments::Key => (Some(self.key()?), None),
+            Arguments::Value => (None, Some(self.value()?)),
+            Arguments::KeyAndValue => self.put().map(|(key, value, _)| (Some(key), Some(value)))?,
+            Arguments::KeyAndNumber => {
+                let key = self.key()?;
+                self.sign("=")?;
+                let number: u64 = self.meaning("a number, such as 3", |word| word.parse().ok())?;
+                (Some(key), Value::new(&format!("{number}")).ok())
             }
-            None => self.expected("an offset, such as 3"),
-        }
+        };
+        Ok(Keyless::Named(NamedOp { verb: verb.name.into(), key, value, is_write: verb.is_write }.into()))
     }
 
     /// Parses `k=x to y`.
@@ -191,7 +173,7 @@ impl Cursor<'_> {
 
     /// Parses `{ put a=1, delete b }`.
     pub(super) fn batch(&mut self) -> Parsed<KVSOperation> {
-        const COMMANDS: &str = "a command: put, get, delete, exists, keys, size, clear or append";
+        const COMMANDS: &str = "a command: put, get, delete, exists, keys, size or clear";
         self.sign("{")?;
         let mut commands = Vec::new();
         while !self.take_sign("}") {
@@ -214,10 +196,7 @@ impl Cursor<'_> {
                 "keys" => BatchOperation::ListKeys,
                 "size" => BatchOperation::Size,
                 "clear" => BatchOperation::Clear,
-                "append" => {
-                    let (key, value, _) = self.put()?;
-                    BatchOperation::Keyless(Keyless::Append(key, value))
-                }
+                _ if let Some(verb) = self.verb(&word) => BatchOperation::Keyless(self.named(verb)?),
                 _ => {
                     self.index -= 1;
                     return self.expected(COMMANDS);

@@ -18,7 +18,6 @@ use kvs_core::zoo::{DistinctOptions, Kind, OptionValue, parse_span};
 use super::super::Statement;
 use super::super::tokens::{Token, fate};
 use super::cursor::{Cursor, Parsed};
-use super::operations::OPERATIONS;
 use super::{ParseError, ParseProblem};
 use crate::input::FILL_MAX;
 use crate::{Fate, Input, Links, Pattern, SLOWEST, SPEEDS};
@@ -43,10 +42,10 @@ impl Cursor<'_> {
         let first_client = NodeId(self.schedule.architecture.servers);
         let client = if is_prefixed { self.client_prefix()? } else { first_client };
         let Some(word) = self.word().map(str::to_owned) else { return self.expected_statement() };
-        let is_operation = OPERATIONS.contains(&word.as_str());
+        let is_operation = self.operations().contains(&word.as_str());
         let is_watch = matches!(word.as_str(), "subscribe" | "unsubscribe");
         if is_prefixed && !is_operation && !is_watch {
-            return self.expected(format!("an operation: {}", OPERATIONS.join(", ")));
+            return self.expected(format!("an operation: {}", self.operations().join(", ")));
         }
         self.index += 1;
         Ok(match word.as_str() {

@@ -2,6 +2,7 @@
 
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::{Architecture, Guarantee};
+use kvs_maelstrom::ProgramStore;
 use kvs_sim::Recording;
 use kvs_sim::check::{Anomaly, AnomalyKind};
 use kvs_sim::explore::{Breach, Finding, Hunt, NO_REPLY, Tally, shrink};
@@ -37,7 +38,7 @@ impl Search {
     pub fn without_result(&self, architecture: &Architecture, worlds: u32) -> String {
         let hunt = self.hunt(architecture.clone());
         let (setting, target) = (hunt.setting(), hunt.target());
-        if architecture.program.is_some() {
+        if architecture.program().is_some() {
             return format!("✓ Passed: all replies were right in {worlds} runs ({setting}).");
         }
         format!("{worlds} random runs ({setting}). None broke {target}.")
@@ -121,7 +122,7 @@ fn smallest(finding: &Finding, worlds: u32, report: &mut impl FnMut(Report)) -> 
     let name = best.breach.name();
     // The names of a program's failures, such as "No reply", say what is wrong. Those of guarantees and invariants
     // don't.
-    let is_failure = best.recording.architecture.program.is_some() && matches!(best.breach, Breach::Invariant(_));
+    let is_failure = best.recording.architecture.program().is_some() && matches!(best.breach, Breach::Invariant(_));
     FoundRun {
         run: share::encode(&best.recording, best.at),
         name: name.into(),

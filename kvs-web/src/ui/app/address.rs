@@ -2,8 +2,8 @@
 
 use std::rc::Rc;
 
-use kvs_core::server::Program;
 use kvs_core::time::Time;
+use kvs_maelstrom::{Program, ProgramStore};
 use kvs_sim::Recording;
 use yew::prelude::*;
 
@@ -46,13 +46,13 @@ impl Arrival {
         let Start { recording, at, .. } = &*self.start;
         let has_run = *at > Time::ZERO || !recording.inputs().is_empty();
         let mut recording = recording.clone();
-        if !has_run && recording.architecture.program == Some(Program::default()) {
+        if !has_run && recording.architecture.program() == Some(&Program::default()) {
             recording.architecture = program::recall(recording.architecture);
         }
-        if recording.architecture.program.is_some()
+        if recording.architecture.program().is_some()
             && let Some(program) = program::typed_late()
         {
-            recording.architecture.program = Some(program);
+            recording.architecture = recording.architecture.with_program(program);
         }
         recording
     }

@@ -1,6 +1,7 @@
 //! The layout of a run in a chapter. Panels that don't fit beside text are collapsed.
 
 use kvs_core::time::Time;
+use kvs_maelstrom::ProgramStore;
 use yew::prelude::*;
 
 use super::turns::PanelGroup;
@@ -23,7 +24,7 @@ impl App {
             }
         });
         let title = store.read(|player| player.architecture().info().title);
-        let has_program = store.read(|player| player.architecture().program.is_some());
+        let has_program = store.read(|player| player.architecture().program().is_some());
         let has_challenge = store.guided(|run| run.guide.challenge().is_some());
         // A reader who has left a lesson, or who plays a challenge, needs the network to act.
         let has_figure = !has_challenge

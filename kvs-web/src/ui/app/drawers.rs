@@ -1,5 +1,6 @@
 //! The panels that open beside the pictures, and the buttons that open them.
 
+use kvs_maelstrom::ProgramStore;
 use wasm_bindgen::JsCast;
 use web_sys::{Element, EventTarget, HtmlElement};
 use yew::prelude::*;
@@ -83,8 +84,8 @@ impl App {
     /// searches.
     pub(super) fn offers(&self, drawer: Drawer) -> bool {
         self.store.guided(|run| match drawer {
-            Drawer::Search => run.player.architecture().program.is_none() && run.guide.challenge().is_none(),
-            Drawer::Load => run.player.architecture().program.is_none(),
+            Drawer::Search => run.player.architecture().program().is_none() && run.guide.challenge().is_none(),
+            Drawer::Load => run.player.architecture().program().is_none(),
             Drawer::Code => code::is_known(run.player.architecture()),
             _ => true,
         })
@@ -183,7 +184,7 @@ impl App {
             },
             Drawer::Schedule => {
                 let on_lesson = ctx.link().callback(Msg::Lesson);
-                html! { <schedule::ScheduleDialog program={architecture().program} {send} {on_lesson} {on_close} /> }
+                html! { <schedule::ScheduleDialog program={architecture().program().cloned()} {send} {on_lesson} {on_close} /> }
             }
             Drawer::Help => help::help(on_close),
         }

@@ -2,6 +2,7 @@
 //! diagram. Lessons, explanations and drawers are in a column beside them.
 
 use kvs_core::catalog;
+use kvs_maelstrom::ProgramStore;
 use yew::prelude::*;
 
 use super::turns::PanelGroup;
@@ -20,7 +21,7 @@ impl App {
     pub(super) fn page(&self, ctx: &Context<Self>) -> Html {
         let (send, on_step) = (ctx.link().callback(Msg::Command), ctx.link().callback(Msg::Step));
         let (is_reading, figure) = (self.is_reading(), self.store.guided(GuidedPlayer::shown_figure));
-        let has_program = self.store.read(|player| player.architecture().program.is_some());
+        let has_program = self.store.read(|player| player.architecture().program().is_some());
         let section = self.store.guided(|run| match run.guide {
             Guide::Lesson(_) => "Lessons",
             Guide::Level(_) => "Challenges",
@@ -89,7 +90,7 @@ impl App {
         let architecture = self.store.read(|player| player.architecture().clone());
         let (summary, _) = architecture.introduction();
         // The options of a challenge would tell which rule is missing.
-        let has_options = architecture.program.is_none() && self.store.guided(|run| run.guide.challenge().is_none());
+        let has_options = architecture.program().is_none() && self.store.guided(|run| run.guide.challenge().is_none());
         html! {
             <div class="about">
                 { self.store_picker() }
@@ -148,7 +149,7 @@ impl App {
         });
         html! {
             <select class="title" aria-label="Store" data-testid="store" onkeydown={open_list} {onchange}>
-                { for catalog::stores().iter().chain([catalog::get("own")]).map(|each| html! {
+                { for catalog::stores().iter().chain([crate::model::own_store()]).map(|each| html! {
                     <option value={each.name} selected={each.name == kind}>{ each.title }</option>
                 }) }
             </select>

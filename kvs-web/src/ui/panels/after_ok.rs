@@ -1,5 +1,6 @@
 use kvs_core::time::Time;
 use kvs_core::zoo::Architecture;
+use kvs_maelstrom::ProgramStore;
 use kvs_sim::Recording;
 use yew::prelude::*;
 
@@ -23,12 +24,12 @@ pub fn AfterOk(props: &AfterOkProps) -> Html {
     {
         let (measured, worker) = (measured.clone(), worker.clone());
         use_effect_with(props.architecture.clone(), move |architecture| {
-            let needs_runs = architecture.program.is_none() && CrashAnswer::known(architecture).is_none();
+            let needs_runs = architecture.program().is_none() && CrashAnswer::known(architecture).is_none();
             *worker.borrow_mut() = needs_runs.then(|| measure(architecture, measured)).flatten();
         });
     }
     let architecture = &props.architecture;
-    if architecture.program.is_some() {
+    if architecture.program().is_some() {
         return html! {};
     }
     let of_these_options = measured.as_ref().filter(|(measured, _)| measured == architecture);

@@ -2,6 +2,7 @@ use std::rc::Rc;
 
 use kvs_core::fault::Fault;
 use kvs_core::sorted::SortedSet;
+use kvs_maelstrom::ProgramStore;
 use yew::prelude::*;
 
 use super::after_ok::AfterOk;
@@ -66,7 +67,7 @@ pub fn Guarantees(props: &GuaranteesProps) -> Html {
 /// Returns the store's guarantees as text. For a user's program: the rule of its workload.
 fn promise(player: &Player) -> String {
     let architecture = player.architecture();
-    if architecture.program.is_some() { architecture.workload().rule().into() } else { architecture.promise() }
+    if architecture.program().is_some() { architecture.workload().rule().into() } else { architecture.promise() }
 }
 
 fn row(standing: &GuaranteeResult, on_point: &Callback<Vec<usize>>) -> Html {

@@ -3,6 +3,7 @@ use kvs_core::process::NodeId;
 use kvs_core::server::{Node, Server};
 use kvs_core::sorted::{SortedMap, SortedSet};
 use kvs_core::zoo::OptionValue;
+use kvs_maelstrom::ProgramStore;
 use kvs_sim::world::{MessageStatus, Sequence};
 use kvs_sim::{Fate, Input, Links};
 use yew::prelude::*;
@@ -41,7 +42,7 @@ pub fn inspector(
         html! {
             <section class="panel inspector" aria-labelledby="inspector-title">
                 <h2 id="inspector-title">{ "Inspector" }</h2>
-                if player.architecture().program.is_none() { { holdings(player, on_select) } }
+                if player.architecture().program().is_none() { { holdings(player, on_select) } }
                 { picked }
             </section>
         }

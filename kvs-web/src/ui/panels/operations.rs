@@ -1,13 +1,14 @@
 use std::sync::Arc;
 
-use kvs_core::op::{BatchOperation, KVSOperation, Key, Keyless, Outcome, TooLong, Value};
+use kvs_core::op::{BatchOperation, KVSOperation, Key, Outcome, TooLong, Value};
 use kvs_core::process::NodeId;
-use kvs_core::server::program::Workload;
 use kvs_core::server::{Call, Client, Traffic};
 use kvs_core::sorted::SortedSet;
 use kvs_core::time::Span;
 use kvs_core::transaction::TransactionOp;
 use kvs_core::version::Version;
+use kvs_core::workload::DataModel;
+use kvs_maelstrom::{Op, ProgramStore, Workload};
 use kvs_sim::{Input, Operation};
 use yew::prelude::*;
 
@@ -83,7 +84,7 @@ pub fn Operations(props: &OperationsProps) -> Html {
         let typed = version.trim().trim_start_matches('@');
         let named = if typed.is_empty() || !has_versions { Some(None) } else { Version::parse(typed).map(Some) };
         let workload = architecture.workload();
-        let can_compare = workload == Workload::LinKv;
+        let can_compare = workload.model() == DataModel::Registers;
         let expected = Value::new(&only_if).ok().filter(|_| can_compare && !only_if.is_empty());
         let put = put.zip(named).map(|((key, value), version)| match (version, expected) {
             (Some(version), _) => KVSOperation::PutIf(key.clone(), value.clone(), version),
@@ -122,7 +123,7 @@ pub fn Operations(props: &OperationsProps) -> Html {
                     </label>
                 </div> }
                 if !workload.has_keys() {
-                    { keyless(workload, player, to, &value, set(&value), &|op, to| send(Some(op), to)) }
+                    { keyless(player, to, &value, set(&value), &|op, to| send(Some(op), to)) }
                 } else { <>
                 <div class="fields">
                     <label>{ "Key" }
@@ -169,7 +170,7 @@ pub fn Operations(props: &OperationsProps) -> Html {
                     <button data-testid="get" disabled={get.is_none()} onclick={send(get.clone(), to)}>
                         { "Get" }
                     </button>
-                    if !has_versions && architecture.program.is_none() && !architecture.runs_process() {
+                    if !has_versions && architecture.program().is_none() && !architecture.runs_process() {
                         <button data-testid="delete" disabled={delete.is_none()} onclick={send(delete, to)}>
                             { "Delete" }
                         </button>
@@ -246,32 +247,28 @@ fn transaction(player: &Player, client: NodeId, send: &dyn Fn(TransactionOp) -> 
 
 /// Returns the buttons for requests without keys. `value` is what the client sends.
 fn keyless(
-    workload: Workload,
     player: &Player,
     to: Option<NodeId>,
     value: &str,
     on_value: Callback<InputEvent>,
     send: &dyn Fn(KVSOperation, Option<NodeId>) -> Callback<MouseEvent>,
 ) -> Html {
-    let parsed = Value::new(value).ok().filter(|value| !workload.counts() || value.as_str().parse::<i64>().is_ok());
+    let store = player.architecture();
+    // The set and the counter of a built-in store have the same buttons.
+    let workload = store.task().map_or(Workload::GSet, |task| task.workload);
+    let counts = store.workload().model() == DataModel::Counter;
+    let parsed = Value::new(value).ok().filter(|value| !counts || value.as_str().parse::<i64>().is_ok());
     // Only schedules and random traffic use several logs and offsets, and other transactions.
-    let key = |name| Key::new(name).unwrap_or_default();
-    let write = |value: Value| {
-        KVSOperation::Keyless(match workload {
-            Workload::Echo => Keyless::Echo(value),
-            Workload::Broadcast => Keyless::Broadcast(value),
-            Workload::Kafka => Keyless::Send(key("1"), value),
-            Workload::TxnListAppend => {
-                let append = |name| BatchOperation::Keyless(Keyless::Append(key(name), value.clone()));
-                return KVSOperation::Batch([append("1"), append("2")].into());
-            }
-            Workload::TxnRwRegister => {
-                return KVSOperation::Batch(
-                    ["1", "2"].map(|name| BatchOperation::Put(key(name), value.clone())).into(),
-                );
-            }
-            _ => Keyless::Add(value),
-        })
+    let keys = ["1", "2"].map(|name| Key::new(name).unwrap_or_default());
+    let write = |value: Value| match workload {
+        Workload::Echo => Op::Echo(&value).into(),
+        Workload::Broadcast => Op::Broadcast(&value).into(),
+        Workload::Kafka => Op::Send(&keys[0], &value).into(),
+        Workload::TxnListAppend => KVSOperation::Batch(keys.iter().map(|key| Op::Append(key, &value).into()).collect()),
+        Workload::TxnRwRegister => {
+            KVSOperation::Batch(keys.clone().map(|key| BatchOperation::Put(key, value.clone())).into())
+        }
+        _ => Op::Add(&value).into(),
     };
     let word = match workload {
         Workload::Echo => "Echo",
@@ -282,17 +279,17 @@ fn keyless(
         _ => "Add",
     };
     let read = || match workload {
-        Workload::Kafka => KVSOperation::Keyless(Keyless::Poll(key("1"), 0)),
-        _ if workload.has_transactions() => {
-            KVSOperation::Batch(["1", "2"].map(|name| BatchOperation::Get(key(name))).into())
+        Workload::Kafka => Op::Poll(&keys[0], 0).into(),
+        Workload::TxnRwRegister | Workload::TxnListAppend => {
+            KVSOperation::Batch(keys.clone().map(BatchOperation::Get).into())
         }
-        _ => KVSOperation::Keyless(Keyless::Read),
+        _ => Op::Read.into(),
     };
     if workload == Workload::UniqueIds {
         return html! {
             <div class="verbs">
                 <button class="primary" data-testid="generate"
-                    onclick={send(KVSOperation::Keyless(Keyless::Generate), to)}>
+                    onclick={send(Op::Generate.into(), to)}>
                     { "Get an ID" }
                 </button>
             </div>
@@ -301,7 +298,7 @@ fn keyless(
     let servers: Vec<NodeId> = player.architecture().asked_ids().collect();
     html! { <>
         <div class="fields">
-            <label>{ if workload.counts() { "Number" } else { "Value" } }
+            <label>{ if counts { "Number" } else { "Value" } }
                 <input data-testid="value" dir="auto" autocapitalize="off" autocomplete="off" spellcheck="false"
                     value={value.to_owned()} oninput={on_value}
                     aria-invalid={parsed.is_none().to_string()} />

@@ -2,9 +2,8 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use gloo_timers::callback::Timeout;
-use kvs_core::server::Program;
-use kvs_core::server::program::Workload;
 use kvs_core::zoo::Architecture;
+use kvs_maelstrom::{Program, ProgramServer, ProgramStore, Workload};
 use wasm_bindgen::prelude::*;
 use web_sys::Element;
 use yew::prelude::*;
@@ -52,7 +51,7 @@ impl ProgramVersions {
     fn new(challenges: &[ProgramChallenge], now: &Architecture) -> Self {
         let present = challenges.iter().position(|challenge| challenge.is_of(now));
         let task = ProgramChallenge::of(challenges, now);
-        let shown = now.program.as_ref().map_or("", Program::as_str);
+        let shown = now.program().map_or("", Program::as_str);
         let has_other = task.as_ref().is_some_and(|task| task.has_other(shown));
         let has_changed = present.is_some_and(|index| challenges[index].start() != now);
         Self { task, present, has_other, has_changed }
@@ -71,10 +70,14 @@ struct Edits {
 }
 
 /// Sends the newest program to the run, unless the run has it.
-fn send_pending(edits: &RefCell<Edits>, send: &Callback<Command>) -> Option<Program> {
+fn send_pending(edits: &RefCell<Edits>, store: &SharedPlayer, send: &Callback<Command>) -> Option<Program> {
     let (program, index) = edits.borrow_mut().pending.take()?;
     edits.borrow_mut().sent = Some((program.as_str().into(), index));
-    send.emit(Command::Program(program.clone()));
+    let now = store.read(|player| player.architecture().clone());
+    let next = now.clone().running(program.clone());
+    // With the first program that may use services, a new run begins, because these are one more node.
+    let has_new_node = now.program() != Some(&program) && next.servers != now.servers;
+    send.emit(if has_new_node { Command::Compose(next.into()) } else { Command::SetSource(program.as_str().into()) });
     Some(program)
 }
 
@@ -93,7 +96,7 @@ pub fn ProgramPanel(props: &ProgramPanelProps) -> Html {
     let challenges = use_memo((), |()| ProgramChallenge::all());
     let (text, stopped) = props.store.read(|player| (text(player), stopped(player)));
     let architecture = props.store.read(|player| player.architecture().clone());
-    let workload = architecture.workload();
+    let workload = architecture.task().map_or(Workload::ReadWrite, |task| task.workload);
     // Not in each frame of a run that plays.
     let task = use_memo(architecture, |now| ProgramVersions::new(&challenges, now));
     let present = task.present;
@@ -116,8 +119,8 @@ pub fn ProgramPanel(props: &ProgramPanelProps) -> Html {
                 }
                 let present = challenges.iter().position(|each| each.is_of(&now));
                 let timer = {
-                    let (edits, send) = (edits.clone(), send.clone());
-                    Timeout::new(AFTER_MS, move || drop(send_pending(&edits, &send)))
+                    let (edits, store, send) = (edits.clone(), store.clone(), send.clone());
+                    Timeout::new(AFTER_MS, move || drop(send_pending(&edits, &store, &send)))
                 };
                 let mut edits = edits.borrow_mut();
                 (edits.pending, edits.timer) = (program.map(|program| (program, present)), Some(timer));
@@ -159,8 +162,8 @@ pub fn ProgramPanel(props: &ProgramPanelProps) -> Html {
         })
     });
     let newest = {
-        let send = props.send.clone();
-        Callback::from(move |()| send_pending(&edits, &send))
+        let (store, send) = (props.store.clone(), props.send.clone());
+        Callback::from(move |()| send_pending(&edits, &store, &send))
     };
     let on_next = present.map(|index| index + 1).filter(|next| *next < challenges.len()).map(|next| {
         let (challenges, send) = (challenges.clone(), props.send.clone());
@@ -288,14 +291,14 @@ fn protocol(workload: Workload) -> Html {
 }
 
 fn text(player: &Player) -> Rc<str> {
-    player.architecture().program.as_ref().map_or_else(Rc::default, |program| program.as_str().into())
+    player.architecture().program().map_or_else(Rc::default, |program| program.as_str().into())
 }
 
 /// Returns the first server whose program has stopped, and why.
 fn stopped(player: &Player) -> Option<Rc<(String, String)>> {
     let mut servers = player.architecture().server_ids();
     servers.find_map(|server| {
-        let why = player.world().node(server).as_program()?.stopped()?;
+        let why = player.world().node(server).get::<ProgramServer>()?.stopped()?;
         Some(Rc::new((player.names().name(server).into(), why.into())))
     })
 }

@@ -1,4 +1,4 @@
-use kvs_core::server::Program;
+use kvs_maelstrom::{Program, ProgramStore};
 use kvs_sim::check::play_within;
 use kvs_sim::schedule::{RunLimits, Schedule};
 use yew::platform::spawn_local;
@@ -145,18 +145,18 @@ async fn run(
         Ok(schedule) => schedule,
         Err(error) => return (false, error.to_string()),
     };
-    if let Some(default) = &mut schedule.architecture.program {
+    if schedule.architecture.program().is_some() {
         if let Err(why) = program::load().await {
             return (false, why.into());
         }
-        *default = program.unwrap_or_default();
+        schedule.architecture = schedule.architecture.with_program(program.unwrap_or_default());
     }
     let outcome = play_within(RunLimits::PAGE, &schedule, &mut ());
     if let Some(refused) = outcome.failure.as_ref().filter(|failure| failure.problem.is_limit()) {
         return (false, refused.to_string());
     }
     let (end, failure) = (outcome.end, outcome.failure.clone());
-    if failure.is_none() && schedule.front.level.is_some() && schedule.architecture.program.is_none() {
+    if failure.is_none() && schedule.front.level.is_some() && schedule.architecture.program().is_none() {
         let is_open =
             web_sys::window().is_some_and(|window| window.location().set_hash(&encode_schedule(text)).is_ok());
         if is_open {
@@ -175,7 +175,7 @@ async fn run(
         Ok(lesson) => {
             // An address has no room for a program and a lesson.
             let lesson = lesson
-                .map(|lesson| if schedule.architecture.program.is_none() { lesson.with_text(text) } else { lesson });
+                .map(|lesson| if schedule.architecture.program().is_none() { lesson.with_text(text) } else { lesson });
             lesson.into_iter().for_each(|lesson| on_lesson.emit(lesson));
             (true, format!("All expectations hold. The run ends at {end}."))
         }

@@ -1,6 +1,6 @@
-use kvs_core::server::Program;
 use kvs_core::time::Time;
 use kvs_core::zoo::{Architecture, Guarantee};
+use kvs_maelstrom::{Program, ProgramStore};
 use kvs_sim::Recording;
 use kvs_sim::explore::Hunt;
 use yew::prelude::*;
@@ -71,7 +71,7 @@ pub fn SearchPanel(props: &SearchProps) -> Html {
     {
         // A result for one task of a user's program means nothing for another one.
         let (stage, team) = (stage.clone(), team.clone());
-        let task = architecture.program.as_ref().map(|_| Architecture { program: None, ..architecture.clone() });
+        let task = architecture.program().map(|_| architecture.clone().with_program(Program::default()));
         use_effect_with(task, move |task| {
             if task.is_some() {
                 *team.borrow_mut() = None;
@@ -79,14 +79,14 @@ pub fn SearchPanel(props: &SearchProps) -> Html {
             }
         });
     }
-    let worlds_max = if architecture.program.is_some() { PROGRAM_WORLDS_MAX } else { WORLDS_MAX };
+    let worlds_max = if architecture.program().is_some() { PROGRAM_WORLDS_MAX } else { WORLDS_MAX };
     let begin = {
         let (stage, team, inside, on_passed) = (stage.clone(), team.clone(), *inside, props.on_passed.clone());
         let newest = props.newest.clone();
         Callback::from(move |_: MouseEvent| {
             let mut architecture = architecture.clone();
             if let Some(program) = newest.as_ref().and_then(|newest| newest.emit(())) {
-                architecture.program = Some(program);
+                architecture = architecture.with_program(program);
             }
             let run = share::encode(&Recording::new(architecture.clone(), 1), Time::ZERO);
             #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "any number will do")]
@@ -132,7 +132,7 @@ pub fn SearchPanel(props: &SearchProps) -> Html {
         Callback::from(move |_: MouseEvent| inside.set(!*inside))
     };
     let since_ms = team.borrow().as_ref().map(|(_, team)| team.since_ms());
-    let has_program = props.store.read(|player| player.architecture().program.is_some());
+    let has_program = props.store.read(|player| player.architecture().program().is_some());
     let start_button = |word: &'static str| {
         html! {
             <div class="verbs">
@@ -204,7 +204,7 @@ fn use_goal(architecture: &Architecture, broken: Option<Guarantee>) -> (Option<G
     if broken.is_some() {
         *seen.borrow_mut() = broken;
     }
-    if architecture.program.is_some() {
+    if architecture.program().is_some() {
         return (None, html! {});
     }
     let goal = chosen.unwrap_or(*seen.borrow());
@@ -267,7 +267,7 @@ fn show(found: &FoundRun, store: &SharedPlayer, send: &Callback<Command>) -> Htm
             }
         })
     };
-    let has_program = store.read(|player| player.architecture().program.is_some());
+    let has_program = store.read(|player| player.architecture().program().is_some());
     let steps = |inputs: u32| if inputs == 1 { "one step".into() } else { format!("{inputs} steps") };
     html! {
         <div class="found" data-testid="found" role="status">

@@ -1,5 +1,6 @@
 use std::borrow::Cow;
 
+use kvs_maelstrom::ProgramStore;
 use kvs_sim::{History, Runner, Trace, export};
 use yew::prelude::*;
 
@@ -27,7 +28,10 @@ pub fn SharePanel(props: &SharePanelProps) -> Html {
         (link(player), kvs_sim::schedule::Schedule::from_recording(recording).to_string())
     });
     // The checkers have no model for the other tasks of users' own stores.
-    let has_model = props.store.read(|player| player.architecture().task.workload.has_keys());
+    let has_model = props.store.read(|player| {
+        let store = player.architecture();
+        store.program().is_none() || store.workload().has_keys()
+    });
     let link = format!("{}#{}", address(), props.store.guided(GuidedPlayer::address_with_answers));
     let (embeds, embedded) = match props.lesson {
         Some(file) => ("Embed this lesson", format!("lesson/{file}")),

@@ -4,13 +4,13 @@ use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
 use kvs_check::transactions::Phenomenon;
-use kvs_core::op::{KVSOperation, Key, Keyless};
+use kvs_core::op::Key;
 use kvs_core::time::Span;
 
 use super::values;
 use crate::check::explain::contradiction::{earlier_read, found, knew, shows, write_of};
 use crate::check::explain::{Contradiction, Explanation, KnownBy};
-use crate::check::{AnomalyKind, Mistake, answered, sum_words};
+use crate::check::{AnomalyKind, Phrases, answered};
 use crate::words::{span, time};
 
 /// The most operations that a sentence lists.
@@ -47,7 +47,7 @@ impl Explanation {
                 format!("Stale read: {story}")
             }
             Contradiction::NotIsolated(_, story, _) => format!("Transactions were not isolated: {story}"),
-            Contradiction::Mistake(mistake) => self.mistake(mistake),
+            Contradiction::Mistake(mistake) => mistake.tell(&|index| self.phrases(index)),
             Contradiction::Unspecified if self.anomaly.kind == AnomalyKind::Divergence => {
                 format!(
                     "Replicas have different data after {}, although they had the time to become equal",
@@ -188,59 +188,18 @@ impl Explanation {
         format!("{client} sent “{}” at {} and got {end}", operation.op(), time(operation.called))
     }
 
-    fn mistake(&self, mistake: &Mistake) -> String {
-        let (at, from) = (|index| self.server(" at", index, None), |index| self.server(" from", index, None));
-        let got = |index: usize| {
-            let (client, op) = (self.client(index), self.operations[index].op());
-            format!("{client} got “{}”{} for “{op}”", self.reply(index), from(index))
-        };
-        match *mistake {
-            Mistake::Changed { asked } => got(asked),
-            Mistake::Repeated { asked, other } => {
-                let earlier = format!("{} had got it{} {}", self.client(other), from(other), self.before(other));
-                format!("{} got the ID {}{}, although {earlier}", self.client(asked), self.reply(asked), from(asked))
-            }
-            Mistake::Invented { read, ref value } => {
-                format!("{} read {value}{}, which no client had sent", self.client(read), at(read))
-            }
-            Mistake::Twice { read, ref value } => {
-                format!("{} read {value} twice in one reply{}", self.client(read), at(read))
-            }
-            Mistake::Late { read, write, ref value }
-            | Mistake::Unseen { read, write, ref value, .. }
-            | Mistake::Missed { read, write, ref value } => {
-                let is_offset = matches!(self.operations[read].op(), KVSOperation::Keyless(Keyless::Committed(_)));
-                let kind = if is_offset { "the committed offset " } else { "" };
-                let told = format!("{} was told {} that it was saved", self.client(write), self.before(write));
-                format!("{}'s read{} lacks {kind}{value}, although {told}", self.client(read), at(read))
-            }
-            Mistake::Disordered { read } => format!("{}. Offsets must grow, from that one on", got(read)),
-            Mistake::Moved { asked, other, .. } => {
-                format!("{}, but {}. Each message must have an offset of its own, and keep it", got(asked), got(other))
-            }
-            Mistake::Skipped { read, witness, ref value } => {
-                format!("{}, which skips {value}. {}", got(read), got(witness))
-            }
-            Mistake::NotIsolated { ref anomaly, ref keys, .. } => {
-                let transaction = |number: u32| {
-                    let index = number as usize;
-                    format!("{} (begun at {})", self.client(index), time(self.operations[index].called))
-                };
-                let sentences = anomaly.sentences(transaction, |key| format!("key {}", keys[key as usize]));
-                let story = format!("{}: {}", sentences.join(" ").trim_end_matches('.'), anomaly.kind.title());
-                // The requests and replies show the values. A search can name hundreds of transactions.
-                let exchanges = anomaly.transactions().into_iter().take(6).map(|one| self.exchange(one as usize));
-                exchanges.fold(story, |story, exchange| format!("{story}. {exchange}"))
-            }
-            Mistake::WrongSum { read, between, .. } => {
-                format!(
-                    "{} read {}{}, although the sum is {}",
-                    self.client(read),
-                    self.reply(read),
-                    at(read),
-                    sum_words(between)
-                )
-            }
+    fn phrases(&self, index: usize) -> Phrases {
+        let operation = &self.operations[index];
+        let (client, reply, from) = (self.client(index), self.reply(index), self.server(" from", index, None));
+        Phrases {
+            got: format!("{client} got “{reply}”{from} for “{}”", operation.op()),
+            client: client.into(),
+            called: time(operation.called),
+            reply,
+            at: self.server(" at", index, None),
+            from,
+            before: self.before(index),
+            exchange: self.exchange(index),
         }
     }
 }

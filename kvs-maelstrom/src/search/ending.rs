@@ -5,34 +5,36 @@
 
 use alloc::vec::Vec;
 
-use kvs_core::op::{BatchOperation, KVSOperation, Key, Keyless};
+use kvs_core::op::{BatchOperation, KVSOperation, Key};
 use kvs_core::process::NodeId;
-use kvs_core::server::program::Workload;
 use kvs_core::sorted::SortedSet;
+use kvs_core::workload::Workload as _;
 use kvs_core::zoo::Names;
+use kvs_sim::check::{SPREADING, answered};
+use kvs_sim::explore::Breach;
+use kvs_sim::explore::has_long_timeouts;
 
-use super::RandomRun;
-use crate::check::{SPREADING, answered};
-use crate::explore::Breach;
-use crate::explore::random::recovery::{NO_FAULT, has_long_timeouts};
+use super::Test;
+use crate::op::Op;
+use crate::task::Workload;
 
-impl RandomRun<'_> {
+impl Test<'_, '_> {
     /// Writes at one server, and reads at all. Other runs choose other servers and other writes.
-    pub(in crate::explore::random) fn end_program(&mut self) -> Result<(), Breach> {
-        let workload = self.workload();
+    pub(super) fn end(&mut self) -> Result<(), Breach> {
+        let workload = self.task.workload;
         if workload.has_transactions() {
             return self.end_transactions();
         }
-        let key = 1 + self.random.below(self.hunt.workload.keys.max(1));
+        let key = 1 + self.run.random.below(self.hunt.workload.keys.max(1));
         let (write, server) = (self.write(key), self.any_server());
         self.demand(|_| write.clone(), server)?;
         if workload.spreads() {
             self.wait(SPREADING)?;
         }
-        let operations = self.runner.history().operations();
-        let written = operations.iter().filter_map(|each| match each.op() {
-            KVSOperation::Keyless(Keyless::Send(log, _)) => Some(log),
-            op => op.written(),
+        let operations = self.run.runner().history().operations();
+        let written = operations.iter().filter_map(|each| match Op::of(each.op()) {
+            Some(Op::Send(log, _)) => Some(log),
+            _ => each.op().written(),
         });
         let keys: Vec<Key> = written.collect::<SortedSet<_>>().into_iter().cloned().collect();
         match workload {
@@ -40,7 +42,7 @@ impl RandomRun<'_> {
             _ if workload.has_keys() => {
                 keys.into_iter().try_for_each(|key| self.demand_of_all(&KVSOperation::Get(key)))
             }
-            _ if workload.spreads() => self.demand_of_all(&KVSOperation::Keyless(Keyless::Read)),
+            _ if workload.spreads() => self.demand_of_all(&Op::Read.into()),
             _ => Ok(()),
         }
     }
@@ -62,13 +64,13 @@ impl RandomRun<'_> {
     /// reads two keys, or else it writes two keys, one of them twice, and reads.
     fn hard_transaction(&mut self, only_reads: bool) -> Option<KVSOperation> {
         loop {
-            let op = self.request(only_reads)?;
+            let op = self.run.request(only_reads)?;
             let KVSOperation::Batch(commands) = &op else { return None };
             let (mut read, mut written) = (Vec::new(), Vec::new());
             for command in commands.iter() {
-                match command {
-                    BatchOperation::Get(key) => read.push(key),
-                    BatchOperation::Put(key, _) | BatchOperation::Keyless(Keyless::Append(key, _)) => written.push(key),
+                match (command, Op::of(command)) {
+                    (BatchOperation::Get(key), _) => read.push(key),
+                    (BatchOperation::Put(key, _), _) | (_, Some(Op::Append(key, _))) => written.push(key),
                     _ => {}
                 }
             }
@@ -90,11 +92,11 @@ impl RandomRun<'_> {
             }
             let server = self.any_server();
             for offset in &offsets[offsets.len().saturating_sub(2)..] {
-                self.demand(|_| Some(KVSOperation::Keyless(Keyless::Commit(log.clone(), *offset))), server)?;
+                self.demand(|_| Some(Op::Commit(log, *offset).into()), server)?;
             }
         }
         self.wait(SPREADING)?;
-        logs.iter().try_for_each(|log| self.demand_of_all(&KVSOperation::Keyless(Keyless::Committed(log.clone()))))
+        logs.iter().try_for_each(|log| self.demand_of_all(&Op::Committed(log).into()))
     }
 
     /// Polls a log until a poll returns nothing, and then once from its last message on. Returns the offsets of all
@@ -102,7 +104,7 @@ impl RandomRun<'_> {
     fn consume(&mut self, log: &Key, server: NodeId) -> Result<Vec<u64>, Breach> {
         let mut offsets: Vec<u64> = Vec::new();
         // A poll that doesn't get further breaks a rule, so this ends unless the search ignores the rules.
-        for _ in 0..self.runner.history().operations().len() {
+        for _ in 0..self.run.runner().history().operations().len() {
             let polled = self.poll(log, offsets.last().map_or(0, |last| last.saturating_add(1)), server)?;
             if polled.is_empty() {
                 break;
@@ -117,8 +119,8 @@ impl RandomRun<'_> {
 
     /// Returns the offsets of the messages that a poll returns.
     fn poll(&mut self, log: &Key, from: u64, server: NodeId) -> Result<Vec<u64>, Breach> {
-        self.demand(|_| Some(KVSOperation::Keyless(Keyless::Poll(log.clone(), from))), server)?;
-        let reply = self.runner.history().operations().last().and_then(answered);
+        self.demand(|_| Some(Op::Poll(log, from).into()), server)?;
+        let reply = self.run.runner().history().operations().last().and_then(answered);
         let messages = reply.map_or(&[][..], |(_, response)| response.items());
         Ok(messages.iter().filter_map(|message| message.key.as_str().parse().ok()).collect())
     }
@@ -139,6 +141,7 @@ impl RandomRun<'_> {
         } else {
             "If messages take too long for the time that clients wait, raise the option `retry-after`"
         };
-        self.fail_last_request(&format!("{NO_FAULT}. The client has asked {}. {advice}", names.name(server)))
+        let server = names.name(server);
+        self.fail_last_request(&format!("although no fault prevents it. The client has asked {server}. {advice}"))
     }
 }

@@ -6,30 +6,31 @@ use kvs_core::environment::LinkOptions;
 use kvs_core::fault::Fault;
 use kvs_core::op::Outcome;
 use kvs_core::process::NodeId;
-use kvs_core::server::program::Workload;
 use kvs_core::time::Span;
+use kvs_core::workload::Workload as _;
+use kvs_sim::Input;
+use kvs_sim::check::invariants::Violation;
+use kvs_sim::explore::Breach;
 
-use super::RandomRun;
-use crate::Input;
-use crate::check::invariants::Violation;
-use crate::explore::Breach;
+use super::Test;
+use crate::task::Workload;
 
 /// The name of the violation when a program refuses a request that must succeed.
 const REFUSED: &str = "Request refused";
 
-type Aim<'a> = fn(&mut RandomRun<'a>) -> Result<(), Breach>;
+type Aim<T> = fn(&mut T) -> Result<(), Breach>;
 
-impl<'a> RandomRun<'a> {
+impl Test<'_, '_> {
     /// Draws one of the aims that fit the task, or none, and runs it.
     pub(super) fn aim(&mut self) -> Result<(), Breach> {
-        let (workload, servers) = (self.workload(), self.servers.len());
+        let (workload, servers) = (self.task.workload, self.servers.len());
         let may_cut = self.hunt.faults.contains(Fault::Partition) && servers > 1;
         let has_majorities = workload.has_keys() && may_cut && servers > 2;
         // Each with its share of the runs, in percent.
-        let aims: [(bool, u32, Aim<'a>); 12] = [
+        let aims: [(bool, u32, Aim<Self>); 12] = [
             (true, 10, Self::ask_at_once),
             (workload == Workload::UniqueIds, 20, Self::ask_often),
-            (may_cut && self.hunt.architecture.task.is_always_available(), 20, Self::ask_alone),
+            (may_cut && self.task.is_always_available(), 20, Self::ask_alone),
             (may_cut && (workload.spreads() || workload.has_transactions()), 25, Self::write_alone),
             (workload.has_keys(), 10, Self::await_first_write),
             (workload == Workload::LinKv, 5, Self::replace_a_value),
@@ -40,7 +41,7 @@ impl<'a> RandomRun<'a> {
             (has_majorities, 25, Self::change_leaders),
             (workload.spreads() || workload == Workload::TxnListAppend, 3, Self::ask_often),
         ];
-        let mut drawn = self.random.below(100);
+        let mut drawn = self.run.random.below(100);
         for (_, share, aim) in aims.into_iter().filter(|(fits, ..)| *fits) {
             match drawn.checked_sub(share) {
                 Some(rest) => drawn = rest,
@@ -53,19 +54,19 @@ impl<'a> RandomRun<'a> {
     /// The writes of all clients reach one server within a millisecond. IDs and versions from the clock collide.
     fn ask_at_once(&mut self) -> Result<(), Breach> {
         let (usual, server) = (self.hunt.architecture.links, self.any_server());
-        self.set_links(LinkOptions { latency_max: usual.latency_min, ..usual })?;
+        self.run.set_links(LinkOptions { latency_max: usual.latency_min, ..usual })?;
         for client in self.clients.clone() {
             let write = self.write(1);
             self.call(client, write, server)?;
             self.wait(Span::from_us(100))?;
         }
-        self.set_links(usual)
+        self.run.set_links(usual)
     }
 
     /// Sends so many requests that random IDs from a small range collide, and a program that keeps only some values
     /// loses one.
     fn ask_often(&mut self) -> Result<(), Breach> {
-        let requests = match self.workload() {
+        let requests = match self.task.workload {
             Workload::UniqueIds => 250,
             // A simple program asks a service for each message of a log, and must still answer in time.
             Workload::Kafka | Workload::TxnListAppend => 30,
@@ -87,26 +88,26 @@ impl<'a> RandomRun<'a> {
                 "although its client can reach the server. Each server must answer even if it can't reach the others",
             );
         }
-        self.act(Input::HealAll)
+        self.run.act(Input::HealAll)
     }
 
     /// Both sides of a long partition get a write, and the server that is alone may crash. A program that repeats
     /// messages only a few times, or confirms what only one server has in its memory, loses a value.
     fn write_alone(&mut self) -> Result<(), Breach> {
         let alone = self.any_server();
-        let other = self.random.pick(&self.servers_but(&[alone]), alone);
+        let other = self.any_server_but(&[alone], alone);
         self.cut_off(&[alone])?;
         for server in [alone, other] {
             let write = self.write(1);
             self.send(write, server)?;
         }
-        let length = Span::from_secs(self.random.pick(&[1, 3, 8], 1));
+        let length = Span::from_secs(self.run.random.pick(&[1, 3, 8], 1));
         self.wait(length)?;
-        if self.has.contains(Fault::Crash) {
-            self.act(Input::Crash(alone))?;
-            self.act(Input::Restart(alone))?;
+        if self.run.has.contains(Fault::Crash) {
+            self.run.act(Input::Crash(alone))?;
+            self.run.act(Input::Restart(alone))?;
         }
-        self.act(Input::HealAll)
+        self.run.act(Input::HealAll)
     }
 
     /// Waits until the store takes writes. Otherwise the random faults end before the first election, because the Raft
@@ -132,7 +133,7 @@ impl<'a> RandomRun<'a> {
                 return Ok(());
             }
         }
-        let Some(last) = self.runner.history().operations().last() else { return Ok(()) };
+        let Some(last) = self.run.runner().history().operations().last() else { return Ok(()) };
         if !last.ended.as_ref().is_some_and(|ended| matches!(ended.outcome, Outcome::Ok(_))) {
             return self.fail_last_request("although no fault prevents it");
         }
@@ -146,12 +147,12 @@ impl<'a> RandomRun<'a> {
         // A server that has just started may need all others.
         self.wait(Span::from_secs(1))?;
         let alone = self.any_server();
-        let server = self.random.pick(&self.servers_but(&[alone]), alone);
+        let server = self.any_server_but(&[alone], alone);
         self.cut_off(&[alone])?;
         if !(self.insist(|run| run.write(1), server)? && self.insist(|run| run.read(1), server)?) {
             return self.fail_last_request("although only one server is cut off. The others must answer without it");
         }
-        self.act(Input::HealAll)
+        self.run.act(Input::HealAll)
     }
 
     /// A majority stores a write, and one server of it crashes and forgets it. Then a client reads while the rest of
@@ -165,12 +166,12 @@ impl<'a> RandomRun<'a> {
         let ([rest @ .., forgetful], [reader, ..]) = (knowing, others) else { return Ok(()) };
         self.cut_off(others)?;
         self.insist(|run| run.write(1), first)?;
-        self.act(Input::Crash(*forgetful))?;
-        self.act(Input::Restart(*forgetful))?;
+        self.run.act(Input::Crash(*forgetful))?;
+        self.run.act(Input::Restart(*forgetful))?;
         self.cut_off(rest)?;
         let read = self.read(1);
         self.ask(read, *reader)?;
-        self.act(Input::HealAll)
+        self.run.act(Input::HealAll)
     }
 
     /// A server is cut off in the middle of a write, and then clients read from different majorities. If a read doesn't
@@ -180,16 +181,16 @@ impl<'a> RandomRun<'a> {
         let (write, writer) = (self.write(1), self.any_server());
         self.send(write, writer)?;
         let latency = self.hunt.architecture.links.latency_max;
-        let part = Span::from_us(latency.as_us() / 10).saturating_mul(self.random.below(40).into());
+        let part = Span::from_us(latency.as_us() / 10).saturating_mul(self.run.random.below(40).into());
         self.wait(part)?;
         self.cut_off(&[writer])?;
         self.wait(latency.saturating_mul(2))?;
         for alone in [self.any_server(), writer] {
             let readers: Vec<NodeId> = self.servers_but(&[alone]);
-            let (read, reader) = (self.read(1), self.random.pick(&readers, alone));
+            let (read, reader) = (self.read(1), self.run.random.pick(&readers, alone));
             self.cut_off(&[alone])?;
             self.ask(read, reader)?;
         }
-        self.act(Input::HealAll)
+        self.run.act(Input::HealAll)
     }
 }

@@ -6,11 +6,11 @@ use alloc::vec::Vec;
 use kvs_core::process::NodeId;
 use kvs_core::sorted::SortedMap;
 use kvs_core::time::{Span, Time};
+use kvs_sim::explore::Breach;
+use kvs_sim::world::{Observer, Sequence, WorldEvent};
+use kvs_sim::{Fate, Input, Links, Pattern};
 
-use super::RandomRun;
-use crate::explore::Breach;
-use crate::world::{Observer, Sequence, WorldEvent};
-use crate::{Fate, Input, Links, Pattern};
+use super::Test;
 
 /// How long an election may take: twice the longest timeout of the Raft in Maelstrom's guide.
 const ELECTION_TIME: Span = Span::from_secs(8);
@@ -45,21 +45,21 @@ const PLANS: [&[Term]; 5] = [
     &[Term::DelayVotes],
 ];
 
-impl RandomRun<'_> {
+impl Test<'_, '_> {
     /// Cuts off one leader after the other. The first terms follow a plan or are random. In the last three, each leader
     /// shows what it has stored.
     pub(super) fn change_leaders(&mut self) -> Result<(), Breach> {
-        let mut terms = self.random.pick(&PLANS, &[]).to_vec();
-        if self.random.one_in(3) {
+        let mut terms = self.run.random.pick(&PLANS, &[]).to_vec();
+        if self.run.random.one_in(3) {
             let all = [Term::Serve, Term::Strand, Term::Strand, Term::Idle, Term::Reorder, Term::DelayVotes];
-            terms = (0..2 + self.random.below(3)).map(|_| self.random.pick(&all, Term::Serve)).collect();
+            terms = (0..2 + self.run.random.below(3)).map(|_| self.run.random.pick(&all, Term::Serve)).collect();
         }
         let mut last = self.any_server();
         for (key, term) in (1..).zip(terms.into_iter().chain([Term::Serve; 3])) {
             let Some(leader) = self.run_term(term, key, last)? else { break };
             last = leader;
         }
-        self.act(Input::HealAll)?;
+        self.run.act(Input::HealAll)?;
         self.release_on_open_links()
     }
 
@@ -67,7 +67,7 @@ impl RandomRun<'_> {
     fn run_term(&mut self, term: Term, key: u32, last: NodeId) -> Result<Option<NodeId>, Breach> {
         let mut minority = vec![last];
         while minority.len() < (self.servers.len() - 1) / 2 {
-            minority.push(self.random.pick(&self.servers_but(&minority), last));
+            minority.push(self.any_server_but(&minority, last));
         }
         let majority = self.servers_but(&minority);
         self.cut_off(&minority)?;
@@ -77,7 +77,7 @@ impl RandomRun<'_> {
         self.wait(latency)?;
         let mut election = Election::new(&majority, &minority);
         let found = |election: &Election| if term == Term::DelayVotes { election.candidate } else { election.leader };
-        self.observe(ELECTION_TIME, &mut election, |_, election| found(election).is_some())?;
+        self.run.run_until(ELECTION_TIME, &mut election, |_, election| found(election).is_some())?;
         let Some(leader) = found(&election) else { return Ok(None) };
         match term {
             Term::Serve => self.serve(key, leader, last)?,
@@ -89,12 +89,12 @@ impl RandomRun<'_> {
             }
             Term::Idle => self.wait(Span::from_secs(3))?,
             Term::Reorder => {
-                let messages = self.runner.world().in_flight().into_iter();
+                let messages = self.run.runner().world().in_flight().into_iter();
                 let first = messages.filter(|(_, _, it)| it.from == leader && majority.contains(&it.to));
                 let first: Vec<Sequence> = first.map(|(id, ..)| id).collect();
-                first.iter().try_for_each(|&id| self.act(Input::Message { id, fate: Fate::Hold }))?;
+                first.iter().try_for_each(|&id| self.run.act(Input::Message { id, fate: Fate::Hold }))?;
                 self.serve(key, leader, last)?;
-                first.iter().try_for_each(|&id| self.act(Input::Message { id, fate: Fate::Release }))?;
+                first.iter().try_for_each(|&id| self.run.act(Input::Message { id, fate: Fate::Release }))?;
                 self.wait(latency)?;
             }
             Term::DelayVotes => {
@@ -127,9 +127,9 @@ impl RandomRun<'_> {
         // What it sends from now on is lost, so that messages don't pile up.
         self.cut_off(&[first])?;
         let second = self.await_candidate(&others)?;
-        self.act(Input::HealAll)?;
+        self.run.act(Input::HealAll)?;
         let Some(second) = second else { return self.release_on_open_links() };
-        self.act(Input::Cut(Links::pair(first, second)))?;
+        self.run.act(Input::Cut(Links::pair(first, second)))?;
         self.release_on_open_links()?;
         self.wait(self.hunt.architecture.links.latency_max.saturating_mul(2) + TICK)?;
         for (writer, reader) in [(first, second), (second, first)] {
@@ -137,14 +137,14 @@ impl RandomRun<'_> {
             self.ask(write, writer)?;
             self.ask(read, reader)?;
         }
-        self.act(Input::HealAll)?;
+        self.run.act(Input::HealAll)?;
         self.release_on_open_links()
     }
 
     /// Waits until one of these servers sends a message to a server, and returns it.
     fn await_candidate(&mut self, servers: &[NodeId]) -> Result<Option<NodeId>, Breach> {
         let mut election = Election::new(servers, &self.servers);
-        self.observe(ELECTION_TIME, &mut election, |_, election| election.candidate.is_some())?;
+        self.run.run_until(ELECTION_TIME, &mut election, |_, election| election.candidate.is_some())?;
         Ok(election.candidate)
     }
 
@@ -152,19 +152,20 @@ impl RandomRun<'_> {
     fn hold(&mut self, from: &[NodeId], to: &[NodeId]) -> Result<(), Breach> {
         for (from, to) in (Links::OneWay { from: from.to_vec(), to: to.to_vec() }).directions() {
             let pattern = Pattern { kind: None, from: Some(from), to: Some(to) };
-            self.delayed.push(pattern.clone());
-            self.act(Input::Hold(pattern))?;
+            self.run.delayed.push(pattern.clone());
+            self.run.act(Input::Hold(pattern))?;
         }
         Ok(())
     }
 
     /// Releases the held messages, except on links that are cut.
     fn release_on_open_links(&mut self) -> Result<(), Breach> {
-        let world = self.runner.world();
+        let held = core::mem::take(&mut self.run.delayed);
+        let world = self.run.runner().world();
         let is_cut = |pattern: &Pattern| pattern.from.zip(pattern.to).is_some_and(|(from, to)| world.is_cut(from, to));
-        let (cut, open): (Vec<Pattern>, _) = core::mem::take(&mut self.delayed).into_iter().partition(is_cut);
-        self.delayed = cut;
-        open.into_iter().try_for_each(|pattern| self.act(Input::Release(pattern)))
+        let (cut, open): (Vec<Pattern>, _) = held.into_iter().partition(is_cut);
+        self.run.delayed = cut;
+        open.into_iter().try_for_each(|pattern| self.run.act(Input::Release(pattern)))
     }
 }
 

@@ -8,11 +8,10 @@ use kvs_core::process::NodeId;
 use kvs_core::server::Message;
 use kvs_core::time::Time;
 use kvs_core::zoo::{Guarantee, Names};
-
-use super::{Breach, Finding};
-use crate::check::Mistake;
-use crate::world::{Loss, Observer, WorldEvent};
-use crate::{Operation, Runner};
+use kvs_sim::check::Mistake;
+use kvs_sim::explore::{Breach, Finding};
+use kvs_sim::world::{Loss, Observer, WorldEvent};
+use kvs_sim::{Operation, Runner};
 
 /// Where a value that a read lacks did not get further.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -23,23 +22,21 @@ pub struct LostValue {
     pub how: Option<String>,
 }
 
-impl Finding {
+impl LostValue {
     /// Returns where the value was lost, if a read lacks one that was confirmed long before.
-    pub fn lost_value(&self) -> Option<LostValue> {
-        let Breach::Claim(Guarantee::Replies, proof) = &self.breach else { return None };
-        let architecture = &self.recording.architecture;
+    pub fn of(finding: &Finding) -> Option<Self> {
+        let Breach::Claim(Guarantee::Replies, proof) = &finding.breach else { return None };
+        let architecture = &finding.recording.architecture;
         let mut seen = Losses::default();
-        let mut runner = Runner::new(self.recording.clone(), &mut seen);
-        runner.advance_to(self.at, &mut seen);
+        let mut runner = Runner::new(finding.recording.clone(), &mut seen);
+        runner.advance_to(finding.at, &mut seen);
         let (operations, read) = (runner.history().operations(), *proof.operations.last()?);
-        let (write, value) = match Mistake::of(architecture.workload(), architecture.task.isolation, operations, read)?
-        {
-            Mistake::Late { write, value, .. } | Mistake::Unseen { write, value, .. } => {
-                (&operations[write], Some(value))
-            }
+        let mistake = Mistake::of(architecture, operations, read).filter(|mistake| mistake.excused_after.is_some())?;
+        let value = mistake.lacks;
+        let write = match value {
+            Some(_) => &operations[*mistake.operations.first()?],
             // A sum doesn't tell which addition it lacks.
-            Mistake::WrongSum { is_late: true, .. } => (operations.iter().find(|each| each.op().is_write())?, None),
-            _ => return None,
+            None => operations.iter().find(|each| each.op().is_write())?,
         };
         let (reader, writer) = (seen.server_of(&operations[read]), seen.server_of(write));
         let has_value = |text: &str| {
@@ -63,8 +60,8 @@ impl Finding {
             _ => None,
         };
         let mut later = seen.faults.iter().filter(|(at, _)| *at >= write.called);
-        let first = later.find_map(|(at, fault)| Some(LostValue { at: *at, how: Some(describe(*at, fault)?) }));
-        Some(first.unwrap_or(LostValue { at: write.called, how: None }))
+        let first = later.find_map(|(at, fault)| Some(Self { at: *at, how: Some(describe(*at, fault)?) }));
+        Some(first.unwrap_or(Self { at: write.called, how: None }))
     }
 }
 
@@ -90,7 +87,7 @@ impl Observer for Losses {
     fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
         match event {
             WorldEvent::Crashed { node } => self.faults.push((now, Cause::Crash(node))),
-            WorldEvent::Lost { from, to, message: Message::Program(message), why, .. } => {
+            WorldEvent::Lost { from, to, message: message @ Message::Peer(_), why, .. } => {
                 self.faults.push((now, Cause::Message { from, to, text: message.to_string(), why }));
             }
             WorldEvent::Delivered { from, message: Message::Response(response), .. } => {

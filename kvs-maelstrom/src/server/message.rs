@@ -1,11 +1,13 @@
 use alloc::sync::Arc;
 use core::fmt;
 
+use kvs_core::process::{Label, Payload, PeerMessage};
+use kvs_core::server::Message;
 use serde::{Deserialize, Serialize};
 
-/// A message between the user and a server whose program comes from outside.
+/// A message between the user and a server.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum ProgramMessage {
+pub(crate) enum ProgramMessage {
     /// From outside: all servers have answered `init`, so requests can begin.
     Begin,
     /// Server to user: a line for the event log.
@@ -22,9 +24,21 @@ impl fmt::Display for ProgramMessage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Begin => f.write_str("all servers have answered `init`"),
-            Self::Printed(text) | Self::Stopped(text) => f.write_str(text),
+            Self::Printed(text) => f.write_str(text),
+            Self::Stopped(why) => write!(f, "the program has stopped: {why}"),
             Self::NotSent(why) => write!(f, "not sent: {why}"),
             Self::Improper(why) => write!(f, "Maelstrom would refuse this message: {why}"),
         }
+    }
+}
+
+impl Payload for ProgramMessage {}
+
+impl From<ProgramMessage> for Message {
+    fn from(message: ProgramMessage) -> Self {
+        Self::Custom(PeerMessage::new(message, |message| match message {
+            ProgramMessage::Begin | ProgramMessage::Stopped(_) => Label::lazy("Program", message),
+            _ => Label::lazy(Self::PRINT, message),
+        }))
     }
 }

@@ -6,11 +6,11 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::fmt;
 
+use kvs_core::time::{Instant, Time};
 use once_cell::race::OnceBox;
 use xxhash_rust::xxh64::xxh64;
 
-use super::Program;
-use crate::time::{Instant, Time};
+use crate::program::Program;
 
 /// Executes one step of a program and returns what the program did, one line for each:
 ///
@@ -43,15 +43,15 @@ pub fn has_engine() -> bool {
 
 /// The input of a program in one step.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ProgramInput {
+pub(super) struct ProgramInput {
     /// The server's monotonic clock.
-    pub now: Instant,
+    pub(super) now: Instant,
     /// The server's wall clock.
-    pub wall: Time,
+    pub(super) wall: Time,
     /// A random number.
-    pub random: u32,
+    pub(super) random: u32,
     /// The line that it reads. Empty if only a timer is due.
-    pub line: Arc<str>,
+    pub(super) line: Arc<str>,
 }
 
 /// The three numbers and the line, separated by spaces.
@@ -70,7 +70,7 @@ pub struct ProgramStep<'a> {
     pub before: u64,
     /// Identifies the state after the step.
     pub after: u64,
-    /// The new [`ProgramInput`], as text.
+    /// The new input: the monotonic clock and the wall clock in µs, a random number and the line, separated by spaces.
     pub input: &'a str,
     past: Option<&'a Arc<InputLink>>,
 }
@@ -87,7 +87,7 @@ impl ProgramStep<'_> {
 
 /// All inputs of a program since its server booted. Copies share them.
 #[derive(Clone)]
-pub struct PastInputs {
+pub(super) struct PastInputs {
     hash: u64,
     last: Option<Arc<InputLink>>,
 }

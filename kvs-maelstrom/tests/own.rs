@@ -3,15 +3,14 @@
 
 use std::collections::BTreeMap;
 
-use kvs_core::catalog;
-use kvs_core::server::Program;
-use kvs_core::server::program::{ProgramStep, set_engine};
+use kvs_check::{Budget, foreign};
 use kvs_core::time::Time;
 use kvs_core::zoo::{Architecture, Names};
+use kvs_maelstrom::{LostValue, Program, ProgramServer, ProgramStep, ProgramStore, set_engine};
 use kvs_sim::check::play;
 use kvs_sim::explore::{Finding, Hunt, first_breach, shrink};
 use kvs_sim::schedule::Schedule;
-use kvs_sim::{Recording, Replay, Trace, TraceHash, describe};
+use kvs_sim::{Recording, Replay, Trace, TraceHash, describe, export};
 use serde_json::{Value as Json, json};
 
 /// A server of one of these programs.
@@ -75,10 +74,18 @@ impl Server {
                 let reply = json!({ "type": "topology_ok", "in_reply_to": body["msg_id"] });
                 return format!("log neighbors known\nout {}", json!({ "src": me, "dest": from, "body": reply }));
             }
-            ("endless" | "doubled", "topology") => {
+            ("endless" | "doubled" | "once", "topology") => {
                 send(&from, json!({ "type": "topology_ok", "in_reply_to": body["msg_id"] }));
             }
-            ("endless", "read") => {
+            // The first server sends each value to the second one, but only once.
+            ("once", "broadcast") => {
+                if let Some(id) = body.get("msg_id") {
+                    send(&from, json!({ "type": "broadcast_ok", "in_reply_to": id }));
+                    send("n1", json!({ "type": "broadcast", "message": body["message"] }));
+                }
+                self.values.insert(body["message"].to_string(), body["message"].clone());
+            }
+            ("endless" | "once", "read") => {
                 let all: Vec<&Json> = self.values.values().collect();
                 send(&from, json!({ "type": "read_ok", "messages": all, "in_reply_to": body["msg_id"] }));
             }
@@ -185,14 +192,19 @@ fn engine(step: &ProgramStep<'_>) -> String {
     server.read(step.input)
 }
 
-fn store(program: &str) -> Architecture {
+/// Parses a schedule of the store that runs this program. The text begins with its options.
+fn parse(program: &str, text: &str) -> Schedule {
     set_engine(engine);
-    Architecture { program: Program::new(program), ..catalog::get("own").architecture() }
+    let schedule = Schedule::parse(&format!("zoo {} {text}", crate::own().name)).expect("a schedule");
+    Schedule { architecture: schedule.architecture.with_program(Program::new(program).expect("short")), ..schedule }
+}
+
+fn store(program: &str) -> Architecture {
+    parse(program, "").architecture
 }
 
 fn run(program: &str, schedule: &str) -> (Vec<String>, Recording) {
-    let mut schedule = Schedule::parse(&format!("zoo own\n{schedule}")).expect("a schedule");
-    schedule.architecture = store(program);
+    let schedule = parse(program, &format!("\n{schedule}"));
     let mut trace = Trace::default();
     let outcome = play(&schedule, &mut trace);
     assert_eq!(outcome.failure, None, "{program}");
@@ -218,7 +230,7 @@ fn output_and_stop_reason_are_in_the_event_log() {
     let mut replay = Replay::new(&recording, &mut ());
     replay.advance_to(Time::from_us(2_000_000), &recording, &mut ());
     let stopped = replay.sim().world().node_ids().filter_map(|node| {
-        let stopped = replay.sim().world().node(node).as_program()?.stopped()?;
+        let stopped = replay.sim().world().node(node).get::<ProgramServer>()?.stopped()?;
         Some((node.0, stopped.to_owned()))
     });
     assert_eq!(stopped.collect::<Vec<_>>(), [(1, "line 7: it is broken".to_owned())]);
@@ -277,9 +289,7 @@ fn a_refused_read_says_nothing_about_the_data() {
 #[test]
 fn operations_outside_the_workload_are_refused() {
     let refused = |options: &str, op: &str| {
-        let schedule = Schedule::parse(&format!("zoo own {options}\nC1: {op} -> N0")).expect("a schedule");
-        let architecture = Architecture { program: store("silent").program, ..schedule.architecture.clone() };
-        Schedule { architecture, ..schedule }.run(&mut ()).failure.map(|failure| failure.to_string())
+        parse("silent", &format!("{options}\nC1: {op} -> N0")).run(&mut ()).failure.map(|failure| failure.to_string())
     };
     assert_eq!(refused("workload=broadcast", "broadcast 3"), None);
     for (options, op) in
@@ -331,11 +341,10 @@ fn requests_wait_until_a_server_has_answered_init() {
 
 #[test]
 fn programs_begin_when_all_have_answered_init() {
-    let schedule = Schedule::parse("zoo own workload=broadcast\nrun 1s").expect("a schedule");
-    let architecture = Architecture { program: Program::new("uneven"), ..schedule.architecture.clone() };
-    set_engine(engine);
+    let schedule = parse("uneven", "workload=broadcast\nrun 1s");
     let mut trace = Trace::default();
-    play(&Schedule { architecture: architecture.clone(), ..schedule }, &mut trace);
+    play(&schedule, &mut trace);
+    let architecture = schedule.architecture;
     let log: Vec<String> =
         trace.entries().iter().filter_map(|entry| describe(entry, &Names::new(&architecture))).collect();
     let printed: Vec<&str> = log.iter().filter_map(|line| line.split_once(" prints: ")).map(|(_, text)| text).collect();
@@ -355,16 +364,13 @@ fn output_that_is_no_message_fails_with_the_reason() {
 }
 
 fn first_of(program: &str, options: &str, runs: u64) -> Option<Finding> {
-    let schedule = Schedule::parse(&format!("zoo own {options}")).expect("options");
-    let hunt = Hunt::new(Architecture { program: store(program).program, ..schedule.architecture });
+    let hunt = Hunt::new(parse(program, options).architecture);
     (0..runs).find_map(|seed| hunt.world(seed))
 }
 
 #[test]
 fn a_broadcast_fails_if_servers_forward_forever_or_a_reply_repeats_a_value() {
-    let schedule = "zoo own workload=broadcast replicas=2\nC1: broadcast 3 -> N0\nrun 9s";
-    let mut schedule = Schedule::parse(schedule).expect("a schedule");
-    schedule.architecture.program = store("endless").program;
+    let schedule = parse("endless", "workload=broadcast replicas=2\nC1: broadcast 3 -> N0\nrun 9s");
     let finding = first_breach(&play(&schedule, &mut ()).recording, Time::from_us(9_000_000), false);
     let endless = finding.expect("it never ends").what();
     assert!(endless.contains("forwarded the message `broadcast message=3` more than 100 times"), "{endless}");
@@ -410,8 +416,7 @@ fn a_reply_with_another_field_fails_as_in_maelstrom() {
 #[test]
 fn servers_of_programs_count_from_zero() {
     let names = |program: &str, options: &str| {
-        let schedule = Schedule::parse(&format!("zoo own {options}")).expect("options");
-        let architecture = Architecture { program: Program::new(program), ..schedule.architecture };
+        let architecture = parse(program, options).architecture;
         let names: Vec<String> = Names::new(&architecture).iter().map(String::from).collect();
         names[..2].join(" ")
     };
@@ -431,4 +436,61 @@ fn servers_that_forward_every_message_stop() {
     let found = first("storm", 1).expect("the number of messages grows without an end");
     assert!(found.what().contains("it got more than 1000 messages from servers"), "{}", found.what());
     assert!(found.at < Time::from_us(2_000_000), "{:?}", found.at);
+}
+
+#[test]
+fn a_lost_value_names_the_message_that_was_lost() {
+    let text = "workload=broadcast replicas=2\nrun 1s\ncut N0 | N1\nC1: broadcast 3 -> N0 expect ok\nrun 1s\nheal\n\
+                run 11s\nC1: read -> N1 expect none\nrun 1s";
+    let outcome = play(&parse("once", text), &mut ());
+    let found = first_breach(&outcome.recording, outcome.end, false).expect("the read lacks the value");
+    let how = LostValue::of(&found).and_then(|lost| lost.how).unwrap_or_default();
+    assert!(how.ends_with("“broadcast message=3” from N0 to N1 was lost, because the link was cut."), "{how}");
+}
+
+#[test]
+fn schedules_have_the_operations_of_all_workloads() {
+    for (workload, request) in [
+        ("echo", "echo hello"),
+        ("unique-ids", "generate"),
+        ("kafka", "send 1=5"),
+        ("kafka", "poll 1=3"),
+        ("kafka", "commit 1=3"),
+        ("kafka", "committed 1"),
+        ("txn-list-append", "batch { get 1, append 1=2 }"),
+    ] {
+        let outcome = parse("silent", &format!("workload={workload}\nC1: {request}\nrun 1s")).run(&mut ());
+        assert_eq!(outcome.failure, None, "{request}");
+        let printed = Schedule::from_recording(&outcome.recording).to_string();
+        assert!(printed.contains(request), "{printed}");
+    }
+}
+
+#[test]
+fn the_export_of_a_workload_names_its_model() {
+    for (workload, request, model) in [
+        ("read-write", "put k=1", "map"),
+        ("lin-kv", "cas 1=1 to 2", "cas-register"),
+        ("broadcast", "broadcast 3", "set"),
+        ("g-set", "add 3", "set"),
+        ("g-counter", "add 3", "counter"),
+        ("pn-counter", "add -3", "counter"),
+        ("txn-rw-register", "batch { get 1, put 1=2 }", "rw-register"),
+        ("txn-list-append", "batch { get 1, append 1=2 }", "list-append"),
+    ] {
+        let schedule = parse("silent", &format!("workload={workload}\nC1: {request}\nrun 1s"));
+        let (mut text, mut reader) = (String::new(), foreign::Reader::default());
+        export::jepsen(&mut text, &schedule.architecture, &schedule.run(&mut ()).history).expect("a string takes all");
+        assert!(text.contains(":invoke"), "{workload}");
+        let read = reader.read(text.as_bytes()).and_then(|()| reader.finish()).expect(workload);
+        let report = read.report(&foreign::CheckOptions::default(), Budget::LIVE, &mut |_| {}).expect(workload);
+        assert_eq!(report.model.name(), model);
+    }
+}
+
+#[test]
+fn an_encoded_architecture_has_the_program_and_the_task() {
+    let store = parse("// é", "workload=kafka service=lin-kv").architecture;
+    let text = serde_json::to_string(&store).expect("plain data");
+    assert_eq!(serde_json::from_str::<Architecture>(&text).expect("it was written so"), store);
 }

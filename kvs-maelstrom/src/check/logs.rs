@@ -2,11 +2,12 @@
 
 use alloc::vec::Vec;
 
-use kvs_core::op::{KVSOperation, KVSResponse, Kept, Key, Keyless, Value};
+use kvs_core::op::{KVSResponse, Kept, Key, Value};
 use kvs_core::time::{Span, Time};
+use kvs_sim::Operation;
+use kvs_sim::check::{Mistake, SPREADING, answered, spreading_began};
 
-use super::mistake::{Mistake, SPREADING, answered};
-use crate::Operation;
+use crate::op::Op;
 
 /// What a reply says about a log.
 struct LogObservation<'a> {
@@ -21,13 +22,13 @@ struct LogObservation<'a> {
 impl<'a> LogObservation<'a> {
     /// None if the operation isn't a request for a message or an offset of one, or if it has no such reply yet.
     fn of(operation: &'a Operation) -> Option<Self> {
-        let KVSOperation::Keyless(op) = operation.op() else { return None };
+        let op = Op::of(operation.op())?;
         let (at, response) = answered(operation)?;
         let (log, messages, from) = match op {
-            Keyless::Send(log, message) => (log, [(offset(response)?, message)].into(), None),
-            Keyless::Poll(log, from) => {
+            Op::Send(log, message) => (log, [(offset(response)?, message)].into(), None),
+            Op::Poll(log, from) => {
                 let pair = |kept: &'a Kept| Some((kept.key.as_str().parse().ok()?, kept.values.first()?));
-                (log, response.items().iter().filter_map(pair).collect(), Some(*from))
+                (log, response.items().iter().filter_map(pair).collect(), Some(from))
             }
             _ => return None,
         };
@@ -49,7 +50,7 @@ fn offset(response: &KVSResponse) -> Option<u64> {
 /// Checks the reply to the operation with this index.
 pub(super) fn mistake(operations: &[Operation], index: usize) -> Option<Mistake> {
     let asked = &operations[index];
-    if let KVSOperation::Keyless(Keyless::Committed(log)) = asked.op() {
+    if let Some(Op::Committed(log)) = Op::of(asked.op()) {
         return wrong_commit(operations, index, log);
     }
     let now = LogObservation::of(asked)?;
@@ -60,14 +61,17 @@ pub(super) fn mistake(operations: &[Operation], index: usize) -> Option<Mistake>
         .enumerate()
         .all(|(at, (one, next))| one < next || (at == 0 && one == next));
     if now.from.is_some() && !is_ordered {
-        return Some(Mistake::Disordered { read: index });
+        let what = "a poll returned messages that are not in the order of their offsets".into();
+        return Some(Mistake::new(vec![index], what, move |about| {
+            format!("{}. Offsets must grow, from that one on", about(index).got)
+        }));
     }
     let sent = |message: &Value| {
-        let sends = |operation: &&Operation| matches!(operation.op(), KVSOperation::Keyless(Keyless::Send(log, sent)) if log == now.log && sent == message);
+        let sends = |operation: &&Operation| Op::of(operation.op()) == Some(Op::Send(now.log, message));
         operations.iter().filter(|operation| operation.called <= now.at).filter(sends).count()
     };
     if let Some((_, value)) = now.messages.iter().find(|(_, message)| sent(message) == 0) {
-        return Some(Mistake::Invented { read: index, value: (*value).clone() });
+        return Some(Mistake::invented(index, value));
     }
     let others = operations.iter().enumerate().filter(|(other, _)| *other != index);
     let others = others.filter_map(|(other, operation)| Some((other, LogObservation::of(operation)?)));
@@ -79,7 +83,7 @@ pub(super) fn mistake(operations: &[Operation], index: usize) -> Option<Mistake>
                 (at == offset) != (found == message) && (at == offset || sent(message) == 1)
             };
             if let Some((_, value)) = now.messages.iter().find(is_moved) {
-                return Some(Mistake::Moved { asked: index, other, value: (*value).clone() });
+                return Some(moved(index, other, value));
             }
         }
         for ((read, seen), (witness, other)) in [((index, &now), (other, &then)), ((other, &then), (index, &now))] {
@@ -87,7 +91,7 @@ pub(super) fn mistake(operations: &[Operation], index: usize) -> Option<Mistake>
                 seen.covers(*offset) && !seen.messages.iter().any(|(_, found)| found == message)
             };
             if let Some((_, value)) = other.messages.iter().find(is_skipped) {
-                return Some(Mistake::Skipped { read, witness, value: (*value).clone() });
+                return Some(skipped(read, witness, (*value).clone()));
             }
         }
         let is_old = then.at + SPREADING <= asked.called;
@@ -96,10 +100,26 @@ pub(super) fn mistake(operations: &[Operation], index: usize) -> Option<Mistake>
             .last()
             .filter(|(offset, _)| is_old && now.messages.is_empty() && now.from.is_some_and(|from| from <= *offset))
         {
-            late.get_or_insert(Mistake::Late { read: index, write: other, value: (*value).clone() });
+            late.get_or_insert_with(|| Mistake::lacking(index, other, "", value, Some(spreading_began(asked))));
         }
     }
     late
+}
+
+/// Two replies name different offsets for a message, or different messages for an offset.
+fn moved(last: usize, other: usize, message: &Value) -> Mistake {
+    Mistake::new(vec![other, last], format!("two replies disagree on the offset of {message}"), move |about| {
+        let (last, other) = (about(last).got, about(other).got);
+        format!("{last}, but {other}. Each message must have an offset of its own, and keep it")
+    })
+}
+
+/// A poll lacks a message whose offset is below that of one that it returned. A consumer would never get it. The reply
+/// to `witness` names the message and its offset.
+fn skipped(poll: usize, witness: usize, message: Value) -> Mistake {
+    Mistake::new(vec![poll.min(witness), poll.max(witness)], format!("a poll skipped {message}"), move |about| {
+        format!("{}, which skips {message}. {}", about(poll).got, about(witness).got)
+    })
 }
 
 /// Checks a saved offset: a client must have saved it, and no greater one since, long ago. Programs may return 0 if
@@ -108,14 +128,14 @@ fn wrong_commit(operations: &[Operation], index: usize, log: &Key) -> Option<Mis
     let (at, response) = answered(&operations[index])?;
     let found = response.values()?.first();
     let saved = operations.iter().enumerate().filter(|(_, operation)| operation.called <= at);
-    let mut saved = saved.filter_map(|(write, operation)| match operation.op() {
-        KVSOperation::Keyless(Keyless::Commit(other, offset)) if other == log => Some((write, *offset)),
+    let mut saved = saved.filter_map(|(write, operation)| match Op::of(operation.op())? {
+        Op::Commit(other, offset) if other == log => Some((write, offset)),
         _ => None,
     });
     let number = offset(response);
     let sources: Vec<usize> = saved.clone().filter(|(_, each)| Some(*each) == number).map(|(write, _)| write).collect();
     if let Some(value) = found.filter(|_| sources.is_empty() && number != Some(0)) {
-        return Some(Mistake::Invented { read: index, value: value.clone() });
+        return Some(Mistake::invented(index, value));
     }
     let is_confirmed = |write: usize, pause: Span, before: usize| {
         answered(&operations[write]).is_some_and(|(at, _)| at + pause <= operations[before].called)
@@ -124,7 +144,8 @@ fn wrong_commit(operations: &[Operation], index: usize, log: &Key) -> Option<Mis
         let replaces = sources.iter().all(|source| is_confirmed(*source, Span::ZERO, *write));
         *each > number.unwrap_or(0) && replaces && is_confirmed(*write, SPREADING, index)
     })?;
-    Some(Mistake::Late { read: index, write, value: Value::new(&format!("{newer}")).ok()? })
+    let (newer, since) = (Value::new(&format!("{newer}")).ok()?, spreading_began(&operations[index]));
+    Some(Mistake::lacking(index, write, "the committed offset ", &newer, Some(since)))
 }
 
 #[cfg(test)]
@@ -132,12 +153,12 @@ mod tests {
     use alloc::string::String;
 
     use kvs_core::lattice::VectorClock;
-    use kvs_core::op::{ClientId, Outcome, RequestId};
+    use kvs_core::op::{ClientId, KVSOperation, Outcome, RequestId};
     use kvs_core::process::NodeId;
     use kvs_core::request::{Request, Seen as SessionState};
 
     use super::*;
-    use crate::Ended;
+    use kvs_sim::Ended;
 
     fn ok(values: &[&str]) -> KVSResponse {
         let values = values.iter().map(|value| Value::new(value).expect("short")).collect();
@@ -155,31 +176,31 @@ mod tests {
     }
 
     /// Checks the last of these requests. Each takes a second, and they follow each other.
-    fn judged(requests: &[(Keyless, KVSResponse)], pause: Span) -> String {
-        let operation = |(index, (op, response)): (usize, &(Keyless, KVSResponse))| {
+    fn judged(requests: &[(KVSOperation, KVSResponse)], pause: Span) -> String {
+        let operation = |(index, (op, response)): (usize, &(KVSOperation, KVSResponse))| {
             let sequence = u32::try_from(index).expect("few");
             let id = RequestId { client: ClientId { node: NodeId(3), session: 1 }, sequence };
             let wait = if index + 1 == requests.len() { pause } else { Span::ZERO };
             let called = Time::ZERO + Span::from_secs(u64::from(sequence) * 2) + wait;
-            let (op, context, seen) =
-                (KVSOperation::Keyless(op.clone()), VectorClock::default(), SessionState::default());
+            let (op, context, seen) = (op.clone(), VectorClock::default(), SessionState::default());
             let request = Request { id, op, called, context, seen, epoch: 1 }.into();
             let ended = Ended { at: called + Span::from_secs(1), outcome: Outcome::Ok(response.clone()) };
             Operation { id, request, called, ended: Some(ended) }
         };
         let operations: Vec<Operation> = requests.iter().enumerate().map(operation).collect();
-        mistake(&operations, requests.len() - 1).map(|mistake| mistake.what()).unwrap_or_default()
+        mistake(&operations, requests.len() - 1).map(|mistake| mistake.what).unwrap_or_default()
     }
 
     #[test]
     fn messages_keep_their_offsets_and_none_is_skipped() {
         let log = || Key::new("k1").expect("short");
-        let send =
-            |message: &str, offset: &str| (Keyless::Send(log(), Value::new(message).expect("short")), ok(&[offset]));
-        let poll = |from, messages: &[(&str, &str)]| (Keyless::Poll(log(), from), polled(messages));
+        let send = |message: &str, offset: &str| {
+            (KVSOperation::from(Op::Send(&log(), &Value::new(message).expect("short"))), ok(&[offset]))
+        };
+        let poll = |from, messages: &[(&str, &str)]| (KVSOperation::from(Op::Poll(&log(), from)), polled(messages));
         let [five, six, seven] = [send("5", "0"), send("6", "1"), send("7", "9")];
         let sent = [five.clone(), six.clone(), seven];
-        let after = |last: (Keyless, KVSResponse)| judged(&[&sent[..], &[last]].concat(), Span::ZERO);
+        let after = |last: (KVSOperation, KVSResponse)| judged(&[&sent[..], &[last]].concat(), Span::ZERO);
         assert_eq!(after(poll(0, &[("0", "5"), ("1", "6"), ("9", "7")])), "");
         assert_eq!(after(poll(0, &[("0", "5")])), "", "a poll may return only the first messages");
         assert_eq!(after(poll(2, &[("9", "7")])), "");
@@ -207,14 +228,14 @@ mod tests {
     #[test]
     fn a_saved_offset_is_one_that_a_client_has_saved() {
         let log = || Key::new("k1").expect("short");
-        let commit = (Keyless::Commit(log(), 3), KVSResponse::PutOk);
-        let listed = |values: &[&str]| (Keyless::Committed(log()), ok(values));
+        let commit = (KVSOperation::from(Op::Commit(&log(), 3)), KVSResponse::PutOk);
+        let listed = |values: &[&str]| (KVSOperation::from(Op::Committed(&log())), ok(values));
         let after = |values: &[&str], pause| judged(&[commit.clone(), listed(values)], pause);
         assert_eq!(after(&["3"], Span::ZERO), "");
         assert_eq!(after(&["0"], Span::ZERO), "");
         assert_eq!(after(&[], Span::from_secs(20)), "a read lacks 3, which was confirmed long before");
         assert_eq!(after(&["4"], Span::ZERO), "a read returned 4, which no client had sent");
-        let newer = (Keyless::Commit(log(), 5), KVSResponse::PutOk);
+        let newer = (KVSOperation::from(Op::Commit(&log(), 5)), KVSResponse::PutOk);
         let stale = [commit.clone(), newer.clone(), listed(&["3"])];
         assert_eq!(judged(&stale, Span::ZERO), "");
         assert_eq!(judged(&stale, Span::from_secs(20)), "a read lacks 5, which was confirmed long before");
@@ -222,7 +243,7 @@ mod tests {
             let back = [newer.clone(), commit.clone(), listed(&[kept])];
             assert_eq!(judged(&back, Span::from_secs(20)), "", "a program may keep the last or the greatest");
         }
-        let back_to_zero = (Keyless::Commit(log(), 0), KVSResponse::PutOk);
+        let back_to_zero = (KVSOperation::from(Op::Commit(&log(), 0)), KVSResponse::PutOk);
         assert_eq!(judged(&[commit, back_to_zero, listed(&["0"])], Span::from_secs(20)), "");
     }
 }

@@ -1,68 +1,34 @@
 //! A server whose program comes from outside, such as a user's own store.
 //!
 //! The program reads and prints lines of JSON, by the protocol of [Maelstrom](https://github.com/jepsen-io/maelstrom):
-//! see `lines`. An [`Executor`] executes it. Everything that a program learns is in its [`ProgramInput`]s, so a
+//! see `lines`. An [`Executor`] executes it. Everything that a program learns is in its `ProgramInput`s, so a
 //! server's state is the list of inputs since it booted, which is cheap to copy. An engine can cache the states of
 //! running programs. If it lacks a state, for example after a run was rewound, it replays the inputs.
 
 mod engine;
 mod lines;
-mod task;
+mod message;
 
 use alloc::collections::VecDeque;
 use alloc::string::String;
 use alloc::sync::Arc;
+use alloc::vec::Vec;
 use core::fmt;
 
-pub use engine::{Executor, PastInputs, ProgramInput, ProgramStep, has_engine, set_engine};
+pub use engine::{Executor, ProgramStep, has_engine, set_engine};
+use engine::{PastInputs, ProgramInput};
+use kvs_core::process::{Context, Inspect, Label, NodeId, Payload, Process, Sketch};
+use kvs_core::request::Request;
+use kvs_core::server::Message;
+use kvs_core::sorted::SortedMap;
+use kvs_core::time::{Instant, Span};
+use kvs_sim::world::World;
 use lines::Printed;
-pub use lines::ProgramCluster;
+pub(crate) use lines::ProgramCluster;
+pub(crate) use message::ProgramMessage;
 use serde::{Deserialize, Serialize, Serializer};
-use task::SERVICES;
-pub use task::{Service, Task, Trouble, Workload};
 
-use super::{Message, ProgramMessage};
-use crate::process::{Context, Inspect, Label, NodeId, Payload, Process};
-use crate::request::Request;
-use crate::sorted::SortedMap;
-use crate::time::{Instant, Span};
-
-/// The text of a program.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(transparent)]
-pub struct Program(Arc<str>);
-
-/// The program that users start with: a store that loses a guarantee in rare runs.
-impl Default for Program {
-    fn default() -> Self {
-        Self(include_str!("starter.js").into())
-    }
-}
-
-impl Program {
-    /// The most bytes that a program may have.
-    pub const BYTES_MAX: usize = 400_000;
-
-    /// A program with this text. Returns None if it is too long.
-    pub fn new(text: &str) -> Option<Self> {
-        (text.len() <= Self::BYTES_MAX).then(|| Self(text.into()))
-    }
-
-    /// Whether the program may use services: it names one, or its text isn't here.
-    pub fn may_use_services(&self) -> bool {
-        self.0.starts_with("wasi:") || SERVICES.iter().any(|name| self.0.contains(name))
-    }
-
-    /// The program of the services.
-    pub fn of_services() -> Self {
-        Self(include_str!("service.js").into())
-    }
-
-    /// Returns the text.
-    pub fn as_str(&self) -> &str {
-        &self.0
-    }
-}
+use crate::program::Program;
 
 /// A message from the program of one server to that of another.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -234,12 +200,18 @@ impl Process for ProgramServer {
     }
 
     fn on_common_message(&mut self, _from: NodeId, message: Message, cx: &mut Context<'_, Self>) {
-        if message == Message::Program(ProgramMessage::Begin) {
+        if message.get() == Some(&ProgramMessage::Begin) {
             let topology = lines::topology(cx.me(), self.cluster);
             self.setup = if topology.is_some() { Setup::Topology } else { Setup::Done };
             topology.into_iter().for_each(|line| self.read(line, cx));
         }
         self.release_requests(cx);
+    }
+
+    /// Returns the data that the program seems to store, if the engine reports it.
+    fn sketch(&self) -> Option<Sketch<'_>> {
+        let rows = self.shown.lines().filter_map(|line| line.strip_prefix("row ")).collect();
+        Some(Sketch { rows, badge: if self.stopped.is_some() { "stopped" } else { "" } })
     }
 
     fn inspect(&self) -> Option<&dyn Inspect> {
@@ -271,28 +243,13 @@ impl ProgramServer {
     }
 
     /// Whether the program gets requests now: it has answered all that comes before them, or it has stopped.
-    pub fn is_ready(&self) -> bool {
+    pub(crate) fn is_ready(&self) -> bool {
         self.setup == Setup::Done || self.stopped.is_some()
     }
 
-    /// Whether the program has answered `init`, or can't any more.
-    pub fn has_answered_init(&self) -> bool {
-        self.setup != Setup::Init || self.stopped.is_some()
-    }
-
-    /// Whether the program waits until all servers have answered `init`: for [`ProgramMessage::Begin`].
-    pub fn waits_for_others(&self) -> bool {
-        self.setup == Setup::Initialized && self.stopped.is_none()
-    }
-
     /// Returns the program's variables with their values, if the engine reports them.
-    pub fn variables(&self) -> impl Iterator<Item = (&str, &str)> {
+    fn variables(&self) -> impl Iterator<Item = (&str, &str)> {
         self.shown.lines().filter_map(|line| line.strip_prefix("var ")?.split_once(' '))
-    }
-
-    /// Returns the data that the program seems to store, one entry each, if the engine reports it.
-    pub fn entries(&self) -> impl Iterator<Item = &str> {
-        self.shown.lines().filter_map(|line| line.strip_prefix("row "))
     }
 
     /// Passes the requests that have waited for the end of the setup to the program.
@@ -340,7 +297,7 @@ impl ProgramServer {
                 "out" => self.on_printed(text, cx),
                 "rest" => {
                     if let Some(why) = lines::unfinished(text) {
-                        cx.send_common(NodeId::OUTSIDE, Message::Program(ProgramMessage::NotSent(why.into())));
+                        cx.send_common(NodeId::OUTSIDE, ProgramMessage::NotSent(why.into()));
                     }
                 }
                 "log" => log(text, cx),
@@ -367,22 +324,20 @@ impl ProgramServer {
 
     fn stop(&mut self, why: Arc<str>, cx: &mut Context<'_, Self>) {
         self.stopped = Some(why.clone());
-        cx.send_common(NodeId::OUTSIDE, Message::Program(ProgramMessage::Stopped(why)));
+        cx.send_common(NodeId::OUTSIDE, ProgramMessage::Stopped(why));
     }
 
     fn on_printed(&mut self, text: &str, cx: &mut Context<'_, Self>) {
         let printed = lines::parse(text, self.cluster);
         if let Some(why) = lines::improper(text, &printed) {
-            cx.send_common(NodeId::OUTSIDE, Message::Program(ProgramMessage::Improper(why.into())));
+            cx.send_common(NodeId::OUTSIDE, ProgramMessage::Improper(why.into()));
         }
         match printed {
             Printed::Text(why) => {
                 log(text, cx);
-                cx.send_common(NodeId::OUTSIDE, Message::Program(ProgramMessage::NotSent(why.into())));
+                cx.send_common(NodeId::OUTSIDE, ProgramMessage::NotSent(why.into()));
             }
-            Printed::Wrong(why) => {
-                cx.send_common(NodeId::OUTSIDE, Message::Program(ProgramMessage::NotSent(why.into())))
-            }
+            Printed::Wrong(why) => cx.send_common(NodeId::OUTSIDE, ProgramMessage::NotSent(why.into())),
             Printed::ToOutside(kind) => {
                 self.setup = match (self.setup, &*kind) {
                     (Setup::Init, "init_ok") => Setup::Initialized,
@@ -417,11 +372,11 @@ impl ProgramServer {
                 match reply.result(&request.op, self.cluster.workload) {
                     Ok(result) => {
                         if let Some(why) = reply.superfluous(&request.op, self.cluster.workload) {
-                            cx.send_common(NodeId::OUTSIDE, Message::Program(ProgramMessage::Improper(why.into())));
+                            cx.send_common(NodeId::OUTSIDE, ProgramMessage::Improper(why.into()));
                         }
                         cx.send_common(client, Message::response(request.id, result));
                     }
-                    Err(why) => cx.send_common(NodeId::OUTSIDE, Message::Program(why)),
+                    Err(why) => cx.send_common(NodeId::OUTSIDE, why),
                 }
                 if let Some(error) = reply.error_text() {
                     log(&format!("{error}, to {}", self.cluster.name(client)), cx);
@@ -431,11 +386,26 @@ impl ProgramServer {
     }
 }
 
+/// Lets programs get requests once all of them have answered `init`, as Maelstrom does. Returns the messages for that.
+pub(crate) fn begin(world: &World) -> Vec<(NodeId, Message)> {
+    let mut waiting = Vec::new();
+    for node in world.node_ids().filter(|node| world.is_up(*node)) {
+        let Some(server) = world.node(node).get::<ProgramServer>() else { continue };
+        match server.setup {
+            _ if server.stopped.is_some() || node.0 >= server.cluster.servers => {}
+            Setup::Init => return Vec::new(),
+            Setup::Initialized => waiting.push((node, ProgramMessage::Begin.into())),
+            Setup::Topology | Setup::Done => {}
+        }
+    }
+    waiting
+}
+
 fn log(text: &str, cx: &mut Context<'_, ProgramServer>) {
     const CHARS_MAX: usize = 1_000;
     let text = match text.char_indices().nth(CHARS_MAX) {
         None => text.into(),
         Some((end, _)) => format!("{} …", &text[..end]).into(),
     };
-    cx.send_common(NodeId::OUTSIDE, Message::Program(ProgramMessage::Printed(text)));
+    cx.send_common(NodeId::OUTSIDE, ProgramMessage::Printed(text));
 }

@@ -4,17 +4,19 @@
 use alloc::vec::Vec;
 
 use kvs_check::numbers::{Numbers, number};
-use kvs_check::transactions::{CommitStatus, MicroOp, Transaction, check};
+use kvs_check::transactions::{CommitStatus, IsolationAnomaly, MicroOp, Transaction, check};
 use kvs_check::{Budget, Verdict};
-use kvs_core::op::{BatchOperation, KVSOperation, Key, Keyless, Outcome, Value};
-use kvs_core::server::program::Workload;
+use kvs_core::op::{BatchOperation, KVSOperation, Key, Outcome, Value};
 use kvs_core::sorted::SortedSet;
 use kvs_core::time::Time;
 use kvs_core::transaction::IsolationLevel;
+use kvs_core::workload::Workload as _;
+use kvs_sim::check::{Mistake, Phrases, Run, answered};
+use kvs_sim::{HistoryEvent, Operation};
 
-use super::mistake::{Mistake, answered};
-use super::run::Run;
-use crate::{HistoryEvent, Operation};
+use crate::op::Op;
+use crate::program::ProgramStore;
+use crate::task::Workload;
 
 /// Up to this many transactions, each reply is checked together with all earlier ones. That takes quadratic time, so
 /// longer histories are left to [`judge_long`].
@@ -45,15 +47,16 @@ pub(super) fn mistake(
 
 /// Judges all transactions of a run at once, if there are too many for [`mistake`].
 pub(super) fn judge_long(run: &Run<'_>, budget: Budget) -> Verdict<Mistake> {
-    let (workload, operations) = (run.architecture.workload(), run.operations());
-    if !workload.has_transactions() || operations.len() <= OPERATIONS_MAX {
+    let Some(task) = run.architecture.task() else { return Verdict::Holds };
+    let operations = run.operations();
+    if !task.workload.has_transactions() || operations.len() <= OPERATIONS_MAX {
         return Verdict::Holds;
     }
     let last = run.events_so_far().iter().rev().find_map(|event| match *event {
         HistoryEvent::Returned(index) => Some((index, answered(&operations[index])?.0)),
         HistoryEvent::Called(_) => None,
     });
-    last.map_or(Verdict::Holds, |last| judge(workload, run.architecture.task.isolation, operations, last, budget))
+    last.map_or(Verdict::Holds, |last| judge(task.workload, task.isolation, operations, last, budget))
 }
 
 /// Judges the transactions as of the reply to the one with this index, which came at `now`.
@@ -91,7 +94,24 @@ fn judge(
         let mut by_number: Vec<(u32, &Key)> = keys.into_iter().map(|(key, number)| (number, key)).collect();
         by_number.sort();
         let keys = by_number.into_iter().map(|(_, key)| key.clone()).collect();
-        Mistake::NotIsolated { asked: index, anomaly, keys }
+        not_isolated(index, anomaly, keys)
+    })
+}
+
+/// `last` is the transaction that was answered last. `keys` are in the order of their numbers in the anomaly.
+fn not_isolated(last: usize, anomaly: IsolationAnomaly, keys: Vec<Key>) -> Mistake {
+    let others = anomaly.transactions().into_iter().map(|number| number as usize).filter(|other| *other != last);
+    let what = format!("transactions were not isolated: {}", anomaly.kind.title());
+    Mistake::new(others.chain([last]).collect(), what, move |about| {
+        let transaction = |number: u32| {
+            let Phrases { client, called, .. } = about(number as usize);
+            format!("{client} (begun at {called})")
+        };
+        let sentences = anomaly.sentences(transaction, |key| format!("key {}", keys[key as usize]));
+        let story = format!("{}: {}", sentences.join(" ").trim_end_matches('.'), anomaly.kind.title());
+        // The requests and replies show the values. A search can name hundreds of transactions.
+        let exchanges = anomaly.transactions().into_iter().take(6).map(|one| about(one as usize).exchange);
+        exchanges.fold(story, |story, exchange| format!("{story}. {exchange}"))
     })
 }
 
@@ -103,10 +123,10 @@ fn missed(begun: &[Operation], read: usize) -> Option<Mistake> {
         let KVSOperation::Batch(commands) = operation.op() else { return None };
         let (at, _) = answered(operation)?;
         let missing = commands.iter().find_map(|command| {
-            let BatchOperation::Keyless(Keyless::Append(key, value)) = command else { return None };
+            let Op::Append(key, value) = Op::of(command)? else { return None };
             lists.iter().any(|list| list.key == *key && !list.values.contains(value)).then_some(value)
         });
-        missing.filter(|_| at < begun[read].called).map(|value| Mistake::Missed { read, write, value: value.clone() })
+        missing.filter(|_| at < begun[read].called).map(|value| Mistake::lacking(read, write, "", value, None))
     })
 }
 
@@ -139,7 +159,7 @@ fn requests<'a>(
         BatchOperation::Put(key, value) => {
             Some(MicroOp::Write { key: number(keys, &key), value: Some(number(values, &value)) })
         }
-        BatchOperation::Keyless(Keyless::Append(key, value)) => {
+        _ if let Some(Op::Append(key, value)) = Op::of(command) => {
             Some(MicroOp::Append { key: number(keys, &key), value: number(values, &value) })
         }
         BatchOperation::Get(key) => {

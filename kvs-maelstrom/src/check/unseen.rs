@@ -1,11 +1,12 @@
 //! Checks that the writes of transactions reach all servers. Isolation alone doesn't demand this: at every level below
 //! strict serializability, a store may answer each read with "no value".
 
-use kvs_core::op::{BatchOperation, KVSOperation, Key, Keyless, Value};
+use kvs_core::op::{BatchOperation, KVSOperation, Key, Value};
 use kvs_core::time::Time;
+use kvs_sim::Operation;
+use kvs_sim::check::{Mistake, SPREADING, answered};
 
-use super::mistake::{Mistake, SPREADING, answered};
-use crate::Operation;
+use crate::op::Op;
 
 /// Returns the newest write that a transaction lacks, although it was confirmed [`SPREADING`] before.
 ///
@@ -17,7 +18,8 @@ pub(super) fn unseen_write(operations: &[Operation], read: usize) -> Option<Mist
     let old = operations.iter().enumerate().rev().filter(|(_, writer)| has_spread(writer, reader.called));
     let mut writes = old.flat_map(|(write, writer)| commands(writer).iter().map(move |command| (write, command)));
     writes.find_map(|(write, command)| {
-        let (BatchOperation::Put(key, value) | BatchOperation::Keyless(Keyless::Append(key, value))) = command else {
+        let ((BatchOperation::Put(key, value), _) | (_, Some(Op::Append(key, value)))) = (command, Op::of(command))
+        else {
             return None;
         };
         let found = &items.iter().find(|item| item.key == *key)?.values;
@@ -27,7 +29,7 @@ pub(super) fn unseen_write(operations: &[Operation], read: usize) -> Option<Mist
             None if found.contains(value) => return None,
             None => began,
         };
-        Some(Mistake::Unseen { read, write, value: value.clone(), since })
+        Some(Mistake::lacking(read, write, "", value, Some(since)))
     })
 }
 

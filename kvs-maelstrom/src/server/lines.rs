@@ -5,15 +5,16 @@ use alloc::string::{String, ToString};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
+use kvs_core::command::KVStoreError;
+use kvs_core::lattice::VectorClock;
+use kvs_core::op::{BatchOperation, KVSOperation, KVSResponse, Kept, Key, OperationOf, Value};
+use kvs_core::process::NodeId;
+use kvs_core::request::Request;
 use serde_json::Value as Json;
 
 use super::ProgramMessage;
-use super::task::{SERVICES, Service, Workload};
-use crate::command::KVStoreError;
-use crate::lattice::VectorClock;
-use crate::op::{BatchOperation, KVSOperation, KVSResponse, Kept, Key, Keyless, OperationOf, Value};
-use crate::process::NodeId;
-use crate::request::Request;
+use crate::op::Op;
+use crate::task::{SERVICES, Service, Workload};
 
 /// The maximum length of a line with a message, in bytes.
 const LINE_MAX: usize = 64 * 1024;
@@ -27,11 +28,11 @@ const SERVICE: &str = "service";
 pub struct ProgramCluster {
     /// How many servers run the user's program. They are the first nodes. The service follows, if there is one, and
     /// then the clients.
-    pub servers: u32,
+    pub(crate) servers: u32,
     /// What clients ask for.
-    pub workload: Workload,
+    pub(crate) workload: Workload,
     /// The store that programs can use.
-    pub service: Service,
+    pub(crate) service: Service,
 }
 
 impl ProgramCluster {
@@ -99,53 +100,49 @@ pub(super) fn topology(me: NodeId, cluster: ProgramCluster) -> Option<String> {
 /// Returns the type of a request, and the field of the reply that contains the result. None if the protocol has no such
 /// operation.
 fn asked(op: &KVSOperation, workload: Workload) -> Option<(&'static str, Option<&'static str>)> {
-    Some(match op {
-        KVSOperation::Get(_) => ("read", Some("value")),
-        KVSOperation::Put(..) => ("write", None),
-        KVSOperation::Cas(..) => ("cas", None),
-        KVSOperation::Batch(_) => ("txn", Some("txn")),
-        KVSOperation::Keyless(op) => match op {
-            Keyless::Echo(_) => ("echo", Some("echo")),
-            Keyless::Generate => ("generate", Some("id")),
-            Keyless::Broadcast(_) => ("broadcast", None),
-            Keyless::Add(_) => ("add", None),
-            Keyless::Read if workload == Workload::Broadcast => ("read", Some("messages")),
-            Keyless::Read => ("read", Some("value")),
-            Keyless::Send(..) => ("send", Some("offset")),
-            Keyless::Poll(..) => ("poll", Some("msgs")),
-            Keyless::Commit(..) => ("commit_offsets", None),
-            Keyless::Committed(_) => ("list_committed_offsets", Some("offsets")),
-            Keyless::Append(..) => return None,
-        },
-        _ => return None,
+    Some(match (op, Op::of(op)) {
+        (KVSOperation::Put(..), _) => ("write", None),
+        (KVSOperation::Cas(..), _) => ("cas", None),
+        (KVSOperation::Batch(_), _) => ("txn", Some("txn")),
+        (_, Some(Op::Read)) if workload == Workload::Broadcast => ("read", Some("messages")),
+        (KVSOperation::Get(_), _) | (_, Some(Op::Read)) => ("read", Some("value")),
+        (_, Some(Op::Echo(_))) => ("echo", Some("echo")),
+        (_, Some(Op::Generate)) => ("generate", Some("id")),
+        (_, Some(Op::Broadcast(_))) => ("broadcast", None),
+        (_, Some(Op::Add(_))) => ("add", None),
+        (_, Some(Op::Send(..))) => ("send", Some("offset")),
+        (_, Some(Op::Poll(..))) => ("poll", Some("msgs")),
+        (_, Some(Op::Commit(..))) => ("commit_offsets", None),
+        (_, Some(Op::Committed(_))) => ("list_committed_offsets", Some("offsets")),
+        (_, Some(Op::Append(..)) | None) => return None,
     })
 }
 
 /// Returns a client's request as a line. None if the protocol has no such operation.
 pub(super) fn request(request: &Request, from: NodeId, me: NodeId, cluster: ProgramCluster) -> Option<String> {
     let (kind, _) = asked(&request.op, cluster.workload)?;
-    let others = match &request.op {
-        KVSOperation::Batch(commands) => {
+    let others = match (&request.op, Op::of(&request.op)) {
+        (KVSOperation::Batch(commands), _) => {
             let commands: Vec<String> = commands.iter().filter_map(micro_operation).collect();
             format!(r#","txn":[{}]"#, commands.join(","))
         }
-        KVSOperation::Keyless(Keyless::Poll(log, offset) | Keyless::Commit(log, offset)) => {
+        (_, Some(Op::Poll(log, offset) | Op::Commit(log, offset))) => {
             format!(r#","offsets":{{{}:{offset}}}"#, Json::from(log.as_str()))
         }
-        KVSOperation::Keyless(Keyless::Committed(log)) => format!(r#","keys":[{}]"#, Json::from(log.as_str())),
+        (_, Some(Op::Committed(log))) => format!(r#","keys":[{}]"#, Json::from(log.as_str())),
         // The name of a log is text, even if it has only digits.
-        KVSOperation::Keyless(Keyless::Send(log, _)) => format!(r#","key":{}"#, Json::from(log.as_str())),
+        (_, Some(Op::Send(log, _))) => format!(r#","key":{}"#, Json::from(log.as_str())),
         _ => String::new(),
     };
-    let fields: &[(&str, &str)] = match &request.op {
-        KVSOperation::Get(key) => &[("key", key.as_str())],
-        KVSOperation::Put(key, value) => &[("key", key.as_str()), ("value", value.as_str())],
-        KVSOperation::Cas(key, from, to) => &[("key", key.as_str()), ("from", from.as_str()), ("to", to.as_str())],
-        KVSOperation::Keyless(Keyless::Echo(value)) => &[("echo", value.as_str())],
-        KVSOperation::Keyless(Keyless::Broadcast(value)) => &[("message", value.as_str())],
-        KVSOperation::Keyless(Keyless::Add(value)) if cluster.workload.counts() => &[("delta", value.as_str())],
-        KVSOperation::Keyless(Keyless::Add(value)) => &[("element", value.as_str())],
-        KVSOperation::Keyless(Keyless::Send(_, value)) => &[("msg", value.as_str())],
+    let fields: &[(&str, &str)] = match (&request.op, Op::of(&request.op)) {
+        (KVSOperation::Get(key), _) => &[("key", key.as_str())],
+        (KVSOperation::Put(key, value), _) => &[("key", key.as_str()), ("value", value.as_str())],
+        (KVSOperation::Cas(key, from, to), _) => &[("key", key.as_str()), ("from", from.as_str()), ("to", to.as_str())],
+        (_, Some(Op::Echo(value))) => &[("echo", value.as_str())],
+        (_, Some(Op::Broadcast(value))) => &[("message", value.as_str())],
+        (_, Some(Op::Add(value))) if cluster.workload.counts() => &[("delta", value.as_str())],
+        (_, Some(Op::Add(value))) => &[("element", value.as_str())],
+        (_, Some(Op::Send(_, value))) => &[("msg", value.as_str())],
         _ => &[],
     };
     let fields: String = fields.iter().map(|(name, text)| format!(r#","{name}":{}"#, json(text))).collect();
@@ -158,7 +155,7 @@ fn micro_operation(command: &BatchOperation) -> Option<String> {
     let (name, key, value) = match command {
         OperationOf::Get(key) => ("r", key, None),
         OperationOf::Put(key, value) => ("w", key, Some(value)),
-        OperationOf::Keyless(Keyless::Append(key, value)) => ("append", key, Some(value)),
+        _ if let Some(Op::Append(key, value)) = Op::of(command) => ("append", key, Some(value)),
         _ => return None,
     };
     let value = value.map_or_else(|| "null".into(), |value| json(value.as_str()));
@@ -318,10 +315,10 @@ impl ProgramReply {
         if let KVSOperation::Batch(commands) = op {
             return self.of_transaction(commands, workload);
         }
-        if let KVSOperation::Keyless(Keyless::Poll(log, _) | Keyless::Committed(log)) = op {
+        if let Some(Op::Poll(log, _) | Op::Committed(log)) = Op::of(op) {
             return self.of_log(log, field);
         }
-        let is_list = matches!(op, KVSOperation::Keyless(Keyless::Read)) && !workload.counts();
+        let is_list = Op::of(op) == Some(Op::Read) && !workload.counts();
         let found = match self.body.get(field) {
             // Go writes an empty list as null, which Maelstrom accepts.
             Some(Json::Null) if op.key().is_some() || is_list => &[],
@@ -432,9 +429,10 @@ fn not_sent(why: &str) -> ProgramMessage {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::op::{ClientId, Key, RequestId};
-    use crate::request::Seen;
-    use crate::time::Time;
+    use kvs_core::op::{ClientId, Key, RequestId};
+    use kvs_core::request::Seen;
+    use kvs_core::time::Time;
+    use kvs_core::workload::Workload as _;
 
     const CLUSTER: ProgramCluster =
         ProgramCluster { servers: 3, workload: Workload::ReadWrite, service: Service::None };
@@ -465,13 +463,13 @@ mod tests {
             let (_, body) = line.split_once("\"body\":").expect("a body");
             body.replace(",\"msg_id\":2}}", "}")
         };
-        let add = || KVSOperation::Keyless(Keyless::Add(value("5")));
-        let read = KVSOperation::Keyless(Keyless::Read);
+        let add = || KVSOperation::from(Op::Add(&value("5")));
+        let read = KVSOperation::from(Op::Read);
         assert_eq!(
             body(KVSOperation::Cas(key("x"), value("1"), value("2")), Workload::LinKv),
             r#"{"type":"cas","key":"x","from":1,"to":2}"#
         );
-        assert_eq!(body(KVSOperation::Keyless(Keyless::Generate), Workload::UniqueIds), r#"{"type":"generate"}"#);
+        assert_eq!(body(Op::Generate.into(), Workload::UniqueIds), r#"{"type":"generate"}"#);
         assert_eq!(body(add(), Workload::GSet), r#"{"type":"add","element":5}"#);
         assert_eq!(body(add(), Workload::PnCounter), r#"{"type":"add","delta":5}"#);
         assert_eq!(body(read.clone(), Workload::Broadcast), r#"{"type":"read"}"#);
@@ -491,8 +489,8 @@ mod tests {
     fn logs_have_offsets() {
         let of_kafka = of(Workload::Kafka);
         let log = || key("k1");
-        let [send, poll] = [Keyless::Send(log(), value("5")), Keyless::Poll(log(), 3)].map(KVSOperation::Keyless);
-        let committed = KVSOperation::Keyless(Keyless::Committed(log()));
+        let [send, poll] = [Op::Send(&log(), &value("5")), Op::Poll(&log(), 3)].map(KVSOperation::from);
+        let committed = KVSOperation::from(Op::Committed(&log()));
         let line = |op: &KVSOperation| request_line(op.clone(), of_kafka);
         assert!(line(&send).contains(r#""type":"send","key":"k1","msg":5,"#));
         assert!(line(&poll).contains(r#""type":"poll","offsets":{"k1":3},"#));
@@ -511,7 +509,7 @@ mod tests {
         let (one, two) = (|| key("1"), || key("2"));
         let batch = |write| KVSOperation::Batch([BatchOperation::Get(one()), write, BatchOperation::Get(two())].into());
         let of_registers = batch(BatchOperation::Put(two(), value("5")));
-        let of_lists = batch(BatchOperation::Keyless(Keyless::Append(two(), value("5"))));
+        let of_lists = batch(Op::Append(&two(), &value("5")).into());
         for (op, workload, name) in
             [(&of_registers, Workload::TxnRwRegister, "w"), (&of_lists, Workload::TxnListAppend, "append")]
         {

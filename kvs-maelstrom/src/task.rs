@@ -1,9 +1,12 @@
 //! The task of a user's program: the requests that clients send, the service that it can use, and the faults in tests.
 
-use crate::choice::{Choose, Purpose, Stream};
-use crate::op::{BatchOperation, KVSOperation, Key, Keyless, Value};
-use crate::options::{CLUSTER, OptionValue, Setting, choices, options};
-use crate::transaction::IsolationLevel;
+use kvs_core::choice::{Choose, Purpose, Stream};
+use kvs_core::op::{BatchOperation, KVSOperation, KVSResponse, Key, Value};
+use kvs_core::options::{CLUSTER, OptionValue, Setting, choices, options};
+use kvs_core::transaction::IsolationLevel;
+use kvs_core::workload::{self, DataModel, Verb, Workload as _};
+
+use crate::op::{Op, VERBS};
 
 choices! {
     /// The requests that clients send. The names are those of Maelstrom's workloads, except for the first.
@@ -33,69 +36,104 @@ choices! {
     }
 }
 
-impl Workload {
-    /// Whether clients send this operation.
-    pub fn has(self, op: &KVSOperation) -> bool {
-        match (self, op) {
-            (Self::ReadWrite | Self::LinKv, KVSOperation::Get(_) | KVSOperation::Put(..))
-            | (Self::LinKv, KVSOperation::Cas(..)) => true,
-            (_, KVSOperation::Keyless(op)) => match op {
-                Keyless::Echo(_) => self == Self::Echo,
-                Keyless::Generate => self == Self::UniqueIds,
-                Keyless::Broadcast(_) => self == Self::Broadcast,
-                Keyless::Add(_) => matches!(self, Self::GSet | Self::GCounter | Self::PnCounter),
-                Keyless::Read => self.spreads() && self != Self::Kafka,
-                Keyless::Send(..) | Keyless::Poll(..) | Keyless::Commit(..) | Keyless::Committed(_) => {
-                    self == Self::Kafka
-                }
-                Keyless::Append(..) => false,
-            },
-            (_, KVSOperation::Batch(commands)) => {
-                self.has_transactions()
-                    && commands.iter().all(|command| match command {
-                        BatchOperation::Get(_) => true,
-                        BatchOperation::Put(..) => self == Self::TxnRwRegister,
-                        BatchOperation::Keyless(Keyless::Append(..)) => self == Self::TxnListAppend,
-                        _ => false,
-                    })
-            }
-            _ => false,
+impl workload::Workload for Workload {
+    fn model(&self) -> DataModel {
+        match self {
+            Self::ReadWrite => DataModel::Map,
+            Self::LinKv => DataModel::Registers,
+            Self::Broadcast | Self::GSet => DataModel::Set,
+            Self::GCounter | Self::PnCounter => DataModel::Counter,
+            Self::TxnRwRegister => DataModel::Transactions,
+            Self::TxnListAppend => DataModel::ListTransactions,
+            Self::Echo | Self::UniqueIds | Self::Kafka => DataModel::Other,
         }
     }
 
-    /// Whether each request reads or writes one key.
-    pub fn has_keys(self) -> bool {
-        matches!(self, Self::ReadWrite | Self::LinKv)
+    fn has(&self, op: &KVSOperation) -> bool {
+        if let KVSOperation::Batch(commands) = op {
+            return self.has_transactions()
+                && commands.iter().all(|command| match command {
+                    BatchOperation::Get(_) => true,
+                    BatchOperation::Put(..) => *self == Self::TxnRwRegister,
+                    _ => *self == Self::TxnListAppend && matches!(Op::of(command), Some(Op::Append(..))),
+                });
+        }
+        match Op::of(op) {
+            Some(Op::Echo(_)) => *self == Self::Echo,
+            Some(Op::Generate) => *self == Self::UniqueIds,
+            Some(Op::Broadcast(_)) => *self == Self::Broadcast,
+            Some(Op::Add(_)) if *self == Self::Broadcast => false,
+            Some(Op::Send(..) | Op::Poll(..) | Op::Commit(..) | Op::Committed(_)) => *self == Self::Kafka,
+            _ => self.model().has(op),
+        }
     }
 
-    /// Whether requests are transactions.
-    pub fn has_transactions(self) -> bool {
-        matches!(self, Self::TxnRwRegister | Self::TxnListAppend)
+    fn request(&self, reads: bool, number: u32) -> Option<KVSOperation> {
+        let value = |number: u32| Value::new(&format!("{number}")).ok();
+        match self {
+            Self::TxnRwRegister | Self::TxnListAppend => self.transaction(reads, number),
+            // The texts that Maelstrom sends.
+            Self::Echo => Some(Op::Echo(&Value::new(&format!("Please echo {}", number % 128)).ok()?).into()),
+            Self::UniqueIds => Some(Op::Generate.into()),
+            Self::Kafka => Self::about_log(reads, number),
+            Self::Broadcast if !reads => Some(Op::Broadcast(&value(number)?).into()),
+            Self::GCounter if !reads => Some(Op::Add(&value(number % 7 + 1)?).into()),
+            _ => self.model().request(reads, number),
+        }
     }
 
+    fn rule(&self) -> &'static str {
+        match self {
+            Self::Echo => "A reply must contain what the client sent.",
+            Self::UniqueIds => "No two requests may get the same ID.",
+            Self::Kafka => {
+                "Each message must keep its offset, and a poll must skip none. A new one may take 10 s to appear."
+            }
+            Self::TxnRwRegister | Self::TxnListAppend => {
+                "Transactions must be isolated from each other, as the option “Isolation” says. A write may take \
+                 10 s to reach the other servers."
+            }
+            _ => self.model().rule(),
+        }
+    }
+
+    /// As in Maelstrom, a client commits only an offset that it has polled, and never polls beyond the end of a log.
+    fn follow_ups(&self, op: &KVSOperation, response: &KVSResponse) -> Option<[KVSOperation; 2]> {
+        let Op::Poll(log, _) = Op::of(op)? else { return None };
+        let offset: u64 = response.items().last()?.key.as_str().parse().ok()?;
+        Some([Op::Commit(log, offset).into(), Op::Poll(log, offset.saturating_add(1)).into()])
+    }
+
+    fn verbs(&self) -> &'static [Verb] {
+        &VERBS
+    }
+}
+
+impl Workload {
     /// Whether a write at one server must appear at the others.
-    pub fn spreads(self) -> bool {
-        !self.has_keys() && !self.has_transactions() && !matches!(self, Self::Echo | Self::UniqueIds)
+    pub(crate) fn spreads(self) -> bool {
+        self == Self::Kafka || matches!(self.model(), DataModel::Set | DataModel::Counter)
     }
 
     /// Whether reads return a number.
-    pub fn counts(self) -> bool {
-        matches!(self, Self::GCounter | Self::PnCounter)
+    pub(crate) fn counts(self) -> bool {
+        self.model() == DataModel::Counter
     }
 
-    /// Returns the key with this number. Maelstrom's keys have only digits, and many programs rely on that.
-    pub fn key(self, number: u32) -> Option<Key> {
-        let prefix = if matches!(self, Self::LinKv | Self::Kafka) { "" } else { "k" };
-        Key::new(&format!("{prefix}{number}")).ok()
-    }
-
-    /// Returns a request: a read, or one that writes something that follows from this number. None if each request is
-    /// about one key.
-    pub fn request(self, reads: bool, number: u32) -> Option<KVSOperation> {
-        if self.has_transactions() {
-            return self.transaction(reads, number);
+    pub(crate) fn as_static(self) -> &'static Self {
+        match self {
+            Self::ReadWrite => &Self::ReadWrite,
+            Self::LinKv => &Self::LinKv,
+            Self::Echo => &Self::Echo,
+            Self::UniqueIds => &Self::UniqueIds,
+            Self::Broadcast => &Self::Broadcast,
+            Self::GSet => &Self::GSet,
+            Self::GCounter => &Self::GCounter,
+            Self::PnCounter => &Self::PnCounter,
+            Self::Kafka => &Self::Kafka,
+            Self::TxnRwRegister => &Self::TxnRwRegister,
+            Self::TxnListAppend => &Self::TxnListAppend,
         }
-        self.keyless(reads, number).map(KVSOperation::Keyless)
     }
 
     /// Returns a transaction of up to four operations on two keys. Each value is written only once.
@@ -111,63 +149,25 @@ impl Workload {
             }
             let value = Value::new(&format!("{}", number * LENGTH_MAX + index)).ok()?;
             Some(match self {
-                Self::TxnListAppend => BatchOperation::Keyless(Keyless::Append(key, value)),
+                Self::TxnListAppend => Op::Append(&key, &value).into(),
                 _ => BatchOperation::Put(key, value),
             })
         };
         (0..length).map(command).collect::<Option<_>>().map(KVSOperation::Batch)
     }
 
-    fn keyless(self, reads: bool, number: u32) -> Option<Keyless> {
-        let value = |number: i64| Value::new(&format!("{number}")).ok();
-        let (amount, is_negative) = (i64::from(number % 7) + 1, number.is_multiple_of(3));
-        Some(match self {
-            Self::ReadWrite | Self::LinKv | Self::TxnRwRegister | Self::TxnListAppend => return None,
-            // The texts that Maelstrom sends.
-            Self::Echo => Keyless::Echo(Value::new(&format!("Please echo {}", number % 128)).ok()?),
-            Self::UniqueIds => Keyless::Generate,
-            Self::Kafka => return Self::about_log(reads, number),
-            _ if reads => Keyless::Read,
-            Self::Broadcast => Keyless::Broadcast(value(number.into())?),
-            Self::GSet => Keyless::Add(value(number.into())?),
-            Self::PnCounter if is_negative => Keyless::Add(value(-amount)?),
-            Self::GCounter | Self::PnCounter => Keyless::Add(value(amount)?),
-        })
-    }
-
-    fn about_log(reads: bool, number: u32) -> Option<Keyless> {
+    fn about_log(reads: bool, number: u32) -> Option<KVSOperation> {
         // Numbers that follow each other must not lead to the same log or kind of request each time.
         let mixed = number.wrapping_mul(0x9e37_79b1) >> 16;
-        let log = Self::Kafka.key(1 + mixed % 2)?;
+        // Maelstrom's keys have only digits, and many programs rely on that.
+        let log = Key::new(&format!("{}", 1 + mixed % 2)).ok()?;
         let is_offset = (mixed >> 1).is_multiple_of(4);
-        // Requests with other offsets depend on what a client has polled, so the client makes them.
+        // Requests with other offsets depend on what a client has polled: they are follow-ups.
         Some(match (reads, is_offset) {
-            (true, true) => Keyless::Committed(log),
-            (true, false) => Keyless::Poll(log, 0),
-            (false, _) => Keyless::Send(log, Value::new(&format!("{number}")).ok()?),
+            (true, true) => Op::Committed(&log).into(),
+            (true, false) => Op::Poll(&log, 0).into(),
+            (false, _) => Op::Send(&log, &Value::new(&format!("{number}")).ok()?).into(),
         })
-    }
-
-    /// Says what must hold.
-    pub fn rule(self) -> &'static str {
-        match self {
-            Self::ReadWrite | Self::LinKv => "The store must behave like a single copy.",
-            Self::Echo => "A reply must contain what the client sent.",
-            Self::UniqueIds => "No two requests may get the same ID.",
-            Self::Broadcast | Self::GSet => {
-                "Each read must return all values. A new one may take 10 s to reach the other servers."
-            }
-            Self::GCounter | Self::PnCounter => {
-                "Each read must return the sum. A new number may take 10 s to reach the other servers."
-            }
-            Self::Kafka => {
-                "Each message must keep its offset, and a poll must skip none. A new one may take 10 s to appear."
-            }
-            Self::TxnRwRegister | Self::TxnListAppend => {
-                "Transactions must be isolated from each other, as the option “Isolation” says. A write may take \
-                 10 s to reach the other servers."
-            }
-        }
     }
 }
 
@@ -188,16 +188,16 @@ choices! {
 }
 
 /// The names of all services.
-pub(super) const SERVICES: [&str; 4] = ["lin-kv", "seq-kv", "lww-kv", "lin-tso"];
+pub(crate) const SERVICES: [&str; 4] = ["lin-kv", "seq-kv", "lww-kv", "lin-tso"];
 
 impl Service {
     /// Whether programs can send messages to this name.
-    pub(super) fn has(self, name: &str) -> bool {
+    pub(crate) fn has(self, name: &str) -> bool {
         if self == Self::All { SERVICES.contains(&name) } else { self != Self::None && self.name() == name }
     }
 
     /// The name that programs send messages to. It is also the value of the option.
-    pub(super) fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         if let OptionValue::Choice(name) = self.to_value() { name } else { "" }
     }
 }
@@ -238,7 +238,7 @@ options! {
 impl Task {
     /// Whether each server must answer although it can't reach the others, as in Maelstrom's tests with
     /// `--availability total`.
-    pub fn is_always_available(&self) -> bool {
+    pub(crate) fn is_always_available(&self) -> bool {
         let is_possible = match self.workload {
             Workload::UniqueIds => true,
             Workload::TxnRwRegister => self.isolation <= IsolationLevel::ReadCommitted,

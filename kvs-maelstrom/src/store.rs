@@ -1,0 +1,102 @@
+//! The store, and all that the simulator knows about it.
+
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+use core::any::Any;
+
+use kvs_core::fault::Fault;
+use kvs_core::process::{NodeId, Server};
+use kvs_core::server::ClientOptions;
+use kvs_core::time::Span;
+use kvs_core::workload::Workload;
+use kvs_core::zoo::{
+    Architecture, Claim, Guarantee, OptionError, Part, Properties, Role, Store, StoreInfo, StoreProtocol,
+};
+use kvs_sim::Coordinator;
+
+use crate::program::{Program, Programs};
+use crate::server::{self, ProgramCluster, ProgramServer};
+use crate::task::{Service, Task, Trouble};
+use crate::{check, search};
+
+const INFO: StoreInfo = StoreInfo {
+    title: "Your own store",
+    summary: "Every server runs the program that you write. Clients send requests, and servers send each other \
+        messages.",
+    promise: "Linearizable: the store behaves like a single copy. That is the goal, and the page stops at the first \
+              reply that breaks it.",
+    try_this: "Choose a challenge, and click “Test it”. The page says which reply is wrong, and why. Correct the \
+               program, and test it again.",
+    picture: "put x=1 expect ok\nrun 100ms",
+    letter: 'N',
+    // As in Maelstrom.
+    first_number: 0,
+    ..StoreInfo::named("own")
+};
+
+/// Returns the store `own`, with the program that users start with.
+pub fn store() -> Store {
+    // A program need not recognise a repeated request. So a client sends each one once, and waits for as long as it
+    // may take.
+    let client = ClientOptions { retries: 0, retry_after: Span::from_secs(2), ..ClientOptions::default() };
+    Store::new(INFO, Architecture { servers: 3, client, ..Architecture::new(Programs::default()) })
+}
+
+impl StoreProtocol for Programs {
+    fn part(&self) -> Part {
+        Part { name: "program", label: "None" }
+    }
+
+    fn build(&self, store: &Architecture, servers: &Arc<[NodeId]>) -> Vec<Server> {
+        let Task { workload, service, .. } = self.task;
+        let cluster =
+            ProgramCluster { servers: store.servers - u32::from(service != Service::None), workload, service };
+        let server = |node: &NodeId| {
+            let program = if node.0 < cluster.servers { self.program.clone() } else { Program::of_services() };
+            Server::new::<ProgramServer, _>(Arc::new((program, cluster)), servers.clone()).without_values()
+        };
+        servers.iter().map(server).collect()
+    }
+
+    fn claims(&self, store: &Architecture) -> Vec<Claim> {
+        // A program has no disk, and what its servers store can't be seen from outside. So durability is not claimed.
+        let guarantee = if store.workload().has_keys() { Guarantee::Linearizability } else { Guarantee::Replies };
+        let ended_by: &[Fault] = match self.task.faults {
+            Trouble::Crash => &[Fault::LostMemory, Fault::Wipe],
+            Trouble::Nothing | Trouble::Network => &[Fault::Crash, Fault::Wipe],
+        };
+        vec![Claim::new(guarantee, ended_by)]
+    }
+
+    fn properties(&self) -> Properties {
+        let (messages, timers) = (&["Message"], &["Wake"]);
+        Properties { has_server_options: true, is_black_box: true, messages, timers, ..Properties::default() }
+    }
+
+    fn role(&self, index: u32, servers: u32) -> Role {
+        if self.task.service != Service::None && index + 1 == servers { Role::Service } else { Role::Server }
+    }
+
+    fn validate(&self, store: &Architecture) -> Result<(), OptionError> {
+        const SERVERS_MAX: u32 = 25;
+        kvs_core::zoo::check(store.servers <= SERVERS_MAX, || {
+            format!("{} servers are too many: a program of your own runs on at most {SERVERS_MAX}", store.servers)
+        })
+    }
+
+    fn workload(&self) -> Option<&'static dyn Workload> {
+        Some(self.task.workload.as_static())
+    }
+
+    fn source(&self) -> Option<&str> {
+        Some(self.program.as_str())
+    }
+
+    fn set_source(&mut self, source: &str) {
+        self.program = Program(source.into());
+    }
+
+    fn extensions(&self) -> &'static [&'static dyn Any] {
+        const { &[&Coordinator(server::begin), &check::REPLIES, &search::HARNESS] }
+    }
+}
