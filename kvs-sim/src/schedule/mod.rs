@@ -12,7 +12,7 @@
 //! assert_eq!(schedule.run(&mut ()).failure, None);
 //! ```
 //!
-//! [`options`](kvs_core::zoo::options()) lists the options of all stores, and [`check::play`](crate::check::play)
+//! [`options`](kvs_core::catalog::options()) lists the options of all stores, and [`check::play`](crate::check::play)
 //! computes the verdicts.
 #![doc = include_str!("language.md")]
 

@@ -6,9 +6,10 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_core::catalog;
-use kvs_core::catalog::options;
 use kvs_core::disk::FileDamage;
+use kvs_core::environment::LinkOptions;
 use kvs_core::op::Key;
+use kvs_core::options::Options;
 use kvs_core::process::NodeId;
 use kvs_core::routing::view::{Shard, ShardName};
 use kvs_core::server::{OpenTraffic, Traffic, Watch};
@@ -250,7 +251,7 @@ impl Cursor<'_> {
         let is_option = matches!(self.tokens.get(self.index + 1), Some((_, Token::Sign("="))));
         let names_links = !is_option && self.word().is_some_and(|word| self.names.node(word).is_some());
         let links = if names_links { Some(self.links()?) } else { None };
-        let of_links = || options().filter(|option| option.group == "Links");
+        let of_links = || LinkOptions::default().specs().into_iter();
         let (mut changes, mut given) = (Vec::new(), DistinctOptions::default());
         while self.peek().is_some() || changes.is_empty() {
             let column = self.column();
