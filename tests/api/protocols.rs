@@ -109,6 +109,17 @@ fn mistakes_of_protocols_are_found() {
 }
 
 #[test]
+fn the_search_of_the_command_and_the_page_checks_the_invariant_of_a_process() {
+    fn breach<const BUG: u8>() -> Option<&'static str> {
+        let store = kvs_core::zoo::Architecture::without_retries(Servers::<Central<KeyValue, BUG>>::new());
+        let hunt = kvs_sim::explore::Hunt::new(store);
+        (1..=5).find_map(|seed| hunt.world(seed)).map(|finding| finding.breach.name())
+    }
+    assert_eq!(breach::<TWO_LEADERS>(), Some("process"));
+    assert_ne!(breach::<RIGHT>(), Some("process"));
+}
+
+#[test]
 fn a_restart_right_after_a_reply_shows_what_a_single_server_forgets() {
     fn check<const BUG: u8>() -> Result<Summary, Error> {
         let store = KVSServer::new(Servers::<Central<KeyValue, BUG>>::new(), Sticky).replicas(1);
