@@ -374,7 +374,7 @@ impl EpidemicGossip {
     }
 
     /// Returns the rumors.
-    pub fn rumors(&self) -> &Rumors {
+    pub(crate) fn rumors(&self) -> &Rumors {
         &self.rumors
     }
 
@@ -394,7 +394,7 @@ impl EpidemicGossip {
     }
 
     /// Returns the dormant death certificates.
-    pub fn dormant(&self) -> &Dormant {
+    pub(crate) fn dormant(&self) -> &Dormant {
         &self.dormant
     }
 

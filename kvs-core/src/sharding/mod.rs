@@ -272,7 +272,7 @@ impl Sharding {
     }
 
     /// Returns the shards whose handoffs have not arrived yet.
-    pub fn waiting_for(&self) -> impl Iterator<Item = &ShardName> {
+    pub(crate) fn waiting_for(&self) -> impl Iterator<Item = &ShardName> {
         self.waiting_for.iter()
     }
 
@@ -294,7 +294,7 @@ impl Sharding {
     }
 
     /// Returns where a key belongs.
-    pub fn ownership(&self, key: &Key) -> Ownership {
+    pub(crate) fn ownership(&self, key: &Key) -> Ownership {
         if !self.map.owns(self.me, key) {
             return Ownership::Elsewhere;
         }

@@ -145,7 +145,7 @@ impl Sharding {
     }
 
     /// Whether a later request of the same client has been forwarded.
-    pub fn has_passed_on_after(&self, id: RequestId) -> bool {
+    pub(crate) fn has_passed_on_after(&self, id: RequestId) -> bool {
         self.forwarded.get(&id.client).is_some_and(|known| known.request.id.sequence > id.sequence)
     }
 

@@ -99,7 +99,7 @@ impl Group {
     }
 
     /// Returns the groups that have not handed over their keys yet.
-    pub fn waiting_for(&self) -> &SortedSet<ShardName> {
+    pub(crate) fn waiting_for(&self) -> &SortedSet<ShardName> {
         &self.waiting_for
     }
 
@@ -119,7 +119,7 @@ impl Group {
     }
 
     /// Whether the group answers requests for a key now.
-    pub fn serves(&self, key: &Key) -> bool {
+    pub(crate) fn serves(&self, key: &Key) -> bool {
         let (owner, giver) = (&self.map.shard_of(key).name, &self.before.shard_of(key).name);
         if *owner == self.name {
             return !self.waiting_for.contains(giver);

@@ -9,7 +9,7 @@ use kvs_core::crdt::{Stored, Values};
 use kvs_core::disk::Disk;
 use kvs_core::op::{KVSOperation, Key, Outcome, Value};
 use kvs_core::process::Host;
-use kvs_core::process::{Clocks, Event, NodeId, Process as _};
+use kvs_core::process::{Clocks, Event, NodeId};
 use kvs_core::request::Write;
 use kvs_core::routing::view::Shard;
 use kvs_core::server::{Message, Server};

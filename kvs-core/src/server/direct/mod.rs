@@ -305,17 +305,17 @@ impl DirectServer {
     }
 
     /// Returns the gossip component, if the server replicates.
-    pub fn gossip(&self) -> Option<&EpidemicGossip> {
+    pub(crate) fn gossip(&self) -> Option<&EpidemicGossip> {
         self.gossip.as_ref()
     }
 
     /// Returns the shard map and the state of handoffs, if the store is sharded.
-    pub fn sharding(&self) -> Option<&Sharding> {
+    pub(crate) fn sharding(&self) -> Option<&Sharding> {
         self.sharding.as_deref()
     }
 
     /// Returns the last response to each client.
-    pub fn sessions(&self) -> &Sessions {
+    pub(crate) fn sessions(&self) -> &Sessions {
         &self.served
     }
 

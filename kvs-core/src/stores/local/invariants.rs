@@ -10,7 +10,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use crate::disk::Disk;
-use crate::invariant::{Checked, ClusterView, Facts, Invariant, Step, WorldEvent, check, violated};
+use crate::invariant::{Checked, Facts, Invariant, Step, WorldEvent, check, violated};
 use crate::lattice::VectorClock;
 use crate::op::{ClientId, KVSOperation, KVSResponse, Key, RequestId, Value};
 use crate::process::NodeId;

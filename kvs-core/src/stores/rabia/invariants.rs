@@ -17,7 +17,7 @@ use core::ops::Range;
 use super::agreement::Parameters;
 use super::{Message, Missed, Rabia, RabiaOptions, Rule};
 use crate::consensus::LogCommand;
-use crate::invariant::{Checked, ClusterView, Facts, Invariant, Loss, Step, WorldEvent, check, violated};
+use crate::invariant::{Checked, Facts, Invariant, Loss, Step, WorldEvent, check, violated};
 use crate::op::{KVSOperation, RequestId};
 use crate::process::NodeId;
 use crate::quorum::majority;

@@ -43,7 +43,7 @@ use crate::sharding::Message as ShardingMessage;
 use crate::sharding::Ownership;
 use crate::sorted::{SortedMap, SortedSet};
 use crate::storage::{LatticeKVSCore, StorageRef};
-use crate::stores::shared_invariants::{LogProtocol, sharding};
+use crate::stores::shared_invariants::sharding;
 use crate::time::Time;
 
 /// Identifies a version: by replica and count, by timestamp, or, if values have neither, by the value.
@@ -217,7 +217,7 @@ impl Invariant for GossipInvariants {
         Ok(())
     }
 
-    fn is_quiet(&self, _world: &dyn ClusterView, _facts: &Facts) -> bool {
+    fn is_quiet(&self, _cluster: &dyn ClusterView, _facts: &Facts) -> bool {
         // Equal replicas are enough, and the check above takes long.
         true
     }

@@ -28,7 +28,7 @@ use crate::server::{Client, Message};
 use crate::sharding::{Message as ShardingMessage, Ownership, Sharding, digest};
 use crate::sorted::{SortedMap, SortedSet};
 use crate::storage::Sessions;
-use crate::stores::shared_invariants::{LogProtocol, sessions, sharding};
+use crate::stores::shared_invariants::{sessions, sharding};
 use crate::zoo::{Architecture, Shards};
 
 #[derive(Clone)]

@@ -5,7 +5,7 @@
 use alloc::sync::Arc;
 
 use super::{LogProtocol, sessions};
-use crate::invariant::{Checked, ClusterView, Invariant, PreviousStates, Step, violated};
+use crate::invariant::{Checked, Invariant, PreviousStates, Step, violated};
 use crate::storage::Sessions;
 
 #[derive(Clone, Default)]
