@@ -24,8 +24,7 @@ pub enum Datum {
 }
 
 impl Datum {
-    /// Returns the content of a word or a text.
-    pub fn word(&self) -> Option<&str> {
+    pub(crate) fn word(&self) -> Option<&str> {
         match self {
             Self::Text(word) | Self::Other(word) => Some(word),
             _ => None,
@@ -67,7 +66,6 @@ impl fmt::Display for Datum {
     }
 }
 
-/// Writes an EDN string.
 fn write_string(f: &mut fmt::Formatter<'_>, text: &str) -> fmt::Result {
     f.write_str("\"")?;
     for c in text.chars() {

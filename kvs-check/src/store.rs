@@ -145,8 +145,7 @@ impl StoreHistory {
         }
     }
 
-    /// Adds the return of a call that did what it says.
-    pub fn returned_as_called(&mut self, call: usize) {
+    pub(crate) fn returned_as_called(&mut self, call: usize) {
         self.calls[call].clone().for_each(|number| self.search.returned_as_called(number));
     }
 

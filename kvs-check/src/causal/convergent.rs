@@ -75,6 +75,7 @@ fn walk_back(
     let mut here = last;
     while here != from {
         way.push(here);
+        debug_assert!(came_from[here as usize].is_some(), "the search has come to each write from another one");
         let Some((before, read)) = came_from[here as usize] else { break };
         way.extend(read);
         here = before;

@@ -58,7 +58,7 @@ impl CausalHistory {
                     let mut more = before[first as usize].clone();
                     more.grow(self.nodes.len());
                     more.insert(first as usize);
-                    if first == second || more.contains(second as usize) {
+                    if more.contains(second as usize) {
                         return Verdict::Broken(BadPattern {
                             pattern: PatternKind::CyclicHb,
                             operations: vec![first, second, read],

@@ -124,9 +124,7 @@ struct CausalNode {
 #[derive(Clone, Debug, Default)]
 pub struct CausalHistory {
     nodes: Vec<CausalNode>,
-    /// The last operation of each session.
     last: Vec<Option<OperationNumber>>,
-    /// The writes of each key.
     writes: Vec<Vec<OperationNumber>>,
     consistency: Option<BadPattern>,
     convergence: convergent::Conflicts,
@@ -163,7 +161,6 @@ impl CausalHistory {
         &self.nodes[operation as usize]
     }
 
-    /// Whether one operation is a cause of another.
     fn is_cause(&self, cause: OperationNumber, effect: OperationNumber) -> bool {
         self.node(effect).past.contains(cause as usize)
     }

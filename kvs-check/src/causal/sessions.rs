@@ -36,7 +36,7 @@ impl CausalHistory {
             self.node(operation).key == *key && !matches!(self.node(operation).did, Did::Read(_))
         };
         // The outdated writes that the read saw although this write had replaced them.
-        let replaced = |write: OperationNumber| self.replaced(read, write).filter(|_| is_write_of_key(write));
+        let replaced = |write: OperationNumber| if is_write_of_key(write) { self.replaced(read, write) } else { None };
         let mut found: [Option<Vec<OperationNumber>>; 4] = Default::default();
         let mut accuse =
             |guarantee: SessionGuarantee, replaced: Vec<OperationNumber>, operations: &[OperationNumber]| {

@@ -47,7 +47,6 @@ pub(super) fn judge<M: Model>(
     Ok(search.judge_watched(budget, watch).map(|found| found.renumbered(|number| calls[number as usize])))
 }
 
-/// Translates calls of a store of texts.
 pub(super) struct Texts {
     /// Texts that were read, by number. Each text is stored only once.
     seen: BTreeMap<DatumId, TextSeen>,

@@ -19,10 +19,8 @@ pub enum KeySource {
 }
 
 impl KeySource {
-    /// All variants.
     const ALL: [Self; 2] = [Self::InValues, Self::Apart];
 
-    /// Returns the name that is used as an option.
     fn name(self) -> &'static str {
         match self {
             Self::InValues => "in-values",
@@ -142,7 +140,7 @@ impl<'a> ModelCall<'a> {
         operation: &'a ForeignOperation,
         keys: KeySource,
     ) -> Result<Self, Error> {
-        let answered = operation.answered.filter(|_| operation.end == End::Done);
+        let answered = if operation.end == End::Done { operation.answered } else { None };
         let call = Self { history, operation, key: operation.key, argument: operation.argument, answered };
         if keys == KeySource::Apart || !operation.function.has_key() {
             return Ok(call);
@@ -201,12 +199,10 @@ impl<'a> ModelCall<'a> {
         Err(self.answer_error(format!("`{name}` must return ok or its argument, not {answer}")))
     }
 
-    /// Creates an error about the argument of the call.
     pub(super) fn argument_error(&self, cause: String) -> Error {
         Error::new(self.operation.called, cause)
     }
 
-    /// Creates an error about the return value.
     pub(super) fn answer_error(&self, cause: String) -> Error {
         Error::new(self.operation.returned.unwrap_or(self.operation.called), cause)
     }

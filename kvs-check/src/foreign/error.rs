@@ -39,7 +39,6 @@ pub(super) fn unknown_workload(sign: &str) -> String {
     )
 }
 
-/// Shortens a text for an error message.
 pub(super) fn short(text: &str) -> String {
     const CHARACTERS: usize = 60;
     match text.char_indices().nth(CHARACTERS) {

@@ -5,7 +5,6 @@ use super::error::{short, unknown_workload};
 pub use crate::Datum;
 use crate::transactions::MicroOp;
 
-/// Shows a value in an error message.
 pub(super) fn shown(datum: &Datum) -> String {
     short(&datum.to_string())
 }
@@ -110,7 +109,6 @@ impl Function {
             unknown_workload(&format!("`{}` is none of the operations {}", short(word), all.join(", ")))
         })
     }
-    /// Whether an operation is about one key.
     pub(super) fn has_key(self) -> bool {
         !matches!(self, Self::Size | Self::List | Self::Clear | Self::GetMany | Self::GetAll | Self::Batch | Self::Txn)
     }
@@ -120,7 +118,6 @@ impl Function {
         matches!(self, Self::Read | Self::Get | Self::Exists | Self::Delete | Self::Size | Self::List)
     }
 
-    /// Describes a value that has the wrong shape.
     pub(super) fn expected(self, shape: &str, found: &Datum) -> String {
         format!("the value of `{}` must be {shape}, not {}", self.name(), shown(found))
     }

@@ -22,7 +22,6 @@ pub(super) type DatumId = u32;
 pub struct ForeignHistory {
     operations: Vec<ForeignOperation>,
     events: Vec<ForeignEvent>,
-    /// The open operation of each process.
     open_operations: BTreeMap<DatumId, u32>,
     data: Vec<Datum>,
     /// The IDs of these values, by the hash of the value.
@@ -88,7 +87,6 @@ impl ForeignHistory {
         &self.operations
     }
 
-    /// Returns calls and returns, in order.
     pub(super) fn events(&self) -> &[ForeignEvent] {
         &self.events
     }
@@ -172,7 +170,6 @@ impl ForeignHistory {
         u32::try_from(self.data.len()).unwrap_or(u32::MAX)
     }
 
-    /// Adds a call or a return.
     pub(super) fn add(&mut self, mut record: RawEvent, line: u64) -> Result<(), Error> {
         let process = self.id(record.process.clone());
         if record.kind != EventType::Invoke {
@@ -183,7 +180,9 @@ impl ForeignHistory {
                     let (process, requests) = (record.process.clone(), record.requests.clone());
                     let (kind, key, value, error) = (EventType::Invoke, None, Datum::Nil, None);
                     self.add(RawEvent { process, kind, function: Function::Txn, key, value, requests, error }, line)?;
-                    self.transactions.all.last_mut().into_iter().for_each(|transaction| transaction.began = 0);
+                    if let Some(transaction) = self.transactions.all.last_mut() {
+                        transaction.began = 0;
+                    }
                 }
                 _ => {}
             }

@@ -53,7 +53,6 @@ impl ForeignHistory {
         Ok((model, self.search(model, options, budget, &mut |_| {})?))
     }
 
-    /// Searches for a linearization.
     pub(super) fn search(
         &self,
         model: ModelName,

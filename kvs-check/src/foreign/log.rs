@@ -22,7 +22,6 @@ use super::syntax::{Scanner, Syntax};
 /// The loggers that write operations: before Jepsen 0.3.12, and since.
 pub(super) const LOGGERS: [&str; 2] = ["jepsen.util", "jepsen.print"];
 
-/// The kind of lines in a text.
 #[derive(Clone, Copy)]
 pub(super) enum LogFormat {
     /// Unknown so far. Contains the number of the first line that was no operation, if there was one.
@@ -34,7 +33,6 @@ pub(super) enum LogFormat {
 }
 
 impl LogFormat {
-    /// Reads the next line.
     pub(super) fn read(&mut self, line: &str, number: u64, history: &mut ForeignHistory) -> Result<(), Error> {
         let line = without_colors(line);
         let wrong = |cause| Error::new(number, cause);
@@ -73,7 +71,7 @@ fn logged(line: &str) -> Option<&str> {
     let splits = LOGGERS.iter().filter_map(|logger| line.split_once(logger));
     let (_, after) = splits.min_by_key(|(before, _)| before.len())?;
     let message = after.strip_prefix(':').unwrap_or(after);
-    let message = message.starts_with(char::is_whitespace).then(|| message.trim_start())?;
+    let message = message.strip_prefix(char::is_whitespace)?.trim_start();
     Some(message.strip_prefix("- ").unwrap_or(message))
 }
 

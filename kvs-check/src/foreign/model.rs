@@ -71,7 +71,6 @@ impl ModelName {
         }
     }
 
-    /// Whether operations on several keys are atomic.
     pub(super) fn is_atomic(self) -> bool {
         matches!(self, Self::Set | Self::Store | Self::Cache)
     }
@@ -81,7 +80,6 @@ impl ModelName {
         matches!(self, Self::ListAppend | Self::RwRegister)
     }
 
-    /// Whether the model can have an initial value.
     pub(super) fn has_initial(self) -> bool {
         matches!(self, Self::Register | Self::CasRegister) || self.has_transactions()
     }

@@ -46,9 +46,9 @@ pub(super) fn event(
     if let (Some(logger), Some(message), None) = (fields.logger, fields.message, fields.process) {
         let message = datum(message)?;
         let has_operations = word(syntax, logger).is_some_and(|logger| log::LOGGERS.contains(&logger));
-        return match message.word().filter(|_| has_operations) {
-            Some(message) => Ok(log::operation(message, history)?.flatten()),
-            None => Ok(None),
+        return match message.word() {
+            Some(message) if has_operations => Ok(log::operation(message, history)?.flatten()),
+            _ => Ok(None),
         };
     }
     // Elle's own examples have neither processes nor functions.

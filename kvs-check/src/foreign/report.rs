@@ -127,7 +127,6 @@ impl ForeignHistory {
         Ok(Report { model, verdict: verdict.map(|proof| proof.operations), headline, paragraphs })
     }
 
-    /// Describes an operation of a proof, with its place in the text.
     fn proof_line(&self, number: u32) -> String {
         let operation = &self.operations()[number as usize];
         format!("{}, process {}: {}", operation.lines(), self.process(operation), self.describe(operation))

@@ -27,8 +27,10 @@ pub(super) fn judge(
     let translator = Translator::new(history, model, initial);
     let translate = |operation: &ForeignOperation| translator.translate(&ModelCall::new(history, operation, keys)?);
     let mut search = StoreHistory::new(semantics);
-    for operation in history.operations().iter().filter(|_| semantics.is_atomic) {
-        search.group(&translate(operation)?);
+    if semantics.is_atomic {
+        for operation in history.operations() {
+            search.group(&translate(operation)?);
+        }
     }
     for event in history.events() {
         let (call, operation) = (event.operation as usize, &history.operations()[event.operation as usize]);
@@ -49,7 +51,6 @@ pub(super) fn judge(
     Ok(search.judge_watched(budget, watch))
 }
 
-/// A datum with its number in the history.
 type NumberedDatum<'a> = (DatumId, &'a Datum);
 
 /// What the meaning of a call depends on.
@@ -82,11 +83,15 @@ impl<'a> Translator<'a> {
 
     /// Returns the ID of a key. JSON writes the key 1 of a map as `"1"`, so with maps, both are the same key.
     fn key(&self, datum: &Datum) -> Id {
-        let number = datum.word().filter(|_| self.has_maps).and_then(|word| {
-            let number = word.parse::<i64>().ok().filter(|number| number.to_string() == word)?;
-            self.history.find(&Datum::Int(number))
-        });
-        number.map_or_else(|| self.id(datum), Id::from)
+        if self.has_maps
+            && let Some(word) = datum.word()
+            && let Ok(number) = word.parse::<i64>()
+            && number.to_string() == word
+            && let Some(id) = self.history.find(&Datum::Int(number))
+        {
+            return id.into();
+        }
+        self.id(datum)
     }
 
     /// Returns the value that a datum stands for, or None for no value.

@@ -16,7 +16,6 @@ pub(super) enum Syntax {
     Json,
 }
 
-/// A token of a text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum DataToken<'a> {
     Open(Nest),
@@ -40,7 +39,6 @@ pub(super) enum Nest {
 }
 
 impl Nest {
-    /// Returns the closing bracket.
     pub(super) fn close(self) -> char {
         match self {
             Self::Vector => ']',
@@ -50,7 +48,6 @@ impl Nest {
     }
 }
 
-/// Why no value could be read.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum ReadStop {
     /// The text ends within the value, or may continue.
@@ -72,7 +69,6 @@ impl ReadStop {
 /// The maximum depth of nested values, except in values that are skipped.
 const DEPTH_MAX: u32 = 8;
 
-/// A position in a text.
 #[derive(Clone)]
 pub(super) struct Scanner<'a> {
     pub(super) syntax: Syntax,
@@ -92,7 +88,6 @@ impl<'a> Scanner<'a> {
         self.at
     }
 
-    /// Returns the text that was not read yet.
     pub(super) fn rest(&self) -> &'a str {
         &self.text[self.at..]
     }
@@ -137,7 +132,6 @@ impl<'a> Scanner<'a> {
         }
     }
 
-    /// Reads the next value.
     pub(super) fn datum(&mut self) -> Result<Datum, ReadStop> {
         self.datum_within(None, DEPTH_MAX)?.ok_or(ReadStop::End)
     }
@@ -145,7 +139,8 @@ impl<'a> Scanner<'a> {
     /// Returns the value that a text consists of. None if the text is invalid, or has more than that.
     pub(super) fn only_datum(syntax: Syntax, text: &'a str) -> Option<Datum> {
         let mut scanner = Self::new(syntax, text, true);
-        scanner.datum().ok().filter(|_| scanner.rest().trim().is_empty())
+        let datum = scanner.datum().ok()?;
+        scanner.rest().trim().is_empty().then_some(datum)
     }
 
     fn datum_within(&mut self, within: Option<Nest>, depth: u32) -> Result<Option<Datum>, ReadStop> {
@@ -320,7 +315,6 @@ impl<'a> Scanner<'a> {
         Ok((DataToken::Text(&rest[..end]), before + end + 1))
     }
 
-    /// Returns the length of the word that begins here.
     fn word_length(&self, from: usize) -> Result<usize, ReadStop> {
         let rest = &self.rest()[from..];
         let is_json = self.syntax == Syntax::Json;
@@ -365,7 +359,7 @@ fn atom(syntax: Syntax, word: &str) -> Result<Datum, ReadStop> {
 /// Parses a whole number, so that equal numbers become equal data however they are written. Keeps numbers of any
 /// length.
 fn whole_number(syntax: Syntax, word: &str) -> Option<Datum> {
-    let word = word.strip_suffix('N').filter(|_| syntax == Syntax::Edn).unwrap_or(word);
+    let word = if syntax == Syntax::Edn { word.strip_suffix('N').unwrap_or(word) } else { word };
     // JSON has only one type of number, so 1.0 equals 1 in every form.
     let word = match word.split_once('.') {
         Some((whole, decimals)) if !decimals.is_empty() && decimals.bytes().all(|digit| digit == b'0') => whole,
@@ -380,7 +374,6 @@ fn whole_number(syntax: Syntax, word: &str) -> Option<Datum> {
     Some(word.parse().map_or_else(|_| long(), Datum::Int))
 }
 
-/// Replaces the escapes in a text.
 fn unescaped(raw: &str) -> Result<Cow<'_, str>, ReadStop> {
     if !raw.contains('\\') {
         return Ok(Cow::Borrowed(raw));

@@ -21,7 +21,6 @@ const IN_TABLE: u32 = 1 << 31;
 /// A value that no history contains.
 const UNWRITTEN: u32 = u32::MAX;
 
-/// The transactions of a history.
 #[derive(Default)]
 pub(super) struct Transactions {
     /// In the order of their calls.
@@ -36,7 +35,6 @@ fn is_write(request: &MicroOp) -> bool {
     matches!(request, MicroOp::Write { .. } | MicroOp::Append { .. })
 }
 
-/// Returns the values that a request has written or read.
 fn values(request: &MicroOp) -> &[u32] {
     match request {
         MicroOp::Write { value, .. } | MicroOp::Read { value, .. } => value.as_slice(),
@@ -67,7 +65,10 @@ impl ForeignHistory {
     /// operation tell whether that is an error.
     pub(super) fn requests_if_next(&mut self, scanner: &mut Scanner<'_>) -> Option<Vec<MicroOp>> {
         let before = scanner.clone();
-        is_next(before.clone()).then(|| self.requests(scanner).inspect_err(|_| *scanner = before).ok())?
+        if !is_next(before.clone()) {
+            return None;
+        }
+        self.requests(scanner).inspect_err(|_| *scanner = before).ok()
     }
 
     /// Parses the requests of a transaction, such as `[[:append 3 1] [:r 3 nil]]`.
@@ -166,7 +167,10 @@ impl ForeignHistory {
                 MicroOp::Write { .. } | MicroOp::Read { .. } => has_lists,
             };
             if let Some(request) = transaction.requests.iter().find(is_foreign) {
-                let line = operation.returned.filter(|_| operation.end == End::Done).unwrap_or(operation.called);
+                let line = match operation.returned {
+                    Some(line) if operation.end == End::Done => line,
+                    _ => operation.called,
+                };
                 let request = short(&self.describe_request(request));
                 return Err(Error::new(line, format!("the model {model} has no request such as {request}")));
             }

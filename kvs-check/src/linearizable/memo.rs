@@ -30,14 +30,8 @@ impl Memo {
         }
     }
 
-    /// Returns the number of configurations.
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.0.len()
-    }
-
-    /// Whether there is no configuration.
-    pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
     }
 }
 

@@ -90,8 +90,7 @@ impl<M: Model> Linearizability<M> {
         self.end(operation, Some(op), Completion::Done);
     }
 
-    /// Adds the return of an operation that did what its call says.
-    pub fn returned_as_called(&mut self, operation: OperationNumber) {
+    pub(crate) fn returned_as_called(&mut self, operation: OperationNumber) {
         self.end(operation, None, Completion::Done);
     }
 
@@ -109,14 +108,8 @@ impl<M: Model> Linearizability<M> {
         }
     }
 
-    /// Returns the number of operations that were called.
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.indices.len()
-    }
-
-    /// Whether no operation was called.
-    pub fn is_empty(&self) -> bool {
-        self.indices.is_empty()
     }
 
     /// Checks whether the history is linearizable. If the budget runs out, another call continues where this one

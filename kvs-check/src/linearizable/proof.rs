@@ -12,7 +12,6 @@ use super::search::{Completion, OrderSearch, SearchStatus};
 use crate::Budget;
 use crate::model::Model;
 
-/// The budget of one attempt.
 const ATTEMPT: Budget = Budget { steps: 30_000, configurations: 30_000 };
 /// The budget of all attempts together, in comparisons of two operations and steps of the model.
 const ATTEMPTS: u64 = 200_000_000;
@@ -37,7 +36,6 @@ pub(super) fn core<M: Model>(model: &M, search: &OrderSearch<M>, last: u32) -> C
 /// An operation and its fingerprint. Equal operations have equal fingerprints.
 type Fingerprinted<'a, Op> = (&'a Op, u128);
 
-/// One operation of a history that has no order.
 struct ProofOperation<'a, Op> {
     number: u32,
     /// The operation with its outcome.
@@ -69,7 +67,8 @@ fn operations_up_to<M: Model>(search: &OrderSearch<M>, last: u32) -> Vec<ProofOp
                 call: index,
                 returned: None,
             });
-        } else if let Some(operation) = indices.get(&number).and_then(|at| operations.get_mut(*at)) {
+        } else {
+            let operation = &mut operations[indices[&number]];
             if !core::ptr::eq(search.op(number), operation.possible.0) {
                 operation.known = with_fingerprint(search.op(number));
             }
@@ -83,7 +82,6 @@ fn operations_up_to<M: Model>(search: &OrderSearch<M>, last: u32) -> Vec<ProofOp
 struct Prover<'a, M: Model> {
     model: &'a M,
     operations: Vec<ProofOperation<'a, M::Op>>,
-    /// The remaining budget for attempts.
     budget: u64,
     /// False once an attempt has run out of budget.
     is_sure: bool,
@@ -228,8 +226,8 @@ impl<M: Model> Prover<'_, M> {
             let ProofOperation { known: (op, _), end, .. } = &operations[at];
             if is_call {
                 numbers.insert(at, search.call((*op).clone()));
-            } else if let Some(number) = numbers.get(&at) {
-                search.returned(*number, (*op).clone(), *end);
+            } else {
+                search.returned(numbers[&at], (*op).clone(), *end);
             }
         }
         search

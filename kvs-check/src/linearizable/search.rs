@@ -22,10 +22,8 @@ use crate::{Budget, Undecided};
 
 /// The budget for checking one shorter history.
 const PREFIX: Budget = Budget { steps: 2_000_000, configurations: 1_000_000 };
-/// Stands for no event.
 const NONE: u32 = u32::MAX;
 
-/// How an operation ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Completion {
     /// It has not returned: it may take effect at any time after its call, or never.
@@ -66,7 +64,6 @@ enum Candidates {
     Writes(u32),
     /// Writes that have not returned, from this event on.
     Open(u32),
-    /// All alternatives have been tried.
     Exhausted,
 }
 
@@ -81,7 +78,6 @@ struct SearchStep<State> {
     events: u32,
 }
 
-/// The result of a search so far.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum SearchStatus {
     Holds,
@@ -145,7 +141,6 @@ impl<M: Model> OrderSearch<M> {
         }
     }
 
-    /// Returns the number of operations.
     pub(super) fn len(&self) -> usize {
         self.slots.len()
     }
@@ -155,7 +150,6 @@ impl<M: Model> OrderSearch<M> {
         self.missing
     }
 
-    /// Whether the search has an answer for the present history.
     pub(super) fn is_decided(&self) -> bool {
         self.missing == 0 || self.is_broken
     }
@@ -411,7 +405,6 @@ impl<M: Model> OrderSearch<M> {
         if self.is_broken { SearchStatus::Broken(self.furthest) } else { SearchStatus::Holds }
     }
 
-    /// Backtracks to the last step that has an alternative.
     fn backtrack(&mut self) -> Option<Candidates> {
         loop {
             if let Some(instead) = self.undo_step()? {

@@ -193,8 +193,9 @@ impl Observed {
 }
 
 impl Modification {
-    /// Returns the entry after the change. Must not be called for [`Modification::None`].
+    /// Returns the entry after the change.
     fn entry(self, key: Id) -> Option<ModelEntry> {
+        debug_assert_ne!(self, Self::None, "without a change, the entry stays");
         let entry = |value, version, may_expire| Some(ModelEntry { key, value, version, may_expire });
         match self {
             Self::None | Self::Delete => None,

@@ -55,8 +55,7 @@ fn digested(digests: [u64; 2], byte: u8) -> [u64; 2] {
 }
 
 impl TextState {
-    /// The empty text.
-    pub const EMPTY: Self = Self { length: 0, digests: [0; 2], powers: [1; 2] };
+    pub(crate) const EMPTY: Self = Self { length: 0, digests: [0; 2], powers: [1; 2] };
 
     /// Stands for any text that no operation reads. It differs from the fingerprint of every text.
     const ERASED: Self = Self { length: u32::MAX, digests: [0; 2], powers: [0; 2] };
@@ -78,9 +77,8 @@ impl TextState {
         }
     }
 
-    /// Returns the fingerprint of this text followed by another one.
     #[must_use]
-    pub fn followed_by(&self, other: &Self) -> Self {
+    fn followed_by(&self, other: &Self) -> Self {
         if *self == Self::ERASED {
             return *self;
         }
@@ -121,7 +119,6 @@ impl TextSeen {
         Self(Arc::new(ReadText { text: text.into(), state, beginnings }))
     }
 
-    /// Whether the text begins with the one that has this fingerprint.
     fn begins_with(&self, state: &TextState) -> bool {
         let length = state.length as usize;
         let Some(bytes) = self.0.text.as_bytes().get(..length) else { return false };

@@ -117,7 +117,9 @@ impl Builder<'_> {
         // For each key, the last of the transactions so far that wrote it.
         let mut last_writer = vec![NONE; versions.lists.len()];
         for to in (0..self.found.transactions).filter(|number| versions.is_certain(*number)) {
-            versions.final_writes.of(to).iter().for_each(|write| last_writer[versions.key(*write) as usize] = to);
+            for write in versions.final_writes.of(to) {
+                last_writer[versions.key(*write) as usize] = to;
+            }
             for read in versions.reads_of(to) {
                 let Some(version) = versions.only_source(to, read) else { continue };
                 if !read.misses_own_write {

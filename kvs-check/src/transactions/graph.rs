@@ -92,7 +92,6 @@ impl Graph {
         }
     }
 
-    /// Returns the edges from a node, each with its index.
     pub(super) fn edges_from(&self, node: u32) -> Edges<'_> {
         Edges { edges: &self.edges, next: self.last[node as usize] }
     }

@@ -68,7 +68,6 @@ impl IsolationLevel {
         self.implies(anomaly.level)
     }
 
-    /// Whether the order of transactions must agree with real time.
     pub(super) fn has_real_time(self) -> bool {
         matches!(self, Self::StrongSnapshot | Self::StrictSerializable)
     }

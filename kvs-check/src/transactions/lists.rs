@@ -6,7 +6,6 @@ use super::anomaly::{IsolationAnomaly, Phenomenon, report};
 use super::versions::{Effect, Read, Versions, Visibility};
 use super::{MicroOp, NONE};
 
-/// The order of the values in a list.
 #[derive(Clone, Debug)]
 pub(super) enum ListOrder {
     /// All reads are beginnings of these writes, apart from values that were rolled back.
@@ -21,7 +20,6 @@ pub(super) enum ListOrder {
     Ambiguous,
 }
 
-/// A list that a committed transaction read.
 #[derive(Clone, Copy)]
 struct Observed<'a> {
     key: u32,
@@ -97,7 +95,9 @@ impl Versions<'_> {
             }
             writes.push(index);
         }
-        writes.iter().for_each(|index| seen[self.writes[*index as usize].writer as usize] = 0);
+        for index in &writes {
+            seen[self.writes[*index as usize].writer as usize] = 0;
+        }
         is_possible.then_some(writes)
     }
 

@@ -246,9 +246,9 @@ impl<'a> Checker<'a> {
             versions.report_lost_update_of_unwritten(&mut anomalies);
         }
         if !reads_uncommitted {
-            anomalies.iter_mut().filter(|anomaly| anomaly.kind.breaks_every_level()).for_each(|anomaly| {
+            for anomaly in anomalies.iter_mut().filter(|anomaly| anomaly.kind.breaks_every_level()) {
                 anomaly.level = IsolationLevel::ReadCommitted;
-            });
+            }
         }
         Self { versions, dependencies, anomalies }
     }

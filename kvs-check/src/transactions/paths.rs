@@ -7,7 +7,6 @@ use core::cmp::Reverse;
 use super::NONE;
 use super::graph::{Edge, Graph};
 
-/// When a search follows an edge.
 pub(super) enum Turn {
     /// Before those that wait, because it doesn't make a path longer.
     Next,
@@ -42,7 +41,7 @@ impl Paths {
         reached.drain(..).for_each(|node| came_by[node as usize] = NONE);
         let goal = graph.edges[first as usize].from;
         let (mut queue, mut last) = (VecDeque::from([first]), BinaryHeap::new());
-        while came_by[goal as usize] == NONE {
+        loop {
             let index = queue.pop_front().or_else(|| last.pop().map(|Reverse(index)| index))?;
             let node = graph.edges[index as usize].to;
             if came_by[node as usize] != NONE {
@@ -50,7 +49,10 @@ impl Paths {
             }
             came_by[node as usize] = index;
             reached.push(node);
-            for (index, edge) in graph.edges_from(node).take_while(|_| node != goal) {
+            if node == goal {
+                break;
+            }
+            for (index, edge) in graph.edges_from(node) {
                 match turn(index, edge) {
                     Turn::Never => {}
                     _ if came_by[edge.to as usize] != NONE => {}

@@ -17,7 +17,6 @@ use super::versions::{Effect, Read, Versions};
 use super::{IsolationLevel, NONE, count};
 use crate::{Budget, Progress, Undecided, Verdict};
 
-/// Why the replay stopped.
 #[derive(Clone, Copy)]
 enum Mismatch<'a> {
     /// A transaction would read another value: that of the writer `seen`, or none.
@@ -26,7 +25,6 @@ enum Mismatch<'a> {
     Overlap { first: u32, second: u32, key: u32 },
 }
 
-/// A way to avoid a mismatch.
 #[derive(Clone, Copy)]
 enum Way {
     /// The transaction, which got no reply, did not commit.
@@ -88,7 +86,9 @@ pub(super) fn run(
         }
     }
     let mut places = vec![0; order.len()];
-    (0..).zip(&order).for_each(|(place, node)| places[*node as usize] = place);
+    for (place, node) in (0..).zip(&order) {
+        places[*node as usize] = place;
+    }
     let mut search = Search {
         versions,
         level,
@@ -152,7 +152,7 @@ impl<'a> Search<'a> {
                     && let Some(read) = versions.reads_of(number).iter().find(|read| !self.fits(number, read))
                 {
                     let is_hiding = self.level != IsolationLevel::ReadCommitted;
-                    let seen = versions.writer(self.current[read.key as usize]).filter(|_| is_hiding);
+                    let seen = if is_hiding { versions.writer(self.current[read.key as usize]) } else { None };
                     return Some(Mismatch::Value { reader: number, read, seen });
                 }
                 if node == self.graph.commit(number) {
@@ -200,6 +200,7 @@ impl<'a> Search<'a> {
                 continue;
             };
             for write in self.versions.final_writes.of(number).iter().rev() {
+                debug_assert!(!self.undo.is_empty(), "each replayed write can be undone");
                 self.current[self.versions.key(*write) as usize] = self.undo.pop().unwrap_or(NONE);
             }
         }
@@ -295,7 +296,9 @@ impl<'a> Search<'a> {
             }
         }
         self.order[free..=last as usize].copy_from_slice(&moved);
-        (first..=last).for_each(|place| self.places[self.order[place as usize] as usize] = place);
+        for place in first..=last {
+            self.places[self.order[place as usize] as usize] = place;
+        }
         self.steps += u64::from(last - first) / 8;
         true
     }
@@ -303,6 +306,7 @@ impl<'a> Search<'a> {
     /// Notes the cycle that an edge of the latest choice has closed, and the choices and transactions in it.
     fn blame(&mut self, edges: &[u32]) {
         let Self { graph, choices, cycle, .. } = self;
+        debug_assert!(!choices.is_empty(), "only a choice adds edges");
         let Some((choice, earlier)) = choices.split_last_mut() else { return };
         cycle.clear();
         for &index in edges {

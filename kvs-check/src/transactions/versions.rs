@@ -65,7 +65,6 @@ pub(super) struct Versions<'a> {
     pub(super) writes: Vec<Write>,
     /// For each key, the index of its first write. The last entry is the number of writes.
     first_write: Vec<u32>,
-    /// The final writes of each transaction.
     pub(super) final_writes: Groups,
     reads: Vec<Read>,
     reads_by_transaction: Vec<Range<u32>>,
@@ -241,7 +240,6 @@ impl<'a> Versions<'a> {
         }
     }
 
-    /// Returns the writes of a key.
     pub(super) fn writes_of(&self, key: u32) -> Range<u32> {
         self.first_write[key as usize]..self.first_write[key as usize + 1]
     }
@@ -268,7 +266,8 @@ impl<'a> Versions<'a> {
     pub(super) fn only_source(&self, reader: u32, read: &Read) -> Option<u32> {
         let initial = read.may_be_initial.then(|| self.initial(read.key));
         let mut all = initial.into_iter().chain(self.of_others(reader, &read.sources));
-        all.next().filter(|_| all.next().is_none())
+        let (Some(only), None) = (all.next(), all.next()) else { return None };
+        Some(only)
     }
 
     pub(super) fn reads_of(&self, transaction: u32) -> &[Read] {
@@ -276,17 +275,14 @@ impl<'a> Versions<'a> {
         &self.reads[start as usize..end as usize]
     }
 
-    /// Whether a transaction is known to have taken effect.
     pub(super) fn is_certain(&self, transaction: u32) -> bool {
         matches!(self.effects[transaction as usize], Effect::Certain(_))
     }
 
-    /// Returns the initial version of a key.
     pub(super) fn initial(&self, key: u32) -> u32 {
         count(self.writes.len()) + key
     }
 
-    /// Returns the key of a version.
     pub(super) fn key(&self, version: u32) -> u32 {
         self.writes.get(version as usize).map_or_else(|| version - count(self.writes.len()), |write| write.key)
     }
