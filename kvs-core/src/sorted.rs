@@ -67,8 +67,7 @@ impl<K, V> SortedMap<K, V> {
         self.0.first().map(|(key, value)| (key, value))
     }
 
-    /// Returns the entry with the highest key.
-    pub fn last_key_value(&self) -> Option<(&K, &V)> {
+    pub(crate) fn last_key_value(&self) -> Option<(&K, &V)> {
         self.0.last().map(|(key, value)| (key, value))
     }
 }
@@ -181,8 +180,7 @@ impl<K: Ord + Clone, V: Clone> SortedMap<K, V> {
         MapEntry { index: self.search(&key), key, map: self }
     }
 
-    /// Removes all entries from `key` on and returns them.
-    pub fn split_off<Q: Ord + ?Sized>(&mut self, key: &Q) -> Self
+    pub(crate) fn split_off<Q: Ord + ?Sized>(&mut self, key: &Q) -> Self
     where
         K: Borrow<Q>,
     {
@@ -386,8 +384,7 @@ impl<T: Ord> SortedSet<T> {
         self.0.binary_search_by(|own| own.borrow().cmp(element)).is_ok()
     }
 
-    /// Returns the elements that `other` lacks, in order.
-    pub fn difference<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = &'a T> {
+    pub(crate) fn difference<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = &'a T> {
         self.iter().filter(|element| !other.contains(*element))
     }
 

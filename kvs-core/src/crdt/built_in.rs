@@ -74,7 +74,6 @@ impl Values {
     }
 }
 
-/// Shows the value of the option.
 impl fmt::Display for Values {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.to_value().fmt(f)

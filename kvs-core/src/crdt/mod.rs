@@ -112,7 +112,6 @@ pub struct Replica<'a> {
 pub(crate) struct Clocks {
     /// The latest timestamp assigned here or, with hybrid logical clocks, seen here.
     pub(crate) latest: HybridTimestamp,
-    /// The greatest Lamport time seen here.
     pub(crate) lamport: u64,
 }
 

@@ -119,7 +119,7 @@ impl Disk {
 
     /// Returns the end that a damaged file had at its last sync, even if the damage is before that end.
     pub(crate) fn synced_end(&self, file: &str) -> Option<&SyncedEnd> {
-        self.losses.get(file).or_else(|| self.rotted.get(file)).filter(|_| !self.ignores_damage)
+        if self.ignores_damage { None } else { self.losses.get(file).or_else(|| self.rotted.get(file)) }
     }
 
     /// Keeps the ends of files with flipped bits up to date, after a write has reached the medium.

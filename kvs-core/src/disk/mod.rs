@@ -90,9 +90,7 @@ pub enum DiskWrite {
 /// What a sync covers.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 enum Sync {
-    /// The content of a file.
     File(String),
-    /// The names of all files.
     Directory,
 }
 
@@ -111,7 +109,6 @@ pub struct Disk {
     /// The newest write that a sync has covered.
     asked: WriteNumber,
     honesty: Honesty,
-    /// Whether servers take damaged records for the end of a file.
     ignores_damage: bool,
     /// Whether a bit has flipped, or a file was damaged.
     has_rotted: bool,
@@ -135,8 +132,7 @@ impl Disk {
         Self { ignores_damage, ..self }
     }
 
-    /// Whether servers take damaged records for the end of a file.
-    pub fn ignores_damage(&self) -> bool {
+    pub(crate) fn ignores_damage(&self) -> bool {
         self.ignores_damage
     }
 
@@ -303,9 +299,7 @@ impl Disk {
     /// Makes every write up to `write` durable.
     pub fn reach_medium(&mut self, write: WriteNumber) {
         while self.durable() < write {
-            let Some(next) = self.pending.pop_front() else {
-                return;
-            };
+            let Some(next) = self.pending.pop_front() else { return };
             apply(&mut self.medium, &next, usize::MAX);
             if let DiskWrite::Remove { file } = &next {
                 self.losses.remove(file);
@@ -332,7 +326,9 @@ impl Disk {
             }
             CrashFate::Reordered => {
                 self.medium = self.reordered(choices);
-                self.pending.iter().for_each(|write| loss::forget_replaced(&mut self.rotted, write));
+                for write in &self.pending {
+                    loss::forget_replaced(&mut self.rotted, write);
+                }
             }
         }
         let durable = self.durable();

@@ -42,7 +42,6 @@ enum Synced {
     Names,
 }
 
-/// The pending writes, split into parts, and the syncs among them.
 struct PendingParts<'a> {
     parts: Vec<WritePart<'a>>,
     /// Each sync, with the number of parts before it.
@@ -50,7 +49,6 @@ struct PendingParts<'a> {
 }
 
 impl Disk {
-    /// Returns the files after a crash that reorders writes.
     pub(super) fn reordered(&self, choices: &mut dyn Choose) -> SortedMap<String, Vec<u8>> {
         let mut contents: Vec<Vec<u8>> = self.medium.values().cloned().collect();
         let mut names: SortedMap<&str, ContentId> =
@@ -96,7 +94,6 @@ impl Disk {
         names.into_iter().map(|(name, number)| (name.to_owned(), content(number))).collect()
     }
 
-    /// Splits the pending writes into parts, in their original order.
     fn pending_parts(&self) -> PendingParts<'_> {
         let mut pending = PendingParts { parts: Vec::new(), syncs: Vec::new() };
         let mut names = SortedMap::new();
@@ -116,16 +113,14 @@ impl Disk {
             }
             match write {
                 DiskWrite::Append { file, bytes } => {
-                    if let Some(&content) = names.get(file.as_str()) {
-                        pending.parts.push(WritePart::Bytes { content, position: lengths[content], bytes });
-                        lengths[content] += bytes.len();
-                    }
+                    let content = names[file.as_str()];
+                    pending.parts.push(WritePart::Bytes { content, position: lengths[content], bytes });
+                    lengths[content] += bytes.len();
                 }
                 DiskWrite::Truncate { file } => {
-                    if let Some(&content) = names.get(file.as_str()) {
-                        pending.parts.push(WritePart::Truncated { content });
-                        lengths[content] = 0;
-                    }
+                    let content = names[file.as_str()];
+                    pending.parts.push(WritePart::Truncated { content });
+                    lengths[content] = 0;
                 }
                 DiskWrite::Rename { from, to } => {
                     if let Some(content) = names.remove(from.as_str()) {

@@ -40,7 +40,6 @@ pub enum Want {
 }
 
 impl EpidemicGossip {
-    /// Sends a digest to a random peer.
     pub(super) fn on_anti_entropy_tick(&mut self, store: &LatticeKVSCore, cx: &mut Cx<'_>) {
         cx.set_timer(Timer::AntiEntropyTick, self.config.anti_entropy_interval);
         let peers = self.peers.count();

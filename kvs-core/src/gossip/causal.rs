@@ -40,7 +40,6 @@ choices! {
 pub struct Updates {
     /// How many updates of each origin are applied.
     applied: VectorClock,
-    /// The applied updates.
     log: SortedMap<Dot, Item>,
     /// The updates that this replica spreads as rumors, with the number of contacts that count against each.
     hot: SortedMap<Dot, u32>,
@@ -64,8 +63,7 @@ impl Updates {
         self.waiting.len()
     }
 
-    /// Returns how many updates the replica spreads as rumors.
-    pub fn hot(&self) -> usize {
+    pub(crate) fn hot(&self) -> usize {
         self.hot.len()
     }
 
@@ -93,7 +91,6 @@ impl Updates {
         self.hot.insert(dot, 0);
     }
 
-    /// Returns the updates to spread as rumors.
     pub(super) fn hot_items(&self) -> Vec<Item> {
         self.hot.keys().filter_map(|dot| self.log.get(dot)).cloned().collect()
     }
@@ -103,13 +100,12 @@ impl Updates {
     pub(super) fn update(&mut self, dot: Dot, next: impl FnOnce(u32) -> Option<u32>) -> bool {
         let Some(misses) = self.hot.get_mut(&dot) else { return false };
         match next(*misses) {
-            Some(more) => *misses = more,
-            None => {
-                self.hot.remove(&dot);
-                return true;
+            Some(more) => {
+                *misses = more;
+                false
             }
+            None => self.hot.remove(&dot).is_some(),
         }
-        false
     }
 
     /// Adds an update to the waiting ones, until it is [delivered](Self::deliver). Returns true if it is new here.
@@ -122,24 +118,23 @@ impl Updates {
         !is_known
     }
 
-    /// Returns an update that is the next one of its origin, and whose dependencies are applied.
-    fn next_ready<R: Protocol>(&self, cx: &mut Context<'_, R>) -> Option<Dot> {
+    /// Removes a waiting update that is the next one of its origin, and whose dependencies are applied.
+    fn take_ready<R: Protocol>(&mut self, cx: &mut Context<'_, R>) -> Option<(Dot, Item)> {
         for (dot, item) in &self.waiting {
             if dot.count != self.applied.get(dot.replica) + 1 {
                 continue;
             }
             if !cx.rule(Rule::HeedCauses, item.deps.as_ref().is_some_and(|causes| !self.applied.has_seen(causes))) {
-                return Some(*dot);
+                let dot = *dot;
+                return Some((dot, self.waiting.remove(&dot)?));
             }
         }
         None
     }
 
-    /// Applies and returns all updates that are ready.
     pub(super) fn deliver<R: Protocol>(&mut self, store: &mut LatticeKVSCore, cx: &mut Context<'_, R>) -> Vec<Dot> {
         let mut delivered = Vec::new();
-        while let Some(dot) = self.next_ready(cx) {
-            let Some(item) = self.waiting.remove(&dot) else { break };
+        while let Some((dot, item)) = self.take_ready(cx) {
             self.applied.bump(dot.replica);
             store.observe(&item.value);
             store.merge(&item.id.key, &item.value);
@@ -149,7 +144,6 @@ impl Updates {
         delivered
     }
 
-    /// Returns the updates that this clock does not cover.
     pub(super) fn not_covered_by(&self, applied: &VectorClock) -> Arc<[Item]> {
         let is_lacked = |(dot, _): &(&Dot, &Item)| !applied.covers(**dot);
         self.log.iter().filter(is_lacked).map(|(_, item)| item.clone()).collect()

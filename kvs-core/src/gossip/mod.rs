@@ -228,8 +228,7 @@ impl Item {
 }
 
 impl Message {
-    /// Returns the same message with other items.
-    pub fn with_items(self, others: Arc<[Item]>) -> Self {
+    pub(crate) fn with_items(self, others: Arc<[Item]>) -> Self {
         match self {
             Self::Mail { .. } => Self::Mail { items: others },
             Self::Rumor { round, .. } => Self::Rumor { round, items: others },
@@ -330,7 +329,6 @@ pub const WAITING: Mark = Mark("update waits for its dependencies");
 /// Anti-entropy found a difference.
 pub const DIFFERENCE_FOUND: Mark = Mark("anti-entropy found a difference");
 
-/// The context of a step.
 type Cx<'a> = Context<'a, EpidemicGossip>;
 
 /// The gossip component of a server.
@@ -363,13 +361,11 @@ impl EpidemicGossip {
         Self { config, peers, round: 0, rumors, dormant, updates, heard: SortedSet::new() }
     }
 
-    /// Replaces the set of replicas to gossip with.
-    pub fn meet(&mut self, replicas: Arc<[NodeId]>, me: NodeId) {
+    pub(crate) fn meet(&mut self, replicas: Arc<[NodeId]>, me: NodeId) {
         self.peers = Peers::new(replicas, me);
     }
 
-    /// Whether a node is in the set of replicas, this one included.
-    pub fn meets(&self, node: NodeId) -> bool {
+    pub(crate) fn meets(&self, node: NodeId) -> bool {
         self.peers.includes(node)
     }
 
@@ -388,8 +384,7 @@ impl EpidemicGossip {
         self.updates().map_or(self.rumors.infective(), Updates::hot)
     }
 
-    /// Restores the dormant death certificates after a crash.
-    pub fn restore_dormant(&mut self, dormant: Dormant) {
+    pub(crate) fn restore_dormant(&mut self, dormant: Dormant) {
         self.dormant = dormant;
     }
 
@@ -440,8 +435,7 @@ impl EpidemicGossip {
         }
     }
 
-    /// Handles a change that a client has made at this replica.
-    pub fn on_local_change(&mut self, me: ReplicaId, key: &Key, store: &LatticeKVSCore, cx: &mut Cx<'_>) {
+    pub(crate) fn on_local_change(&mut self, me: ReplicaId, key: &Key, store: &LatticeKVSCore, cx: &mut Cx<'_>) {
         let change = match (&mut self.updates, store.get(key)) {
             (Some(updates), Some(value)) => Some(updates.record(me, key, value.clone())),
             _ => item(key, store),
@@ -480,12 +474,13 @@ impl EpidemicGossip {
         is_news
     }
 
-    /// Applies the updates whose dependencies have arrived.
     fn deliver<R: Protocol>(&mut self, store: &mut LatticeKVSCore, cx: &mut Context<'_, R>) {
         let Some(updates) = &mut self.updates else { return };
         let delivered = updates.deliver(store, cx);
         if self.config.rumor_mongering {
-            delivered.iter().for_each(|dot| updates.start_rumor(*dot));
+            for dot in &delivered {
+                updates.start_rumor(*dot);
+            }
         }
         if delivered.is_empty() && updates.waiting() > 0 {
             cx.mark(WAITING, updates.waiting() as u64);

@@ -20,12 +20,10 @@ impl Peers {
         Self { replicas, me: index as u32 }
     }
 
-    /// Whether a node is one of the replicas, this one included.
     pub(super) fn includes(&self, node: NodeId) -> bool {
         self.replicas.contains(&node)
     }
 
-    /// Returns the number of peers.
     pub(super) fn count(&self) -> u32 {
         let all = u32::try_from(self.replicas.len()).unwrap_or(u32::MAX);
         if self.me < all { all - 1 } else { all }
@@ -36,7 +34,6 @@ impl Peers {
         self.replicas[(if index < self.me { index } else { index + 1 }) as usize]
     }
 
-    /// Returns all peers in order.
     pub(super) fn iter(&self) -> impl Iterator<Item = NodeId> {
         (0..self.count()).map(|index| self.at(index))
     }

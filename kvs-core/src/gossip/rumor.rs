@@ -52,8 +52,7 @@ pub struct Rumor {
 pub struct Rumors(MapUnionWithTombstones<(Key, u32), LwwWrapper<u32>>);
 
 impl Rumors {
-    /// Returns how many rumors the replica spreads.
-    pub fn infective(&self) -> usize {
+    pub(crate) fn infective(&self) -> usize {
         self.0.map().len()
     }
 
@@ -86,7 +85,6 @@ impl Rumors {
         self.0.insert((key.clone(), version), LwwWrapper(0));
     }
 
-    /// Stops spreading the rumor about a key.
     pub(super) fn stop_rumor(&mut self, key: &Key) {
         if let Some(Rumor { version, .. }) = self.get(key) {
             self.0.remove((key.clone(), version));
@@ -112,7 +110,6 @@ impl Rumors {
 pub(super) const FANOUT_MAX: u32 = 16;
 
 impl EpidemicGossip {
-    /// Sends all current rumors to random peers.
     pub(super) fn on_gossip_tick(&mut self, store: &LatticeKVSCore, cx: &mut Cx<'_>) {
         cx.set_timer(Timer::GossipTick, self.config.gossip_interval);
         self.round = self.round.wrapping_add(1);
@@ -131,7 +128,9 @@ impl EpidemicGossip {
         });
         if self.config.contacts == Contacts::Blind {
             for _ in 0..contacts {
-                items.iter().for_each(|item| self.count_against(&item.id, cx));
+                for item in items.iter() {
+                    self.count_against(&item.id, cx);
+                }
             }
         }
     }

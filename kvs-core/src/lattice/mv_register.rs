@@ -24,7 +24,6 @@ pub struct MvRegister<T> {
     standing: MapUnion<Sender, Max<RequestId>>,
 }
 
-/// A value and, if known, the request that wrote it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Sibling<T> {
     value: T,

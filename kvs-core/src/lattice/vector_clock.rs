@@ -114,15 +114,8 @@ impl VectorClock {
         counts.fold(Ordering::Equal, Ordering::then)
     }
 
-    /// Returns the entries of the selected replicas.
-    pub fn only(&self, is_meant: impl Fn(ReplicaId) -> bool) -> Self {
-        Self(
-            self.0
-                .iter()
-                .filter(|(replica, _)| is_meant(**replica))
-                .map(|(replica, count)| (*replica, *count))
-                .collect(),
-        )
+    pub(crate) fn only(&self, is_meant: impl Fn(ReplicaId) -> bool) -> Self {
+        Self(self.iter().filter(|(replica, _)| is_meant(*replica)).collect())
     }
 
     /// Whether this clock includes all writes of `other`.

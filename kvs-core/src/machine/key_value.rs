@@ -63,7 +63,9 @@ impl StateMachine for KeyValue {
     }
 
     fn take_over(&mut self, moved: &Self) {
-        moved.iter().for_each(|(key, value)| self.0.insert(key.clone(), value.clone()));
+        for (key, value) in moved.iter() {
+            self.0.insert(key.clone(), value.clone());
+        }
     }
 }
 

@@ -167,8 +167,7 @@ pub(crate) fn from_request<M: StateMachine>(request: &Request) -> Option<Request
     Some(Request { id, op, called, context: request.context.clone(), seen: request.seen.clone(), epoch })
 }
 
-/// Converts a response to the one that a server sends.
-pub fn to_answer<M: StateMachine>(response: M::Response) -> KVSResponse {
+pub(crate) fn to_answer<M: StateMachine>(response: M::Response) -> KVSResponse {
     cast(response).unwrap_or_else(|response| KVSResponse::Custom(encode(&response)))
 }
 

@@ -96,7 +96,6 @@ impl MachineState {
         self.as_any().downcast_ref()
     }
 
-    /// Returns the machine for changes, if it is an `M`.
     pub(crate) fn get_mut<M: StateMachine>(&mut self) -> Option<&mut M> {
         self.get::<M>()?;
         (self.to_mut() as &mut dyn Any).downcast_mut()

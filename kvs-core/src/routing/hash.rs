@@ -19,7 +19,6 @@ pub const fn fnv1a64(bytes: &[u8]) -> u64 {
     fnv1a64_onward(0xcbf2_9ce4_8422_2325, bytes)
 }
 
-/// Continues a hash with more bytes.
 pub(super) const fn fnv1a64_onward(mut hash: u64, bytes: &[u8]) -> u64 {
     let mut at = 0;
     while at < bytes.len() {

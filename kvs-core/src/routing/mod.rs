@@ -80,7 +80,6 @@ impl Router {
         Self { options, hashed, map, next: first, kept: SortedMap::new(), retries, heeds_answers: true, custom: None }
     }
 
-    /// Lets a user's router choose the servers, if there is one.
     pub(crate) fn with_custom(self, custom: Option<Part<dyn CustomRouter>>) -> Self {
         Self { custom, ..self }
     }
@@ -193,7 +192,6 @@ impl Router {
         }
     }
 
-    /// Returns the next server of the same shard.
     fn next_to(&self, server: NodeId) -> NodeId {
         let shards = self.map.view().shards.iter();
         let index = |nodes: &[NodeId]| nodes.iter().position(|node| *node == server);

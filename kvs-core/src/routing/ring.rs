@@ -50,14 +50,12 @@ impl RingRouter {
     pub fn new<'a>(options: RingOptions, members: impl IntoIterator<Item = &'a str>) -> Self {
         let (mut points, mut digits) = (Vec::new(), String::new());
         for (member, name) in (0..).zip(members) {
-            // The hash of the text that all virtual nodes of this member begin with.
-            let begun = fnv1a64(
-                match options.placed_by {
-                    PlacedBy::Name => format!("{name}#"),
-                    PlacedBy::Ordinal => format!("{member}#"),
-                }
-                .as_bytes(),
-            );
+            // The text that all virtual nodes of this member begin with.
+            let prefix = match options.placed_by {
+                PlacedBy::Name => format!("{name}#"),
+                PlacedBy::Ordinal => format!("{member}#"),
+            };
+            let begun = fnv1a64(prefix.as_bytes());
             points.extend((0..options.virtual_nodes).map(|index| {
                 digits.clear();
                 // Writing to a string can't fail.

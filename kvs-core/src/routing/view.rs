@@ -94,8 +94,7 @@ pub enum ViewError {
 }
 
 impl View {
-    /// The maximum number of shards.
-    pub const SHARDS_MAX: usize = 64;
+    const SHARDS_MAX: usize = 64;
 
     /// Checks whether the view is valid by itself. Does not check the epoch or whether the servers exist.
     pub fn validate(&self) -> Result<(), ViewError> {

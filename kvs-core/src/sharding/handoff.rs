@@ -54,7 +54,6 @@ impl Sharding {
         refused
     }
 
-    /// Limits gossip to the servers of this shard.
     fn limit_gossip(&self, host: &mut HostState<'_>) {
         if let Some(gossip) = &mut host.gossip {
             gossip.meet(self.members(), self.me);
@@ -77,7 +76,9 @@ impl Sharding {
 
     /// Enters the following views one by one, until the current view has unfinished handoffs.
     fn advance(&mut self, host: &mut HostState<'_>, cx: &mut Cx<'_>) {
-        while let Some(next) = self.map_of(self.epoch() + 1).filter(|_| self.is_settled()).cloned() {
+        while let Some(next) = self.map_of(self.epoch() + 1).cloned()
+            && self.is_settled()
+        {
             cx.mark(INSTALLED, u64::from(next.view().epoch));
             self.enter(next, host);
             self.limit_gossip(host);
@@ -104,10 +105,11 @@ impl Sharding {
             // Wait for the disk: after a crash, this server must not serve the keys that it has handed over.
             cx.durably().send_common(node, self.handoff_to(node));
         }
-        let givers = self.before().into_iter().flat_map(|before| before.view().shards.iter());
-        let givers = givers.filter(|shard| is_late && self.waiting_for.contains(&shard.name));
-        for node in givers.flat_map(|shard| shard.nodes.iter()).filter(|node| **node != self.me) {
-            cx.send_common(*node, Message::HandoffRequest { epoch });
+        if is_late && let Some(before) = self.before() {
+            let givers = before.view().shards.iter().filter(|shard| self.waiting_for.contains(&shard.name));
+            for node in givers.flat_map(|shard| shard.nodes.iter()).filter(|node| **node != self.me) {
+                cx.send_common(*node, Message::HandoffRequest { epoch });
+            }
         }
         let is_done = self.waiting_for.is_empty() && self.unacknowledged.keys().all(|node| self.is_gone(*node));
         if !is_done {

@@ -36,6 +36,7 @@ use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantNames};
 use xxhash_rust::xxh64::xxh64;
 
+use crate::data::to_bytes;
 use crate::gossip::{self, EpidemicGossip};
 pub use crate::message::sharding::Message;
 use crate::op::{ClientId, Key};
@@ -174,7 +175,6 @@ impl<'a> HostState<'a> {
     }
 }
 
-/// The context of a step.
 type Cx<'a> = Context<'a, Sharding>;
 
 /// A server's shard maps and the state of its handoffs.
@@ -184,7 +184,6 @@ pub struct Sharding {
     options: Arc<ShardingOptions>,
     #[serde(skip)]
     me: NodeId,
-    /// The current shard map.
     map: Arc<ShardMap>,
     /// All known shard maps, from the first epoch. Cached, because building a hash ring for every request is too
     /// expensive.
@@ -218,14 +217,8 @@ pub struct Durable {
 }
 
 impl Durable {
-    /// Adds a request that was forwarded after the checkpoint.
-    pub fn remember(&mut self, forwarded: Forwarded) {
+    pub(crate) fn remember(&mut self, forwarded: Forwarded) {
         self.forwarded.insert(forwarded.request.id.client, forwarded);
-    }
-
-    /// Returns the state of a key that is waiting to be handed over.
-    pub fn leaving(&self, key: &Key) -> Option<&Parcel> {
-        self.leaving.iter().find(|(other, _)| other == key).map(|(_, parcel)| parcel)
     }
 }
 
@@ -254,15 +247,14 @@ impl Sharding {
 
     /// Returns the newest known shard map, which this server may not have entered yet.
     fn newest(&self) -> &Arc<ShardMap> {
+        debug_assert!(!self.known.is_empty(), "the first shard map is always known");
         self.known.last().unwrap_or(&self.map)
     }
 
-    /// Returns the shard map of an epoch, if it is known.
     fn map_of(&self, epoch: u32) -> Option<&Arc<ShardMap>> {
         self.known.iter().find(|map| map.view().epoch == epoch)
     }
 
-    /// Returns the previous shard map.
     fn before(&self) -> Option<&Arc<ShardMap>> {
         self.map_of(self.epoch().saturating_sub(1))
     }
@@ -382,7 +374,6 @@ impl Sharding {
         }
     }
 
-    /// Marks the owners of a key as receivers of a handoff.
     fn mark_receivers(&mut self, key: &Key) {
         for node in self.map.shard_of(key).nodes.iter().filter(|node| **node != self.me) {
             self.unacknowledged.entry(*node).or_insert(0);
@@ -395,7 +386,6 @@ impl Sharding {
         self.leaving().keys().into_iter().filter(is_wanted).filter_map(pack).collect()
     }
 
-    /// Packs the keys that this server keeps and `node` owns.
     fn parcels_for(&self, node: NodeId) -> Arc<[(Key, Parcel)]> {
         self.parcels(|key| self.map.owns(node, key))
     }
@@ -416,7 +406,9 @@ impl Sharding {
             owners.iter().all(|node| !self.unacknowledged.contains_key(node))
         };
         let safe: Vec<Key> = self.leaving().keys().into_iter().filter(|key| is_safe(key)).collect();
-        safe.iter().for_each(|key| self.leaving.forget(key));
+        for key in &safe {
+            self.leaving.forget(key);
+        }
         !safe.is_empty()
     }
 
@@ -451,8 +443,7 @@ impl Sharding {
 
 /// Returns a hash of the keys in a handoff.
 pub fn digest(parcels: &[(Key, Parcel)]) -> u64 {
-    // Serializing plain data into memory can't fail.
-    postcard::to_allocvec(parcels).map_or(0, |bytes| xxh64(&bytes, 0))
+    xxh64(&to_bytes(&parcels), 0)
 }
 
 fn transfer(key: &Key, from: &mut Entries, to: &mut Entries) {

@@ -72,8 +72,7 @@ impl Sharding {
         if is_new && is_kept { Admission::Forwarded(forwarded) } else { Admission::Settled }
     }
 
-    /// Whether a request still waits for a handoff.
-    pub fn is_coming(&self, request: &Request, is_proxied: bool) -> bool {
+    pub(crate) fn is_coming(&self, request: &Request, is_proxied: bool) -> bool {
         self.place_of_request(request, is_proxied) == Ownership::Coming
     }
 
@@ -100,7 +99,6 @@ impl Sharding {
         self.forwarded_as(id).filter(|known| known.to == from).map(|known| known.client)
     }
 
-    /// Returns where a request belongs.
     fn place_of_request(&self, request: &Request, is_proxied: bool) -> Ownership {
         if !self.options.fencing {
             return Ownership::Here;
@@ -153,7 +151,6 @@ impl Sharding {
         self.forwarded.get(&id.client).filter(|known| known.request.id == id)
     }
 
-    /// Chooses the server to which a request is forwarded.
     fn choose_owner(&self, from: NodeId, request: &Arc<Request>) -> Option<Forwarded> {
         let newest = self.newest();
         let nodes = &newest.shard_of(request.op.keys().first()?).nodes;

@@ -36,8 +36,7 @@ impl Parcel {
 }
 
 impl Entries {
-    /// Returns the entries for reading.
-    pub fn as_storage(&self) -> StorageRef<'_> {
+    pub(crate) fn as_storage(&self) -> StorageRef<'_> {
         match self {
             Self::Core(core) => StorageRef::Machine(core),
             Self::Lattice(store) => StorageRef::Lattice(store),

@@ -22,6 +22,8 @@ use serde::Serialize;
 use serde::de::Deserialize;
 use xxhash_rust::xxh64::xxh64;
 
+use crate::data::to_bytes;
+
 /// The size of the frame header in bytes: length (8) and checksum (8).
 pub(super) const HEAD: usize = 16;
 /// The unit in which disks write.
@@ -33,13 +35,10 @@ fn checksum(bytes: &[u8]) -> [u8; 8] {
     xxh64(bytes, 0).to_le_bytes()
 }
 
-/// Encodes a record and frames it.
 pub(super) fn frame(record: &impl Serialize) -> Vec<u8> {
-    // Encoding plain data into memory does not fail.
-    framed(&postcard::to_allocvec(record).unwrap_or_default())
+    framed(&to_bytes(record))
 }
 
-/// Frames raw bytes.
 pub(super) fn framed(body: &[u8]) -> Vec<u8> {
     let mut frame = Vec::with_capacity(HEAD + body.len());
     frame.extend_from_slice(&(body.len() as u64).to_le_bytes());
@@ -84,7 +83,6 @@ struct Seal<const WORDS: usize> {
     promise: [u64; WORDS],
 }
 
-/// Returns the length of a seal with a promise of so many words.
 const fn seal_length(words: usize) -> usize {
     8 * (words + 3)
 }
@@ -130,7 +128,6 @@ pub(super) fn last_promise<const WORDS: usize>(tail: &[u8]) -> Option<[u64; WORD
     Some(Seal::read(seal, usize::MAX)?.promise)
 }
 
-/// The readable part of a log.
 pub(super) struct ReadableLog<'a, const WORDS: usize> {
     /// The bodies of the records before the first unreadable one.
     pub(super) records: Vec<&'a [u8]>,
@@ -139,10 +136,8 @@ pub(super) struct ReadableLog<'a, const WORDS: usize> {
     pub(super) end: LogEnd<WORDS>,
 }
 
-/// Describes a damaged record.
 pub(super) const UNREADABLE: &str = "this record was written completely, and can't be read any more";
 
-/// How the readable part of a log ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum LogEnd<const WORDS: usize> {
     /// At the end of the file.
@@ -159,7 +154,6 @@ pub(super) enum LogEnd<const WORDS: usize> {
     },
 }
 
-/// Reads a log.
 pub(super) fn read_log<const WORDS: usize>(file: &[u8]) -> ReadableLog<'_, WORDS> {
     let (mut records, mut position) = (Vec::new(), 0);
     while position < file.len() {
@@ -202,8 +196,9 @@ fn has_empty_sector(file: &[u8], from: usize, to: usize) -> bool {
 /// Returns the bodies of all intact frames at the beginning of a file, without seals, and the bytes after the last of
 /// them.
 pub fn records(mut bytes: &[u8]) -> (Vec<&[u8]>, &[u8]) {
-    let records = core::iter::from_fn(|| {
-        let body = take_body(&mut bytes)?;
+    let mut records = Vec::new();
+    while let Some(body) = take_body(&mut bytes) {
+        records.push(body);
         let is_seal = |length: &usize| {
             let seal = bytes.get(..*length).and_then(<[u8]>::split_last_chunk::<8>);
             seal.is_some_and(|(words, sum)| checksum(words) == *sum)
@@ -211,8 +206,6 @@ pub fn records(mut bytes: &[u8]) -> (Vec<&[u8]>, &[u8]) {
         if let Some(length) = (0..=WORDS_MAX).map(seal_length).find(is_seal) {
             bytes = &bytes[length..];
         }
-        Some(body)
-    })
-    .collect();
+    }
     (records, bytes)
 }

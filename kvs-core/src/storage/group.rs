@@ -47,7 +47,6 @@ pub struct Group {
     servers: u32,
     name: ShardName,
     map: Arc<ShardMap>,
-    /// The previous shard map.
     before: Arc<ShardMap>,
     /// The groups that have not handed over their keys yet.
     pub(super) waiting_for: SortedSet<ShardName>,
@@ -88,8 +87,7 @@ impl Group {
         maps.find_map(|map| map.view().shard(shard)).map_or(&[], |shard| &shard.nodes)
     }
 
-    /// Whether a node is a server, which may move keys.
-    pub fn is_server(&self, node: NodeId) -> bool {
+    pub(crate) fn is_server(&self, node: NodeId) -> bool {
         node.0 < self.servers
     }
 
@@ -127,7 +125,6 @@ impl Group {
         !self.rules.fencing && *giver == self.name && self.leaving.contains(owner)
     }
 
-    /// Whether the group can execute an operation now.
     pub(super) fn accepts(&self, op: &KVSOperation) -> bool {
         match op {
             KVSOperation::GetAll => self.waiting_for.is_empty() && self.map.view().shard(&self.name).is_some(),
@@ -135,7 +132,6 @@ impl Group {
         }
     }
 
-    /// Enters the next shard map.
     pub(super) fn enter(&mut self, view: Arc<View>) {
         let next = Arc::new(self.map.of(view));
         self.before = core::mem::replace(&mut self.map, next);

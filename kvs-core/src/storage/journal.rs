@@ -33,7 +33,6 @@ pub struct Journal<S, R, const WORDS: usize = 0> {
 
 /// Below this size, in bytes, a snapshot takes hardly longer than any other write.
 const SMALL: usize = 1 << 16;
-/// The prefix of the file names.
 const PREFIX: &str = "journal-";
 
 impl<S, R, const WORDS: usize> Default for Journal<S, R, WORDS> {
@@ -110,8 +109,7 @@ impl<S: Serialize + DeserializeOwned, R: Serialize + DeserializeOwned, const WOR
         disk.read(&file_name(self.generation)).map_or(0, <[u8]>::len)
     }
 
-    /// Returns the size of the last snapshot.
-    pub fn snapshot_bytes(&self, disk: &Disk) -> usize {
+    pub(crate) fn snapshot_bytes(&self, disk: &Disk) -> usize {
         let mut rest = disk.read(&file_name(self.generation)).unwrap_or_default();
         let all = rest.len();
         skip_frame(&mut rest);

@@ -87,13 +87,11 @@ impl LatticeKVSCore {
         Self { values, initial, entries: SortedMap::new(), timestamps, clocks: Clocks::default(), changed: None }
     }
 
-    /// Tracks changed keys from now on, for a journal.
     pub(crate) fn remembering_changes(mut self) -> Self {
         self.changed = Some(SortedSet::new());
         self
     }
 
-    /// Returns the keys changed since the last call.
     pub(crate) fn take_changes(&mut self) -> SortedSet<Key> {
         self.changed.as_mut().map(core::mem::take).unwrap_or_default()
     }
@@ -113,7 +111,6 @@ impl LatticeKVSCore {
         Ok(self.merge(&key, &new))
     }
 
-    /// Returns the key that a write changes.
     pub(crate) fn key_of(&self, op: &KVSOperation) -> Option<Key> {
         op.written().cloned().or_else(|| self.only_key())
     }
@@ -215,8 +212,7 @@ impl LatticeKVSCore {
         self.entries.get(key).map(Digested::digest)
     }
 
-    /// Iterates over the digests of all entries in key order.
-    pub fn digests(&self) -> impl Iterator<Item = (&Key, u64)> {
+    pub(crate) fn digests(&self) -> impl Iterator<Item = (&Key, u64)> {
         self.entries.iter().map(|(key, kept)| (key, kept.digest()))
     }
 

@@ -31,8 +31,7 @@ pub enum Known {
 }
 
 impl Sessions {
-    /// Looks up a request.
-    pub fn recall(&self, id: RequestId) -> Known {
+    pub(crate) fn recall(&self, id: RequestId) -> Known {
         match self.0.get(&id.client) {
             Some(served) if id.sequence < served.id.sequence => Known::Outdated,
             Some(served) if id.sequence == served.id.sequence => Known::Repeated(served.clone()),
@@ -64,7 +63,6 @@ pub struct Machine {
     pub state: MachineState,
     /// The client table.
     pub served: Sessions,
-    /// Whether requests are deduplicated.
     #[serde(skip)]
     dedupe: bool,
     /// The keys that the replicas own, if the keys are divided into shards.
@@ -84,8 +82,7 @@ pub struct MachineSnapshot {
 }
 
 impl MachineSnapshot {
-    /// Returns the number of keys, if the machine is a [`KeyValue`].
-    pub fn key_count(&self) -> Option<usize> {
+    pub(crate) fn key_count(&self) -> Option<usize> {
         Some(self.state.as_ref()?.get::<KeyValue>()?.iter().count())
     }
 

@@ -74,8 +74,7 @@ impl<'a> StorageRef<'a> {
         KVSResponse::GetResult { values, context }
     }
 
-    /// Reads several keys, in this order.
-    pub fn read_several(self, keys: &[Key]) -> KVSResponse {
+    pub(crate) fn read_several(self, keys: &[Key]) -> KVSResponse {
         KVSResponse::Items(keys.iter().map(|key| self.kept(key)).collect())
     }
 

@@ -17,14 +17,10 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::{Machine, Sessions};
+use crate::data::to_bytes;
 use crate::machine::Snapshot;
 use crate::op::{KVSOperation, KVSResponse, KeyMove, MoveStep};
 use crate::routing::view::{ShardName, View};
-
-/// Encodes the content of a step, which is plain data.
-fn encoded(content: &impl Serialize) -> Arc<[u8]> {
-    postcard::to_allocvec(content).unwrap_or_default().into()
-}
 
 /// Decodes the beginning of a step's content.
 fn decoded<T: DeserializeOwned>(step: &KeyMove) -> Option<T> {
@@ -32,9 +28,8 @@ fn decoded<T: DeserializeOwned>(step: &KeyMove) -> Option<T> {
 }
 
 impl Machine {
-    /// Returns the step with which this group enters a shard map.
-    pub fn step_to_enter(view: &Arc<View>) -> KVSOperation {
-        KVSOperation::Move(KeyMove { step: MoveStep::Enter, epoch: view.epoch, content: encoded(view) })
+    pub(crate) fn step_to_enter(view: &Arc<View>) -> KVSOperation {
+        KVSOperation::Move(KeyMove { step: MoveStep::Enter, epoch: view.epoch, content: to_bytes(view).into() })
     }
 
     /// Returns the step with which the group of a shard stores the keys that it receives from this one.
@@ -43,14 +38,14 @@ impl Machine {
         let mut moved = self.state.clone();
         moved.to_mut().retain(&|key| group.map().shard_of(key).name == *receiver);
         let served = if group.rules.responses_move { self.served.clone() } else { Sessions::default() };
-        let content = encoded(&(group.name(), moved.save(), served));
+        let content = to_bytes(&(group.name(), moved.save(), served)).into();
         Some(KVSOperation::Move(KeyMove { step: MoveStep::Install, epoch: group.epoch(), content }))
     }
 
     /// Returns the step with which this group deletes the keys that another one has stored.
     pub fn step_to_forget(&self, receiver: &ShardName) -> Option<KVSOperation> {
         let epoch = self.group.as_ref()?.epoch();
-        Some(KVSOperation::Move(KeyMove { step: MoveStep::Forget, epoch, content: encoded(receiver) }))
+        Some(KVSOperation::Move(KeyMove { step: MoveStep::Forget, epoch, content: to_bytes(receiver).into() }))
     }
 
     /// Whether this group has executed a step. Repeating it would change nothing.
@@ -72,10 +67,8 @@ impl Machine {
         }
         let group = self.group.as_deref_mut()?;
         match step.step {
-            MoveStep::Enter => {
-                let is_next = step.epoch == group.epoch() + 1 && group.is_settled();
-                group.enter(decoded(step).filter(|_| is_next)?);
-            }
+            MoveStep::Enter if step.epoch == group.epoch() + 1 && group.is_settled() => group.enter(decoded(step)?),
+            MoveStep::Enter => return None,
             // This group has not entered that shard map yet.
             MoveStep::Install | MoveStep::Forget if step.epoch > group.epoch() => return None,
             MoveStep::Install => {

@@ -155,7 +155,9 @@ impl StateMachine for Records {
     }
 
     fn take_over(&mut self, moved: &Self) {
-        moved.iter().for_each(|(key, record)| self.keys.insert(key.clone(), record.clone()));
+        for (key, record) in moved.iter() {
+            self.keys.insert(key.clone(), record.clone());
+        }
     }
 }
 
@@ -180,7 +182,6 @@ impl Records {
         self.keys.get(key)?.version(Timestamp::MAX).map(|(_, value)| value)
     }
 
-    /// Reads a key as of a timestamp.
     fn read(&self, key: &Key, at: Timestamp) -> KVSResponse {
         let Some(record) = self.keys.get(key) else { return KVSResponse::nothing() };
         match &record.lock {
@@ -202,7 +203,9 @@ impl Records {
         if self.keys.get(key).is_none() {
             self.keys.insert(key.clone(), KeyRecord::default());
         }
-        let Some(record) = self.keys.get_mut(key) else { return KVSResponse::nothing() };
+        let record = self.keys.get_mut(key);
+        debug_assert!(record.is_some(), "the key has a record by now");
+        let Some(record) = record else { return KVSResponse::nothing() };
         KVSResponse::Transaction(match action {
             Action::Prewrite { primary, change } => record.prewrite(*start, primary, change, options),
             Action::Commit { at } => record.commit(*start, *at),
@@ -218,11 +221,6 @@ impl KeyRecord {
     pub fn version(&self, at: Timestamp) -> Option<(Timestamp, &Value)> {
         let (committed, start) = self.writes.range(..=at).next_back()?;
         Some((*committed, self.values.get(start)?.as_ref()?))
-    }
-
-    /// Whether one of the committed versions has this value. None is a deletion.
-    pub fn has_committed(&self, value: Option<&Value>) -> bool {
-        self.writes.values().any(|start| self.values.get(start).is_some_and(|known| known.as_ref() == value))
     }
 
     /// Whether a transaction is committed here or has the lock.

@@ -99,8 +99,7 @@ impl KeyValueServer {
         Ok(Self { engine: Some(engine), shown })
     }
 
-    /// Whether the store has no values.
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.shown.is_empty()
     }
 
@@ -157,7 +156,6 @@ impl KeyValueServer {
     }
 }
 
-/// Maps an engine's error to a client response.
 fn refusal(error: &StorageError) -> KVSResponse {
     KVSResponse::Refused(match *error {
         StorageError::KeyNotFound => KVStoreError::KeyNotFound,

@@ -33,7 +33,6 @@ use crate::op::{Key, Value};
 
 /// A file with one byte per opening of this directory.
 const INCARNATIONS: &str = "incarnations";
-/// The files that engines do not see.
 const HIDDEN: [&str; 4] = [LOCK, INCARNATIONS, LEDGER, NEW_LEDGER];
 /// The least and the most bytes at the end of a file that the ledger has a checksum of. Between these, it covers what
 /// the last sync has added: only there, damage looks like a torn write.
@@ -163,7 +162,8 @@ impl Directory {
     /// Returns the length of a file. Fails if another program has cut off synced bytes since the opening.
     fn checked_length(&self, file: &str) -> Result<Option<u64>, StorageFault> {
         let length = self.length(file)?;
-        match self.ledger.entries().get(file).filter(|_| !self.losses.contains_key(file)) {
+        match self.ledger.entries().get(file) {
+            _ if self.losses.contains_key(file) => Ok(length),
             Some(known) if length.unwrap_or(0) < known.end.length => Err(known.end.fault(file, length)),
             _ => Ok(length),
         }
@@ -240,10 +240,7 @@ impl Files for Directory {
         let has_durable_name = self.ledger.entries().contains_key(file) && !self.losses.contains_key(file);
         self.forget(&[file])?;
         self.with(file, true, |file| file.set_len(0))?;
-        match has_durable_name {
-            true => self.enter(file.to_owned(), Entry::new(0, &[])),
-            false => Ok(()),
-        }
+        if has_durable_name { self.enter(file.to_owned(), Entry::new(0, &[])) } else { Ok(()) }
     }
 
     fn rename(&mut self, from: &str, to: &str) -> Result<(), StorageFault> {
@@ -276,7 +273,8 @@ impl Files for Directory {
     }
 
     fn verify(&self) -> Result<(), StorageFault> {
-        self.losses.iter().try_for_each(|(file, synced)| Err(synced.fault(file, self.length(file)?)))
+        let Some((file, synced)) = self.losses.first_key_value() else { return Ok(()) };
+        Err(synced.fault(file, self.length(file)?))
     }
 }
 

@@ -18,7 +18,7 @@ use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 
 use super::plan::{BatchEffect, Plan};
-use super::table::{MergedCursors, Table, TableCursor, TableWriter, damaged};
+use super::table::{MergedCursors, Table, TableWriter, damaged};
 use super::{Batch, Files, Generation, Incarnation, KeyRange, Storage, StorageError, StorageFault, Version, Versioned};
 use crate::op::Key;
 use crate::options::{SAFETY, options};
@@ -52,12 +52,10 @@ impl EmbeddedDbOptions {
     pub const SMALL: Self = Self { log_bytes: 1_024, block_bytes: 256, buffer_bytes: 256 << 10, sync: true };
 }
 
-/// The content of the manifest.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct Manifest {
     /// The number of the next new file.
     next: u64,
-    /// The number of the log.
     log: u64,
     /// The numbers of the tables, oldest first.
     tables: Vec<u64>,
@@ -198,8 +196,7 @@ impl EmbeddedDbStorage {
         let kept = self.tables_to_keep();
         let merged = self.tables.split_off(kept);
         let recent = core::mem::take(&mut self.recent);
-        let sources = merged.iter().map(|table| TableCursor::over_table(table.clone(), &KeyRange::all()));
-        let mut merge = MergedCursors::new(sources.chain([TableCursor::over_entries(recent)]).collect());
+        let mut merge = MergedCursors::new(&merged, recent, &KeyRange::all());
 
         let number = self.take_number();
         let mut writer = TableWriter::new(table_name(number), self.options.block_bytes, self.options.buffer_bytes);
@@ -283,8 +280,7 @@ impl Storage for EmbeddedDbStorage {
             return Ok(Vec::new());
         }
         let recent = self.recent.range(range.bounds()).map(|(key, entry)| (key.clone(), entry.clone()));
-        let sources = self.tables.iter().map(|table| TableCursor::over_table(table.clone(), range));
-        let mut merge = MergedCursors::new(sources.chain([TableCursor::over_entries(recent)]).collect());
+        let mut merge = MergedCursors::new(&self.tables, recent, range);
         let mut found = Vec::new();
         while let Some((key, entry)) = merge.next(files)? {
             if !range.contains(&key) {

@@ -100,6 +100,7 @@ impl Files for Disk {
     }
 
     fn verify(&self) -> Result<(), StorageFault> {
-        self.losses().try_for_each(|(file, synced)| Err(synced.fault(file, self.length(file)?)))
+        let Some((file, synced)) = self.losses().next() else { return Ok(()) };
+        Err(synced.fault(file, self.length(file)?))
     }
 }

@@ -28,9 +28,7 @@ impl BloomFilter {
         let mut filter = Self { words: (0..words).map(|_| 0).collect() };
         for hash in hashes {
             for (word, bit) in bits_of(*hash, words) {
-                if let Some(word) = filter.words.get_mut(word) {
-                    *word |= bit;
-                }
+                filter.words[word] |= bit;
             }
         }
         filter

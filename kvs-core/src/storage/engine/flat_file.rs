@@ -71,7 +71,6 @@ pub struct FlatFileStorage {
     kept: InMemoryStorage,
     /// The number of changes in the file.
     written: usize,
-    /// Whether the file exists.
     has_file: bool,
     /// The fault that broke the store. The file must be read again to know its content.
     broken: Option<StorageFault>,

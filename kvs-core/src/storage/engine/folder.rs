@@ -45,10 +45,7 @@ impl Folder {
     /// Returns the path of a file. Fails if the directory is no longer at its place: another process may have a new one
     /// there.
     pub(super) fn path(&self, name: &str) -> Result<PathBuf> {
-        match leads_to(&self.path, &self.locked)? {
-            true => Ok(self.path.join(name)),
-            false => Err(displaced("the directory")),
-        }
+        if leads_to(&self.path, &self.locked)? { Ok(self.path.join(name)) } else { Err(displaced("the directory")) }
     }
 
     /// Fails unless the next opening will find this open file under this name.
@@ -68,7 +65,6 @@ fn displaced(what: &str) -> Error {
     Error::other(format!("{what} was removed, moved or replaced while it was in use: put it back, and start again"))
 }
 
-/// Whether a path leads to an open file or directory.
 #[cfg(unix)]
 fn leads_to(path: &Path, open: &File) -> Result<bool> {
     use std::os::unix::fs::MetadataExt;

@@ -23,9 +23,7 @@ use super::folder::Folder;
 use crate::disk::SyncedEnd;
 use crate::storage::frame::{frame, take_frame};
 
-/// The name of the ledger's file.
 pub(super) const LEDGER: &str = "synced";
-/// The name of a new ledger until it is complete.
 pub(super) const NEW_LEDGER: &str = "synced.new";
 /// The ledger is written anew when it has grown by this many bytes.
 const GROWTH_MAX: usize = 1 << 18;
@@ -47,7 +45,6 @@ impl Entry {
         Self { end: SyncedEnd::new(from + bytes.len() as u64, bytes), from, checksum: xxh64(bytes, 0) }
     }
 
-    /// Whether these are the bytes that the entry was made of.
     pub(super) fn matches(&self, bytes: &[u8]) -> bool {
         xxh64(bytes, 0) == self.checksum
     }

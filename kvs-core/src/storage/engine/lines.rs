@@ -52,7 +52,6 @@ fn is_first(generation: &Generation) -> bool {
     *generation == Generation::default()
 }
 
-/// The parsed content of a file.
 #[derive(Debug, Default)]
 pub(super) struct ParsedFile {
     /// The effects of all intact blocks before the first broken one.
@@ -64,7 +63,6 @@ pub(super) struct ParsedFile {
     pub(super) is_damaged: bool,
 }
 
-/// Encodes an effect as a block.
 pub(super) fn block(format: LineFormat, effect: &BatchEffect) -> Vec<u8> {
     match format {
         LineFormat::Json => json_block(effect),
@@ -97,12 +95,12 @@ fn json_block(effect: &BatchEffect) -> Vec<u8> {
 }
 
 fn add(block: &mut Vec<u8>, line: &FileLine) {
-    // Encoding plain data into memory does not fail.
-    block.extend(serde_json::to_vec(line).unwrap_or_default());
+    let json = serde_json::to_vec(line);
+    debug_assert!(json.is_ok(), "a line has only texts and numbers");
+    block.extend(json.unwrap_or_default());
     block.push(b'\n');
 }
 
-/// Parses a file.
 pub(super) fn read(format: LineFormat, bytes: &[u8]) -> ParsedFile {
     match format {
         LineFormat::Json => read_json(bytes),
@@ -135,7 +133,6 @@ fn read_json(bytes: &[u8]) -> ParsedFile {
     content
 }
 
-/// A block that can't be read.
 struct BrokenBlock {
     /// The offset at which the next block may begin.
     length: usize,
@@ -157,11 +154,10 @@ fn take_block(bytes: &[u8]) -> Result<(BatchEffect, usize), BrokenBlock> {
     let mut position = 0;
     loop {
         let rest = &bytes[position..];
-        let length = rest
-            .iter()
-            .position(|byte| *byte == b'\n')
-            .ok_or(BrokenBlock { length: bytes.len(), has_whole_line: false })?
-            + 1;
+        let Some(end) = rest.iter().position(|byte| *byte == b'\n') else {
+            return Err(BrokenBlock { length: bytes.len(), has_whole_line: false });
+        };
+        let length = end + 1;
         match serde_json::from_slice(&rest[..length]).map_err(|_| broken(position + length))? {
             FileLine::Put { key, value, version: number, generation } => {
                 effect.entries.insert(key, Some(Versioned { value, version: Version { generation, number } }));

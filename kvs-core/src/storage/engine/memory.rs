@@ -23,8 +23,7 @@ impl InMemoryStorage {
         Self { generation: incarnation.generation(), counts_deletions: incarnation.is_counted(), ..Self::default() }
     }
 
-    /// Iterates over all entries in key order.
-    pub fn iter(&self) -> impl ExactSizeIterator<Item = (&Key, &Versioned)> {
+    pub(crate) fn iter(&self) -> impl ExactSizeIterator<Item = (&Key, &Versioned)> {
         self.entries.iter()
     }
 
@@ -39,7 +38,6 @@ impl InMemoryStorage {
         Plan::new(batch, self.generation, self.counts_deletions, |key| Ok(self.entries.get(key).cloned()))
     }
 
-    /// Applies the effect of a batch.
     pub(super) fn apply_effect(&mut self, effect: BatchEffect) {
         for (key, entry) in effect.entries {
             match entry {

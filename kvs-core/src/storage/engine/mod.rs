@@ -171,7 +171,6 @@ pub trait Storage {
     }
 }
 
-/// Returns the version of a batch with one change.
 fn only(versions: &[Version]) -> Version {
     versions.first().copied().unwrap_or(Version::ABSENT)
 }

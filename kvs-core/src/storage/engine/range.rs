@@ -38,8 +38,7 @@ impl KeyRange {
         }
     }
 
-    /// Returns the bounds as a standard library range.
-    pub fn bounds(&self) -> (Bound<Key>, Bound<Key>) {
+    pub(crate) fn bounds(&self) -> (Bound<Key>, Bound<Key>) {
         (self.from.clone(), self.to.clone())
     }
 }

@@ -15,10 +15,11 @@ use xxhash_rust::xxh64::xxh64;
 
 use super::filter::BloomFilter;
 use super::{Files, KeyRange, StorageFault, Version, Versioned};
+use crate::data::to_bytes;
 use crate::op::{Key, Value};
 use crate::storage::frame::{framed, take_body, take_frame};
 
-const FOOTER: u64 = 24;
+const FOOTER: u32 = 24;
 
 /// A key and its value; None: the key was deleted, which hides its values in older tables.
 pub(super) type TableEntry = (Key, Option<Versioned>);
@@ -41,7 +42,6 @@ impl RawEntry<'_> {
     }
 }
 
-/// The position of a block in its table.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Block {
     first: Key,
@@ -56,7 +56,6 @@ struct TableIndex {
     filter: BloomFilter,
 }
 
-/// A written table with its index in memory.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(super) struct Table {
     file: String,
@@ -64,12 +63,11 @@ pub(super) struct Table {
 }
 
 impl Table {
-    /// Reads the index of a table.
     pub(super) fn open(file: &str, files: &dyn Files) -> Result<Self, StorageFault> {
         let bad = |position| damaged(file, position, "this is not a table, or its index is damaged");
         let length = files.length(file)?.ok_or_else(|| damaged(file, 0, "the file is missing"))?;
-        let start = length.checked_sub(FOOTER).ok_or_else(|| bad(0))?;
-        let footer = files.read_at(file, start, u32::try_from(FOOTER).unwrap_or(0))?.unwrap_or_default();
+        let start = length.checked_sub(FOOTER.into()).ok_or_else(|| bad(0))?;
+        let footer = files.read_at(file, start, FOOTER)?.unwrap_or_default();
         let (position, length) = parse_footer(&footer).ok_or_else(|| bad(start))?;
         let index = files.read_at(file, position, length)?.unwrap_or_default();
         let index = take_frame(&mut &index[..]).ok_or_else(|| bad(position))?;
@@ -90,9 +88,7 @@ impl Table {
             return Ok(None);
         }
         let after = self.index.blocks.partition_point(|block| block.first <= *key);
-        let Some(block) = after.checked_sub(1).and_then(|number| self.index.blocks.get(number)) else {
-            return Ok(None);
-        };
+        let Some(block) = self.index.blocks[..after].last() else { return Ok(None) };
         self.with_block(files, block, |body| {
             let mut rest = body;
             while !rest.is_empty() {
@@ -106,7 +102,6 @@ impl Table {
         })
     }
 
-    /// Returns all entries of a block.
     fn entries(&self, files: &dyn Files, block: &Block) -> Result<VecDeque<TableEntry>, StorageFault> {
         self.with_block(files, block, |body| {
             let (mut rest, mut entries) = (body, VecDeque::new());
@@ -136,11 +131,14 @@ fn parse_footer(footer: &[u8]) -> Option<(u64, u32)> {
     let (body, sum) = footer.split_last_chunk::<8>()?;
     let (position, length) = body.split_first_chunk::<8>()?;
     let length = u64::from_le_bytes(length.try_into().ok()?);
-    let is_whole = u64::from_le_bytes(*sum) == xxh64(body, 0);
-    is_whole.then_some((u64::from_le_bytes(*position), u32::try_from(length).ok()?))
+    if u64::from_le_bytes(*sum) != xxh64(body, 0) {
+        return None;
+    }
+    Some((u64::from_le_bytes(*position), u32::try_from(length).ok()?))
 }
 
 /// Writes a table. Entries must be added in key order.
+#[derive(Default)]
 pub(super) struct TableWriter {
     file: String,
     block_bytes: usize,
@@ -158,18 +156,7 @@ pub(super) struct TableWriter {
 
 impl TableWriter {
     pub(super) fn new(file: String, block_bytes: u32, buffer_bytes: u32) -> Self {
-        Self {
-            file,
-            block_bytes: block_bytes as usize,
-            buffer_bytes: buffer_bytes as usize,
-            index: TableIndex::default(),
-            block: Vec::new(),
-            first: None,
-            buffer: Vec::new(),
-            position: 0,
-            hashes: Vec::new(),
-            has_file: false,
-        }
+        Self { file, block_bytes: block_bytes as usize, buffer_bytes: buffer_bytes as usize, ..Self::default() }
     }
 
     pub(super) fn add(
@@ -181,8 +168,7 @@ impl TableWriter {
         let raw =
             RawEntry { key: key.as_str(), kept: kept.map(|versioned| (versioned.value.as_str(), versioned.version)) };
         self.first.get_or_insert_with(|| key.clone());
-        // Encoding plain data into memory does not fail.
-        self.block.extend(postcard::to_allocvec(&raw).unwrap_or_default());
+        self.block.extend(to_bytes(&raw));
         self.index.records += 1;
         self.hashes.push(BloomFilter::hash(key));
         if self.block.len() >= self.block_bytes { self.end_block(files) } else { Ok(()) }
@@ -220,8 +206,7 @@ impl TableWriter {
             return Ok(None);
         }
         self.index.filter = BloomFilter::new(&self.hashes);
-        // Encoding plain data into memory does not fail.
-        let index = framed(&postcard::to_allocvec(&self.index).unwrap_or_default());
+        let index = framed(&to_bytes(&self.index));
         let mut footer = self.position.to_le_bytes().to_vec();
         footer.extend_from_slice(&(index.len() as u64).to_le_bytes());
         let sum = xxh64(&footer, 0);
@@ -236,7 +221,7 @@ impl TableWriter {
 }
 
 /// Iterates over the entries of a table, or over those in memory.
-pub(super) struct TableCursor {
+struct TableCursor {
     entries: VecDeque<TableEntry>,
     /// The table, and the index of the next block to read.
     rest: Option<(Arc<Table>, usize)>,
@@ -244,12 +229,8 @@ pub(super) struct TableCursor {
 }
 
 impl TableCursor {
-    pub(super) fn over_entries(entries: impl IntoIterator<Item = TableEntry>) -> Self {
-        Self { entries: entries.into_iter().collect(), rest: None, from: Bound::Unbounded }
-    }
-
     /// Begins at the start of the range. The caller must check the end of the range.
-    pub(super) fn over_table(table: Arc<Table>, range: &KeyRange) -> Self {
+    fn over_table(table: Arc<Table>, range: &KeyRange) -> Self {
         let block = match &range.from {
             Bound::Unbounded => 0,
             Bound::Included(from) | Bound::Excluded(from) => {
@@ -279,7 +260,9 @@ pub(super) struct MergedCursors {
 }
 
 impl MergedCursors {
-    pub(super) fn new(cursors: Vec<TableCursor>) -> Self {
+    pub(super) fn new(tables: &[Arc<Table>], recent: impl IntoIterator<Item = TableEntry>, range: &KeyRange) -> Self {
+        let mut cursors: Vec<_> = tables.iter().map(|table| TableCursor::over_table(table.clone(), range)).collect();
+        cursors.push(TableCursor { entries: recent.into_iter().collect(), rest: None, from: Bound::Unbounded });
         Self { cursors }
     }
 
@@ -303,7 +286,6 @@ impl MergedCursors {
     }
 }
 
-/// Builds the fault for a file with invalid content.
 pub(super) fn damaged(file: &str, position: u64, what: &str) -> StorageFault {
     StorageFault::Damaged { file: file.to_string(), position, what: what.to_string() }
 }

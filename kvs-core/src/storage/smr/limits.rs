@@ -176,7 +176,6 @@ impl Index {
         self.due.first().filter(|(due, _)| *due <= now).map(|(_, key)| key)
     }
 
-    /// Returns when the next value expires.
     pub(super) fn next_due(&self) -> Option<Time> {
         self.due.first().map(|(due, _)| *due)
     }

@@ -92,7 +92,6 @@ pub enum Queued {
 #[serde(transparent)]
 pub struct SubscriptionId(pub u64);
 
-/// A subscription with its queue.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct SubscriberQueue {
     /// Only changes of keys with this prefix are delivered.
@@ -128,7 +127,6 @@ impl ChangeNotification {
 }
 
 impl ChangePosition {
-    /// Returns the next position in the same slot.
     fn next(self) -> Self {
         Self { i: self.i.saturating_add(1), ..self }
     }
@@ -177,8 +175,7 @@ impl NotificationBus {
         self.subscriptions.remove(&id).is_some()
     }
 
-    /// Returns the next delivery for a subscriber, if there is one.
-    pub fn take(&mut self, id: SubscriptionId) -> Option<Queued> {
+    pub(crate) fn take(&mut self, id: SubscriptionId) -> Option<Queued> {
         let subscription = self.subscriptions.get_mut(&id)?;
         if let Some(slot) = subscription.resync.take() {
             return Some(Queued::Resync { slot });
@@ -192,16 +189,6 @@ impl NotificationBus {
     /// Returns the number of queued changes, and of those dropped since the last [`Queued::Lagged`].
     pub fn waiting(&self, id: SubscriptionId) -> (u64, u64) {
         self.subscriptions.get(&id).map_or((0, 0), |one| (one.queue.len() as u64, one.lagged))
-    }
-
-    /// Returns the number of subscriptions.
-    pub fn len(&self) -> usize {
-        self.subscriptions.len()
-    }
-
-    /// Whether there are no subscriptions.
-    pub fn is_empty(&self) -> bool {
-        self.subscriptions.is_empty()
     }
 
     /// Queues a change for all subscribers that it concerns. Returns how many older changes were dropped for it.

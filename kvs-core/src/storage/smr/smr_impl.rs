@@ -106,21 +106,15 @@ impl KVStoreSMR {
         self.config.expiry == Expiry::Log && self.config.touch == Touch::Logged && self.config.dates == Dates::Log
     }
 
-    /// Reads several keys in one batch.
     fn read_all(&mut self, keys: &[Key]) -> Arc<[Kept]> {
         let commands: Vec<BatchOperation> = keys.iter().cloned().map(BatchOperation::Get).collect();
         let results = self.apply_commands(&commands);
         let kept = |(key, result): (&Key, BatchResult)| {
-            let found = match result {
-                BatchResult::Success(BatchData::Value(value)) => Some(value),
-                _ => None,
+            let values = match result {
+                BatchResult::Success(BatchData::Value(value)) => Vec::from([value]),
+                _ => Vec::new(),
             };
-            Kept {
-                key: key.clone(),
-                values: found.into_iter().collect(),
-                context: VectorClock::default(),
-                version: None,
-            }
+            Kept { key: key.clone(), values, context: VectorClock::default(), version: None }
         };
         keys.iter().zip(results).map(kept).collect()
     }

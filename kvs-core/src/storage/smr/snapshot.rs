@@ -43,7 +43,6 @@ pub enum SnapshotError {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Snapshot {
     pub(crate) state: KVStoreState,
-    /// Whether the encoded bytes are compressed.
     pub(super) is_compressed: bool,
 }
 
@@ -67,7 +66,6 @@ impl<'de> Deserialize<'de> for Snapshot {
     }
 }
 
-/// Encodes a state.
 pub(super) fn encode(state: &KVStoreState, is_compressed: bool) -> Result<Vec<u8>, SnapshotError> {
     let body = postcard::to_allocvec(state).map_err(|_| SnapshotError::Encoding)?;
     if body.len() > BODY_MAX {
@@ -85,7 +83,6 @@ pub(super) fn encode(state: &KVStoreState, is_compressed: bool) -> Result<Vec<u8
     Ok(bytes)
 }
 
-/// Decodes the output of [`encode`], compressed or not.
 pub(super) fn decode(bytes: &[u8]) -> Result<KVStoreState, SnapshotError> {
     let (format, bytes) = bytes.split_first_chunk::<4>().ok_or(SnapshotError::NoSnapshot)?;
     if *format != FORMAT {

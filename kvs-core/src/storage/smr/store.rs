@@ -122,7 +122,9 @@ impl KVStoreSMR {
             Expiry::Local => local,
         };
         while let Some(key) = self.index.first_due(now).cloned() {
-            if let Some(old) = self.put(&key, None) {
+            let old = self.put(&key, None);
+            debug_assert!(old.is_some(), "the index has only stored keys");
+            if let Some(old) = old {
                 let change = ChangeNotification::KeyDeleted { key, old_value: old.value };
                 self.state.last_modified = self.date();
                 self.count(|metrics| metrics.expired += 1);
@@ -135,6 +137,7 @@ impl KVStoreSMR {
     /// Executes a command in the current slot.
     pub fn apply<B: Commands>(&mut self, command: &OperationOf<B>) -> BatchResult {
         let mut results = self.apply_all(core::slice::from_ref(command), true);
+        debug_assert_eq!(results.len(), 1, "each command has a result");
         results.pop().unwrap_or(BatchResult::NotFound)
     }
 
@@ -175,7 +178,6 @@ impl KVStoreSMR {
         results
     }
 
-    /// Undoes all commands of the batch.
     fn roll_back(&mut self, overlay: &mut Overlay) {
         for (key, entry) in overlay.before.drain(..).rev() {
             self.put(&key, entry);
@@ -266,7 +268,7 @@ impl KVStoreSMR {
             }
         }
         let now = self.current_slot();
-        let due = ttl.filter(|_| self.config.key_expiration_enabled).map(|ttl| self.state.log_time + ttl);
+        let due = if self.config.key_expiration_enabled { ttl.map(|ttl| self.state.log_time + ttl) } else { None };
         let entry = ValueEntry { value: value.clone(), written: now, touched: now, due };
         let old_value = self.replace(key, Some(entry), overlay).map(|old| old.value);
         let change = ChangeNotification::KeySet { key: key.clone(), value: value.clone(), old_value };
