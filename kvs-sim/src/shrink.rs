@@ -40,7 +40,6 @@ pub(crate) struct Shrinker {
     at: Time,
     /// The script of `best`. Empty until an attempt needs it.
     script: Vec<Step>,
-    /// The number of runs that were tried.
     pub(crate) replays: u64,
     phase: Phase,
     /// The rest of the round. The last one is tried first.
@@ -60,11 +59,9 @@ enum Phase {
     /// Only removes inputs. Requests that `Simplify` has moved wait for each other, and then each one is needed for the
     /// timing of the next.
     Remove,
-    /// Edits the script.
     Edit,
     Simplify,
     Round,
-    /// Removes inputs once more, with the rounder times.
     RemoveAgain,
     /// Edits the script of a run that has become shorter since the last time.
     EditAgain,
@@ -94,7 +91,6 @@ enum Change {
     Rounder(usize, u64),
 }
 
-/// A change of the script.
 #[derive(Clone, Debug)]
 enum Edit {
     Without(Chunk),
@@ -344,7 +340,6 @@ fn changed(recording: &Recording, change: Change) -> Option<Recording> {
     Some(smaller)
 }
 
-/// Returns the views that these inputs announce.
 fn views(inputs: &mut [(Moment, Input)]) -> impl Iterator<Item = &mut View> {
     inputs.iter_mut().filter_map(|(_, input)| if let Input::View { view, .. } = input { Some(view) } else { None })
 }

@@ -60,7 +60,6 @@ pub(crate) fn without_traffic(recording: &Recording, until: Time) -> Recording {
     calls
 }
 
-/// Finds the first server that each request reaches.
 #[derive(Default)]
 struct FirstServers(SortedMap<RequestId, NodeId>);
 
@@ -99,7 +98,6 @@ fn later_inputs(mut replay: Replay, recording: &Recording, until: Time) -> Vec<(
     inputs
 }
 
-/// Returns the random traffic that is on after these inputs.
 fn traffic_after(inputs: &[(Moment, Input)]) -> Option<Traffic> {
     for (_, input) in inputs.iter().rev() {
         if let Input::Traffic(traffic) = input {
@@ -109,7 +107,6 @@ fn traffic_after(inputs: &[(Moment, Input)]) -> Option<Traffic> {
     None
 }
 
-/// Finds the requests that random traffic makes in one step.
 #[derive(Default)]
 struct TrafficRequest {
     fired: Option<NodeId>,

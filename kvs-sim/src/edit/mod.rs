@@ -108,7 +108,7 @@ fn step_by_step(
         let Some(mut step) = old.transcribe(&mut ended, &mut ()) else { continue };
         new.advance(step.at, &there(&step.after));
         let has_link = step.message.as_mut().is_none_or(|it| renumber_pattern(&mut it.pattern, same).is_some());
-        if let Some(input) = renumbered(&step.input, same).filter(|_| has_link) {
+        if has_link && let Some(input) = renumbered(&step.input, same) {
             new.apply(&Step { input, ..step });
         }
     }

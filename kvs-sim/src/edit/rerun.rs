@@ -76,17 +76,14 @@ type Source = (NodeId, bool);
 /// Identifies an operation in all runs: its source, and its index among the operations of that source.
 pub(crate) type OperationRef = (Source, usize);
 
-/// Whether an operation is part of open traffic.
 pub(crate) fn is_open(operation: &Operation) -> bool {
     operation.id.client.session >= ClientId::FIRST_OPEN_SESSION
 }
 
-/// A replay in progress.
 pub(crate) struct Rerun {
     pub(crate) runner: Runner,
     /// The operations of each source, as indices into the history.
     by_source: SortedMap<Source, Vec<usize>>,
-    /// The reference of each operation.
     pub(crate) references: Vec<OperationRef>,
     /// How much later inputs come than in the original run.
     delay: Span,
@@ -193,7 +190,6 @@ impl Rerun {
         }
     }
 
-    /// Whether the replay has stopped because it took too many events.
     pub(crate) fn is_cut_short(&self) -> bool {
         let world = self.world();
         world.events() >= self.events_max
@@ -214,7 +210,6 @@ impl Rerun {
         self.by_source.get(&source)?.get(nth).copied()
     }
 
-    /// Returns how an operation has ended, if it has.
     pub(crate) fn outcome(&self, operation: OperationRef) -> Option<&Outcome> {
         self.operations()[self.index(operation)?].ended.as_ref().map(|ended| &ended.outcome)
     }

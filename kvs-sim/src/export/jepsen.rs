@@ -55,8 +55,7 @@ pub fn jepsen(out: &mut impl fmt::Write, architecture: &Architecture, history: &
     }
     let (mut processes, mut number, mut index) = (SortedMap::new(), 0, 0);
     for event in history.events() {
-        let (HistoryEvent::Called(operation) | HistoryEvent::Returned(operation)) = *event;
-        let operation = &history.operations()[operation];
+        let (operation, ended) = look_up(history, *event);
         let function = match operation.op() {
             KVSOperation::Get(_) if has_registers(architecture) => "read",
             KVSOperation::Put(..) if has_registers(architecture) => "write",
@@ -71,7 +70,6 @@ pub fn jepsen(out: &mut impl fmt::Write, architecture: &Architecture, history: &
             number += 1;
             number - 1
         });
-        let ended = operation.ended.as_ref().filter(|_| matches!(event, HistoryEvent::Returned(_)));
         if ended.is_some_and(|ended| ended.outcome == Outcome::MaybeClosed) {
             processes.remove(&client);
         }
@@ -97,6 +95,14 @@ fn has_used_values(operation: &Operation) -> bool {
         && !matches!(operation.op(), KVSOperation::Move(_))
 }
 
+/// Returns the operation of an event, with its end if the event is its return.
+fn look_up(history: &History, event: HistoryEvent) -> (&Operation, Option<&Ended>) {
+    match event {
+        HistoryEvent::Called(index) => (&history.operations()[index], None),
+        HistoryEvent::Returned(index) => (&history.operations()[index], history.operations()[index].ended.as_ref()),
+    }
+}
+
 fn whole(value: &Value) -> Option<Datum> {
     value.as_str().parse().ok().map(Datum::Int)
 }
@@ -107,9 +113,7 @@ fn write_transactions(out: &mut impl fmt::Write, history: &History) -> fmt::Resu
     let (mut begun, mut running, mut processes) = (all.iter().peekable(), SortedMap::new(), SortedMap::new());
     let (mut next_process, mut index) = (0, 0);
     for (moment, event) in (0..).zip(history.events()) {
-        let (HistoryEvent::Called(operation) | HistoryEvent::Returned(operation)) = *event;
-        let operation = &history.operations()[operation];
-        let ended = operation.ended.as_ref().filter(|_| matches!(event, HistoryEvent::Returned(_)));
+        let (operation, ended) = look_up(history, *event);
         let time = u128::from(ended.map_or(operation.called, |ended| ended.at).as_us()) * 1_000;
         let process = *processes.entry(operation.id.client).or_insert_with(|| {
             next_process += 1;
@@ -117,7 +121,7 @@ fn write_transactions(out: &mut impl fmt::Write, history: &History) -> fmt::Resu
         });
         let mut write = |kind: &str, accesses: &[Access<'_>]| {
             let request = |access: &Access<'_>| {
-                let value = access.value.filter(|_| access.is_write || kind == "ok");
+                let value = if access.is_write || kind == "ok" { access.value } else { None };
                 let name = if access.is_write { "w" } else { "r" };
                 request(name, access.key, value.map_or(Datum::Nil, |value| text(value.as_str())))
             };
@@ -177,7 +181,6 @@ fn has_registers(architecture: &Architecture) -> bool {
     architecture.workload().model() == DataModel::Registers
 }
 
-/// Returns the model with which a history of this store is checked.
 fn model(architecture: &Architecture) -> Option<ModelName> {
     Some(match architecture.workload().model() {
         DataModel::Other => return None,
@@ -275,7 +278,6 @@ fn text(text: &str) -> Datum {
     Datum::Text(text.into())
 }
 
-/// Returns a keyword, such as `:put`.
 fn keyword(word: &str) -> Datum {
     Datum::Other(format!(":{word}"))
 }

@@ -15,7 +15,6 @@ pub const FORMAT: &str = "kvs-zoo-trace";
 /// The version of the format. It increases when the meaning of a field changes, but not for a new field.
 pub const VERSION: u32 = 1;
 
-/// The header, which is the first line.
 #[derive(Serialize)]
 struct Header<'a> {
     format: &'static str,
@@ -23,7 +22,6 @@ struct Header<'a> {
     store: &'static str,
     /// An integer of up to 64 bits. Parsers that read numbers as floating point round it.
     seed: u64,
-    /// The names of all nodes, in order.
     nodes: Vec<&'a str>,
 }
 

@@ -32,10 +32,10 @@ pub fn mermaid(
         (None, _) => return Ok(()),
     };
     let mut left_out = 0_usize;
-    let drawn = trace.entries().iter().filter_map(|entry| Some((entry.time, draw(entry, &names)?)));
-    for (index, (time, drawing)) in drawn.enumerate() {
+    let drawn = trace.entries().iter().filter_map(|entry| Some((entry.time, draw(entry, &names, &everybody)?)));
+    for (index, (time, (shape, text))) in drawn.enumerate() {
         if index < entries_max {
-            write_drawing(out, time, &drawing, &names, &everybody)?;
+            writeln!(out, "    {shape}: {time} {}", escape(&text))?;
         } else {
             left_out += 1;
         }
@@ -46,56 +46,29 @@ pub fn mermaid(
     Ok(())
 }
 
-/// An element of the diagram.
-enum Drawing {
-    Arrow { from: NodeId, to: NodeId, text: String },
-    Cross { from: NodeId, to: NodeId, text: String },
-    Note { over: NodeId, text: String },
-    NoteOverAll { text: String },
-}
-
-/// Returns the element for an entry; None if the entry is not drawn.
-fn draw(entry: &TraceEntry, names: &Names) -> Option<Drawing> {
+/// Returns the arrow or the note for an entry, and its text; None if the entry is not drawn.
+fn draw(entry: &TraceEntry, names: &Names, everybody: &str) -> Option<(String, String)> {
+    let name = |node: &NodeId| names.name(*node);
     let says = |message: &Message| format!("{} {message}", message.kind());
     Some(match &entry.what {
-        TraceEvent::Delivered { from, to, message, .. } => Drawing::Arrow { from: *from, to: *to, text: says(message) },
+        TraceEvent::Delivered { from, to, message, .. } => (format!("{}->>{}", name(from), name(to)), says(message)),
         TraceEvent::Lost { from, to, message, why, .. } => {
-            Drawing::Cross { from: *from, to: *to, text: format!("{} ({})", says(message), <&str>::from(why)) }
+            (format!("{}-x{}", name(from), name(to)), format!("{} ({})", says(message), <&str>::from(why)))
         }
-        TraceEvent::Marked { node, mark, .. } => Drawing::Note { over: *node, text: String::from(mark.0) },
+        TraceEvent::Marked { node, mark, .. } => (format!("Note over {}", name(node)), String::from(mark.0)),
         TraceEvent::Told { node, .. } | TraceEvent::Booted { node } | TraceEvent::Crashed { node } => {
             let text = describe(entry, names)?;
             // The note is placed over its node, so the text omits the node's name.
-            let rest = text.strip_prefix(names.name(*node)).map(|rest| rest.trim_start_matches([' ', ':']));
-            Drawing::Note { over: *node, text: rest.map_or_else(|| text.clone(), String::from) }
+            let rest = text.strip_prefix(name(node)).map(|rest| rest.trim_start_matches([' ', ':']));
+            (format!("Note over {}", name(node)), String::from(rest.unwrap_or(&text)))
         }
-        TraceEvent::Did(_) => Drawing::NoteOverAll { text: describe(entry, names)? },
+        TraceEvent::Did(_) => (format!("Note over {everybody}"), describe(entry, names)?),
         // Arrows are drawn on arrival, and a client's call covers the user's request. Timers and syncs would be too
         // many.
         TraceEvent::Sent { .. } | TraceEvent::Asked { .. } | TraceEvent::Fired { .. } | TraceEvent::Synced { .. } => {
             return None;
         }
     })
-}
-
-fn write_drawing(
-    out: &mut impl fmt::Write,
-    time: Time,
-    drawing: &Drawing,
-    names: &Names,
-    everybody: &str,
-) -> fmt::Result {
-    let name = |node: &NodeId| names.name(*node);
-    match drawing {
-        Drawing::Arrow { from, to, text } => {
-            writeln!(out, "    {}->>{}: {time} {}", name(from), name(to), escape(text))
-        }
-        Drawing::Cross { from, to, text } => {
-            writeln!(out, "    {}-x{}: {time} {}", name(from), name(to), escape(text))
-        }
-        Drawing::Note { over, text } => writeln!(out, "    Note over {}: {time} {}", name(over), escape(text)),
-        Drawing::NoteOverAll { text } => writeln!(out, "    Note over {everybody}: {time} {}", escape(text)),
-    }
 }
 
 /// Replaces all characters except letters, digits and some safe signs with Mermaid's entity codes, such as `#59;` for a

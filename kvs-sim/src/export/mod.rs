@@ -34,7 +34,6 @@ pub fn trace_of(recording: &Recording, until: Time) -> Trace {
     trace
 }
 
-/// Returns the message of an entry, if it has one.
 fn message(what: &TraceEvent) -> Option<&Message> {
     match what {
         TraceEvent::Sent { message, .. }
@@ -46,7 +45,6 @@ fn message(what: &TraceEvent) -> Option<&Message> {
     }
 }
 
-/// Returns the node of an entry that concerns a single node.
 fn node(what: &TraceEvent) -> Option<NodeId> {
     match what {
         TraceEvent::Asked { node, .. }

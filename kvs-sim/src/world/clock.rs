@@ -22,7 +22,6 @@ impl Clock {
         self.speed
     }
 
-    /// Returns the clocks as the node reads them.
     pub(super) fn read(&self, now: Time) -> Clocks {
         Clocks { now: self.counted + self.counted_in(now.since(self.since)), wall: now.shifted(self.offset_us) }
     }
@@ -32,7 +31,6 @@ impl Clock {
         Span::from_us(scaled(passed.as_us(), self.speed, 100))
     }
 
-    /// Restarts the monotonic clock when the node boots.
     pub(super) fn restart(&mut self, now: Time) {
         (self.counted, self.since) = (Instant::START, now);
     }

@@ -12,7 +12,6 @@ use kvs_core::time::Span;
 use super::{Due, Envelope, Loss, NodeSlot, Observer, Sequence, World, WorldEvent};
 
 impl NodeSlot {
-    /// Returns how long the node works on a message.
     fn time_for(&self, message: &Message, load: &LoadOptions) -> Span {
         match self.process.work(message) {
             Work::None => Span::ZERO,
@@ -23,9 +22,8 @@ impl NodeSlot {
 }
 
 impl World {
-    /// Makes nodes need time from now on.
     #[must_use]
-    pub fn with_load(self, load: LoadOptions) -> Self {
+    pub(crate) fn with_load(self, load: LoadOptions) -> Self {
         Self { load, ..self }
     }
 
@@ -65,7 +63,6 @@ impl World {
         }
     }
 
-    /// Adds an event to a node's queue.
     pub(super) fn enqueue(&mut self, node: NodeId, id: Sequence, due: Due) {
         let queue = &mut self.nodes[node.index()].queue;
         queue.push_back((id, due));
@@ -100,7 +97,7 @@ impl World {
                     self.run(node, Event::Timer(timer), observer);
                 }
             }
-            _ => {}
+            other => debug_assert!(other.is_none(), "only messages and timers wait at a node"),
         }
         self.start_work(node);
     }

@@ -116,7 +116,6 @@ struct ParkedMessage {
     envelope: Envelope,
 }
 
-/// The current work of a node's disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum DiskWork {
     Idle,
@@ -324,7 +323,7 @@ impl World {
 
     /// Returns all cut links, each in one direction.
     pub fn cuts(&self) -> impl Iterator<Item = (NodeId, NodeId)> {
-        self.network.cuts()
+        self.network.cut.iter().copied()
     }
 
     /// Returns the options of a link.

@@ -17,8 +17,8 @@ type Link = (NodeId, NodeId);
 pub(super) struct Network {
     everywhere: LinkOptions,
     /// The links with options of their own.
-    special: SortedMap<Link, LinkOptions>,
-    cut: SortedSet<Link>,
+    pub(super) special: SortedMap<Link, LinkOptions>,
+    pub(super) cut: SortedSet<Link>,
     /// When the last message on each FIFO link arrives.
     last_due: SortedMap<Link, Time>,
     /// The messages on each FIFO link, in the order in which they must arrive.
@@ -42,28 +42,8 @@ impl Network {
         self.special.clear();
     }
 
-    pub(super) fn set_options(&mut self, link: Link, options: LinkOptions) {
-        self.special.insert(link, options);
-    }
-
     pub(super) fn is_cut(&self, link: Link) -> bool {
         !self.cut.is_empty() && self.cut.contains(&link)
-    }
-
-    pub(super) fn cut(&mut self, link: Link) {
-        self.cut.insert(link);
-    }
-
-    pub(super) fn heal(&mut self, link: Link) {
-        self.cut.remove(&link);
-    }
-
-    pub(super) fn heal_everything(&mut self) {
-        self.cut.clear();
-    }
-
-    pub(super) fn cuts(&self) -> impl Iterator<Item = Link> {
-        self.cut.iter().copied()
     }
 
     pub(super) fn is_lost(&mut self, link: Link) -> bool {
@@ -95,7 +75,6 @@ impl Network {
         self.lines.get(&link)?.iter().position(|other| *other == id)
     }
 
-    /// Returns the link in whose line a message is.
     pub(super) fn link_of(&self, id: Sequence) -> Option<Link> {
         self.lines.iter().find(|(_, line)| line.contains(&id)).map(|(link, _)| *link)
     }

@@ -20,7 +20,6 @@ impl Observer for () {
     fn saw(&mut self, _now: Time, _event: WorldEvent<'_>) {}
 }
 
-/// Passes each event to both observers.
 impl<A: Observer + ?Sized, B: Observer + ?Sized> Observer for (&mut A, &mut B) {
     fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
         self.0.saw(now, event);

@@ -23,17 +23,16 @@ impl World {
 
     /// Cuts a link in one direction. A message in flight is lost if the link is still cut when it would arrive.
     pub fn cut(&mut self, from: NodeId, to: NodeId) {
-        self.network.cut((from, to));
+        self.network.cut.insert((from, to));
     }
 
     /// Heals a link in one direction.
     pub fn heal(&mut self, from: NodeId, to: NodeId) {
-        self.network.heal((from, to));
+        self.network.cut.remove(&(from, to));
     }
 
-    /// Heals all links.
-    pub fn heal_everything(&mut self) {
-        self.network.heal_everything();
+    pub(crate) fn heal_everything(&mut self) {
+        self.network.cut.clear();
     }
 
     /// Changes the options of all links, for messages sent from now on. Replaces the options of single links.
@@ -43,7 +42,7 @@ impl World {
 
     /// Changes the options of one link in one direction, for messages sent from now on.
     pub fn set_link(&mut self, from: NodeId, to: NodeId, options: LinkOptions) {
-        self.network.set_options((from, to), options);
+        self.network.special.insert((from, to), options);
     }
 
     /// Crashes a node. It loses its memory and its timers; [`CrashFate`](kvs_core::disk::CrashFate) decides about
@@ -179,14 +178,12 @@ impl World {
 
     /// Duplicates a message that is in flight or held. Returns false if there is no such message.
     pub fn duplicate_message(&mut self, id: Sequence, observer: &mut dyn Observer) -> bool {
-        let envelope = match self.queue.ticket(id) {
-            Some(ticket) => match self.queue.get_mut(ticket) {
-                Some(Due::Arrival(envelope)) => Some(envelope.clone()),
-                _ => None,
-            },
-            None => self.held.iter().find(|(held, _)| *held == id).map(|(_, envelope)| envelope.clone()),
+        let envelope = match self.queue.find(id) {
+            Some((_, Due::Arrival(envelope))) => Some(envelope),
+            Some(_) => None,
+            None => self.held.iter().find(|(held, _)| *held == id).map(|(_, envelope)| envelope),
         };
-        let Some(envelope) = envelope else { return false };
+        let Some(envelope) = envelope.cloned() else { return false };
         let twin = self.queue.next_sequence();
         self.network.line_up_behind((envelope.from, envelope.to), id, twin);
         self.put_on_link(twin, Envelope { sent: self.now.time, ..envelope }, observer);
@@ -199,15 +196,8 @@ impl World {
         if self.blocked.remove(&id) {
             return true;
         }
-        let Some(ticket) = self.queue.ticket(id) else {
-            return false;
-        };
-        if !matches!(self.queue.get_mut(ticket), Some(Due::Arrival(_))) {
-            return false;
-        }
-        if let Some(Due::Arrival(envelope)) = self.queue.cancel(ticket) {
-            self.held.push((id, envelope));
-        }
+        let Some(envelope) = self.take_travelling(id) else { return false };
+        self.held.push((id, envelope));
         true
     }
 
@@ -251,13 +241,8 @@ impl World {
     }
 
     fn take_travelling(&mut self, id: Sequence) -> Option<Envelope> {
-        let ticket = self.queue.ticket(id)?;
-        if !matches!(self.queue.get_mut(ticket), Some(Due::Arrival(_))) {
-            return None;
-        }
-        match self.queue.cancel(ticket) {
-            Some(Due::Arrival(envelope)) => Some(envelope),
-            _ => None,
-        }
+        let (ticket, Due::Arrival(_)) = self.queue.find(id)? else { return None };
+        let Due::Arrival(envelope) = self.queue.cancel(ticket)? else { return None };
+        Some(envelope)
     }
 }

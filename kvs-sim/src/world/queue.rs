@@ -68,16 +68,15 @@ impl<T> Queue<T> {
         Ticket { sequence, slot }
     }
 
-    /// Removes and returns the earliest event.
     pub(super) fn pop(&mut self) -> Option<(Time, Sequence, T)> {
         self.skip_cancelled();
         let Reverse((_, _, slot)) = self.heap.pop()?;
+        debug_assert!(self.slots[slot as usize].is_some(), "canceled events were skipped");
         let waiting = self.slots[slot as usize].take()?;
         self.free.push(slot);
         Some((waiting.at, waiting.sequence, waiting.what))
     }
 
-    /// Returns the time of the earliest event.
     pub(super) fn next_at(&mut self) -> Option<Time> {
         self.skip_cancelled();
         self.heap.peek().map(|Reverse((at, _, _))| *at)
@@ -95,7 +94,6 @@ impl<T> Queue<T> {
         }
     }
 
-    /// Removes an event from the queue.
     pub(super) fn cancel(&mut self, ticket: Ticket) -> Option<T> {
         let slot = self.slots.get_mut(ticket.slot as usize)?;
         let waiting = slot.take_if(|waiting| waiting.sequence == ticket.sequence)?;
@@ -110,14 +108,17 @@ impl<T> Queue<T> {
     }
 
     /// Finds an event by its number, with a linear search.
-    #[expect(clippy::cast_possible_truncation, reason = "slots are numbered by u32 when they are made")]
-    pub(super) fn ticket(&self, sequence: Sequence) -> Option<Ticket> {
-        let slot =
-            self.slots.iter().position(|slot| slot.as_ref().is_some_and(|waiting| waiting.sequence == sequence))?;
-        Some(Ticket { sequence, slot: slot as u32 })
+    pub(super) fn find(&self, sequence: Sequence) -> Option<(Ticket, &T)> {
+        for (slot, waiting) in (0..).zip(&self.slots) {
+            if let Some(waiting) = waiting
+                && waiting.sequence == sequence
+            {
+                return Some((Ticket { sequence, slot }, &waiting.what));
+            }
+        }
+        None
     }
 
-    /// Returns the number of queued events.
     pub(super) fn len(&self) -> usize {
         self.slots.len() - self.free.len()
     }
@@ -125,14 +126,6 @@ impl<T> Queue<T> {
     /// Iterates over all queued events, in no particular order.
     pub(super) fn iter(&self) -> impl Iterator<Item = (Time, Sequence, &T)> {
         self.slots.iter().flatten().map(|waiting| (waiting.at, waiting.sequence, &waiting.what))
-    }
-
-    pub(super) fn get_mut(&mut self, ticket: Ticket) -> Option<&mut T> {
-        self.slots
-            .get_mut(ticket.slot as usize)?
-            .as_mut()
-            .filter(|waiting| waiting.sequence == ticket.sequence)
-            .map(|w| &mut w.what)
     }
 }
 

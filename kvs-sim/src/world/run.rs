@@ -34,8 +34,7 @@ impl World {
         }
     }
 
-    /// Returns the moment right after the next event; None if there is none.
-    pub fn next_moment(&mut self) -> Option<Moment> {
+    pub(crate) fn next_moment(&mut self) -> Option<Moment> {
         self.queue.next_at().map(|next| self.now.after_event(next))
     }
 
@@ -101,7 +100,6 @@ impl World {
         }
     }
 
-    /// Removes a message from those that are held.
     pub(super) fn take_held(&mut self, id: Sequence) -> Option<Envelope> {
         let index = self.held.iter().position(|(held, _)| *held == id)?;
         self.blocked.remove(&id);
@@ -116,7 +114,6 @@ impl World {
         self.run(to, Event::Receive { from, message }, observer);
     }
 
-    /// Executes one step of a node, with its effects.
     pub(super) fn run(&mut self, node: NodeId, event: Event, observer: &mut dyn Observer) {
         let slot = &mut self.nodes[node.index()];
         if let Some(pins) = &mut self.pins {
@@ -132,7 +129,11 @@ impl World {
             None => process.step(event, host),
             Some(guard) => {
                 let mut event = Some((event, host));
-                let mut step = || event.take().map_or((), |(event, host)| process.step(event, host));
+                let mut step = || {
+                    if let Some((event, host)) = event.take() {
+                        process.step(event, host);
+                    }
+                };
                 if let Err(message) = guard.catch(&mut step) {
                     self.first_panic.get_or_insert((node, message));
                     has_panicked = true;
