@@ -33,8 +33,10 @@ impl Client {
     /// Runs an operation, and returns its outcome when it is known or the client has given up.
     pub fn call(&self, op: KVSOperation) -> Outcome {
         let message = Message::Invoke(Arc::new(Call { op, to: None }));
-        let is_sent = self.calls.send(Envelope { from: NodeId::OUTSIDE, message }).is_ok();
-        self.outcomes.recv().ok().filter(|_| is_sent).unwrap_or(Outcome::Maybe)
+        match self.calls.send(Envelope { from: NodeId::OUTSIDE, message }) {
+            Ok(()) => self.outcomes.recv().unwrap_or(Outcome::Maybe),
+            Err(_) => Outcome::Maybe,
+        }
     }
 
     /// Lets the client send random requests by itself, as in the simulator, until the result is dropped. `start` and

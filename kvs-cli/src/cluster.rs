@@ -102,11 +102,6 @@ impl Cluster {
         self.members.iter().map(|member| member.address.clone()).collect()
     }
 
-    /// Returns the process of a server.
-    pub fn process_of(&self, node: NodeId) -> Option<usize> {
-        self.members.iter().position(|member| member.nodes.contains(&node))
-    }
-
     /// Returns the nodes of a process.
     pub fn nodes(&self, member: usize) -> &[NodeId] {
         &self.members[member].nodes
@@ -117,8 +112,7 @@ impl Cluster {
         self.members[member].process.is_some()
     }
 
-    /// Returns the process ID, unless the process was killed.
-    pub fn process_id(&self, member: usize) -> Option<u32> {
+    pub(crate) fn process_id(&self, member: usize) -> Option<u32> {
         self.members[member].process.as_ref().map(Child::id)
     }
 
@@ -286,8 +280,7 @@ impl Cluster {
         text
     }
 
-    /// Returns the path of a process's log.
-    pub fn log_path(&self, member: usize) -> PathBuf {
+    fn log_path(&self, member: usize) -> PathBuf {
         self.data.join(format!("process-{}.log", member + 1))
     }
 
@@ -298,7 +291,6 @@ impl Cluster {
     }
 }
 
-/// Reserves the port of the process at this place.
 fn reserve(first_port: u16, place: u16) -> Result<TcpListener> {
     let port = if first_port == 0 { Some(0) } else { first_port.checked_add(place) };
     let port = port.ok_or_else(|| error(format!("--port {first_port} leaves too few ports: choose a lower one")))?;

@@ -12,13 +12,13 @@ use std::time::{Duration, Instant};
 
 /// How long the other side may take to accept a connection, to complete the handshake, and to confirm that data has
 /// arrived.
-pub const PATIENCE: Duration = Duration::from_secs(5);
+pub(crate) const PATIENCE: Duration = Duration::from_secs(5);
 /// The maximum number of incoming connections, if the process may open at least twice as many files.
 const CONNECTIONS: usize = 512;
 
 /// A connection. Its copies share one file descriptor.
 #[derive(Clone)]
-pub struct Connection(Arc<Shared>);
+pub(crate) struct Connection(Arc<Shared>);
 
 struct Shared {
     stream: TcpStream,
@@ -29,7 +29,7 @@ struct Shared {
 
 impl Connection {
     /// Sets the options of a connection, and begins its handshake.
-    pub fn new(stream: TcpStream) -> io::Result<Self> {
+    pub(crate) fn new(stream: TcpStream) -> io::Result<Self> {
         stream.set_nodelay(true)?;
         // Otherwise, a client whose machine has lost its power would stay connected forever.
         rustix::net::sockopt::set_socket_keepalive(&stream, true)?;
@@ -46,13 +46,13 @@ impl Connection {
     }
 
     /// Ends the handshake: from now on, the other side may be silent for as long as it likes.
-    pub fn establish(&self) -> io::Result<()> {
+    pub(crate) fn establish(&self) -> io::Result<()> {
         self.0.is_established.store(true, Ordering::Relaxed);
         self.0.stream.set_read_timeout(None)
     }
 
     /// Ends both directions, so that the threads that use them end, too.
-    pub fn hang_up(&self) {
+    pub(crate) fn hang_up(&self) {
         self.0.hang_up();
     }
 }
@@ -93,7 +93,7 @@ impl Write for Connection {
 }
 
 /// The incoming connections of a process, the oldest first.
-pub struct Admission {
+pub(crate) struct Admission {
     max: usize,
     open: Vec<Weak<Shared>>,
 }
@@ -112,7 +112,7 @@ impl Admission {
     /// this one if there are none.
     ///
     /// A process that knows the secret needs only a moment for its handshake, so strangers can't keep it out.
-    pub fn admit(&mut self, connection: &Connection) -> io::Result<()> {
+    pub(crate) fn admit(&mut self, connection: &Connection) -> io::Result<()> {
         loop {
             self.open.retain(|open| open.strong_count() > 0);
             if self.open.len() < self.max {

@@ -23,8 +23,7 @@ const USED: &str = "used";
 const OPTIONS: [&str; 4] = ["values", "journal", "engine", "file-lines"];
 
 /// The files of a node at its start.
-pub struct Opened {
-    /// The real files.
+pub(crate) struct Opened {
     pub directory: Directory,
     /// Their content, and what they are known to have lost.
     pub disk: Disk,
@@ -36,7 +35,7 @@ pub struct Opened {
 /// another node or store wrote the files, or if the directory was used and has lost all of them.
 ///
 /// Syncs them, because the process that wrote them may have ended before it could do so.
-pub fn open(path: &Path, name: &str, architecture: &Architecture) -> Result<Opened, StorageFault> {
+pub(crate) fn open(path: &Path, name: &str, architecture: &Architecture) -> Result<Opened, StorageFault> {
     let used = mark_of_use(path)?;
     let mut directory = Directory::open(path)?;
     check_store(&mut directory, &format!("{}, node {name}", store(architecture)))?;
@@ -69,8 +68,7 @@ pub fn open(path: &Path, name: &str, architecture: &Architecture) -> Result<Open
     Ok(Opened { directory, disk, warnings })
 }
 
-/// Whether the node with this directory has run before.
-pub fn has_run(path: &Path) -> bool {
+pub(crate) fn has_run(path: &Path) -> bool {
     path.with_extension(USED).exists()
 }
 
@@ -89,13 +87,11 @@ fn mark_of_use(path: &Path) -> Result<PathBuf, StorageFault> {
     Ok(used)
 }
 
-/// Creates an empty file that survives a power failure.
 fn create_durably(path: &Path) -> io::Result<()> {
     File::create(path)?.sync_all()?;
     File::open(path.with_file_name("."))?.sync_all()
 }
 
-/// Returns how many bytes at the end of a log belong to no record.
 fn unreadable_bytes(file: &str, content: &[u8], architecture: &Architecture) -> u64 {
     match architecture.versioned().map(|options| &options.engine) {
         Some(EngineOptions::FlatFile(options)) if file == engine::STORE => options.unreadable_bytes(content),
@@ -146,7 +142,7 @@ fn check_store(directory: &mut Directory, store: &str) -> Result<(), StorageFaul
 /// Carries out all pending writes in the directory. When this returns, they survive a power failure.
 ///
 /// Syncs where the node has asked for it, and each time that the next write concerns another file.
-pub fn write_out(disk: &mut Disk, directory: &mut Directory) -> Result<(), StorageFault> {
+pub(crate) fn write_out(disk: &mut Disk, directory: &mut Directory) -> Result<(), StorageFault> {
     let mut unsynced = Unsynced::default();
     for (write, is_synced) in disk.pending_with_syncs() {
         match write {
@@ -181,10 +177,8 @@ pub fn write_out(disk: &mut Disk, directory: &mut Directory) -> Result<(), Stora
     Ok(())
 }
 
-/// What was written since the last sync.
 #[derive(Default)]
 struct Unsynced<'a> {
-    /// The file that was written.
     content: Option<&'a String>,
     /// Whether a file was created, renamed or removed.
     names: bool,

@@ -66,7 +66,6 @@ pub struct Host {
     damage_marks: &'static [Mark],
     /// What is wrong with the files, until the node has booted.
     warnings: Vec<String>,
-    /// The node's name in what it prints.
     name: String,
     prints_events: bool,
 }
@@ -183,7 +182,6 @@ impl Host {
         }
     }
 
-    /// Passes an event to the node and carries out the effects.
     fn step(&mut self, event: Event) {
         let is_boot = matches!(event, Event::Boot);
         let clocks = Clocks {

@@ -6,14 +6,14 @@
 //! | | in the simulator | here |
 //! |---|---|---|
 //! | clocks, timers, randomness | `world` | [`host`] |
-//! | disk | `world` | [`files`]: a real directory, synced before a message leaves that needs it |
-//! | messages | `world` | [`network`]: TCP, limited by [`connection`] and encrypted by [`seal`] |
+//! | disk | `world` | `files`: a real directory, synced before a message leaves that needs it |
+//! | messages | `world` | [`network`]: TCP, limited by `connection` and encrypted by [`seal`] |
 //! | clients | `server::Client` | the same node, behind [`client`] |
 //!
 //! [`server`] puts these together as one process, and [`cluster`] starts, pauses and kills such processes on one
-//! machine. [`survival`] says which of them must not die. [`session`] sends single requests, and [`load`] random ones,
-//! whose history the checkers judge. [`maelstrom`] replaces the network by standard input and output, for the test
-//! program of that name. [`text`] decodes the files that users write.
+//! machine. `survival` says which of them must not die. `session` sends single requests, and [`load`] random ones,
+//! whose history the checkers judge. `maelstrom` replaces the network by standard input and output, for the test
+//! program of that name. `text` decodes the files that users write.
 
 use std::fmt::Display;
 use std::io::{self, Write};
@@ -21,18 +21,18 @@ use std::io::{self, Write};
 pub mod client;
 pub mod cluster;
 mod command;
-pub mod connection;
-pub mod files;
+mod connection;
+mod files;
 pub mod host;
 pub mod load;
-pub mod maelstrom;
+mod maelstrom;
 pub mod network;
 pub mod seal;
 pub mod server;
-pub mod session;
+mod session;
 mod store;
-pub mod survival;
-pub mod text;
+mod survival;
+mod text;
 
 pub use command::main;
 pub use store::{assign, parse_store};
@@ -57,7 +57,6 @@ pub fn error(sentence: impl Into<String>) -> Error {
     Error::Message(sentence.into())
 }
 
-/// Prints a result to standard output.
 fn print(text: impl Display) -> Result<()> {
     let mut output = io::stdout();
     write!(output, "{text}").and_then(|()| output.flush()).map_err(Error::Output)
@@ -78,7 +77,6 @@ fn end_on_panic() {
     }));
 }
 
-/// Returns a random number from the operating system.
 fn random() -> u64 {
     // Without it, nodes with equal delays could block each other, and clients could share request IDs.
     getrandom::u64().unwrap_or_else(|why| {

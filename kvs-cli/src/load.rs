@@ -74,7 +74,7 @@ impl Load {
         while !self.is_over.load(Ordering::Relaxed) {
             place += 1;
             let key = self.key(self.generation(), luck.choose(KEYS));
-            let value = Value::new(&format!("{number}.{place}")).unwrap_or_default();
+            let value = Value::abridged(&format!("{number}.{place}"));
             let op = if luck.choose(2) == 0 { KVSOperation::Get(key) } else { KVSOperation::Put(key, value) };
             if matches!(client.call(op), Outcome::Ok(_)) {
                 self.replies.fetch_add(1, Ordering::Relaxed);
@@ -96,9 +96,12 @@ impl Load {
     /// Reads every key that was in use. If a write is lost, the read shows it. Fails if the store does not reply within
     /// `patience`.
     pub fn read_all(&self, client: &Client, patience: Duration) -> Result<()> {
-        let keys =
-            (0..=self.generation()).flat_map(|generation| (0..KEYS).map(move |place| self.key(generation, place)));
-        keys.map(KVSOperation::Get).try_for_each(|op| insist(client, &op, patience))
+        for generation in 0..=self.generation() {
+            for place in 0..KEYS {
+                insist(client, &KVSOperation::Get(self.key(generation, place)), patience)?;
+            }
+        }
+        Ok(())
     }
 
     /// Writes the history as Jepsen does. `kvs check` and the page read it.
@@ -171,16 +174,14 @@ impl Load {
     }
 
     fn key(&self, generation: u64, place: u32) -> Key {
-        Key::new(&format!("{:08x}.{generation}.{place}", self.run)).unwrap_or_default()
+        Key::abridged(&format!("{:08x}.{generation}.{place}", self.run))
     }
 }
 
-/// Returns the time since the load began.
 fn since(began: Instant) -> Time {
     Time::from_us(u64::try_from(began.elapsed().as_micros()).unwrap_or(u64::MAX))
 }
 
-/// Returns the balance of an account that was read.
 fn balance(response: &KVSResponse) -> Option<u32> {
     match response.values()? {
         [] => Some(Traffic::FIRST_BALANCE),

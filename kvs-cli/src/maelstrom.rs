@@ -29,7 +29,7 @@ const QUEUE: usize = 4_096;
 /// The workload of Maelstrom's clients. The user must name it, because the protocol doesn't, and `read` has another
 /// meaning in each workload.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Workload {
+pub(crate) enum Workload {
     /// A map of registers: `read`, `write` and `cas`. Must be linearizable.
     LinKv,
     /// Messages that all nodes must get in the end: `broadcast` and `read`.
@@ -66,7 +66,7 @@ const NO_MATCH: u32 = 22;
 
 /// Runs this process's share of a store, until the input ends. `data`: where its nodes keep their files; without it,
 /// they forget all in a crash.
-pub fn run(architecture: &Architecture, workload: Workload, data: Option<&Path>) -> Result<()> {
+pub(crate) fn run(architecture: &Architecture, workload: Workload, data: Option<&Path>) -> Result<()> {
     let unreadable = |why| error(format!("standard input: {why}"));
     let mut lines = BufReader::new(text::decode(stdin()).map_err(unreadable)?).lines();
     let mut next = || {
@@ -182,7 +182,6 @@ fn serve(workload: Workload, client: &Client, message: &Value) -> std::result::R
     }
 }
 
-/// Returns Maelstrom's code for a refusal.
 fn code(why: KVStoreError) -> u32 {
     match why {
         KVStoreError::KeyNotFound => NO_SUCH_KEY,
@@ -260,7 +259,6 @@ impl Router {
         NodeId(u32::try_from(id).unwrap_or(client.0))
     }
 
-    /// Returns the process of a node.
     fn process(&self, node: NodeId) -> Option<usize> {
         if node.0 < self.servers {
             return self.nodes.iter().position(|nodes| nodes.contains(&node));

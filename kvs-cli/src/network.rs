@@ -32,7 +32,6 @@ const GREETING_MAX: u32 = 1 << 16;
 /// The pause before a lost connection is opened again. It doubles, up to [`PATIENCE`], while the other side refuses
 /// this process.
 const RETRY: Duration = Duration::from_millis(100);
-/// The maximum number of complaints that a process remembers.
 const COMPLAINTS: usize = 1_000;
 
 /// What every process of a cluster knows.
@@ -44,7 +43,6 @@ pub struct ClusterConfig {
     pub addresses: Addresses,
 }
 
-/// What travels on a connection.
 #[derive(Serialize, Deserialize)]
 enum Frame {
     /// The first frame of the side that has opened the connection, with the nodes of its process.
@@ -168,7 +166,6 @@ impl Network {
         Ok(())
     }
 
-    /// Serves a connection on a thread of its own.
     fn serve(self: &Arc<Self>, stream: TcpStream, from: &str, admission: &mut Admission) -> io::Result<()> {
         let connection = Connection::new(stream)?;
         admission.admit(&connection)?;

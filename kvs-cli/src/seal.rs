@@ -106,7 +106,7 @@ pub type Incoming = BufReader<Box<dyn Read + Send>>;
 pub type Outgoing = BufWriter<Box<dyn Write + Send>>;
 
 /// Encrypts a connection, if there is a secret. Fails if the other side does not know it.
-pub fn seal(connection: &Connection, secret: Option<&Secret>, side: Side) -> io::Result<(Incoming, Outgoing)> {
+pub(crate) fn seal(connection: &Connection, secret: Option<&Secret>, side: Side) -> io::Result<(Incoming, Outgoing)> {
     let Some(Secret(secret)) = secret else {
         return Ok((BufReader::new(Box::new(connection.clone())), BufWriter::new(Box::new(connection.clone()))));
     };
@@ -150,7 +150,6 @@ fn read_record(source: &mut impl Read) -> io::Result<Vec<u8>> {
     Ok(record)
 }
 
-/// Decrypts what it reads.
 struct Decrypter {
     source: BufReader<Connection>,
     keys: Arc<StatelessTransportState>,

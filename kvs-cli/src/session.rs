@@ -24,7 +24,7 @@ use crate::{Error, Result, error};
 const PATIENCE: Duration = Duration::from_millis(300);
 
 /// A client that runs on the thread of its caller, and asks only servers that are up.
-pub struct Session {
+pub(crate) struct Session {
     architecture: Architecture,
     id: NodeId,
     client: Client,
@@ -35,7 +35,7 @@ pub struct Session {
 
 impl Session {
     /// Connects to the cluster of these servers. Requests go to the first of them that is up, if it has the key.
-    pub fn open(addresses: &[String], secret: Option<Secret>) -> Result<Self> {
+    pub(crate) fn open(addresses: &[String], secret: Option<Secret>) -> Result<Self> {
         let (cluster, contacted) = find(addresses, secret.as_ref())?;
         let (architecture, id) = (cluster.architecture.clone(), new_id());
         let (network, inboxes) = Network::join(cluster, [id], secret, false);
@@ -48,19 +48,20 @@ impl Session {
         Ok(Self { architecture, id, client, network, calls, inbox })
     }
 
-    /// Returns the store and its options.
-    pub fn architecture(&self) -> &Architecture {
+    pub(crate) fn architecture(&self) -> &Architecture {
         &self.architecture
     }
 
     /// Runs an operation. Fails if the store doesn't support it.
-    pub fn call(&mut self, op: KVSOperation) -> Result<Outcome> {
+    pub(crate) fn call(&mut self, op: KVSOperation) -> Result<Outcome> {
         self.check_call(&op)?;
         if op == KVSOperation::GetAll {
             return self.read_all();
         }
         let servers = self.servers_to_read_before(&op);
-        if let Some(key) = op.written().filter(|_| !servers.is_empty()) {
+        if let Some(key) = op.written()
+            && !servers.is_empty()
+        {
             let read = |server: &NodeId| Call { op: KVSOperation::Get(key.clone()), to: Some(*server) };
             // A write that doesn't know what it replaces could succeed without effect.
             if !self.run(servers.iter().map(read).collect())?.iter().any(|read| matches!(read, Outcome::Ok(_))) {
@@ -72,13 +73,17 @@ impl Session {
 
     /// Runs operations as they are, one after the other, such as those of a transaction. Runs none if the store doesn't
     /// support one of them.
-    pub fn call_all(&mut self, operations: Vec<KVSOperation>) -> Result<Vec<Outcome>> {
+    pub(crate) fn call_all(&mut self, operations: Vec<KVSOperation>) -> Result<Vec<Outcome>> {
         operations.iter().try_for_each(|op| self.check_call(op))?;
         self.run(operations.into_iter().map(|op| Call { op, to: None }).collect())
     }
 
     /// Subscribes to changes of the keys with this prefix, and passes each notice to `act` until that fails.
-    pub fn subscribe(self, prefix: Key, act: impl Fn(String) -> Result<()> + Send + Sync + 'static) -> Result<()> {
+    pub(crate) fn subscribe(
+        self,
+        prefix: Key,
+        act: impl Fn(String) -> Result<()> + Send + Sync + 'static,
+    ) -> Result<()> {
         let watch =
             Arc::new(Watch { server: self.client.router().server(0).ok_or_else(stopped)?, prefix, is_on: true });
         self.check("subscribe", |client| Input::Watch { client, watch: watch.clone() })?;
@@ -124,10 +129,9 @@ impl Session {
         })
     }
 
-    /// Asks every shard for its keys.
     fn read_all(&mut self) -> Result<Outcome> {
         let shards = self.client.router().map().view().shards.len();
-        let server = |shard| self.client.router().server(shard).filter(|_| shards > 1);
+        let server = |shard| if shards > 1 { self.client.router().server(shard) } else { None };
         let calls = (0..shards).map(|shard| Call { op: KVSOperation::GetAll, to: server(shard) }).collect();
         let mut all = Vec::new();
         for outcome in self.run(calls)? {
@@ -141,7 +145,6 @@ impl Session {
         Ok(Outcome::Ok(KVSResponse::Items(all.into())))
     }
 
-    /// Runs operations, one after the other.
     fn run(&mut self, calls: Vec<Call>) -> Result<Vec<Outcome>> {
         let count = calls.len();
         for call in calls {

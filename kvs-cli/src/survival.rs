@@ -19,7 +19,7 @@ const KEYS_MAX: u32 = 1_000;
 
 /// Returns a sentence for each process whose death stops the store, or some of its shards. `processes` has the nodes of
 /// each process.
-pub fn warnings(architecture: &Architecture, processes: &[Vec<NodeId>]) -> Vec<String> {
+pub(crate) fn warnings(architecture: &Architecture, processes: &[Vec<NodeId>]) -> Vec<String> {
     let names = Names::new(architecture);
     let warning = |nodes: &Vec<NodeId>| {
         let Loss { is_total, loses_data } = Experiment::new(architecture).kill(nodes)?;
@@ -33,17 +33,14 @@ pub fn warnings(architecture: &Architecture, processes: &[Vec<NodeId>]) -> Vec<S
 
 /// How much of a store takes writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Availability {
-    /// Every shard.
+pub(crate) enum Availability {
     All,
-    /// Some shards, but not all.
     Partial,
-    /// No shard.
     Stopped,
 }
 
 /// Finds out what is left of a store if all its processes have ended, and these nodes don't start again.
-pub fn without(architecture: &Architecture, absent: &[NodeId]) -> Availability {
+pub(crate) fn without(architecture: &Architecture, absent: &[NodeId]) -> Availability {
     let (mut experiment, mut probes) = (Experiment::new(architecture), probes(architecture));
     let mut servers: Vec<NodeId> = architecture.server_ids().collect();
     experiment.fill(&probes);
@@ -60,7 +57,6 @@ pub fn without(architecture: &Architecture, absent: &[NodeId]) -> Availability {
     }
 }
 
-/// What the death of a process costs.
 struct Loss {
     /// Whether no shard takes writes.
     is_total: bool,
@@ -109,7 +105,6 @@ impl Experiment {
         self.wait();
     }
 
-    /// Returns the shards that take no write.
     fn stopped(&mut self, probes: &[Probe]) -> Vec<usize> {
         (0..probes.len()).filter(|shard| self.call(&probes[*shard].0).is_none()).collect()
     }
@@ -150,14 +145,13 @@ impl Experiment {
 /// A write and a read of the same key.
 type Probe = (KVSOperation, KVSOperation);
 
-/// Returns a probe for each shard.
 fn probes(architecture: &Architecture) -> Vec<Probe> {
-    let value = Value::new("1").unwrap_or_default();
+    let value = Value::abridged("1");
     if !architecture.workload().has_keys() {
         return vec![(KVSOperation::Keyless(Keyless::Add(value)), KVSOperation::Keyless(Keyless::Read))];
     }
     let client = architecture.new_client(0);
-    let mut keys: Vec<Key> = (0..KEYS_MAX).filter_map(|number| Key::new(&format!("k{number}")).ok()).collect();
+    let mut keys: Vec<Key> = (0..KEYS_MAX).map(|number| Key::abridged(&format!("k{number}"))).collect();
     keys.sort_by_key(|key| client.router().shard(key));
     keys.dedup_by_key(|key| client.router().shard(key));
     keys.into_iter().map(|key| (KVSOperation::Put(key.clone(), value.clone()), KVSOperation::Get(key))).collect()

@@ -5,7 +5,7 @@ use std::io::{Cursor, Error, ErrorKind, Read, Result};
 /// Returns a text as UTF-8, without a byte order mark. It may be in UTF-16, as Windows PowerShell writes it.
 ///
 /// Ends of lines stay as they are: every parser takes CRLF. UTF-8 is passed on as it arrives, and is not validated.
-pub fn decode(mut source: impl Read + 'static) -> Result<Box<dyn Read>> {
+pub(crate) fn decode(mut source: impl Read + 'static) -> Result<Box<dyn Read>> {
     let mut bytes = Vec::new();
     source.by_ref().take(4).read_to_end(&mut bytes)?;
     // Without a mark, the zeros in the first character show the encoding: all our formats begin with ASCII.
