@@ -12,7 +12,6 @@ use super::story::Story;
 
 /// The least number of events and inputs between two keyframes. Replaying that many takes well under 5 ms.
 const EVERY: u64 = 512;
-/// The most keyframes kept.
 const KEPT_MAX: usize = 160;
 /// The fewest keyframes kept when memory is short.
 const KEPT_MIN: usize = 10;
@@ -33,7 +32,6 @@ pub(super) struct Present {
 #[derive(Clone)]
 pub(super) struct Totals {
     pub(super) check: LiveCheck,
-    /// The number of trace entries.
     pub(super) entries: usize,
     /// The number of client operations called.
     pub(super) operations: usize,
@@ -82,7 +80,6 @@ impl Present {
         Self { replay, seen }
     }
 
-    /// The number of events and inputs so far.
     pub(super) fn progress(&self) -> u64 {
         self.replay.progress()
     }
@@ -143,7 +140,6 @@ impl Keyframes {
         Self { kept: vec![first], most: KEPT_MAX }
     }
 
-    /// Returns the last keyframe at or before a step.
     pub(super) fn before(&self, step: u64) -> &Present {
         self.last_of(|keyframe| keyframe.progress() <= step)
     }
@@ -196,7 +192,6 @@ impl Keyframes {
         is_enough
     }
 
-    /// Drops the keyframes after a step.
     pub(super) fn forget_after(&mut self, step: u64) {
         self.kept.retain(|keyframe| keyframe.progress() <= step);
     }

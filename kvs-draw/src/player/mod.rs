@@ -249,8 +249,10 @@ impl Player {
     /// the write was lost.
     pub fn before_broken(&self) -> Option<Time> {
         let Anomaly { kind, subject, at, .. } = self.broken()?.anomaly;
-        let called = self.history().operation(subject).map(|operation| operation.called);
-        let since = called.filter(|_| kind == AnomalyKind::WrongAnswer).unwrap_or(at);
+        let since = match self.history().operation(subject) {
+            Some(operation) if kind == AnomalyKind::WrongAnswer => operation.called,
+            _ => at,
+        };
         let earliest = at.as_us().saturating_sub(REWOUND_MAX.as_us());
         Some(Time::from_us(since.as_us().max(earliest).saturating_sub(1)))
     }
@@ -544,8 +546,8 @@ impl Player {
 
     /// Pauses if the last step violated a guarantee, unless the user has already played past this violation.
     pub fn pause_at_violation(&mut self) -> bool {
-        let Some(anomaly) = self.timeline.broken().filter(|_| self.stops) else { return false };
-        if self.passed.contains(&(anomaly.kind, self.inputs_done())) {
+        let Some(anomaly) = self.timeline.broken() else { return false };
+        if !self.stops || self.passed.contains(&(anomaly.kind, self.inputs_done())) {
             return false;
         }
         self.broken = Some(Broken { anomaly: anomaly.clone(), progress: self.progress() });
@@ -590,7 +592,6 @@ impl Player {
         Changes::BRANCH
     }
 
-    /// Makes a change of the recording undoable.
     fn add_branch(&mut self, index: usize, tail: Vec<(Moment, Input)>) {
         self.done.push(Branch { index, tail });
         self.undone.clear();
@@ -661,7 +662,6 @@ impl Player {
         self.begin(recording)
     }
 
-    /// Returns to the run that this one has replaced.
     fn restore_replaced(&mut self) -> Changes {
         let Some(replaced) = self.replaced.pop() else { return Changes::default() };
         let left = self.leave();
@@ -669,7 +669,6 @@ impl Player {
         self.return_to(replaced)
     }
 
-    /// Returns to the run that had replaced this one.
     fn return_to_replacing(&mut self) -> Changes {
         let Some(replacing) = self.replaced_by.pop() else { return Changes::default() };
         let left = self.leave();
@@ -688,9 +687,4 @@ impl Player {
         (self.done, self.undone) = (done, undone);
         changes
     }
-}
-
-/// Whether a message travels on a link. Those between a client and the user don't.
-pub fn is_on_a_link(message: &Message) -> bool {
-    message.is_between_nodes()
 }

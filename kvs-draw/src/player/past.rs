@@ -54,7 +54,6 @@ impl Observer for RequestCounts {
     }
 }
 
-/// The load on a store at one moment.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct LoadSample {
     step: u64,
@@ -63,7 +62,6 @@ pub(crate) struct LoadSample {
     pub(crate) servers: Vec<ServerLoad>,
 }
 
-/// The load on a server at one moment.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ServerLoad {
     /// The number of messages and timers that wait.
@@ -135,7 +133,9 @@ impl Past {
     /// Notes a step, unless it has been noted before.
     pub(super) fn note(&mut self, present: &Present, anomaly: Option<&Anomaly>) {
         let (step, world) = (present.progress(), present.replay.sim().world());
-        if let Some(anomaly) = anomaly.filter(|_| self.anomalies.last().is_none_or(|(last, _)| *last < step)) {
+        if let Some(anomaly) = anomaly
+            && self.anomalies.last().is_none_or(|(last, _)| *last < step)
+        {
             push(&mut self.anomalies, (step, anomaly.clone()));
         }
         let period = |time: Time| time.as_us() / SAMPLE_EVERY;
@@ -213,7 +213,6 @@ fn push<T>(all: &mut Vec<T>, new: T) {
     all.push(new);
 }
 
-/// Adds the state of a server if it has changed.
 fn note_state(all: &mut Vec<ServerState>, replay: &Replay, node: NodeId, from: Option<NodeId>) {
     if node.index() >= SERVERS_MAX {
         return;

@@ -104,12 +104,10 @@ pub fn lit(player: &Player, text: &str) -> Result<Lit, String> {
         return Ok(Lit::Link(a.min(b), a.max(b)));
     }
     // `hold` takes a message pattern, so the parser can read the text as one.
-    match parsed(player, &format!("hold {text}")) {
-        Ok((_, lines)) => match lines.into_iter().next().map(|line| line.statement) {
-            Some(Statement::Message { pattern, index: None, .. }) => Ok(Lit::Messages(pattern)),
-            _ => Err(format!("`{text}` is no node, link or message of this store")),
-        },
-        Err(_) => Err(format!("`{text}` is no node, link or message of this store")),
+    let first = parsed(player, &format!("hold {text}")).ok().and_then(|(_, lines)| lines.into_iter().next());
+    match first.map(|line| line.statement) {
+        Some(Statement::Message { pattern, index: None, .. }) => Ok(Lit::Messages(pattern)),
+        _ => Err(format!("`{text}` is no node, link or message of this store")),
     }
 }
 

@@ -49,17 +49,14 @@ impl Story {
         self.trace.entries()
     }
 
-    /// The number of the first entry that is kept.
     pub(super) fn first_entry(&self) -> usize {
         self.first_entry
     }
 
-    /// The first step whose totals are known.
     pub(super) fn first_step(&self) -> u64 {
         self.first_step
     }
 
-    /// The last step whose totals are known.
     pub(super) fn last_step(&self) -> u64 {
         self.first_step + self.steps.len().saturating_sub(1) as u64
     }
@@ -106,7 +103,6 @@ impl Story {
         self.first_entry = entries;
     }
 
-    /// Drops all entries made after a step.
     pub(super) fn rewind(&mut self, step: u64) {
         let Some(Extent { entries, events }) = self.extent_at(step) else { return };
         self.trace.truncate(entries - self.first_entry);

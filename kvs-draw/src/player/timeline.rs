@@ -37,10 +37,8 @@ pub(super) struct Timeline {
     broken: Option<Anomaly>,
 }
 
-/// The target of a seek.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Goal {
-    /// An instant.
     Time(Time),
     /// The moment after this many events and inputs.
     Step(u64),
@@ -85,7 +83,6 @@ impl Timeline {
         &self.past
     }
 
-    /// The states of the servers around the present.
     pub(super) fn server_states(&self, is_playing: bool) -> Ref<'_, [ServerState]> {
         self.past.server_states(&self.recording, &self.keyframes, &self.present, self.story.last_step(), is_playing)
     }
@@ -98,7 +95,6 @@ impl Timeline {
         self.story.history()
     }
 
-    /// The number of recorded inputs up to the present.
     pub(super) fn inputs_done(&self) -> usize {
         self.present.replay.inputs_done()
     }
@@ -120,12 +116,10 @@ impl Timeline {
         self.story.trace()
     }
 
-    /// The number of the first trace entry that is kept.
     pub(super) fn first_entry(&self) -> usize {
         self.story.first_entry()
     }
 
-    /// The number of calls and returns up to the present.
     pub(super) fn history_events(&self) -> usize {
         self.story.extent_at(self.progress()).map_or(0, |extent| extent.events)
     }
@@ -219,12 +213,10 @@ impl Timeline {
         self.keyframes.note(&self.present);
     }
 
-    /// The violation caused by the last event or input.
     pub(super) fn broken(&self) -> Option<&Anomaly> {
         self.broken.as_ref()
     }
 
-    /// The target of the current seek, if there is one.
     pub(super) fn goal(&self) -> Option<Goal> {
         self.goal
     }
@@ -294,7 +286,6 @@ impl Timeline {
         self.goal = Some(Goal::Time(self.present.moment().time + span));
     }
 
-    /// Ends the current seek where it is.
     pub(super) fn stop_seek(&mut self) {
         self.goal = None;
     }
@@ -329,7 +320,6 @@ impl Timeline {
         self.goal = Some(Goal::Time(now));
     }
 
-    /// Discards everything after the present.
     fn forget_beyond_present(&mut self) {
         self.story.rewind(self.progress());
         self.past.rewind(self.progress());

@@ -13,7 +13,7 @@ use kvs_sim::{Fate, Input, Operation, TraceEntry, TraceEvent};
 use crate::figure::canvas::breadth;
 use crate::figure::faults::Stamp;
 use crate::figure::{Run, count};
-use crate::player::{ServerState, is_on_a_link};
+use crate::player::ServerState;
 
 /// The most trace entries that are read before the present, and after it.
 const ENTRIES_MAX: usize = 6_000;
@@ -209,7 +209,7 @@ impl<'a> Events<'a> {
             };
             let is_hidden =
                 || run.hides(from) || run.hides(to) || run.view.hidden.iter().any(|it| *it == message.kind());
-            is_worth && is_on_a_link(message) && !is_hidden()
+            is_worth && message.is_between_nodes() && !is_hidden()
         });
     }
 

@@ -10,7 +10,7 @@ use kvs_sim::{
 
 use super::lanes::{Comparison, Lane};
 use crate::model::sentence;
-use kvs_draw::player::{Player, RunState, is_on_a_link};
+use kvs_draw::player::{Player, RunState};
 
 /// How long a late message is held.
 const LATE: Span = Span::from_secs(1);
@@ -71,7 +71,7 @@ impl ChangedMessage {
     pub fn about(entry: &TraceEntry, index: usize) -> Option<(Self, NodeId)> {
         match &entry.what {
             TraceEvent::Sent { to, message, .. } | TraceEvent::Delivered { to, message, .. }
-                if is_on_a_link(message) =>
+                if message.is_between_nodes() =>
             {
                 Some((Self::InTrace(index), *to))
             }
