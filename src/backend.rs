@@ -128,7 +128,6 @@ impl Backend<KeyValue> for Abd {
     }
 }
 
-/// Declares the built-in engines of the server of versioned values.
 macro_rules! engines {
     ($($(#[$about:meta])* $Name:ident = $engine:expr;)*) => {$(
         $(#[$about])*

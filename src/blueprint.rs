@@ -13,7 +13,6 @@ use kvs_sim::explore::CustomCheck;
 use crate::guard::CatchUnwind;
 use crate::{Error, Random};
 
-/// Creates a check for one run.
 pub(crate) type NewCheck = fn() -> Box<dyn CustomCheck>;
 
 /// The name of a composed store that is not in the catalog.

@@ -87,7 +87,7 @@ pub(crate) fn add_to<V: Crdt>(mut blueprint: Blueprint) -> Blueprint {
 
 /// Returns an update, mostly of one key. Reads would show nothing that the checks don't see.
 fn random_request<V: Crdt>(random: &mut Random<'_>) -> Op {
-    let key = Key::new(random.pick(&["k1", "k1", "k1", "k2"])).unwrap_or_default();
+    let key = Key::abridged(random.pick(&["k1", "k1", "k1", "k2"]));
     Change::<V, _>::Update(V::random_update(random)).to_op(key)
 }
 
@@ -101,7 +101,6 @@ struct Laws<V> {
     recent: BTreeMap<Key, Vec<V>>,
 }
 
-/// Iterates over the values at all replicas.
 fn values(runner: &Runner) -> impl Iterator<Item = (NodeId, &Key, &Stored)> {
     let stores = runner.architecture().server_ids().filter_map(|node| {
         let StorageRef::Lattice(store) = runner.world().node(node).as_server()?.storage() else { return None };

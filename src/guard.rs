@@ -38,7 +38,6 @@ pub(crate) fn catch<T>(code: impl FnOnce() -> T) -> Result<T, String> {
     result.map_err(|_| LAST_PANIC.take().unwrap_or_else(|| "panicked".into()))
 }
 
-/// Catches the panics of steps in a simulated world.
 pub(crate) struct CatchUnwind;
 
 impl Guard for CatchUnwind {

@@ -175,7 +175,6 @@ fn checked_step<M: StateMachine>(before: &M, command: &M::Command) -> (M, M::Res
     (after, response)
 }
 
-/// The machine `M` as the model of the search for a linearization.
 #[derive(Clone)]
 struct MachineModel<M>(PhantomData<M>);
 

@@ -20,7 +20,6 @@ pub trait Routing {
     fn add_to(self, blueprint: &mut Blueprint);
 }
 
-/// Declares the built-in routers.
 macro_rules! routers {
     ($($(#[$about:meta])* $Name:ident,)*) => {$(
         $(#[$about])*

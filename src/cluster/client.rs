@@ -95,7 +95,6 @@ impl<V: Crdt> Client<'_, V> {
     }
 }
 
-/// Implements the requests to stores of strings.
 macro_rules! strings {
     ($($Values:ty),*) => {$(
         impl Client<'_, $Values> {

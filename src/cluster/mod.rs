@@ -201,7 +201,6 @@ impl<V> Cluster<V> {
         node.ok_or_else(|| Error::Invalid(format!("there is no server {name}, only {}", self.servers().join(", "))))
     }
 
-    /// Returns the first server that takes requests.
     pub(crate) fn first_server(&self) -> NodeId {
         self.runner.architecture().asked_ids().next().unwrap_or(NodeId(0))
     }
@@ -275,7 +274,6 @@ impl Cluster<KVStoreSMR> {
     }
 }
 
-/// The notifications that clients have got.
 #[derive(Default)]
 struct Notices(Vec<(NodeId, Notice)>);
 

@@ -72,8 +72,10 @@ impl CustomCheck for Agreement {
             let writes = || operations.iter().filter(|other| other.op().writes(key));
             let ends = writes().map(|write| write.ended.as_ref().map_or(Time::MAX, |ended| ended.at));
             let is_written = writes().any(|write| write.ended.as_ref().is_some_and(|it| it.outcome.is_success()));
-            let values = answer.values().filter(|_| operation.called >= ends.fold(calm, Time::max) + RECOVERY)?;
-            Some((index, key, values, is_written))
+            if operation.called < ends.fold(calm, Time::max) + RECOVERY {
+                return None;
+            }
+            Some((index, key, answer.values()?, is_written))
         });
         let reads: Vec<_> = reads.collect();
         let wrong = reads.iter().find_map(|(index, key, values, is_written)| {

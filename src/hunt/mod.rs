@@ -144,7 +144,6 @@ impl Hunt {
         Ok(Summary { guarantee, servers: store.servers, faults, runs, undecided, requests, answered })
     }
 
-    /// Returns the chosen faults that can happen in a store.
     fn possible_faults(&self, store: &Architecture) -> Faults {
         if store.has_views() && self.faults.contains(Fault::Resharding) {
             return self.faults;
@@ -275,7 +274,6 @@ pub struct Summary {
     pub answered: u64,
 }
 
-/// Prints the same text as `Display`.
 impl fmt::Debug for Summary {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         fmt::Display::fmt(self, f)

@@ -22,7 +22,13 @@ const EVENTS_MAX: u32 = 200;
 /// Plays a few rounds. In each, clients ask for one key, and a server restarts right after it has sent something.
 pub(super) fn open(run: &mut RandomRun<'_>, faults: Faults, seed: u64) -> Result<(), Breach> {
     let mut opening = Opening { run, faults, random: Stream::new(seed.rotate_left(32), Purpose::Workload), calls: 0 };
-    (0..ROUNDS).try_for_each(|_| if opening.random.choose(2) == 0 { opening.race() } else { opening.comeback() })
+    for _ in 0..ROUNDS {
+        match opening.random.choose(2) {
+            0 => opening.race()?,
+            _ => opening.comeback()?,
+        }
+    }
+    Ok(())
 }
 
 struct Opening<'r, 'a> {

@@ -12,16 +12,13 @@ use crate::blueprint::{Blueprint, UNNAMED};
 use crate::violation::operations_text;
 use crate::{Error, Failure, NodeId, Seed};
 
-/// Where reports are written, relative to the working directory.
 const FOLDER: &str = "target/kvs-zoo";
 
 impl Failure {
-    /// Reports the run that a search has found and shrunk.
     pub(crate) fn found(finding: &Finding, seed: Seed, store: &Blueprint) -> Error {
         Error::Failed(Box::new(Self { is_shrunk: true, ..Self::new(finding, seed, store) }))
     }
 
-    /// Reports the run of a cluster.
     pub(crate) fn happened(finding: &Finding, store: &Blueprint) -> Error {
         Error::Failed(Box::new(Self::new(finding, Seed(finding.recording.seed), store)))
     }

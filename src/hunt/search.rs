@@ -54,9 +54,9 @@ impl Search {
         let progress = expects_progress.then_some::<NewCheck>(|| Box::new(Progress));
         Ok(Self {
             request: blueprint.request,
-            goal: guarantee.filter(|_| own.is_none()),
+            goal: if own.is_none() { guarantee } else { None },
             checks: [blueprint.invariants, own, progress].into_iter().flatten().collect(),
-            processes: store.server_ids().filter(|_| is_process).collect(),
+            processes: if is_process { store.server_ids().collect() } else { Vec::new() },
             has_ending: is_process || !matches!(guarantee, Some(Guarantee::Convergence | Guarantee::Durability)),
         })
     }
@@ -87,14 +87,16 @@ impl CustomSearch for Search {
             servers => (RECOVERY, servers.iter().copied().map(Some).collect()),
         };
         let requests = targets.iter().flat_map(|to| [(*to, "k1"), (*to, "k2")]).zip(FIRST_NUMBER..);
-        let call = |((to, key), number)| {
-            Some(Call { op: self.request(number, source).or_else(|| Key::new(key).ok().map(Op::Get))?, to })
-        };
-        let mut calls: Vec<Call> = requests.filter_map(call).collect();
-        let put = |to: &NodeId| {
-            Some(Call { op: Op::Put(Key::new("k1").ok()?, Value::new(&format!("last{}", to.0)).ok()?), to: Some(*to) })
-        };
-        calls.extend(self.processes.iter().filter(|_| self.request.is_none()).filter_map(put));
+        let mut calls = Vec::new();
+        for ((to, key), number) in requests {
+            calls.push(Call { op: self.request(number, source).unwrap_or_else(|| Op::Get(Key::abridged(key))), to });
+        }
+        if self.request.is_none() {
+            for server in &self.processes {
+                let op = Op::Put(Key::abridged("k1"), Value::abridged(&format!("last{}", server.0)));
+                calls.push(Call { op, to: Some(*server) });
+            }
+        }
         (pause, calls)
     }
 

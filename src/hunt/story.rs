@@ -16,7 +16,6 @@ use super::search::check_that_run_ends;
 use crate::NodeId;
 use crate::violation::milliseconds;
 
-/// What happens in a run.
 pub(super) struct Story {
     /// The lines, each with whether it is a detail: a message of a built-in protocol, or the state of a process.
     lines: Vec<(String, bool)>,
@@ -148,7 +147,6 @@ impl Story {
         self.add(entry.time, &line, is_detail);
     }
 
-    /// Whether a message is one of a user's protocol.
     fn is_own(&self, message: &Message) -> bool {
         self.is_process && matches!(message, Message::Peer(_))
     }
@@ -165,7 +163,7 @@ impl Story {
             Input::Crash(node) => {
                 let writes: Vec<_> = self.writes.extract_if(.., |(writer, ..)| writer == node).collect();
                 let pending = writes.iter().find(|(_, write, _)| *write > world.disk(*node).durable());
-                self.unsynced = pending.filter(|_| world.is_up(*node)).map(|(.., at)| *at);
+                self.unsynced = if world.is_up(*node) { pending.map(|(.., at)| *at) } else { None };
             }
             Input::Call { .. } | Input::Restart(_) | Input::DropNext(_) => {}
             input => self.add(time, &describe_input(input, world, &self.naming.names), false),
