@@ -13,7 +13,6 @@
 
 use alloc::sync::Arc;
 
-use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::{Machine, Sessions};

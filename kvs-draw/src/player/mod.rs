@@ -17,7 +17,7 @@ use std::cell::Ref;
 
 use kvs_core::catalog;
 use kvs_core::process::NodeId;
-use kvs_core::server::{Message, Node};
+use kvs_core::server::Node;
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::{Architecture, Names, OptionError};
 use kvs_sim::check::{Anomaly, AnomalyKind, Run};

@@ -3,7 +3,6 @@ use core::fmt;
 
 use kvs_core::process::NodeId;
 use kvs_core::server::Message;
-use kvs_core::time::Time;
 use kvs_core::zoo::{Architecture, Names};
 
 use crate::{Trace, TraceEntry, TraceEvent, describe};
