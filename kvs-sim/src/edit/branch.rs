@@ -117,7 +117,7 @@ impl Observer for TrafficRequest {
     fn saw(&mut self, _: Time, event: WorldEvent<'_>) {
         match event {
             WorldEvent::Fired { node, timer } if timer.get() == Some(&ClientTimer::NextRequest) => {
-                self.fired = Some(node)
+                self.fired = Some(node);
             }
             WorldEvent::Told { node, message: Message::Called(request) } if self.fired == Some(node) => {
                 self.requests.push(request.clone());

@@ -22,9 +22,9 @@ impl Process for Sleeper {
 
     fn boot(cx: &mut Context<'_, Self>) -> Self {
         if cx.me() == NodeId(0) {
-            cx.send(NodeId(1), ())
+            cx.send(NodeId(1), ());
         } else {
-            cx.set_timer(1, Span::from_ms(100))
+            cx.set_timer(1, Span::from_ms(100));
         }
         Self::default()
     }
