@@ -2,8 +2,8 @@
 //! [Maelstrom](https://github.com/jepsen-io/maelstrom), with Maelstrom's workloads.
 //!
 //! This crate is not Maelstrom, and executes no program by itself: [`set_engine`] supplies the engine. It uses only the
-//! public API of `kvs-core`, `kvs-check` and `kvs-sim`, and none of them knows of it. So it also shows how a store brings
-//! its own requests ([`Workload`]), checks and random runs.
+//! public API of `kvs-core`, `kvs-check` and `kvs-sim`, and none of them knows of it. So it also shows how a store
+//! brings its own requests ([`Workload`]), checks and random runs.
 //!
 //! ```
 //! use kvs_maelstrom::{Program, ProgramStore};

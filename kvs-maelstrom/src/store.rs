@@ -3,8 +3,10 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::any::Any;
+use core::ops::Range;
 
 use kvs_core::fault::Fault;
+use kvs_core::invariant::ClusterView;
 use kvs_core::process::{NodeId, Server};
 use kvs_core::server::ClientOptions;
 use kvs_core::time::Span;
@@ -66,6 +68,11 @@ impl StoreProtocol for Programs {
             Trouble::Nothing | Trouble::Network => &[Fault::Crash, Fault::Wipe],
         };
         vec![Claim::new(guarantee, ended_by)]
+    }
+
+    /// A program must survive only one crash: it has no disk, and may need the memory of all other servers.
+    fn is_stuck(&self, _store: &Architecture, servers: &Range<u32>, cluster: &dyn ClusterView) -> bool {
+        servers.clone().map(|server| cluster.incarnation(NodeId(server))).sum::<u32>() > 1
     }
 
     fn properties(&self) -> Properties {

@@ -310,7 +310,7 @@ pub enum Refusal {
     /// The store's values have no versions.
     #[error("this store can't create a key only if it doesn't exist: its values have no versions")]
     NoVersions,
-    /// A versioned store supports only put and get, and so does a program from outside.
+    /// A versioned store supports only put and get.
     #[error("this store supports only put and get")]
     OfVersions,
     /// A batch is empty or too long.

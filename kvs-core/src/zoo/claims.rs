@@ -39,7 +39,7 @@ pub enum Guarantee {
     Convergence,
     /// An acknowledged write is kept until another one replaces it, which may be a concurrent one.
     Durability,
-    /// Every reply of a user's program follows the rule of its workload, if that is not about keys.
+    /// Every reply follows the rule of the store's workload, if that is not about keys.
     Replies,
     /// Strict serializability: one order of all transactions explains every reply, and agrees with real time.
     StrictSerializability,

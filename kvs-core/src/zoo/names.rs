@@ -68,9 +68,9 @@ impl fmt::Display for GivenNames {
 }
 
 /// The names of an architecture's nodes: clients are `C1`, `C2`, …; the replicas of a shard are `A1`, `A2`, …; the view
-/// service is `VS`, the service of users' programs `KV`, the timestamp server `T1`; other servers have a letter for
-/// their role, such as `R1` for a replica. In a shard, its letter comes first: `AL1` is a proposer of shard A. Servers
-/// that run a user's program begin at `N0`. [`GivenNames`] replace these standard names.
+/// service is `VS`, a service `KV`, the timestamp server `T1`; other servers have a letter for
+/// their role, such as `R1` for a replica. In a shard, its letter comes first: `AL1` is a proposer of shard A.
+/// [`GivenNames`] replace these standard names.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Names {
     names: Vec<String>,

@@ -37,7 +37,8 @@ pub(crate) const HARNESS: Harness = Harness {
 const REPLY_TIME: Span = Span::from_secs(10);
 
 fn prepare(hunt: &mut Hunt) {
-    // Leaves out the faults that Maelstrom leaves out. A program has no disk, and need not recognise copies of a request.
+    // Leaves out the faults that Maelstrom leaves out. A program has no disk, and need not recognise copies of a
+    // request.
     let network = (hunt.faults)
         .without(&[Fault::Crash, Fault::Pause, Fault::Overload, Fault::Duplicate, Fault::Roaming])
         .without(&[Fault::Skew, Fault::Drift, Fault::EarlyTimer]);

@@ -433,7 +433,7 @@ fn read_back(architecture: &Architecture, history: &History) -> foreign::Report 
 /// Each store gets all kinds of requests, also those that it refuses, and then the same without an answer.
 #[test]
 fn the_export_of_every_store_is_read_back() {
-    const REQUESTS: [&str; 14] = [
+    const REQUESTS: [&str; 13] = [
         "put k=1",
         "put k=2 @1",
         "put j=3 ttl=1s",
@@ -447,7 +447,6 @@ fn the_export_of_every_store_is_read_back() {
         "add 2",
         "add pear",
         "read",
-        "echo hello",
     ];
     let kinds = ["mv-register", "lww", "lww-wrapper", "dom-pair", "causal", "joined-clock", "set", "counter"];
     let kinds = kinds.map(|kind| format!("values={kind}"));

@@ -31,8 +31,8 @@ const CATCH_UP: Span = Span::from_secs(2);
 const EVENTS_MAX: u64 = 2_000_000;
 /// Judging a run compares pairs of operations. So many pairs take about as long as one event.
 const PAIRS_PER_EVENT: u64 = 200;
-/// A step of a user's program takes about as long as this number of events.
-const PROGRAM_EVENTS: u64 = 10;
+/// A step of a black box takes about as long as this number of events.
+const BLACK_BOX_EVENTS: u64 = 10;
 
 /// A part of a run that an experiment can take away.
 #[derive(Clone, Copy)]
@@ -83,7 +83,7 @@ impl<'a> Lab<'a> {
             }
         }
         suspects.extend(changed_options(store, anomaly.guarantee));
-        let events = if store.is_black_box() { EVENTS_MAX / PROGRAM_EVENTS } else { EVENTS_MAX };
+        let events = if store.is_black_box() { EVENTS_MAX / BLACK_BOX_EVENTS } else { EVENTS_MAX };
         let is_small = *is_small;
         Self { record, anomaly, contradiction, is_small, witnesses, steps, suspects, events, is_exhausted: false }
     }
@@ -281,7 +281,7 @@ impl<'a> Lab<'a> {
 pub(super) fn is_fault(input: &Input, store: &Architecture) -> bool {
     match input {
         Input::LinksEverywhere(new) => *new != store.links,
-        // The judge of users' programs makes the links to services faster.
+        // A random run makes the links to a service faster.
         Input::LinksBetween(_, new) => is_worse(new, &store.links),
         Input::View { .. } => true,
         input => input.fault().is_some(),

@@ -18,12 +18,9 @@ use kvs_core::zoo::{Architecture, Role};
 use super::replicas::catching_up_time;
 use crate::world::{Observer, World, WorldEvent};
 
-/// Whether a store has stopped by design, because no server that may lead has the state any more. A black box must
-/// survive only one crash: it has no disk, and may need the memory of all other servers.
+/// Whether a store has stopped by design, because no server that may lead has the state any more.
 pub fn is_stuck(architecture: &Architecture, world: &World) -> bool {
-    let has_lost_memory = architecture.is_black_box() && world.crashes() > 1;
-    has_lost_memory
-        || architecture.groups().any(|servers| architecture.protocol.is_stuck(architecture, &servers, world))
+    architecture.groups().any(|servers| architecture.protocol.is_stuck(architecture, &servers, world))
         || lacks_damaged_server(architecture, world)
 }
 

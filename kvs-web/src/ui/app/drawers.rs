@@ -184,7 +184,8 @@ impl App {
             },
             Drawer::Schedule => {
                 let on_lesson = ctx.link().callback(Msg::Lesson);
-                html! { <schedule::ScheduleDialog program={architecture().program().cloned()} {send} {on_lesson} {on_close} /> }
+                let program = architecture().program().cloned();
+                html! { <schedule::ScheduleDialog {program} {send} {on_lesson} {on_close} /> }
             }
             Drawer::Help => help::help(on_close),
         }

@@ -52,7 +52,9 @@ pub fn Options(props: &OptionsProps) -> Html {
         });
         html! {
             <section class="panel options" aria-label="Options" data-testid="options">
-                if architecture.program().is_none() { <Composer store={props.store.clone()} send={props.send.clone()} /> }
+                if architecture.program().is_none() {
+                    <Composer store={props.store.clone()} send={props.send.clone()} />
+                }
                 <p class="hint">
                     { "All settings of this store. Changing one repeats the run with it. " }
                     <button class="quiet" onclick={reset} disabled={is_usual(architecture)}>
