@@ -169,3 +169,69 @@ pub(crate) fn switched_off(options: &dyn Options) -> Vec<&'static OptionSpec> {
     rules.retain(|rule| rule.mark.is_some() && options.get(rule.name) == Some(OptionValue::Switch(false)));
     rules
 }
+
+#[cfg(test)]
+mod tests {
+    use alloc::sync::Arc;
+
+    use super::*;
+    use crate::choice::{Purpose, Stream};
+    use crate::disk::{Disk, Honesty};
+    use crate::process::{Clocks, Context, Effect, Event, Host, NodeId, Process};
+    use crate::request::Request;
+    use crate::zoo::{Architecture, Servers};
+
+    rules! {
+        enum Rule {
+            /// The first rule.
+            First = ("first", "First", "broke the first rule"),
+            /// The second rule.
+            Second = ("second", "Second", "broke the second rule"),
+        }
+    }
+
+    /// Keeps the results of its calls.
+    #[derive(Clone, Debug)]
+    struct Asker([bool; 4]);
+
+    impl Process for Asker {
+        type Message = ();
+        type Timer = ();
+        type Options = RuleSet<Rule>;
+
+        fn boot(cx: &mut Context<'_, Self>) -> Self {
+            let calls = [(Rule::First, true), (Rule::First, false), (Rule::Second, true), (Rule::First, true)];
+            Self(calls.map(|(rule, applies)| cx.rule(rule, applies)))
+        }
+
+        fn on_request(&mut self, _: Request, _: &mut Context<'_, Self>) {}
+
+        fn on_message(&mut self, _: NodeId, (): (), _: &mut Context<'_, Self>) {}
+    }
+
+    /// Returns the results of the calls, and the rules that the marks name.
+    fn boot(store: &Architecture) -> ([bool; 4], Vec<&'static str>) {
+        let (mut node, mut effects) = (store.build().remove(0), Vec::new());
+        let (disk, choices) = (&mut Arc::new(Disk::new(Honesty::Honest)), &mut Stream::new(1, Purpose::Workload));
+        let clocks = Clocks::default();
+        node.step(Event::Boot, Host { me: NodeId(0), incarnation: 0, clocks, effects: &mut effects, disk, choices });
+        let rule = |effect: &Effect| match effect {
+            Effect::Mark { mark, .. } => store.rule_of(*mark).unwrap().name,
+            _ => panic!("{effect:?} is no mark"),
+        };
+        (node.get::<Asker>().unwrap().0, effects.iter().map(rule).collect())
+    }
+
+    #[test]
+    fn a_rule_that_is_off_is_false_and_leaves_one_mark() {
+        let mut store = Architecture::without_retries(Servers::<Asker>::new());
+        let (first, value) = store.options().find(|(option, _)| option.name == "first").unwrap();
+        assert_eq!((first.group, first.help, value), ("Safety", "The first rule.", OptionValue::Switch(true)));
+        assert_eq!(boot(&store), ([true, false, true, true], vec![]));
+        store.set("first", "off").unwrap();
+        assert_eq!(boot(&store), ([false, false, true, false], vec!["first"]));
+        store.set("first", "on").unwrap();
+        store.set("second", "off").unwrap();
+        assert_eq!(boot(&store), ([true, false, false, true], vec!["second"]));
+    }
+}
