@@ -404,7 +404,7 @@ fn written(op: &KVSOperation) -> Option<Written<'_>> {
 
 /// Returns the keys whose registers an operation needs; None for all.
 fn requested_keys(op: &KVSOperation) -> Option<Arc<[Key]>> {
-    (*op != KVSOperation::GetAll).then(|| op.keys().into())
+    if *op == KVSOperation::GetAll { None } else { Some(op.keys().into()) }
 }
 
 /// Returns the newest entry of each key.

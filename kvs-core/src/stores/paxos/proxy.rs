@@ -164,7 +164,10 @@ impl Proxy {
     /// for it.
     fn on_reply(&mut self, id: RequestId) -> Option<NodeId> {
         let sender = id.client.sender();
-        let waits = self.pending.get(&sender).is_some_and(|pending| pending.id == id);
-        waits.then(|| self.pending.remove(&sender)).map(|_| id.client.node)
+        if self.pending.get(&sender)?.id != id {
+            return None;
+        }
+        self.pending.remove(&sender);
+        Some(id.client.node)
     }
 }

@@ -166,9 +166,10 @@ impl Vr {
     /// replicas of the completion of the view change by sending STARTVIEW messages."
     fn start_view(&mut self, cx: &mut Cx<'_>) {
         let Status::ViewChange(change) = &self.status else { return };
-        let Some(mine) = change.offers.get(&self.me).filter(|_| change.offers.len() >= self.quorum() as usize) else {
+        let Some(mine) = change.offers.get(&self.me) else { return };
+        if change.offers.len() < self.quorum() as usize {
             return;
-        };
+        }
         let best = change.offers.values().max_by_key(|offer| (offer.last_normal, offer.last_op())).unwrap_or(mine);
         let is_behind = (mine.last_normal, mine.last_op()) < (best.last_normal, best.last_op());
         let taken = if is_behind && !cx.rule(Rule::LongestLog, true) { mine } else { best };
