@@ -8,14 +8,15 @@
 
 use crdts::{CmRDT, CvRDT};
 use criterion::{BatchSize, BenchmarkId, Criterion, Throughput, criterion_group, criterion_main};
+use kvs_core::catalog;
 use kvs_core::gossip::GossipConfig;
 use kvs_core::lattice::{MapUnion, Max, Merge, ReplicaId, SetUnion, VectorClock};
 use kvs_core::op::{KVSOperation, Key, Value};
 use kvs_core::process::NodeId;
 use kvs_core::server::Call;
 use kvs_core::time::{Span, Time};
-use kvs_core::zoo::{Architecture};
-use kvs_core::{catalog};
+use kvs_core::zoo::AnyProtocol;
+use kvs_core::zoo::Architecture;
 use kvs_sim::{Input, Sim};
 
 const SIZES: [u32; 2] = [10, 1_000];
@@ -104,7 +105,7 @@ fn rounds(c: &mut Criterion) {
         let architecture = Architecture {
             servers: replicas,
             clients: 1,
-            replication: ReplicationOptions::EpidemicGossip(GossipConfig {
+            protocol: AnyProtocol::new(GossipConfig {
                 gossip_interval: ROUND,
                 counter_limit: u32::MAX,
                 anti_entropy: false,

@@ -1,15 +1,15 @@
 //! The stores of the zoo, stepped directly with a queue of messages, without the simulator.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
+use kvs_core::catalog;
 use kvs_core::choice::{Purpose, Stream};
-use kvs_core::stores::{paxos};
 use kvs_core::disk::{Disk, Honesty};
-use kvs_core::process::{Clocks, Context, Effect, Event, NodeId, Process};
+use kvs_core::process::{Clocks, Effect, Event, Host, NodeId};
 use kvs_core::server::{Message, Node, Timer};
-use kvs_core::zoo::{Architecture};
-use kvs_core::{catalog};
+use kvs_core::stores::paxos;
+use kvs_core::zoo::Architecture;
 
 use super::{Store, request};
 
@@ -19,14 +19,16 @@ const AT_ALL_TIMES: [&str; 4] = ["IAmLeader", "Applied", "Truncate", "Lease"];
 struct Member {
     node: Node,
     disk: Arc<Disk>,
-    timers: BTreeSet<Timer>,
+    timers: Vec<Timer>,
 }
 
 pub(crate) struct Cluster {
     members: Vec<Member>,
     envelopes: VecDeque<(NodeId, NodeId, Message)>,
-    effects: Vec<Effect<Message, Timer>>,
+    effects: Vec<Effect>,
     luck: Stream,
+    /// The names of the protocol's timers, in the order in which they are fired.
+    timer_names: &'static [&'static str],
     /// The sequence number of each client's last request.
     asked: BTreeMap<NodeId, u32>,
     /// The server that clients contact.
@@ -74,22 +76,20 @@ impl Cluster {
         // The first server whose election timer fires becomes the leader. The view service sets up its view from pings.
         for _ in 0..20 {
             for node in 0..cluster.members.len() {
-                let has_leader =
-                    cluster.members.iter().any(|member| member.node.status().leads);
+                let has_leader = cluster.members.iter().any(|member| member.node.status().leads);
                 if has_leader && architecture.protocol.part().name == "raft" {
                     break;
                 }
-                let due = cluster.members[node].timers.pop_first();
+                let due = cluster.take_timer(node);
                 if let Some(timer) = due {
                     cluster.step(NodeId(u32::try_from(node).expect("few")), Event::Timer(timer));
                     cluster.deliver();
                 }
             }
         }
-        let is_asked = |member: &Member| match &member.node {
-            Node::Proxy(_) => true,
-            Node::Server(_) => member.node.status().leads,
-            _ => false,
+        let is_asked = |member: &Member| {
+            member.node.get::<paxos::Proxy>().is_some()
+                || (member.node.as_server().is_some() && member.node.status().leads)
         };
         if let Some(place) = cluster.members.iter().position(is_asked) {
             cluster.entry = NodeId(u32::try_from(place).expect("few"));
@@ -106,17 +106,24 @@ impl Cluster {
         let mut nodes = architecture.build();
         nodes.truncate(architecture.server_ids().len());
         let disk = || Arc::new(Disk::new(Honesty::Honest));
-        let member = |node| Member { node, disk: disk(), timers: BTreeSet::new() };
+        let member = |node| Member { node, disk: disk(), timers: Vec::new() };
         Self {
             members: nodes.into_iter().map(member).collect(),
             envelopes: VecDeque::new(),
             effects: Vec::new(),
             luck: Stream::new(1, Purpose::Workload),
+            timer_names: architecture.properties().timers,
             asked: BTreeMap::new(),
             entry: NodeId(0),
             answered: 0,
             messages: [0; 2],
         }
+    }
+
+    fn take_timer(&mut self, node: usize) -> Option<Timer> {
+        let timers = &mut self.members[node].timers;
+        let first = self.timer_names.iter().find_map(|name| timers.iter().position(|timer| timer.name() == *name))?;
+        Some(timers.swap_remove(first))
     }
 
     fn ask(&mut self, client: NodeId) {
@@ -125,10 +132,13 @@ impl Cluster {
         self.envelopes.push_back((client, self.entry, Message::Request(request(client, *sequence))));
     }
 
-    fn step(&mut self, to: NodeId, event: EventOf<Node>) {
+    fn step(&mut self, to: NodeId, event: Event) {
         let Member { node, disk, timers } = &mut self.members[to.index()];
         let effects = &mut self.effects;
-        node.step(event, &mut Context::new(to, 0, Clocks::default(), effects, disk, &mut self.luck));
+        node.step(
+            event,
+            Host { me: to, incarnation: 0, clocks: Clocks::default(), effects, disk, choices: &mut self.luck },
+        );
         // Writes are durable at once.
         let last = disk.last_write();
         if disk.durable() != last {
@@ -137,13 +147,9 @@ impl Cluster {
         for effect in self.effects.drain(..) {
             match effect {
                 Effect::Send { to: receiver, message, .. } => self.envelopes.push_back((to, receiver, message)),
-                Effect::SetTimer { timer, .. } => {
-                    timers.insert(timer);
-                }
-                Effect::CancelTimer(timer) => {
-                    timers.remove(&timer);
-                }
-                Effect::Mark { .. } | Effect::Changed(_) | Effect::Halt(_) => {}
+                Effect::SetTimer { timer, .. } if !timers.contains(&timer) => timers.push(timer),
+                Effect::CancelTimer(timer) => timers.retain(|running| *running != timer),
+                Effect::SetTimer { .. } | Effect::Mark { .. } | Effect::Changed(_) | Effect::Halt(_) => {}
             }
         }
     }
@@ -157,12 +163,12 @@ impl Cluster {
     fn deliver_one(&mut self) {
         let Some((from, to, message)) = self.envelopes.pop_front() else {
             // No message is in flight: requests are waiting to be batched, until a timer of the contacted server fires.
-            let timer = self.members[self.entry.index()].timers.pop_first().expect("a timer is set");
+            let timer = self.take_timer(self.entry.index()).expect("a timer is set");
             self.step(self.entry, Event::Timer(timer));
             return;
         };
         let count = self.members.len();
-        if !AT_ALL_TIMES.contains(&message.kind()) {
+        if !AT_ALL_TIMES.contains(&&*message.kind()) {
             self.messages[usize::from(from.index() >= count || to.index() >= count)] += 1;
         }
         if to.index() < count {
@@ -180,8 +186,9 @@ impl Store for Cluster {
     fn commit(&mut self, operations: u64) {
         // Let the leader send its periodic message, which tells acceptors what they may truncate.
         for place in 0..self.members.len() {
-            let timer = Timer::Paxos(paxos::Timer::SendIAmLeader);
-            if self.members[place].timers.remove(&timer) {
+            let timers = &mut self.members[place].timers;
+            if let Some(index) = timers.iter().position(|timer| timer.get() == Some(&paxos::Timer::SendIAmLeader)) {
+                let timer = timers.swap_remove(index);
                 self.step(NodeId(u32::try_from(place).expect("few")), Event::Timer(timer));
             }
         }

@@ -6,6 +6,7 @@ use kvs_core::catalog;
 use kvs_core::gossip::GossipConfig;
 use kvs_core::server::Traffic;
 use kvs_core::time::Span;
+use kvs_core::zoo::AnyProtocol;
 use kvs_core::zoo::Architecture;
 use kvs_sim::explore::Hunt;
 use kvs_sim::{Input, Sim};
@@ -16,7 +17,7 @@ pub(crate) fn gossiping_cluster(replicas: u32) -> Sim {
     let architecture = Architecture {
         servers: replicas,
         clients: 4,
-        replication: ReplicationOptions::EpidemicGossip(GossipConfig {
+        protocol: AnyProtocol::new(GossipConfig {
             gossip_interval: Span::from_ms(20),
             gossip_fanout: 2,
             ..GossipConfig::default()

@@ -8,10 +8,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
+use kvs_core::quorum::Counted;
 use kvs_core::rules::RuleSet;
 use kvs_core::stores::paxos::{Adopts, PaxosConfig, Rule};
 use kvs_core::stores::rabia::{self, AgreeOn, Coin, RabiaOptions, WithoutMajority};
-use kvs_core::quorum::Counted;
 
 use crate::models::paxos::{Agreeing, Chosen, Decided, FaultBudget};
 use crate::models::rabia::Slot;
@@ -111,7 +111,10 @@ fn reduced_models_have_the_same_outcomes() {
 #[test]
 #[ignore = "takes a minute and 1 GB: cargo test --manifest-path tests/peers/Cargo.toml model_checked -- --ignored"]
 fn reduced_model_of_two_candidates_has_the_same_outcomes() {
-    compare_with_reduced("both elect, votes are lost", &Agreeing::after_l1_has_crashed(PaxosConfig::default(), BOTH, false));
+    compare_with_reduced(
+        "both elect, votes are lost",
+        &Agreeing::after_l1_has_crashed(PaxosConfig::default(), BOTH, false),
+    );
 }
 
 fn compare_with_reduced(name: &str, model: &Agreeing) {
@@ -212,7 +215,8 @@ fn replicas_must_agree_on_a_request_not_on_a_bit() {
 #[test]
 fn replicas_persist_their_messages() {
     holds("a crash", &Slot::new(RabiaOptions::default(), [1, 1, 2], &[true], 1, 1), 100);
-    let forgetful = RabiaOptions { rules: RuleSet::default().with(rabia::Rule::PersistVotes, false), ..RabiaOptions::default() };
+    let forgetful =
+        RabiaOptions { rules: RuleSet::default().with(rabia::Rule::PersistVotes, false), ..RabiaOptions::default() };
     breaks(
         "a crash is forgotten",
         &Slot::new(forgetful, [1, 1, 2], &[true], 2, 1),

@@ -4,31 +4,18 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, RwLock};
 
 use kvs_core::choice::Choose;
-use kvs_core::stores::paxos::{Acceptor, Ballot, Cluster, Message, P2a, Paxos, PaxosConfig, Proposer, Timer};
 use kvs_core::disk::{CrashFate, Disk, Honesty};
-use kvs_core::process::{Clocks, Context, Effect, Event, NodeId};
+use kvs_core::process::{self, Clocks, Effect, Event, Host, NodeId, PeerMessage, Process, Server};
+use kvs_core::server;
+use kvs_core::stores::paxos::{Acceptor, Ballot, Cluster, Message, P2a, PaxosConfig, Proposer, Timer};
+use kvs_core::zoo::Architecture;
 use kvs_sim::explore::exhaustive::fingerprint_of;
 
 use super::names::{Mentions, mentions};
 
-#[derive(Clone)]
-enum Part {
-    Proposer(Box<Proposer>),
-    Acceptor(Acceptor),
-}
-
-impl Part {
-    fn step(&mut self, event: Event<Message, Timer>, cx: &mut Context<'_, Paxos>) {
-        match self {
-            Self::Proposer(proposer) => proposer.step(event, cx),
-            Self::Acceptor(acceptor) => acceptor.step(event, cx),
-        }
-    }
-}
-
 /// A proposer or acceptor with its disk.
 pub(super) struct Member {
-    part: Part,
+    part: Server,
     disk: Arc<Disk>,
     incarnation: u32,
     pub(super) fingerprint: u128,
@@ -41,15 +28,12 @@ pub(super) struct Member {
 }
 
 impl Member {
-    fn new(part: Part, disk: Arc<Disk>, incarnation: u32) -> Self {
-        let (fingerprint, mentions, role, promised) = match &part {
-            Part::Proposer(proposer) => {
-                let state = (proposer, incarnation);
-                (fingerprint_of(&state), mentions(&state), proposer.status().role.unwrap().name(), Ballot::default())
-            }
-            Part::Acceptor(acceptor) => {
-                (fingerprint_of(&remembered(acceptor)), Mentions::default(), "acceptor", acceptor.promised())
-            }
+    fn new(part: Server, disk: Arc<Disk>, incarnation: u32) -> Self {
+        let (fingerprint, mentions, role, promised) = if let Some(acceptor) = part.get::<Acceptor>() {
+            (fingerprint_of(&remembered(acceptor)), Mentions::default(), "acceptor", acceptor.promised())
+        } else {
+            let state = (part.get::<Proposer>().expect("the model has two roles"), incarnation);
+            (fingerprint_of(&state), mentions(&state), part.status().role.unwrap().name(), Ballot::default())
         };
         Self { part, disk, incarnation, fingerprint, mentions, role, promised }
     }
@@ -128,18 +112,24 @@ pub(super) struct Step {
 /// A cache of all steps. The same node in the same state always reacts in the same way, so each step is computed only
 /// once.
 pub(super) struct Steps {
-    pub(super) config: Arc<PaxosConfig>,
     pub(super) cluster: Arc<Cluster>,
+    /// All servers before their boot.
+    fresh: Vec<Server>,
     /// The steps by node, fingerprint of its state, and event.
     taken: RwLock<BTreeMap<(NodeId, u128, u128), Arc<Step>>>,
 }
 
 impl Steps {
     pub(super) fn new(config: PaxosConfig) -> Self {
-        let config = Arc::new(config);
         let nodes: Vec<NodeId> = (0..config.nodes()).map(NodeId).collect();
         let cluster = Arc::new(Cluster::new(&config, &nodes));
-        Self { config, cluster, taken: RwLock::default() }
+        let store = Architecture { servers: config.nodes(), ..Architecture::new(config) };
+        let fresh = store
+            .build()
+            .into_iter()
+            .filter_map(|node| if let server::Node::Server(server) = node { Some(server) } else { None })
+            .collect();
+        Self { cluster, fresh, taken: RwLock::default() }
     }
 
     /// Boots a node for the first time.
@@ -148,13 +138,7 @@ impl Steps {
     }
 
     fn boot_from(&self, node: NodeId, disk: Arc<Disk>, incarnation: u32) -> Step {
-        let part = match self.cluster.proposers.iter().position(|other| *other == node) {
-            Some(place) => {
-                let proposer_id = u32::try_from(place).expect("few") + 1;
-                Part::Proposer(Box::new(Proposer::new(self.config.clone(), self.cluster.clone(), proposer_id)))
-            }
-            None => Part::Acceptor(Acceptor::new(self.config.clone())),
-        };
+        let part = self.fresh[node.index()].clone();
         self.take(node, part, disk, incarnation, Event::Boot)
     }
 
@@ -170,10 +154,13 @@ impl Steps {
             return step.clone();
         }
         let event = match step_event {
-            StepEvent::Receives(Envelope { from, message, .. }) => {
-                Event::Receive { from: *from, message: message.clone() }
+            StepEvent::Receives(Envelope { from, message, .. }) => Event::Receive {
+                from: *from,
+                message: server::Message::Peer(PeerMessage::new(message.clone(), Proposer::describe)),
+            },
+            StepEvent::ElectionTimeout => {
+                Event::Timer(process::Timer::new(Timer::CheckIAmLeader, Proposer::describe_timer))
             }
-            StepEvent::ElectionTimeout => Event::Timer(Timer::CheckIAmLeader),
             StepEvent::Restarts => Event::Boot,
         };
         let step = if let StepEvent::Restarts = step_event {
@@ -188,23 +175,22 @@ impl Steps {
         step
     }
 
-    fn take(
-        &self,
-        node: NodeId,
-        mut part: Part,
-        mut disk: Arc<Disk>,
-        incarnation: u32,
-        event: Event<Message, Timer>,
-    ) -> Step {
+    fn take(&self, node: NodeId, mut part: Server, mut disk: Arc<Disk>, incarnation: u32, event: Event) -> Step {
         let mut effects = Vec::new();
-        part.step(event, &mut Context::new(node, incarnation, Clocks::default(), &mut effects, &mut disk, &mut First));
+        let clocks = Clocks::default();
+        part.step(
+            event,
+            Host { me: node, incarnation, clocks, effects: &mut effects, disk: &mut disk, choices: &mut First },
+        );
         // Disks take no time here.
         if disk.durable() != disk.last_write() {
             let last = disk.last_write();
             Arc::make_mut(&mut disk).reach_medium(last);
         }
         let sent = effects.into_iter().filter_map(|effect| match effect {
-            Effect::Send { to, message, .. } => Some(Arc::new(self.envelope(node, to, message))),
+            Effect::Send { to, message, .. } => {
+                Some(Arc::new(self.envelope(node, to, message.get::<Message>()?.clone())))
+            }
             _ => None,
         });
         let sent = sent.collect();

@@ -13,8 +13,8 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use kvs_core::consensus::LogCommand;
-use kvs_core::stores::paxos::{Adopts, Message, PaxosConfig};
 use kvs_core::process::NodeId;
+use kvs_core::stores::paxos::{Adopts, Message, PaxosConfig};
 use kvs_sim::explore::exhaustive::{Space, fingerprint_of};
 use member::{Envelope, Kind, Member, Step, StepEvent, Steps};
 use names::Mentions;
@@ -72,8 +72,7 @@ impl Agreeing {
     pub(crate) fn while_l1_leads_many(f: u32, safety: PaxosConfig, left: FaultBudget) -> Self {
         // With `Adopts::Any`, a new leader adopts the command of the acceptor with the lowest number, so names matter.
         let names_matter = safety.adopts == Adopts::Any;
-        let steps =
-            Arc::new(Steps::new(PaxosConfig { f, replicas: f + 1, proposers: 2, ..safety }));
+        let steps = Arc::new(Steps::new(PaxosConfig { f, replicas: f + 1, proposers: 2, ..safety }));
         let cluster = steps.cluster.clone();
         let mut all = Self {
             steps,
