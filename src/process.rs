@@ -72,10 +72,10 @@ pub use kvs_core::options::{option, options};
 /// ```
 #[doc(inline)]
 pub use kvs_core::process::Process;
-pub use kvs_core::process::{Context, Label};
+pub use kvs_core::process::{Color, Context, Label, MessageKind, Payload, RoundId, RoundStep, Routine};
 pub use kvs_core::request::Request;
 pub use kvs_core::rules::{RuleSet, rules};
-pub use kvs_core::status::{LogEntry, ServerRole, ServerStatus, ServerValues, Term};
+pub use kvs_core::status::{Ballot, LogEntry, ServerRole, ServerStatus, ServerValues, Term};
 pub use kvs_core::time::{Instant, Span, Time};
 pub use kvs_core::zoo::Servers;
 

@@ -84,7 +84,7 @@ mod prelude {
 
     pub(crate) use crate::op::{KVSOperation, KVSResponse, Key, RequestId, Value};
     pub(crate) use crate::options::{option, options};
-    pub(crate) use crate::process::{Context, Label, NodeId, Process};
+    pub(crate) use crate::process::{Color, Context, Label, MessageKind, NodeId, Process};
     pub(crate) use crate::request::Request;
     pub(crate) use crate::status::{LogEntry, ServerRole, ServerStatus, ServerValues};
     pub(crate) use crate::time::{Instant, Span, Time};

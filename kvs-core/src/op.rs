@@ -1,6 +1,7 @@
 //! Operations on a key-value store, and their responses.
 
 use alloc::borrow::Cow;
+use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::fmt;
@@ -177,6 +178,14 @@ impl Commands for NoBatch {
 }
 
 impl KVSOperation {
+    /// Returns the operation as text for a narrow place: `x=1` for a put.
+    pub fn brief(&self) -> String {
+        match self {
+            Self::Put(key, value) => format!("{key}={value}"),
+            _ => format!("{self}"),
+        }
+    }
+
     /// The maximum number of keys in one operation.
     pub const KEYS_MAX: usize = 16;
 

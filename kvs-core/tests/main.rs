@@ -5,4 +5,5 @@
 mod crash_points;
 mod damage;
 mod engines;
+mod message_kinds;
 mod smr;

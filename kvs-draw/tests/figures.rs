@@ -304,6 +304,28 @@ fn given_names_survive_printing() {
     }
 }
 
+#[test]
+fn the_messages_of_every_store_have_their_own_look() {
+    for store in catalog::stores() {
+        let player = run(&format!("zoo {}\ntraffic every 100ms\nrun 2s", store.name));
+        for entry in player.trace() {
+            if let kvs_sim::TraceEvent::Sent { message, .. } = &entry.what
+                && message.is_between_nodes()
+            {
+                let label = message.label();
+                assert!(label.is_idle || label.look().name == label.kind, "{}: {}", store.name, label.kind);
+            }
+        }
+    }
+}
+
+#[test]
+fn a_log_of_a_stores_own_entry_type_is_drawn() {
+    let player = run("zoo followers\nput x=1 expect ok\nrun 500ms");
+    let description = wide(Figure::Logs, &player).description;
+    assert!(description.contains("S2, follower, term 1; 1: put x=1, committed"), "{description}");
+}
+
 /// The texts of one lesson's figure of each kind, from top to bottom, and what a screen reader says.
 #[test]
 fn figures_match_the_approved_ones() {

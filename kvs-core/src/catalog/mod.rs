@@ -168,7 +168,10 @@ pub fn message_kinds() -> Vec<&'static str> {
     KINDS
         .get_or_init(|| {
             Box::new(distinct(
-                Message::common_kinds().chain(all().flat_map(|store| store.properties().messages).copied()),
+                Message::common_kinds()
+                    .iter()
+                    .chain(all().flat_map(|store| store.properties().messages))
+                    .map(|kind| kind.name),
             ))
         })
         .clone()

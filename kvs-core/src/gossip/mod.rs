@@ -15,6 +15,7 @@ mod peers;
 mod rumor;
 
 use alloc::boxed::Box;
+use alloc::string::String;
 use alloc::sync::Arc;
 use core::fmt;
 
@@ -33,8 +34,7 @@ use crate::lattice::{ReplicaId, VectorClock};
 use crate::op::Value;
 use crate::op::{Key, ShownValues};
 use crate::options::{Condition, GOSSIP, SAFETY, choices, options};
-use crate::process::Label;
-use crate::process::Payload;
+use crate::process::{Color, Label, MessageKind, Payload, Routine};
 use crate::process::{Context, Event, Mark, NodeId, Protocol};
 use crate::request::Write;
 use crate::rules::{RuleSet, rules};
@@ -250,6 +250,17 @@ impl Message {
     }
 }
 
+/// The kinds of [`Message`].
+pub(crate) const KINDS: &[MessageKind] = &[
+    MessageKind::new("Mail", Color::Data, "direct mail: a change, sent to all others at once").routine(Routine::Always),
+    MessageKind::new("Rumor", Color::Proposal, "a rumor: the sender's recent changes").routine(Routine::OnceKnown),
+    MessageKind::new("RumorAck", Color::Ack, "the reply to a rumor: was it new?").routine(Routine::Always),
+    MessageKind::new("Digest", Color::Query, "anti-entropy: a summary of all the sender's data")
+        .routine(Routine::Always),
+    MessageKind::new("DigestReply", Color::Answer, "anti-entropy: what differs").routine(Routine::Always),
+    MessageKind::new("MissingData", Color::Repair, "anti-entropy: the requested data").routine(Routine::Always),
+];
+
 impl Payload for Message {
     fn carries(&self, write: &Write) -> bool {
         self.items().iter().any(|item| item.id.key == write.key && write.is_in(&item.value.values()))
@@ -257,6 +268,14 @@ impl Payload for Message {
 
     fn replaces(&self, key: &Key, value: &Value) -> bool {
         self.items().iter().any(|item| item.id.key == *key && !item.value.values().contains(value))
+    }
+
+    fn brief(&self) -> Option<String> {
+        match self.items() {
+            [] => None,
+            items @ ([_] | [_, _]) => Some(format!("gossip {}", fmt::from_fn(|f| write_items(f, items)))),
+            _ => Some("gossip".into()),
+        }
     }
 }
 

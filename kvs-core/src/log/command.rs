@@ -1,3 +1,4 @@
+use alloc::string::{String, ToString};
 use alloc::sync::Arc;
 use core::fmt;
 
@@ -32,6 +33,14 @@ impl LogCommand {
     /// Whether the command contains this write.
     pub fn carries(&self, write: &Write) -> bool {
         write.is_among(self.requests())
+    }
+
+    /// Returns the command as text for a narrow place: `x=1` for a put.
+    pub fn brief(&self) -> String {
+        match self.requests() {
+            [only] => only.op.brief(),
+            _ => self.to_string(),
+        }
     }
 
     /// Makes a command from requests; a no-op if there are none.

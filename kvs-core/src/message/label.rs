@@ -1,8 +1,9 @@
 use alloc::borrow::Cow;
-use alloc::string::String;
+use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 use core::fmt::{self, Debug, Display, Write as _};
 
+use super::{Color, MessageKind, RoundId, RoundStep, Routine};
 use crate::op::{Key, Value};
 use crate::request::Write;
 
@@ -10,8 +11,9 @@ use crate::request::Write;
 pub struct Label<'a> {
     /// The name in schedules, such as `AppendEntries`. It is one word.
     pub kind: Cow<'static, str>,
-    /// Whether it is routine, as a heartbeat is. Figures and reports leave it out.
+    /// Whether it is a heartbeat: it only says that the sender is up. Figures and reports leave it out.
     pub is_idle: bool,
+    kinds: &'static [MessageKind],
     words: Words<'a>,
     writes: Vec<Write>,
 }
@@ -33,6 +35,16 @@ pub trait Payload: Display {
     /// Whether the message contains a state of the key that lacks this value, such as a tombstone.
     fn replaces(&self, _key: &Key, _value: &Value) -> bool {
         false
+    }
+
+    /// Returns a word or three for an arrow in a figure, if the usual words are too many.
+    fn brief(&self) -> Option<String> {
+        None
+    }
+
+    /// Returns the round of votes that the message belongs to, and its part in it.
+    fn round(&self) -> Option<(RoundId, RoundStep)> {
+        None
     }
 }
 
@@ -58,10 +70,16 @@ impl<'a> Label<'a> {
     }
 
     fn with_words(kind: Cow<'static, str>, words: Words<'a>) -> Self {
-        Self { kind, is_idle: false, words, writes: Vec::new() }
+        Self { kind, is_idle: false, kinds: &[], words, writes: Vec::new() }
     }
 
-    /// Marks the message as routine.
+    /// Names the list that has the color and the meaning of this label's kind.
+    #[must_use]
+    pub fn among(self, kinds: &'static [MessageKind]) -> Self {
+        Self { kinds, ..self }
+    }
+
+    /// Marks the message as a heartbeat.
     #[must_use]
     pub fn idle(self) -> Self {
         Self { is_idle: true, ..self }
@@ -82,6 +100,37 @@ impl<'a> Label<'a> {
     /// Whether the message contains a state of the key that lacks this value.
     pub fn replaces(&self, key: &Key, value: &Value) -> bool {
         matches!(self.words, Words::Payload(message) if message.replaces(key, value))
+    }
+
+    /// Returns the color and the meaning of the message. A kind that is not listed gets general ones.
+    pub fn look(&self) -> MessageKind {
+        const OTHER: MessageKind = MessageKind::new("Message", Color::Data, "a message between servers");
+        const IDLE: MessageKind =
+            MessageKind::new("Heartbeat", Color::Ack, "the sender is up").routine(Routine::Always);
+        match self.kinds.iter().find(|kind| kind.name == self.kind) {
+            _ if self.is_idle => IDLE,
+            Some(kind) => *kind,
+            None => OTHER,
+        }
+    }
+
+    /// Whether the words say what kind of message it is. Those of a [`Payload`] only say what is in it.
+    pub fn is_self_explanatory(&self) -> bool {
+        !matches!(self.words, Words::Payload(_)) || self.kinds.is_empty()
+    }
+
+    /// Returns the words for an arrow in a figure.
+    pub fn brief(&self) -> String {
+        match self.words {
+            Words::Payload(message) if let Some(brief) = message.brief() => brief,
+            _ => self.to_string(),
+        }
+    }
+
+    /// Returns the round of votes that the message belongs to, and its part in it.
+    pub fn round(&self) -> Option<(RoundId, RoundStep)> {
+        let Words::Payload(message) = self.words else { return None };
+        message.round()
     }
 }
 

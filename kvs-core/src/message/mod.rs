@@ -3,22 +3,27 @@
 
 mod clerk;
 mod client;
+mod kind;
 mod label;
 pub mod open_traffic;
 mod peer;
+mod round;
 pub(crate) mod sharding;
 pub mod subscriptions;
 
 use alloc::borrow::Cow;
+use alloc::string::String;
 use alloc::sync::Arc;
 use core::{fmt, slice};
 
 pub use clerk::ClerkMessage;
 pub use client::{Call, Fill, PacketLoss, Return, Traffic};
+pub use kind::{Color, MessageKind, Routine};
 pub use label::{Label, Payload};
 pub use peer::{PeerMessage, Timer, TimerName};
+pub use round::{RoundId, RoundStep};
 use serde::{Deserialize, Serialize};
-use strum::{IntoStaticStr, VariantNames};
+use strum::IntoStaticStr;
 use subscriptions::{Noticed, Watch};
 
 use crate::node_id::NodeId;
@@ -69,14 +74,30 @@ pub enum Message {
     Peer(PeerMessage),
 }
 
+const KINDS: &[MessageKind] = &[
+    MessageKind::new("Request", Color::Request, "a client's request"),
+    MessageKind::new("Response", Color::Response, "a server's reply"),
+    MessageKind::new("Redirect", Color::Rejection, "sends the client to another server"),
+    MessageKind::new("Subscribe", Color::Request, "a client subscribes to changes"),
+    MessageKind::new("Unsubscribe", Color::Request, "a client unsubscribes"),
+    MessageKind::new("Notify", Color::Response, "a notification of a change"),
+    MessageKind::new("View", Color::Election, "a new shard map"),
+    MessageKind::new("ViewRequest", Color::Election, "asks for a newer shard map"),
+    MessageKind::new("Handoff", Color::Transfer, "keys that move to their new owner"),
+    MessageKind::new("HandoffAck", Color::Transfer, "the keys were received"),
+    MessageKind::new("HandoffRequest", Color::Transfer, "asks the old owner for keys"),
+    MessageKind::new("WrongShard", Color::Rejection, "wrong shard: another server owns the key"),
+    MessageKind::new("Proxy", Color::Request, "a forwarded request"),
+    MessageKind::new("Lost", Color::Rejection, "a shard is gone with its data"),
+];
+
 impl Message {
     /// The [kind](Self::kind) of a [custom](Self::Custom) message that is a line of a server's output.
     pub const PRINT: &str = "Print";
 
     /// Returns the kinds of the common messages that travel between nodes.
-    pub fn common_kinds() -> impl Iterator<Item = &'static str> {
-        let of_requests: &[&str] = &["Request", "Response", "Redirect"];
-        [of_requests, subscriptions::Message::VARIANTS, sharding::Message::VARIANTS].into_iter().flatten().copied()
+    pub fn common_kinds() -> &'static [MessageKind] {
+        KINDS
     }
 
     /// Creates the response to a request whose result depends on nothing that the client's session must remember.
@@ -86,13 +107,14 @@ impl Message {
 
     /// Describes the message.
     pub fn label(&self) -> Label<'_> {
-        match self {
-            Self::Peer(message) | Self::Custom(message) => message.label(),
+        let label = match self {
+            Self::Peer(message) | Self::Custom(message) => return message.label(),
             Self::Sharding(message) => Label::lazy(message.into(), message),
             Self::Clerk(message) => Label::lazy(message.into(), self),
             Self::Subscription(message) => Label::lazy(message.into(), self),
             _ => Label::lazy(self.into(), self),
-        }
+        };
+        label.among(KINDS)
     }
 
     /// Returns the name of the message's type in schedules and diagrams.
@@ -181,6 +203,10 @@ impl Payload for Message {
             Self::Sharding(message) => message.carries(write),
             _ => self.as_request().is_some_and(|request| write.is_among(slice::from_ref(request))),
         }
+    }
+
+    fn brief(&self) -> Option<String> {
+        matches!(self, Self::Redirect { to: Some(_), .. }).then(|| "ask the leader".into())
     }
 }
 

@@ -1,3 +1,4 @@
+use alloc::string::String;
 use alloc::sync::Arc;
 use core::fmt;
 
@@ -74,6 +75,11 @@ impl Payload for Message {
             Self::Proxy(request) => write.is_among(core::slice::from_ref(request)),
             _ => false,
         }
+    }
+
+    fn brief(&self) -> Option<String> {
+        let Self::WrongShard { hint, .. } = self else { return None };
+        Some(format!("see shard map {}", hint.epoch))
     }
 }
 

@@ -24,7 +24,9 @@ use crate::data::Data;
 use crate::machine::{KeyValue, StateMachine};
 pub use crate::mark::Mark;
 use crate::message::Message;
-pub use crate::message::{Label, Payload, PeerMessage, Timer, TimerName};
+pub use crate::message::{
+    Color, Label, MessageKind, Payload, PeerMessage, RoundId, RoundStep, Routine, Timer, TimerName,
+};
 pub use crate::node_id::NodeId;
 use crate::request::Request;
 use crate::status::{ServerStatus, ServerValues};

@@ -14,7 +14,8 @@ use super::{Architecture, Claim, Figure, OptionError, Part, Role};
 use crate::consensus::ReadMode;
 use crate::invariant::{ClusterView, InvariantList};
 use crate::options::{OptionSpec, Options};
-use crate::process::{Mark, NodeId, Server};
+use crate::process::{Mark, MessageKind, NodeId, Server};
+use crate::quorum::majority;
 use crate::routing::Retries;
 use crate::time::Span;
 use crate::workload::Workload;
@@ -51,6 +52,11 @@ pub trait StoreProtocol: Options + ErasedOptions {
     fn role(&self, index: u32, servers: u32) -> Role {
         let _ = (index, servers);
         Role::Server
+    }
+
+    /// Returns how many of so many voters must agree in a round that reads, and in one that writes.
+    fn quorums(&self, voters: u32) -> (u32, u32) {
+        (majority(voters), majority(voters))
     }
 
     /// Takes the number of replicas that each shard has, if the protocol has an option for that, too.
@@ -148,7 +154,7 @@ pub struct Properties {
     /// The figure that shows its idea.
     pub figure: Figure,
     /// The kinds of its messages. If there are none, schedules may name any.
-    pub messages: &'static [&'static str],
+    pub messages: &'static [MessageKind],
     /// The names of its timers. If there are none, schedules may name any.
     pub timers: &'static [&'static str],
 }

@@ -1,5 +1,6 @@
 //! The replicated logs: a row for each server, aligned by index, in the color of the term that wrote the entry.
 
+use kvs_core::consensus::LogCommand;
 use kvs_core::process::NodeId;
 use kvs_core::status::{EntryState, LogEntry, ServerRole, StatusSnapshot};
 use kvs_core::zoo::Role;
@@ -7,7 +8,7 @@ use kvs_sim::Links;
 
 use super::canvas::{Canvas, END, LINE, MARGIN, START, breadth, fitted};
 use super::faults::{Fault, Place, faults};
-use super::{RECENT, Run, count, hue, outcome_words, restarted, short};
+use super::{RECENT, Run, count, hue, outcome_words, restarted};
 use crate::picture::{hue_of_term, term_or_activity};
 use crate::player::ServerState;
 
@@ -153,7 +154,7 @@ fn heading(run: Run<'_>, canvas: &mut Canvas, row: &Row<'_>, nodes: &[NodeId], (
 }
 
 fn command_of(entry: &LogEntry) -> String {
-    entry.command.as_ref().map_or_else(String::new, short)
+    entry.command.as_ref().map_or_else(String::new, LogCommand::brief)
 }
 
 /// Draws an entry: filled if the server knows that it is committed.
@@ -256,8 +257,7 @@ fn footing(run: Run<'_>, canvas: &mut Canvas, all: &[Row<'_>], index: u64, x: f6
                 write(canvas, "muted aside", if is_kept { "other entry:" } else { "deleted:" });
             }
             let (tone, outcome) = outcome_words(operation, run.outcome(operation));
-            let request = operation.op().to_string();
-            write(canvas, "", &format!("{}: {}", run.name(operation.client()), request.trim_start_matches("put ")));
+            write(canvas, "", &format!("{}: {}", run.name(operation.client()), operation.op().brief()));
             write(canvas, tone, &outcome);
         }
     }

@@ -16,8 +16,7 @@ mod versions;
 mod votes;
 
 use canvas::Canvas;
-use kvs_core::consensus::LogCommand;
-use kvs_core::op::{KVSOperation, Outcome};
+use kvs_core::op::Outcome;
 use kvs_core::process::NodeId;
 use kvs_core::zoo::Architecture;
 use kvs_sim::Operation;
@@ -172,14 +171,6 @@ fn restarted(world: &World, node: NodeId) -> World {
     later.crash(node, &mut ());
     later.restart(node, &mut ());
     later
-}
-
-/// Describes a command in a log or a vote. A plain write is only `x=1`.
-fn short(command: &LogCommand) -> String {
-    match command.requests() {
-        [only] if let KVSOperation::Put(key, value) = &only.op => format!("{key}={value}"),
-        _ => command.to_string(),
-    }
 }
 
 /// Rounds down to a count.

@@ -1,31 +1,20 @@
-//! The votes of Paxos and ABD: a row for each voter, a column for each round, and the majority outlined. Two outlines
-//! that share a row are two quorums that overlap.
+//! Rounds of votes: a row for each voter, a column for each round, and the majority outlined. Two outlines that
+//! share a row are two quorums that overlap.
 
-use kvs_core::process::NodeId;
-use kvs_core::server::Message;
-use kvs_core::status::Term;
-use kvs_core::stores::abd;
-use kvs_core::stores::paxos::{self, Ballot, P2a};
+use kvs_core::process::{NodeId, RoundId, RoundStep};
+use kvs_core::status::{Ballot, Term};
 use kvs_core::zoo::Role;
 use kvs_sim::TraceEvent;
 use kvs_sim::world::Loss;
 
 use super::canvas::{Canvas, LINE, MARGIN, START, breadth};
-use super::{Figure, Run, count, culprit, hue, outcome_words, short};
+use super::{Figure, Run, count, culprit, hue, outcome_words};
 use crate::picture::hue_of_term;
 
 /// How many of the latest trace entries are read.
 const ENTRIES_MAX: usize = 8_000;
 /// The height of the headings.
 const HEAD: f64 = 52.0;
-
-/// Identifies a round among those of its leader.
-#[derive(Clone, Copy, PartialEq)]
-enum RoundId {
-    Prepare(Ballot),
-    Accept(Ballot, u64),
-    Abd(abd::Round),
-}
 
 /// A question to all voters, and their replies.
 struct Round {
@@ -35,8 +24,9 @@ struct Round {
     question: String,
     /// The value to store; empty if the round only asks.
     value: String,
+    is_no_op: bool,
     votes: Vec<(NodeId, Vote)>,
-    /// In phase 1 of Paxos: the first slot that the leader asks about, and the acceptors that have forgotten a vote.
+    /// In a round of promises: the first slot that the leader asks about, and the voters that have forgotten a vote.
     first_slot: u64,
     forgetful: Vec<NodeId>,
 }
@@ -53,6 +43,18 @@ enum Vote {
 }
 
 impl Round {
+    /// Creates the round that a question opens.
+    fn new(leader: NodeId, id: RoundId, step: RoundStep) -> Self {
+        let is_no_op = step == RoundStep::Store(None);
+        let (question, value, first_slot) = match step {
+            RoundStep::Ask { words, first_slot } => (words, String::new(), first_slot),
+            RoundStep::Store(Some(value)) => ("store".into(), value, 0),
+            _ => ("store".into(), "no-op".into(), 0),
+        };
+        let question = if let RoundId::Accept(_, slot) = id { format!("slot {slot}: {value}?") } else { question };
+        Self { leader, id, question, value, is_no_op, votes: Vec::new(), first_slot, forgetful: Vec::new() }
+    }
+
     fn vote(&self, voter: NodeId) -> Option<&Vote> {
         self.votes.iter().rfind(|(node, _)| *node == voter).map(|(_, vote)| vote)
     }
@@ -62,65 +64,13 @@ impl Round {
     }
 }
 
-/// Returns the round that a message opens, with its question and value.
-fn question(message: &Message) -> Option<(RoundId, String, String)> {
-    Some(match message {
-        _ if let Some(paxos::Message::P1a { ballot, .. }) = message.get() => {
-            (RoundId::Prepare(*ballot), "promise?".into(), String::new())
-        }
-        _ if let Some(paxos::Message::P2a(P2a { ballot, slot, command })) = message.get() => {
-            (RoundId::Accept(*ballot, *slot), format!("slot {slot}: {}?", short(command)), short(command))
-        }
-        _ if let Some(query @ abd::Message::Query { round, .. }) = message.get() => {
-            (RoundId::Abd(*round), query.to_string(), String::new())
-        }
-        _ if let Some(update @ abd::Message::Update { round, .. }) = message.get() => {
-            (RoundId::Abd(*round), "store".into(), update.to_string())
-        }
-        _ => return None,
-    })
-}
-
-/// Returns the round that a message answers, and the vote.
-fn reply(message: &Message) -> Option<(RoundId, Vote)> {
-    let vote = |promised: &Ballot, ballot, has| if promised > ballot { Vote::No(*promised) } else { Vote::Yes(has) };
-    Some(match message {
-        _ if let Some(paxos::Message::P1b { promised, ballot, accepted, .. }) = message.get() => {
-            let has = accepted
-                .iter()
-                .rfind(|(_, accepted)| !accepted.value.requests().is_empty())
-                .map(|(_, accepted)| short(&accepted.value));
-            (RoundId::Prepare(*ballot), vote(promised, ballot, has.unwrap_or_default()))
-        }
-        _ if let Some(paxos::Message::P2b { promised, ballot, slot, .. }) = message.get() => {
-            (RoundId::Accept(*ballot, *slot), vote(promised, ballot, String::new()))
-        }
-        _ if let Some(has @ abd::Message::QueryReply { round, .. }) = message.get() => {
-            (RoundId::Abd(*round), Vote::Yes(has.to_string()))
-        }
-        _ if let Some(abd::Message::UpdateAck { round }) = message.get() => {
-            (RoundId::Abd(*round), Vote::Yes(String::new()))
-        }
-        _ => return None,
-    })
-}
-
-/// Whether a message is a promise that lacks a slot which the acceptor has accepted in one of these rounds. A promise
-/// need not report slots before `first_slot`, or those that were deleted because they are chosen.
-fn omits_a_vote(rounds: &[Round], first_slot: u64, acceptor: NodeId, message: &Message) -> bool {
-    let Some(paxos::Message::P1b { accepted, truncated, .. }) = message.get() else { return false };
+/// Whether a promise, which reports these slots, lacks one that the voter has accepted in one of these rounds. It need
+/// not report slots before `first_slot`.
+fn omits_a_vote(rounds: &[Round], voter: NodeId, reported: &[u64], first_slot: u64) -> bool {
     rounds.iter().any(|round| {
         let RoundId::Accept(_, slot) = round.id else { return false };
-        let is_reported = accepted.iter().any(|(reported, _)| *reported == slot);
-        round.has_yes(acceptor) && slot >= first_slot.max(*truncated) && !is_reported
+        round.has_yes(voter) && slot >= first_slot && !reported.contains(&slot)
     })
-}
-
-/// Returns how many voters must agree in a round.
-fn quorum(run: Run<'_>, round: &Round, majority: usize) -> usize {
-    let Some(options) = run.store.protocol.downcast_ref::<abd::Options>() else { return majority };
-    let (read, write) = options.quorums(run.store.servers);
-    (if round.value.is_empty() { read } else { write }) as usize
 }
 
 /// Whether a proposer has led with this ballot. A majority of promises isn't enough: they may not have arrived.
@@ -142,23 +92,25 @@ fn rounds(run: Run<'_>, most: usize) -> Vec<Round> {
             }
             _ => continue,
         };
-        let (leader, voter, id, vote) = if let Some((id, question, value)) = question(message) {
-            if !rounds.iter().any(|round| (round.leader, round.id) == (from, id)) {
-                rounds.drain(..(rounds.len() + 1).saturating_sub(most));
-                let first_slot = if let Some(paxos::Message::P1a { from, .. }) = message.get() { *from } else { 0 };
-                let (votes, forgetful) = (Vec::new(), Vec::new());
-                rounds.push(Round { leader: from, id, question, value, votes, first_slot, forgetful });
+        let Some((id, step)) = message.label().round() else { continue };
+        let (leader, voter, vote) = match step {
+            RoundStep::Ask { .. } | RoundStep::Store(_) => {
+                if !rounds.iter().any(|round| (round.leader, round.id) == (from, id)) {
+                    rounds.drain(..(rounds.len() + 1).saturating_sub(most));
+                    rounds.push(Round::new(from, id, step));
+                }
+                (from, to, sent)
             }
-            (from, to, id, sent)
-        } else if let Some((id, vote)) = reply(message) {
-            if let Some(index) = rounds.iter().position(|round| (round.leader, round.id) == (to, id))
-                && omits_a_vote(&rounds, rounds[index].first_slot, from, message)
-            {
-                rounds[index].forgetful.push(from);
+            RoundStep::Yes { has, slots, first_slot } => {
+                if let RoundId::Prepare(_) = id
+                    && let Some(index) = rounds.iter().position(|round| (round.leader, round.id) == (to, id))
+                    && omits_a_vote(&rounds, from, &slots, first_slot.max(rounds[index].first_slot))
+                {
+                    rounds[index].forgetful.push(from);
+                }
+                (to, from, Vote::Yes(has))
             }
-            (to, from, id, vote)
-        } else {
-            continue;
+            RoundStep::No(promised) => (to, from, Vote::No(promised)),
         };
         // A resent question changes no vote, and a later refusal doesn't take one back.
         let round = rounds.iter_mut().find(|round| (round.leader, round.id) == (leader, id));
@@ -168,8 +120,8 @@ fn rounds(run: Run<'_>, most: usize) -> Vec<Round> {
             round.votes.push((voter, vote));
         }
     }
-    // An ABD replica votes in its own rounds without a message.
-    for round in rounds.iter_mut().filter(|round| matches!(round.id, RoundId::Abd(_))) {
+    // A replica votes in its own rounds without a message.
+    for round in rounds.iter_mut().filter(|round| matches!(round.id, RoundId::Read(_) | RoundId::Write(_))) {
         if round.vote(round.leader).is_none() {
             round.votes.push((round.leader, Vote::Yes("own copy".into())));
         }
@@ -186,13 +138,14 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
     };
     let group = run.store.groups().find(|group| group.contains(&last)).unwrap_or_default();
     rounds.retain(|round| group.contains(&round.leader.0));
-    let is_abd = run.store.protocol.downcast_ref::<abd::Options>().is_some();
-    let votes = |node: &NodeId| is_abd || run.store.role(*node) == Role::Acceptor;
+    let has_acceptors = run.store.has_role(Role::Acceptor);
+    let votes = |node: &NodeId| !has_acceptors || run.store.role(*node) == Role::Acceptor;
     let voters: Vec<NodeId> = group.map(NodeId).filter(votes).collect();
     let majority = voters.len() / 2 + 1;
+    let (read_quorum, write_quorum) = run.store.protocol.quorums(u32::try_from(voters.len()).unwrap_or(u32::MAX));
     // A no-op that was chosen tells nothing.
     let is_chosen = |round: &Round| voters.iter().filter(|voter| round.has_yes(**voter)).count() >= majority;
-    rounds.retain(|round| round.value != "no-op" || !is_chosen(round));
+    rounds.retain(|round| !round.is_no_op || !is_chosen(round));
     rounds.drain(..rounds.len().saturating_sub(most));
     let width = ((canvas.width - left - MARGIN) / rounds.len().max(1) as f64).min(150.0);
     let pitch = ((run.view.height - HEAD - 56.0) / voters.len().max(1) as f64).clamp(26.0, 56.0);
@@ -204,7 +157,7 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
         canvas.text(look, (MARGIN, row(index)), START, run.name(*voter));
     }
     if !canvas.is_narrow() {
-        canvas.text("muted", (MARGIN, HEAD - 10.0), START, if is_abd { "replicas" } else { "acceptors" });
+        canvas.text("muted", (MARGIN, HEAD - 10.0), START, if has_acceptors { "acceptors" } else { "replicas" });
     }
     for (column, round) in rounds.iter().enumerate() {
         let x = left + width * (column as f64 + 0.5);
@@ -212,8 +165,8 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
             RoundId::Prepare(ballot) | RoundId::Accept(ballot, _) => {
                 (format!("ballot {ballot}"), hue_of_term(Term::Ballot(ballot)))
             }
-            RoundId::Abd(_) if round.value.is_empty() => ("read quorum".into(), hue(0)),
-            RoundId::Abd(_) => ("write quorum".into(), hue(2)),
+            RoundId::Read(_) => ("read quorum".into(), hue(0)),
+            RoundId::Write(_) => ("write quorum".into(), hue(2)),
         };
         let (leader, is_last) =
             (run.name(round.leader), rounds.iter().rposition(|it| it.leader == round.leader) == Some(column));
@@ -222,9 +175,11 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
             false => canvas.text_in(&format!("strong {color}"), (x, 10.0), width, &format!("{leader} asks")),
         }
         canvas.text_in(color, (x, 10.0 + LINE), width, &ballot);
-        let parts: [&str; 2] =
-            [&round.question, round.question.split_once(": ").map_or(&round.question, |(slot, _value)| slot)];
-        canvas.text_in("", (x, 10.0 + 2.0 * LINE), width, parts[usize::from(breadth("", parts[0]) > width - 2.0)]);
+        let question = match round.id {
+            RoundId::Accept(_, slot) if breadth("", &round.question) > width - 2.0 => format!("slot {slot}"),
+            _ => round.question.clone(),
+        };
+        canvas.text_in("", (x, 10.0 + 2.0 * LINE), width, &question);
 
         for (index, voter) in voters.iter().enumerate() {
             let (y, size) = (row(index), (width - 10.0, pitch - 10.0));
@@ -236,7 +191,9 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
                     ("tint", "bad", "forgot".into(), "its vote".into())
                 }
                 Some(Vote::Yes(has)) if has.is_empty() => ("tint", color, String::new(), "promises".into()),
-                Some(Vote::Yes(has)) if is_abd => ("tint", color, has.clone(), String::new()),
+                Some(Vote::Yes(has)) if matches!(round.id, RoundId::Read(_)) => {
+                    ("tint", color, has.clone(), String::new())
+                }
                 Some(Vote::Yes(has)) => ("tint thick", color, format!("has {has}"), "promises".into()),
                 Some(Vote::No(higher)) => ("stroke", "muted", "no".into(), format!("promised {higher}")),
                 Some(Vote::Lost(why)) => ("stroke dashed", "bad", String::new(), (*why).into()),
@@ -254,16 +211,16 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
 
         let yes = voters.iter().filter(|voter| round.has_yes(**voter)).count();
         let no = voters.iter().filter(|voter| matches!(round.vote(**voter), Some(Vote::No(_)))).count();
-        let needed = quorum(run, round, majority);
+        let needed = (if round.value.is_empty() { read_quorum } else { write_quorum }) as usize;
         let name = if needed == majority { "majority" } else { "quorum" };
         let (look, result) = match round.id {
             _ if no >= majority => ("strong muted", "rejected".into()),
             _ if yes < needed => ("muted", format!("no {name}")),
             RoundId::Prepare(ballot) if has_led(run, round.leader, ballot) => ("", format!("{leader} leads")),
-            RoundId::Prepare(_) => ("", name.into()),
+            RoundId::Prepare(_) | RoundId::Read(_) => ("", name.into()),
             RoundId::Accept(..) if breadth("", &round.value) > width - 48.0 => ("strong good", "chosen".into()),
             RoundId::Accept(..) => ("strong good", format!("{} chosen", round.value)),
-            RoundId::Abd(_) => (if round.value.is_empty() { "" } else { "strong good" }, name.into()),
+            RoundId::Write(_) => ("strong good", name.into()),
         };
         if yes >= needed {
             let mut top = HEAD;

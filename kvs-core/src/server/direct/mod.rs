@@ -259,7 +259,7 @@ impl Process for DirectServer {
     }
 
     fn describe(message: &gossip::Message) -> Label<'_> {
-        Label::lazy(message.into(), message)
+        Label::lazy(message.into(), message).among(gossip::KINDS)
     }
 
     fn describe_timer(timer: &DirectTimer) -> Label<'_> {

@@ -1,3 +1,4 @@
+use alloc::string::String;
 use alloc::sync::Arc;
 use core::fmt;
 
@@ -8,6 +9,7 @@ use crate::op::{Key, RequestId, Value};
 use crate::process::Label;
 use crate::process::NodeId;
 use crate::process::Payload;
+use crate::process::{Color, MessageKind, RoundId, RoundStep};
 use crate::request::Write;
 
 /// The version of a value. The tag with the higher number is newer; if the numbers are equal, the one with the higher
@@ -92,6 +94,14 @@ pub enum Message {
     },
 }
 
+/// The kinds of [`Message`].
+pub(super) const KINDS: &[MessageKind] = &[
+    MessageKind::new("Query", Color::Query, "asks for a replica's value and tag"),
+    MessageKind::new("QueryReply", Color::Answer, "the replica's value and tag"),
+    MessageKind::new("Update", Color::Data, "a value to store, with its tag"),
+    MessageKind::new("UpdateAck", Color::Ack, "the value, or a newer one, is stored"),
+];
+
 impl Payload for Message {
     fn carries(&self, write: &Write) -> bool {
         match self {
@@ -100,6 +110,21 @@ impl Payload for Message {
             }
             Self::Query { .. } | Self::UpdateAck { .. } => false,
         }
+    }
+
+    fn brief(&self) -> Option<String> {
+        matches!(self, Self::UpdateAck { .. }).then(|| "stored".into())
+    }
+
+    fn round(&self) -> Option<(RoundId, RoundStep)> {
+        let number = |round: &Round| u64::from(round.incarnation) << 32 | u64::from(round.number);
+        let words = format!("{self}");
+        Some(match self {
+            Self::Query { round, .. } => (RoundId::Read(number(round)), RoundStep::Ask { words, first_slot: 0 }),
+            Self::QueryReply { round, .. } => (RoundId::Read(number(round)), RoundStep::yes(words)),
+            Self::Update { round, .. } => (RoundId::Write(number(round)), RoundStep::Store(Some(words))),
+            Self::UpdateAck { round } => (RoundId::Write(number(round)), RoundStep::yes("")),
+        })
     }
 }
 

@@ -214,7 +214,7 @@ impl Process for Abd {
     }
 
     fn describe(message: &Message) -> Label<'_> {
-        Label::lazy(message.into(), message)
+        Label::lazy(message.into(), message).among(message::KINDS)
     }
 
     fn describe_timer(timer: &Timer) -> Label<'_> {

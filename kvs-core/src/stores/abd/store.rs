@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 use strum::VariantNames;
 
 use super::invariants::AbdInvariants;
-use super::{Abd, Message, Options, Timer};
+use super::{Abd, Options, Timer};
 use crate::fault::Fault;
 use crate::invariant::InvariantList;
 use crate::process::{NodeId, Server};
@@ -66,10 +66,14 @@ impl StoreProtocol for Options {
             moves_keys: false,
             retries: if self.one_coordinator { Retries::ReadsAnywhere } else { Retries::Anywhere },
             figure: Figure::Votes,
-            messages: Message::VARIANTS,
+            messages: super::message::KINDS,
             timers: Timer::VARIANTS,
             ..Properties::of_log(self.resend_after)
         }
+    }
+
+    fn quorums(&self, voters: u32) -> (u32, u32) {
+        Self::quorums(self, voters)
     }
 
     fn role(&self, _index: u32, _servers: u32) -> Role {

@@ -59,7 +59,7 @@ impl StoreProtocol for DynamoOptions {
             has_own_journal: true,
             reacts_within: self.sloppy.then_some(HANDOFF),
             uses_wall_clocks: true,
-            messages: &["Read", "Found", "Write", "Stored", "Repair", "Handoff", "Received"],
+            messages: KINDS,
             timers: &["StandIns", "Forget", "Handoff"],
             ..Properties::default()
         }

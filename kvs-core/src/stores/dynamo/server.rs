@@ -97,6 +97,17 @@ pub enum Message {
     Received(Hint),
 }
 
+/// The kinds of [`Message`].
+pub const KINDS: &[MessageKind] = &[
+    MessageKind::new("Read", Color::Query, "asks for a replica's value"),
+    MessageKind::new("Found", Color::Answer, "the replica's value"),
+    MessageKind::new("Write", Color::Data, "a value to store, with its timestamp"),
+    MessageKind::new("Stored", Color::Ack, "the value, or a newer one, is stored"),
+    MessageKind::new("Repair", Color::Repair, "the newest value, for a stale replica"),
+    MessageKind::new("Handoff", Color::Transfer, "a write that a stand-in has kept for the replica"),
+    MessageKind::new("Received", Color::Ack, "the replica has that write"),
+];
+
 /// A timer of a server.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Timer {
@@ -186,17 +197,20 @@ impl Process for Dynamo {
     }
 
     fn describe(message: &Message) -> Label<'_> {
-        let (kind, verb, Hint { key, write, .. }) = match message {
-            Message::Read(_, key) => return Label::new("Read", format!("read {key}")),
-            Message::Found(_, Some(found)) => return Label::new("Found", format!("has {}", found.value)),
-            Message::Found(_, None) => return Label::new("Found", "has no value"),
-            Message::Stored(_) => return Label::new("Stored", "stored"),
-            Message::Received(_) => return Label::new("Received", "stored"),
-            Message::Write(_, hint) => ("Write", "write", hint),
-            Message::Repair(hint) => ("Repair", "repair", hint),
-            Message::Handoff(hint) => ("Handoff", "hand off", hint),
+        let storing = |kind, verb, Hint { key, write, .. }: &Hint| {
+            Label::new(kind, format!("{verb} {key}={}", write.value)).carrying(key, &write.value)
         };
-        Label::new(kind, format!("{verb} {key}={}", write.value)).carrying(key, &write.value)
+        let label = match message {
+            Message::Read(_, key) => Label::new("Read", format!("read {key}")),
+            Message::Found(_, Some(found)) => Label::new("Found", format!("has {}", found.value)),
+            Message::Found(_, None) => Label::new("Found", "has no value"),
+            Message::Write(_, hint) => storing("Write", "write", hint),
+            Message::Stored(_) => Label::new("Stored", "stored"),
+            Message::Repair(hint) => storing("Repair", "repair", hint),
+            Message::Handoff(hint) => storing("Handoff", "hand off", hint),
+            Message::Received(_) => Label::new("Received", "stored"),
+        };
+        label.among(KINDS)
     }
 }
 

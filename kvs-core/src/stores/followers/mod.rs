@@ -60,7 +60,7 @@ impl StoreProtocol for FollowersOptions {
         Properties {
             has_own_journal: true,
             reacts_within: Some(if self.failover { SILENCE } else { HEARTBEAT }),
-            messages: &["Forward", "Copy", "Stored", "Heartbeat"],
+            messages: KINDS,
             timers: &["Timer"],
             ..Properties::default()
         }

@@ -92,6 +92,14 @@ pub enum Message {
     Heartbeat(Position),
 }
 
+/// The kinds of [`Message`].
+pub const KINDS: &[MessageKind] = &[
+    MessageKind::new("Forward", Color::Request, "a request that only the leader can answer"),
+    MessageKind::new("Copy", Color::Data, "the leader's new writes"),
+    MessageKind::new("Stored", Color::Ack, "how much of the log the follower has"),
+    MessageKind::new("Heartbeat", Color::Ack, "the sender is up"),
+];
+
 impl Process for Followers {
     type Message = Message;
     type Timer = ();
@@ -168,7 +176,7 @@ impl Process for Followers {
     }
 
     fn describe(message: &Message) -> Label<'_> {
-        match message {
+        let label = match message {
             Message::Forward(request) => match &request.op {
                 KVSOperation::Put(key, value) => {
                     Label::new("Forward", format!("forward {key}={value}")).carrying(key, value)
@@ -182,7 +190,8 @@ impl Process for Followers {
             }
             Message::Stored(_) => Label::new("Stored", "stored"),
             Message::Heartbeat(_) => Label::new("Heartbeat", "heartbeat").idle(),
-        }
+        };
+        label.among(KINDS)
     }
 }
 

@@ -140,7 +140,7 @@ impl Process for Acceptor {
     }
 
     fn describe(message: &Message) -> Label<'_> {
-        Label::lazy(message.into(), message)
+        message.label()
     }
 
     fn describe_timer(timer: &Timer) -> Label<'_> {

@@ -1,3 +1,4 @@
+use alloc::string::String;
 use alloc::sync::Arc;
 use core::fmt;
 
@@ -7,8 +8,7 @@ use strum::{IntoStaticStr, VariantNames};
 use super::{Ballot, P2a};
 use crate::consensus::LogCommand;
 use crate::op::RequestId;
-use crate::process::Label;
-use crate::process::Payload;
+use crate::process::{Color, Label, MessageKind, Payload, RoundId, RoundStep, Routine};
 use crate::request::{Request, Write};
 use crate::storage::MachineSnapshot;
 
@@ -143,6 +143,34 @@ pub enum Message {
     },
 }
 
+/// The kinds of [`Message`].
+pub(super) const KINDS: &[MessageKind] = &[
+    MessageKind::new("Propose", Color::Request, "the proxy forwards a request"),
+    MessageKind::new("NotLeader", Color::Rejection, "rejected: another node leads"),
+    MessageKind::new("P1a", Color::Election, "phase 1: asks acceptors to promise this ballot"),
+    MessageKind::new("P1b", Color::Election, "phase 1: a promise with all accepted values, or a rejection"),
+    MessageKind::new("P2a", Color::Proposal, "phase 2: asks acceptors to accept a value for a slot"),
+    MessageKind::new("P2b", Color::Ack, "phase 2: accepted, or rejected"),
+    MessageKind::new("Decide", Color::Transfer, "the chosen value of a slot"),
+    MessageKind::new("IAmLeader", Color::Election, "the leader's heartbeat").routine(Routine::Always),
+    MessageKind::new("Applied", Color::Ack, "how far a replica has executed the log").routine(Routine::Always),
+    MessageKind::new("Truncate", Color::Repair, "deletes slots that are in snapshots").routine(Routine::Always),
+    MessageKind::new("Learn", Color::Query, "asks for chosen slots"),
+    MessageKind::new("LearnReply", Color::Answer, "chosen slots, or a snapshot"),
+    MessageKind::new("ReadIndex", Color::Query, "for a read: asks acceptors for their newest slot"),
+    MessageKind::new("ReadIndexReply", Color::Answer, "an acceptor's promise and its newest slot"),
+    MessageKind::new("ReadAt", Color::Request, "a read that a replica answers after a certain slot"),
+    MessageKind::new("Lease", Color::Query, "asks an acceptor for a lease").routine(Routine::Always),
+    MessageKind::new("LeaseGrant", Color::Answer, "a lease: the acceptor follows no other leader for a while")
+        .routine(Routine::AsReply),
+];
+
+impl Message {
+    pub(super) fn label(&self) -> Label<'_> {
+        Label::lazy(self.into(), self).among(KINDS)
+    }
+}
+
 impl Payload for Message {
     fn carries(&self, write: &Write) -> bool {
         match self {
@@ -155,6 +183,46 @@ impl Payload for Message {
             }
             _ => false,
         }
+    }
+
+    fn brief(&self) -> Option<String> {
+        Some(match self {
+            Self::P1a { .. } => "promise?".into(),
+            Self::P1b { promised, ballot, .. } | Self::P2b { promised, ballot, .. } if promised > ballot => {
+                return None;
+            }
+            Self::P1b { ballot, .. } => format!("promised {ballot}"),
+            Self::P2a(P2a { command, .. }) | Self::Decide { command, .. } => format!("{command}"),
+            Self::P2b { slot, truncated, .. } if slot >= truncated => "accepted".into(),
+            _ => return None,
+        })
+    }
+
+    fn round(&self) -> Option<(RoundId, RoundStep)> {
+        let vote =
+            |promised: &Ballot, ballot: &Ballot, yes| if promised > ballot { RoundStep::No(*promised) } else { yes };
+        Some(match self {
+            Self::P1a { ballot, from } => {
+                (RoundId::Prepare(*ballot), RoundStep::Ask { words: "promise?".into(), first_slot: *from })
+            }
+            Self::P1b { promised, ballot, accepted, truncated } => {
+                let newest = accepted.iter().rfind(|(_, accepted)| !accepted.value.requests().is_empty());
+                let has = newest.map_or_else(String::new, |(_, accepted)| accepted.value.brief());
+                let slots = accepted.iter().map(|(slot, _)| *slot).collect();
+                (
+                    RoundId::Prepare(*ballot),
+                    vote(promised, ballot, RoundStep::Yes { has, slots, first_slot: *truncated }),
+                )
+            }
+            Self::P2a(P2a { ballot, slot, command }) => {
+                let value = (*command != LogCommand::Noop).then(|| command.brief());
+                (RoundId::Accept(*ballot, *slot), RoundStep::Store(value))
+            }
+            Self::P2b { promised, ballot, slot, .. } => {
+                (RoundId::Accept(*ballot, *slot), vote(promised, ballot, RoundStep::yes("")))
+            }
+            _ => return None,
+        })
     }
 }
 

@@ -154,7 +154,7 @@ impl Process for Proposer {
     }
 
     fn describe(message: &Message) -> Label<'_> {
-        Label::lazy(message.into(), message)
+        message.label()
     }
 
     fn describe_timer(timer: &Timer) -> Label<'_> {

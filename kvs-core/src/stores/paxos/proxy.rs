@@ -84,7 +84,7 @@ impl Process for Proxy {
     }
 
     fn describe(message: &Message) -> Label<'_> {
-        Label::lazy(message.into(), message)
+        message.label()
     }
 
     fn describe_timer(timer: &Timer) -> Label<'_> {

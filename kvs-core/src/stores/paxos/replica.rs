@@ -111,7 +111,7 @@ impl Agreement for Replica {
     }
 
     fn describe(message: &Message) -> Label<'_> {
-        Label::lazy(message.into(), message)
+        message.label()
     }
 
     fn describe_timer(timer: &Timer) -> Label<'_> {

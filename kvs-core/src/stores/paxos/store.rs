@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 use strum::VariantNames;
 
 use super::invariants::PaxosInvariants;
-use super::{Acceptor, Cluster, Instance, Message, PaxosConfig, PaxosRole, Proposer, Proxy, Replica, Timer};
+use super::{Acceptor, Cluster, Instance, PaxosConfig, PaxosRole, Proposer, Proxy, Replica, Timer};
 use crate::consensus::ReadMode;
 use crate::fault::Fault;
 use crate::invariant::InvariantList;
@@ -78,7 +78,7 @@ impl StoreProtocol for PaxosConfig {
             nodes_without_copies: self.nodes() - self.replicas,
             damage_marks: &[super::LOST_VOTES, super::LOST_SNAPSHOT],
             figure: Figure::Votes,
-            messages: Message::VARIANTS,
+            messages: super::message::KINDS,
             timers: Timer::VARIANTS,
             ..Properties::of_log(self.longest_silence())
         }

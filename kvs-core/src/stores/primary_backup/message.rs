@@ -1,3 +1,4 @@
+use alloc::string::String;
 use alloc::sync::Arc;
 use core::fmt;
 
@@ -5,8 +6,7 @@ use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantNames};
 
 use super::view::PrimaryView;
-use crate::process::Label;
-use crate::process::Payload;
+use crate::process::{Color, Label, MessageKind, Payload, Routine};
 use crate::request::{Request, Write};
 use crate::storage::MachineSnapshot;
 use crate::time::Instant;
@@ -87,6 +87,20 @@ pub enum Message {
     },
 }
 
+/// The kinds of [`Message`].
+pub(super) const KINDS: &[MessageKind] = &[
+    MessageKind::new("Ping", Color::Ack, "a ping: the server is up").routine(Routine::Always),
+    MessageKind::new("ViewReply", Color::Election, "a new view: the primary and its backups").routine(Routine::Always),
+    MessageKind::new("GetView", Color::Election, "asks for a newer view").routine(Routine::Always),
+    MessageKind::new("Replicate", Color::Data, "the primary's next operation"),
+    MessageKind::new("ReplicateAck", Color::Ack, "the backup has applied it"),
+    MessageKind::new("GetOperations", Color::Ack, "asks for a missing operation"),
+    MessageKind::new("OldView", Color::Rejection, "rejected: there is a newer view"),
+    MessageKind::new("StateTransfer", Color::Transfer, "the primary's complete state"),
+    MessageKind::new("StateTransferAck", Color::Transfer, "the state was received"),
+    MessageKind::new("GetViewState", Color::Transfer, "asks for the state"),
+];
+
 impl Payload for Message {
     fn carries(&self, write: &Write) -> bool {
         match self {
@@ -94,6 +108,16 @@ impl Payload for Message {
             Self::StateTransfer { state: Some(machine), .. } => machine.carries(write),
             _ => false,
         }
+    }
+
+    fn brief(&self) -> Option<String> {
+        Some(match self {
+            Self::Replicate { request, .. } => format!("copy {}", request.op.brief()),
+            Self::ReplicateAck { .. } | Self::StateTransferAck { .. } => "stored".into(),
+            Self::StateTransfer { .. } => "copy all data".into(),
+            Self::OldView { views } => format!("the current view is {}", views.last()?.number),
+            _ => return None,
+        })
     }
 }
 

@@ -5,7 +5,7 @@ use core::ops::Range;
 use strum::VariantNames;
 
 use super::invariants::{PrimaryBackupInvariants, is_stuck};
-use super::{Form, Message, Options, PrimaryBackup, Reads, Timer, ViewService, Views};
+use super::{Form, Options, PrimaryBackup, Reads, Timer, ViewService, Views};
 use crate::fault::Fault;
 use crate::invariant::{ClusterView, InvariantList};
 use crate::process::{NodeId, Server};
@@ -76,7 +76,7 @@ impl StoreProtocol for Options {
             takes_views: self.views == Views::External,
             waits_for_all: true,
             damage_marks: &[super::LOST_STATE],
-            messages: Message::VARIANTS,
+            messages: super::message::KINDS,
             timers: Timer::VARIANTS,
             ..Properties::of_log(self.patience())
         }

@@ -98,7 +98,7 @@ impl Process for ViewService {
     }
 
     fn describe(message: &Message) -> Label<'_> {
-        Label::lazy(message.into(), message)
+        Label::lazy(message.into(), message).among(super::message::KINDS)
     }
 
     fn describe_timer(timer: &Timer) -> Label<'_> {

@@ -1,3 +1,4 @@
+use alloc::string::String;
 use alloc::sync::Arc;
 use core::fmt;
 
@@ -6,8 +7,7 @@ use strum::{IntoStaticStr, VariantNames};
 
 use super::Said;
 use crate::consensus::LogCommand;
-use crate::process::Label;
-use crate::process::Payload;
+use crate::process::{Color, Label, MessageKind, Payload};
 use crate::request::Write;
 use crate::storage::MachineSnapshot;
 
@@ -122,6 +122,19 @@ impl Message {
     }
 }
 
+/// The kinds of [`Message`].
+pub(super) const KINDS: &[MessageKind] = &[
+    MessageKind::new("Forward", Color::Data, "a replica sends a request to the others"),
+    MessageKind::new("Proposal", Color::Proposal, "the request that a replica proposes for a slot"),
+    MessageKind::new("State", Color::Query, "round 1: did a majority propose the same request?"),
+    MessageKind::new("Vote", Color::Answer, "round 2: what a majority has said, or ? without one"),
+    MessageKind::new("Decision", Color::Transfer, "the decision for a slot"),
+    MessageKind::new("AskProposal", Color::Ack, "asks for the decided request"),
+    MessageKind::new("GiveProposal", Color::Ack, "the decided request"),
+    MessageKind::new("CatchUp", Color::Repair, "asks for missed decisions"),
+    MessageKind::new("CatchUpReply", Color::Repair, "the missed decisions"),
+];
+
 impl Payload for Message {
     fn carries(&self, write: &Write) -> bool {
         match self {
@@ -135,6 +148,16 @@ impl Payload for Message {
             Self::CatchUpReply { missed: Missed::Snapshot(machine), .. } => machine.carries(write),
             _ => false,
         }
+    }
+
+    fn brief(&self) -> Option<String> {
+        Some(match self {
+            Self::Proposal { command, .. } | Self::GiveProposal { command, .. } => format!("{command}"),
+            Self::State { value, .. } => format!("state {}", bit(*value)),
+            Self::Vote { vote, .. } => format!("vote {}", vote.map_or('?', bit)),
+            Self::AskProposal { .. } => "send the request".into(),
+            _ => return None,
+        })
     }
 }
 

@@ -244,7 +244,7 @@ impl Agreement for Rabia {
     }
 
     fn describe(message: &Message) -> Label<'_> {
-        Label::lazy(message.into(), message)
+        Label::lazy(message.into(), message).among(message::KINDS)
     }
 
     fn describe_timer(timer: &Timer) -> Label<'_> {

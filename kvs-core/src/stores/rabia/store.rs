@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 use strum::VariantNames;
 
 use super::invariants::RabiaInvariants;
-use super::{Message, Rabia, RabiaOptions, Timer};
+use super::{Rabia, RabiaOptions, Timer};
 use crate::consensus::ReadMode;
 use crate::fault::Fault;
 use crate::invariant::InvariantList;
@@ -64,7 +64,7 @@ impl StoreProtocol for RabiaOptions {
         Properties {
             reads: Some(self.reads),
             damage_marks: &[super::SILENT],
-            messages: Message::VARIANTS,
+            messages: super::message::KINDS,
             timers: Timer::VARIANTS,
             ..Properties::of_log(self.resend_after)
         }

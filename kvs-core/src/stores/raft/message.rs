@@ -1,3 +1,4 @@
+use alloc::string::String;
 use alloc::sync::Arc;
 use core::fmt;
 
@@ -6,8 +7,7 @@ use strum::{IntoStaticStr, VariantNames};
 
 use super::log::{Entry, Position};
 use crate::consensus::Members;
-use crate::process::Label;
-use crate::process::Payload;
+use crate::process::{Color, Label, MessageKind, Payload, Routine};
 use crate::request::Write;
 use crate::storage::MachineSnapshot;
 
@@ -114,6 +114,21 @@ impl Message {
     }
 }
 
+/// The kinds of [`Message`].
+pub(super) const KINDS: &[MessageKind] = &[
+    MessageKind::new("PreVote", Color::Election, "pre-vote: would you vote for me?").routine(Routine::Always),
+    MessageKind::new("PreVoteReply", Color::Ack, "pre-vote: yes or no").routine(Routine::Always),
+    MessageKind::new("RequestVote", Color::Election, "a candidate asks for a vote"),
+    MessageKind::new("VoteReply", Color::Ack, "a vote, or a refusal"),
+    MessageKind::new("AppendEntries", Color::Data, "the leader's new log entries"),
+    MessageKind::new("AppendReply", Color::Ack, "how far the follower's log matches").routine(Routine::AsReply),
+    MessageKind::new(
+        "InstallSnapshot",
+        Color::Transfer,
+        "a snapshot for a follower too far behind to catch up from the log",
+    ),
+];
+
 impl Payload for Message {
     fn carries(&self, write: &Write) -> bool {
         match self {
@@ -121,6 +136,26 @@ impl Payload for Message {
             Self::InstallSnapshot { machine, .. } => machine.carries(write),
             _ => false,
         }
+    }
+
+    fn brief(&self) -> Option<String> {
+        let words = match self {
+            Self::PreVote { .. } => "would you vote for me?",
+            Self::PreVoteReply { granted: true, .. } => "would vote for you",
+            Self::PreVoteReply { granted: false, .. } => "would not vote for you",
+            Self::RequestVote { .. } => "vote for me",
+            Self::VoteReply { granted: true, .. } => "vote granted",
+            Self::VoteReply { granted: false, .. } => "no vote",
+            Self::AppendEntries { entries, .. } => match &entries[..] {
+                [] => "heartbeat",
+                [one] => return Some(format!("append {}", one.command.brief())),
+                _ => "append",
+            },
+            Self::AppendReply { result: Appended::UpTo(_), .. } => "stored",
+            Self::AppendReply { result: Appended::Refused { .. }, .. } => "entries don't match",
+            Self::AppendReply { result: Appended::TermIsOver, .. } | Self::InstallSnapshot { .. } => return None,
+        };
+        Some(words.into())
     }
 }
 

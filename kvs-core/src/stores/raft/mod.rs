@@ -325,7 +325,7 @@ impl Agreement for Raft {
     }
 
     fn describe(message: &Message) -> Label<'_> {
-        let label = Label::lazy(message.into(), message);
+        let label = Label::lazy(message.into(), message).among(message::KINDS);
         if matches!(message, Message::AppendEntries { entries, .. } if entries.is_empty()) {
             label.idle()
         } else {

@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 use strum::VariantNames;
 
 use super::invariants::RaftInvariants;
-use super::{Message, Raft, RaftOptions, Timer};
+use super::{Raft, RaftOptions, Timer};
 use crate::consensus::ReadMode;
 use crate::fault::Fault;
 use crate::invariant::InvariantList;
@@ -66,7 +66,7 @@ impl StoreProtocol for RaftOptions {
             spares: Some(self.spares),
             takes_views: self.spares > 0,
             damage_marks: &[super::LOST_ENTRIES],
-            messages: Message::VARIANTS,
+            messages: super::message::KINDS,
             timers: Timer::VARIANTS,
             ..Properties::of_log(self.longest_election_timeout())
         }

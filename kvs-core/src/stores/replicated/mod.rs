@@ -12,7 +12,7 @@ use super::sharded::invariants::ShardingInvariants;
 use super::shared_invariants::ClientTableInvariants;
 use crate::crdt::Values;
 use crate::fault::Fault;
-use crate::gossip::{Delivery, GossipConfig, Message, Timer};
+use crate::gossip::{Delivery, GossipConfig, Timer};
 use crate::invariant::InvariantList;
 use crate::process::{NodeId, Server};
 use crate::routing::RoutingOptions;
@@ -85,7 +85,7 @@ impl StoreProtocol for GossipConfig {
             may_reshard: self.delivery == Delivery::Eventual,
             gossip_round: Some(self.slowest_round()),
             tombstone_lifetime: self.certificates.is_limited().then(|| self.certificates.lifetime()),
-            messages: Message::VARIANTS,
+            messages: crate::gossip::KINDS,
             timers: Timer::VARIANTS,
             ..Properties::default()
         }

@@ -1,11 +1,11 @@
+use alloc::string::String;
 use alloc::sync::Arc;
 use core::fmt;
 
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantNames};
 
-use crate::process::Label;
-use crate::process::Payload;
+use crate::process::{Color, Label, MessageKind, Payload, Routine};
 use crate::request::{Request, Write};
 
 /// A log, or a part of one.
@@ -122,6 +122,21 @@ impl Message {
     }
 }
 
+/// The kinds of [`Message`].
+pub(super) const KINDS: &[MessageKind] = &[
+    MessageKind::new("Prepare", Color::Data, "the primary's next operation, with its view"),
+    MessageKind::new("PrepareOk", Color::Ack, "a replica has stored everything up to this slot")
+        .routine(Routine::AsReply),
+    MessageKind::new("Commit", Color::Proposal, "the primary's heartbeat").routine(Routine::Always),
+    MessageKind::new("StartViewChange", Color::Election, "starts a view change"),
+    MessageKind::new("DoViewChange", Color::Election, "a vote for the new primary, with the replica's log"),
+    MessageKind::new("StartView", Color::Transfer, "the new view begins with this log"),
+    MessageKind::new("Recovery", Color::Query, "a restarted replica asks for its state"),
+    MessageKind::new("RecoveryResponse", Color::Answer, "the current view; from the primary, also its log"),
+    MessageKind::new("GetState", Color::Query, "asks for missing operations"),
+    MessageKind::new("NewState", Color::Answer, "the missing operations"),
+];
+
 impl Payload for Message {
     fn carries(&self, write: &Write) -> bool {
         match self {
@@ -132,6 +147,17 @@ impl Payload for Message {
             | Self::NewState { log, .. } => write.is_among(log),
             _ => false,
         }
+    }
+
+    fn brief(&self) -> Option<String> {
+        Some(match self {
+            Self::Prepare { request, .. } => format!("append {}", request.op.brief()),
+            Self::PrepareOk { .. } => "stored".into(),
+            Self::Commit { .. } => "heartbeat".into(),
+            Self::Recovery { .. } => "send your state".into(),
+            Self::GetState { op, .. } => format!("send log after slot {op}"),
+            _ => return None,
+        })
     }
 }
 

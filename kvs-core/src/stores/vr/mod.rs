@@ -209,7 +209,7 @@ impl Agreement for Vr {
     }
 
     fn describe(message: &Message) -> Label<'_> {
-        Label::lazy(message.into(), message)
+        Label::lazy(message.into(), message).among(message::KINDS)
     }
 
     fn describe_timer(timer: &Timer) -> Label<'_> {

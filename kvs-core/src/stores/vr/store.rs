@@ -5,7 +5,7 @@ use core::ops::Range;
 use strum::VariantNames;
 
 use super::invariants::{VrInvariants, is_stuck};
-use super::{LONGEST_SILENCE, Message, Timer, Vr, VrOptions};
+use super::{LONGEST_SILENCE, Timer, Vr, VrOptions};
 use crate::fault::Fault;
 use crate::invariant::{ClusterView, InvariantList};
 use crate::process::{NodeId, Server};
@@ -62,7 +62,7 @@ impl StoreProtocol for VrOptions {
     fn properties(&self) -> Properties {
         Properties {
             has_own_journal: false,
-            messages: Message::VARIANTS,
+            messages: super::message::KINDS,
             timers: Timer::VARIANTS,
             ..Properties::of_log(LONGEST_SILENCE)
         }

@@ -2,9 +2,8 @@
 
 use std::sync::Arc;
 
-use kvs_core::gossip;
 use kvs_core::gossip::{COOLED, DIFFERENCE_FOUND};
-use kvs_core::process::{Mark, NodeId};
+use kvs_core::process::{Mark, NodeId, Routine};
 use kvs_core::server::{Message, REDIRECTED, RETRIED, Response};
 use kvs_core::time::Time;
 use kvs_sim::world::{Loss, Sequence};
@@ -19,21 +18,6 @@ use crate::player::ServerState;
 const ENTRIES_MAX: usize = 6_000;
 /// Among how many of the last messages the one is searched that has ended.
 const IN_FLIGHT_MAX: usize = 300;
-/// Messages that servers send again and again. They are drawn only if they change their receiver.
-const ROUTINE: [&str; 12] = [
-    "Ping",
-    "ViewReply",
-    "GetView",
-    "IAmLeader",
-    "Commit",
-    "Applied",
-    "Truncate",
-    "Lease",
-    "Digest",
-    "RumorAck",
-    "PreVote",
-    "PreVoteReply",
-];
 /// Marks that say nothing that the figure doesn't show.
 pub const PLAIN: [Mark; 4] = [COOLED, DIFFERENCE_FOUND, RETRIED, REDIRECTED];
 
@@ -115,7 +99,7 @@ impl<'a> Events<'a> {
                         TraceEvent::Sent { due, .. } => (due, None, None),
                         _ => (entry.time, Some(now), Some(Loss::Cut)),
                     };
-                    let is_reply = matches!(&*message.kind(), "AppendReply" | "PrepareOk" | "LeaseGrant");
+                    let is_reply = routine(message) == Routine::AsReply;
                     let is_routine = is_periodic(message) || is_routine && is_reply;
                     let (id, from, to, sent) = (*id, *from, *to, now);
                     events.flights.push(Flight {
@@ -201,11 +185,16 @@ impl<'a> Events<'a> {
                 // A server resends what is lost. Once after each input is enough to see that.
                 Some(_) => {
                     let loss = (from, to, flight.sent.1);
-                    let is_first = (!flight.is_routine || message.kind() == "Rumor") && !lost.contains(&loss);
+                    let is_first =
+                        (!flight.is_routine || routine(message) == Routine::OnceKnown) && !lost.contains(&loss);
                     lost.extend(is_first.then_some(loss));
                     is_first
                 }
-                None => !flight.is_routine || flight.is_news || flight.ended.is_none() && message.kind() == "Rumor",
+                None => {
+                    !flight.is_routine
+                        || flight.is_news
+                        || flight.ended.is_none() && routine(message) == Routine::OnceKnown
+                }
             };
             let is_hidden =
                 || run.hides(from) || run.hides(to) || run.view.hidden.iter().any(|it| *it == message.kind());
@@ -222,7 +211,8 @@ impl<'a> Events<'a> {
         let mut dropped = Vec::new();
         self.flights.retain(|flight| {
             let Some(index) = attempts.iter().position(|(id, _)| *id == flight.id) else {
-                return flight.message.kind() != "Redirect" || !dropped.contains(&(flight.from, Some(flight.sent)));
+                let is_redirect = matches!(flight.message, Message::Redirect { .. });
+                return !is_redirect || !dropped.contains(&(flight.from, Some(flight.sent)));
             };
             let is_same = |other: &(Sequence, _)| other.1 == attempts[index].1;
             let is_middle = attempts[..index].iter().any(is_same) && attempts[index + 1..].iter().any(is_same);
@@ -263,33 +253,16 @@ fn window(run: Run<'_>, most: usize) -> (usize, usize) {
 
 /// Whether servers send such messages all the time, whether or not clients make requests.
 pub fn is_periodic(message: &Message) -> bool {
-    let label = message.label();
-    label.is_idle || message.get::<gossip::Message>().is_some() || ROUTINE.contains(&&*label.kind)
+    matches!(routine(message), Routine::Always | Routine::OnceKnown)
+}
+
+fn routine(message: &Message) -> Routine {
+    message.label().look().routine
 }
 
 /// Says in a word or three what a message between servers carries.
 pub(super) fn words(message: &Message) -> String {
-    let summary = message.to_string();
-    let gist = summary.rsplit(": ").next().unwrap_or_default();
-    let words = match &*message.kind() {
-        "AppendEntries" if is_periodic(message) => "heartbeat".into(),
-        "AppendEntries" if gist == summary => "append".into(),
-        "AppendEntries" | "Prepare" => format!("append {}", gist.trim_start_matches("put ")),
-        "Replicate" => format!("copy {}", gist.trim_start_matches("put ")),
-        "Rumor" | "Mail" | "MissingData" | "DigestReply" => {
-            format!("gossip {}", summary.split(';').next().unwrap_or_default())
-        }
-        "AppendReply" | "ReplicateAck" | "PrepareOk" | "UpdateAck" if summary.starts_with("stored") => "stored".into(),
-        "StateTransfer" => "copy all data".into(),
-        "StateTransferAck" => "stored".into(),
-        "ViewReply" => summary,
-        _ => gist.into(),
-    };
-    if breadth("", &words) < 150.0 {
-        words
-    } else if words.starts_with("gossip") {
-        "gossip".into()
-    } else {
-        message.kind().into()
-    }
+    let label = message.label();
+    let words = label.brief();
+    if breadth("", &words) < 150.0 { words } else { label.kind.into() }
 }

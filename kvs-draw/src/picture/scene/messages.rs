@@ -67,12 +67,11 @@ pub(super) struct Flight<'a> {
 /// The label of a message: its kind and content if they fit, else only one of them. Never cut off.
 fn words_for(message: &Message) -> String {
     let (kind, says) = (look_of(message).kind, message.to_string());
-    // The content of a request or a reply says what it is.
-    let is_plain = matches!(kind, "Request" | "Response" | "Message");
-    // The messages of a user's store begin with their own names.
-    let kind = if kind == "Message" { says.split([' ', '(']).next().unwrap_or(kind) } else { kind }.to_owned();
+    // The content of a request or a reply says what it is, and so do the words that a user has written.
+    let is_plain =
+        message.as_request().is_some() || message.as_response().is_some() || message.label().is_self_explanatory();
     let all = [if is_plain { says.clone() } else { format!("{kind} {says}") }, says];
-    all.into_iter().find(|words| breadth(words) <= LABEL_MAX).unwrap_or(kind)
+    all.into_iter().find(|words| breadth(words) <= LABEL_MAX).unwrap_or(kind.into())
 }
 
 impl Artist<'_> {
@@ -81,7 +80,7 @@ impl Artist<'_> {
         let mut envelopes = self.world().in_flight();
         if !self.view.hidden.is_empty() {
             let is_hidden = |kind: &str| self.view.hidden.iter().any(|hidden| hidden == kind);
-            envelopes.retain(|(_, _, envelope)| !is_hidden(look_of(&envelope.message).kind));
+            envelopes.retain(|(_, _, envelope)| !is_hidden(&look_of(&envelope.message).kind));
         }
         let (all, about) = (envelopes.len(), messages_max(self.layout));
         envelopes.retain(|(id, _, _)| is_drawn(*id, all, about) || self.view.selection == Selection::Message(*id));

@@ -187,7 +187,7 @@ impl App {
                 let program = architecture().program().cloned();
                 html! { <schedule::ScheduleDialog {program} {send} {on_lesson} {on_close} /> }
             }
-            Drawer::Help => help::help(on_close),
+            Drawer::Help => help::help(&architecture(), on_close),
         }
     }
 }

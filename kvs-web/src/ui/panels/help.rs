@@ -1,11 +1,12 @@
+use kvs_core::server::Message;
+use kvs_core::zoo::Architecture;
 use yew::prelude::*;
 
 use super::dialog::Dialog;
 use crate::model::keymap::BINDINGS;
-use kvs_draw::picture::kinds::LOOKS;
 
-/// Explains what can be clicked, the keys, and the kinds of messages.
-pub fn help(on_close: Callback<()>) -> Html {
+/// Explains what can be clicked, the keys, and the kinds of messages of a store.
+pub fn help(store: &Architecture, on_close: Callback<()>) -> Html {
     html! {
         <Dialog title="Help" testid="help" {on_close}>
             <h3>{ "What you can click" }</h3>
@@ -37,9 +38,9 @@ pub fn help(on_close: Callback<()>) -> Html {
             </dl>
             <h3>{ "Messages" }</h3>
             <ul class="legend">
-                { for LOOKS.iter().map(|look| html! {
+                { for store.properties().messages.iter().chain(Message::common_kinds()).map(|kind| html! {
                     <li>
-                        <b>{ look.kind }</b>{ " " }{ look.meaning }
+                        <b>{ kind.name }</b>{ " " }{ kind.meaning }
                     </li>
                 }) }
             </ul>

@@ -1,0 +1,29 @@
+//! Checks that each message of the built-in stores has a color and a meaning.
+
+use kvs_core::process::MessageKind;
+use kvs_core::server::{Message, subscriptions};
+use kvs_core::stores::{abd, paxos, primary_backup, rabia, raft, vr};
+use kvs_core::{catalog, gossip, sharding};
+use strum::VariantNames;
+
+fn names(kinds: &[MessageKind]) -> Vec<&str> {
+    assert!(kinds.iter().all(|kind| !kind.meaning.is_empty()));
+    kinds.iter().map(|kind| kind.name).collect()
+}
+
+#[test]
+fn each_protocol_lists_all_its_kinds() {
+    for (store, variants) in [
+        ("abd", abd::Message::VARIANTS),
+        ("linearizable", paxos::Message::VARIANTS),
+        ("primary-backup", primary_backup::Message::VARIANTS),
+        ("smr", rabia::Message::VARIANTS),
+        ("raft", raft::Message::VARIANTS),
+        ("replicated", gossip::Message::VARIANTS),
+    ] {
+        assert_eq!(names(catalog::find(store).unwrap().properties().messages), variants, "{store}");
+    }
+    assert_eq!(names(vr::store().properties().messages), vr::Message::VARIANTS);
+    let common = [subscriptions::Message::VARIANTS, sharding::Message::VARIANTS].concat();
+    assert!(names(Message::common_kinds()).ends_with(&common));
+}
