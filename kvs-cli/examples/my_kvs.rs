@@ -8,8 +8,7 @@
 
 use std::process::ExitCode;
 
-use kvs_core::catalog;
-use kvs_core::zoo::{Claim, Store, StoreInfo};
+use kvs_zoo::catalog;
 use kvs_zoo::prelude::*;
 
 const KEEPER: NodeId = NodeId(0);
@@ -52,8 +51,7 @@ impl Process for Relay {
 fn main() -> Result<ExitCode, Error> {
     // This claim is wrong, as `hunt relay` shows: the network can duplicate a forwarded write.
     let servers = Servers::<Relay>::new().claiming(Claim::new(Guarantee::Linearizability, &[]));
-    let relay = Store::new(StoreInfo::named("relay"), KVSServer::<KeyValue, _, _>::new(servers, Sticky).try_into()?);
     let mut stores = catalog::built_in();
-    stores.push(relay);
+    stores.push(KVSServer::<KeyValue, _, _>::new(servers, Sticky).into_store(StoreInfo::named("relay"))?);
     Ok(kvs_cli::main(stores))
 }

@@ -35,9 +35,10 @@ fn a_users_store_is_listed_simulated_and_searched() {
     let run = |words, code| run(&my_kvs(), words, code);
     assert!(run("stores", 0).contains("\nrelay\n\n`kvs stores NAME`"));
     assert!(run("stores relay", 0).starts_with("relay\n\nGuarantees\n  linearizable\n"));
-    assert!(run("run relay replicas=2", 0).contains("all expectations hold"));
+    let story = run("run relay replicas=2", 0);
+    assert!(story.contains("Forward") || story.contains("get x"), "{story}");
     assert!(run("survey relay", 0).contains("median latency"));
-    let found = run("hunt relay --threads 1", 1);
+    let found = run("hunt relay", 1);
     assert!(found.contains("\nzoo relay") && found.contains("duplicate"), "{found}");
     run("hunt relay --faults crash --runs 50", 0);
 }

@@ -2,8 +2,7 @@
 
 pub mod one_server;
 
-use kvs_core::catalog;
-use kvs_core::zoo::Store;
+use kvs_zoo::{Store, catalog};
 
 /// Returns the stores of the page: the built-in ones, and those of the book.
 #[expect(clippy::expect_used, reason = "a test builds this list")]

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use kvs_core::zoo::{Claim, Store, StoreInfo};
 use kvs_zoo::prelude::*;
 
 // ANCHOR: simple
@@ -102,7 +101,7 @@ pub(crate) fn stores() -> Result<[Store; 2], Error> {
     };
     let linearizable = Claim::new(Guarantee::Linearizability, &[]);
     Ok([
-        Store::new(simple, with_retries(Servers::<Simple>::new()).try_into()?),
-        Store::new(careful, with_retries(Servers::<Careful>::new().claiming(linearizable)).try_into()?),
+        with_retries(Servers::<Simple>::new()).into_store(simple)?,
+        with_retries(Servers::<Careful>::new().claiming(linearizable)).into_store(careful)?,
     ])
 }

@@ -37,7 +37,7 @@ const STORIES: &[(&str, &str)] = stories![
 ];
 
 /// The steps for a store that has no story. They expect nothing, because the store may guarantee nothing.
-const PUT_AND_GET: &str = "C1: put x=1\nC2: get x\n";
+const PUT_AND_GET: &str = "C1: put x=1\nrun 2s\nC2: get x\nrun 2s\n";
 
 /// Returns the text of a schedule: that of a file, of standard input for `-`, or of the story with this name.
 pub(super) fn read(name: &str) -> Result<String> {
