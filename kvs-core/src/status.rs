@@ -133,6 +133,8 @@ impl StatusSnapshot {
 /// The keys and values that a server holds. Collect pairs into it: `self.data.iter().collect()`.
 #[derive(Debug)]
 pub enum ServerValues<'a> {
+    /// The process doesn't show its values. Checks then can't tell that a write is lost.
+    Hidden,
     /// Keys with their values. A later value of a key replaces an earlier one.
     Pairs(Vec<(&'a Key, &'a Value)>),
     /// A built-in store.

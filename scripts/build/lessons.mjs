@@ -41,8 +41,7 @@ export async function stills(script, program) {
   const draw = (run) => Object.fromEntries(WIDTHS.map((width) => [width, shortened(run.svg(...sizeOf(width)))]));
   const all = {};
   for (const [name, text] of Object.values(shelves()).flat()) all[name] = /^zoo ([\w-]+)/m.exec(text)[1];
-  // A reader's program can't run without its engine.
-  for (const store of stores()) if (store !== "own") all[store] = draw(new Run({ store }));
+  for (const store of stores()) all[store] = draw(new Run({ store }));
   return all;
 }
 

@@ -32,6 +32,11 @@ impl Process for Simple {
     }
 
     fn on_message(&mut self, _from: NodeId, (): (), _cx: &mut Context<'_, Self>) {}
+
+    /// Shows the map in the picture.
+    fn values(&self) -> ServerValues<'_> {
+        self.0.iter().collect()
+    }
 }
 // ANCHOR_END: simple
 
@@ -80,6 +85,10 @@ impl Process for Careful {
     // ANCHOR_END: durable
 
     fn on_message(&mut self, _from: NodeId, (): (), _cx: &mut Context<'_, Self>) {}
+
+    fn values(&self) -> ServerValues<'_> {
+        self.data.iter().collect()
+    }
 }
 
 /// Composes one server with clients that retry.

@@ -77,7 +77,7 @@ pub trait Process<M: StateMachine = KeyValue>: Clone + Debug + Send + Sync + 'st
 
     /// Returns the keys and values that the server holds. Checks ask for them after each step, without the status.
     fn values(&self) -> ServerValues<'_> {
-        ServerValues::Pairs(Vec::new())
+        ServerValues::Hidden
     }
 
     /// Returns the state as text, for the figures of a server [without values](Server::without_values).

@@ -127,6 +127,11 @@ impl Server {
         self.hosted.sketch()
     }
 
+    /// Whether the server may have values that its process doesn't show.
+    pub fn hides_values(&self) -> bool {
+        self.stores_values && matches!(self.hosted.values(), ServerValues::Hidden)
+    }
+
     /// Whether the process keeps its values in a built-in store.
     pub fn has_storage(&self) -> bool {
         matches!(self.hosted.values(), ServerValues::Storage(_))
@@ -138,6 +143,7 @@ impl Server {
             Some(collected) => collected,
             None => match self.hosted.values() {
                 ServerValues::Storage(storage) => return storage,
+                ServerValues::Hidden => self.values.get_or_init(Box::default),
                 ServerValues::Pairs(pairs) => {
                     let pairs = pairs.into_iter().map(|(key, value)| (key.clone(), value.clone()));
                     self.values.get_or_init(|| Box::new(pairs.collect()))

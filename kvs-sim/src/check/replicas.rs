@@ -392,10 +392,12 @@ fn is_known_as_replaced(run: &Run<'_>, key: &Key, value: &Value) -> bool {
     architecture.server_ids().any(knows) || is_on_its_way()
 }
 
-/// Whether a server has this value, among its own or among those that it hands over.
+/// Whether a server has this value, among its own or among those that it hands over. If it hides its values, it may.
 fn has(server: &Server, key: &Key, value: &Value) -> bool {
     let is_in = |store: StorageRef<'_>| store.kept(key).values.contains(value);
-    is_in(server.storage()) || server.status().shards.and_then(|shards| shards.leaving).is_some_and(is_in)
+    is_in(server.storage())
+        || server.hides_values()
+        || server.status().shards.and_then(|shards| shards.leaving).is_some_and(is_in)
 }
 
 /// Whether a server that is down will have this value after a restart.

@@ -122,7 +122,8 @@ impl Artist<'_> {
     ) -> (&'static str, String, Vec<Element>) {
         let server = self.world().node(node).as_server();
         let sketch = self.world().node(node).sketch();
-        let held = || server.map(Server::lines).or_else(|| Some(sketch?.rows.into_iter().map(String::from).collect()));
+        let shown = server.filter(|server| !server.hides_values() || server.status().lines.is_some());
+        let held = || shown.map(Server::lines).or_else(|| Some(sketch?.rows.into_iter().map(String::from).collect()));
         let held = if state == NodeState::Down { None } else { held() };
         let mut label = match (state, held.as_deref()) {
             (NodeState::Down, _) => String::from("Its memory is gone."),
