@@ -54,9 +54,14 @@ fn a_users_store_runs_as_real_processes() {
     let addresses: Vec<String> = lines.map(|line| address(line.unwrap()).replace('"', "")).collect();
     let [_, second, third] = &addresses[..] else { panic!("the cluster has not started") };
 
-    // Both requests are forwarded to S1.
-    assert_eq!(run(&my_kvs(), &format!("put x 1 --server {second}"), 0), "ok\n");
-    assert_eq!(run(&my_kvs(), &format!("get x --server {third}"), 0), "1\n");
+    // Both requests are forwarded to S1. That message is lost until the processes are connected, and the store's
+    // clients don't retry.
+    let insist = |words: String| {
+        let mut attempts = (0..20).map(|_| Command::new(my_kvs()).args(words.split(' ')).output().unwrap());
+        String::from_utf8(attempts.find(|output| output.status.success()).expect(&words).stdout).unwrap()
+    };
+    assert_eq!(insist(format!("put x 1 --server {second}")), "ok\n");
+    assert_eq!(insist(format!("get x --server {third}")), "1\n");
     assert!(run(&my_kvs(), &format!("txn get x --server {third}"), 2).contains("no transactions"));
     assert!(run(Path::new(KVS), &format!("get x --server {third}"), 2).contains("with the same stores"));
 }

@@ -127,6 +127,7 @@ impl Artist<'_> {
         let held = if state == NodeState::Down { None } else { held() };
         let mut label = match (state, held.as_deref()) {
             (NodeState::Down, _) => String::from("Its memory is gone."),
+            (_, None) if server.is_some() => String::from("It doesn't show its values."),
             (_, None) => String::from("It keeps no values."),
             (_, Some([])) => "It stores nothing.".into(),
             (_, Some(held)) => format!("It stores {}.", held.join(", ")),
