@@ -36,9 +36,4 @@ impl Sites {
     pub fn servers(&self) -> &[Vec<NodeId>] {
         &self.0
     }
-
-    /// Returns the site of a server.
-    pub fn site_of(&self, server: NodeId) -> Option<usize> {
-        self.0.iter().position(|servers| servers.contains(&server))
-    }
 }

@@ -144,12 +144,6 @@ impl<A: ?Sized> ReplicatedLog<A> {
         &self.machine
     }
 
-    /// Returns the subscriptions: the client, the key prefix, the ID, and whether the last notice is still
-    /// unacknowledged.
-    pub fn subscribers(&self) -> impl Iterator<Item = (NodeId, &Key, SubscriptionId, bool)> {
-        self.subscribers.iter()
-    }
-
     /// Returns the protocol's state.
     pub fn agreement(&self) -> &A {
         &self.agreement

@@ -27,11 +27,10 @@ use crate::version::{Version, Versioned};
 
 type VersionMap = SortedMap<Key, Versioned>;
 
-/// The ID of the only server.
-const SERVER: NodeId = NodeId(0);
-
-#[derive(Clone, Default)]
+/// The invariants of one server. With shards, each has its own.
+#[derive(Clone)]
 pub(super) struct VersionedInvariants {
+    server: NodeId,
     options: VersionedOptions,
     /// The server's data after the last step.
     held: VersionMap,
@@ -75,7 +74,7 @@ impl Invariant for VersionedInvariants {
     }
 
     fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
-        self.check_store(cluster).map_err(|violated| violated.at(SERVER))
+        self.check_store(cluster).map_err(|violated| violated.at(self.server))
     }
 
     fn when_quiet(&self, _world: &dyn ClusterView, _facts: &Facts) -> Checked {
@@ -84,8 +83,21 @@ impl Invariant for VersionedInvariants {
 }
 
 impl VersionedInvariants {
-    pub(super) fn new(options: VersionedOptions) -> Self {
-        Self { options, ..Self::default() }
+    pub(super) fn new(server: NodeId, options: VersionedOptions) -> Self {
+        Self {
+            server,
+            options,
+            held: VersionMap::new(),
+            writes: Vec::new(),
+            required: 0,
+            crashes: 0,
+            has_crashed: false,
+            answers: Vec::new(),
+            confirmed: SortedMap::new(),
+            told: SortedMap::new(),
+            done: SortedMap::new(),
+            unknown: SortedMap::new(),
+        }
     }
 
     fn is_durable(&self) -> bool {
@@ -126,6 +138,8 @@ impl VersionedInvariants {
     fn returned(&mut self, request: &Request, outcome: &Outcome) -> Checked {
         let KVSOperation::PutIf(key, _, named) = &request.op else { return Ok(()) };
         match outcome {
+            // The key belongs to another shard.
+            Outcome::Ok(_) if !self.confirmed.keys().any(|(_, confirmed, _)| confirmed == key) => {}
             Outcome::Ok(KVSResponse::PutAt(_)) => {
                 *self.done.entry(key.clone()).or_default() += 1;
                 let puts = self.told.entry((key.clone(), *named)).or_default();
@@ -144,7 +158,7 @@ impl VersionedInvariants {
     }
 
     fn check_store(&mut self, cluster: &dyn ClusterView) -> Checked {
-        let server = cluster.server(SERVER).filter(|_| cluster.is_up(SERVER));
+        let server = cluster.server(self.server).filter(|_| cluster.is_up(self.server));
         if let Some(StorageRef::Versioned(store)) = server.map(Server::storage) {
             if self.has_crashed {
                 self.has_crashed = false;
@@ -168,7 +182,7 @@ impl VersionedInvariants {
 
     /// Whether the server would have this version or a newer one if it crashed now.
     fn is_on_disk(&self, cluster: &dyn ClusterView, key: &Key, version: Version) -> bool {
-        let mut disk = after_power_loss(cluster.disk(SERVER));
+        let mut disk = after_power_loss(cluster.disk(self.server));
         match KeyValueServer::open(&self.options, &mut disk, self.crashes + 1) {
             Ok(store) => store.shown(key).is_some_and(|versioned| versioned.version >= version),
             // The server will notice the damage, and not start.
@@ -248,7 +262,7 @@ impl VersionedInvariants {
                 let what = format!(
                     "{key} is @{version}, after {done} puts that succeeded and {unknown} that may have succeeded"
                 );
-                return violated_at("versions count puts", SERVER, what);
+                return violated_at("versions count puts", self.server, what);
             }
         }
         Ok(())
