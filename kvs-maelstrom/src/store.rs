@@ -29,7 +29,6 @@ const INFO: StoreInfo = StoreInfo {
               reply that breaks it.",
     try_this: "Choose a challenge, and click “Test it”. The page says which reply is wrong, and why. Correct the \
                program, and test it again.",
-    picture: "put x=1 expect ok\nrun 100ms",
     letter: 'N',
     // As in Maelstrom.
     first_number: 0,

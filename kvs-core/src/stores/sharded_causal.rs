@@ -14,7 +14,6 @@ const INFO: StoreInfo = StoreInfo {
               sees what it depends on. A write never waits for other replicas; a read waits for missing dependencies.",
     try_this: "Cut the links between the replicas of one shard. Put x at one replica and read it there. Then the same \
                client reads x at the other one, and has to wait.",
-    picture: "cut B1 | B2\nput x=1 expect ok\ntraffic every 400ms\nrun 450ms",
     figure: Some(Figure::Versions),
     ..StoreInfo::named("sharded-causal")
 };

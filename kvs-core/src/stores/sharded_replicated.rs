@@ -9,7 +9,6 @@ const INFO: StoreInfo = StoreInfo {
               equal later. There is no guarantee across shards.",
     try_this: "Put a value, wait two seconds, crash two of the three replicas of its shard, and read it from the \
                third. Then try it without waiting.",
-    picture: "put x=1 expect ok\ntraffic every 300ms\nrun 620ms",
     ..StoreInfo::named("sharded-replicated")
 };
 

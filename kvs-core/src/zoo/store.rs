@@ -28,8 +28,6 @@ pub struct StoreInfo {
     pub promise: &'static str,
     /// A first experiment for newcomers, in a few sentences.
     pub try_this: &'static str,
-    /// The schedule that leads to the picture on the card.
-    pub picture: &'static str,
     /// The letter in the names of servers, such as `S1`.
     pub letter: char,
     /// The number in the name of the first server.
@@ -50,7 +48,6 @@ impl StoreInfo {
             summary: "",
             promise: "",
             try_this: "",
-            picture: "put x=1\ntraffic every 300ms\nrun 420ms",
             letter: 'S',
             first_number: 1,
             figure: None,

@@ -24,7 +24,6 @@ const INFO: StoreInfo = StoreInfo {
               that it was sent to crashes or is cut off.",
     try_this: "Cut R1 off from R2 and R3. Put a value at R2, then read it at R3: it is there. A read at R1 gets no \
                reply. Heal the links: R1 asks the others again.",
-    picture: "put x=1 expect ok\ntraffic every 300ms\nrun 470ms",
     letter: 'R',
     ..StoreInfo::named("abd")
 };

@@ -23,7 +23,6 @@ const INFO: StoreInfo = StoreInfo {
               older value than the one before it.",
     try_this: "Cut S3 off and put a value at S1. Heal the links and read at S3: the read finds the value, and repairs \
                S3. Then set R to 1 and do it again.",
-    picture: "put x=1 expect ok\ntraffic every 300ms\nrun 420ms",
     ..StoreInfo::named("dynamo")
 };
 

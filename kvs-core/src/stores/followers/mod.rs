@@ -23,7 +23,6 @@ const INFO: StoreInfo = StoreInfo {
               stale. With failover, a confirmed write can be lost.",
     try_this: "Switch failover on and cut S1 off from S2 and S3. Put a value at S1, wait until S2 leads, and heal the \
                links: the value is gone.",
-    picture: "put x=1 expect ok\ntraffic every 300ms\nrun 420ms",
     ..StoreInfo::named("followers")
 };
 

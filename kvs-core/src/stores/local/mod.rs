@@ -21,7 +21,6 @@ const INFO: StoreInfo = StoreInfo {
         messages.",
     promise: "Linearizable: the store behaves like a single copy. A crash loses everything unless the journal is on.",
     try_this: "Put a value, crash the server, restart it and read. Then switch the journal on and do it again.",
-    picture: "put x=1 expect ok\ntraffic every 300ms\nrun 420ms",
     figure: Some(Figure::Disk),
     ..StoreInfo::named("local")
 };

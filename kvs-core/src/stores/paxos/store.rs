@@ -25,7 +25,6 @@ const INFO: StoreInfo = StoreInfo {
               minority that is cut off doesn't reply.",
     try_this: "Put a value, then crash the leader L1 and put another value. A second proposer takes over, and no \
                request is lost or executed twice.",
-    picture: "put x=1 expect ok\ntraffic every 300ms\nrun 500ms",
     letter: 'R',
     ..StoreInfo::named("linearizable")
 };

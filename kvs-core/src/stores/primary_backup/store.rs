@@ -23,7 +23,6 @@ const INFO: StoreInfo = StoreInfo {
               over. If every server with the latest data has crashed, the data is lost and the store stops.",
     try_this: "Crash S1: S2 takes over, S3 becomes its backup, and waiting clients get their replies. Then crash S2 \
                and S3 at once: the store stops.",
-    picture: "put x=1 expect ok\ntraffic every 300ms\nrun 480ms",
     ..StoreInfo::named("primary-backup")
 };
 

@@ -25,7 +25,6 @@ const INFO: StoreInfo = StoreInfo {
               majority is enough to reply, without an election. A batch happens completely or not at all.",
     try_this: "Let three clients put at once: the proposals differ, the slot stays empty, and the replicas agree in \
                the next one. Then subscribe to changes, and put a value that expires.",
-    picture: "put x=1 expect ok\ntraffic every 400ms\nrun 450ms",
     letter: 'N',
     ..StoreInfo::named("smr")
 };

@@ -23,7 +23,6 @@ const INFO: StoreInfo = StoreInfo {
               replies as long as a majority of servers is up and connected.",
     try_this: "Crash the leader and put a value: another server takes over. Then crash two of the three servers: \
                requests get no reply.",
-    picture: "put x=1 expect ok\ntraffic every 300ms\nrun 480ms",
     ..StoreInfo::named("raft")
 };
 

@@ -31,7 +31,6 @@ const INFO: StoreInfo = StoreInfo {
               with equal data. Until then, reads can be stale, and a crash can lose a write.",
     try_this: "Cut the links of one replica, put a value on one side and read it on the other. Then heal the links and \
                watch.",
-    picture: "put x=1 expect ok\ncut R1 | R2\ntraffic every 400ms\nrun 560ms",
     letter: 'R',
     ..StoreInfo::named("replicated")
 };

@@ -12,7 +12,6 @@ const INFO: StoreInfo = StoreInfo {
               and new values. A crash loses the keys of that server.",
     try_this: "Put many keys and let a spare server join: about a quarter of the keys move. Then do the same with \
                “Hash modulo shards”: about three quarters move.",
-    picture: "fill 12\nrun 900ms\ntraffic every 300ms\njoin S4\nrun 130ms",
     ..StoreInfo::named("sharded")
 };
 

@@ -20,7 +20,6 @@ const INFO: StoreInfo = StoreInfo {
               can mix old and new values.",
     try_this: "Put many keys and let shard E join: some keys of each shard move to it. Then crash two of the three \
                servers of one shard: only its keys are unavailable.",
-    picture: "put x=1 expect ok\ntraffic every 300ms\nrun 480ms",
     ..StoreInfo::named("sharded-raft")
 };
 

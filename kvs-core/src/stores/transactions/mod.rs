@@ -14,7 +14,6 @@ const INFO: StoreInfo = StoreInfo {
               Two transactions that read what the other one changes can still both commit.",
     try_this: "Begin a transaction at each of two clients, read x in both, and then write x in both. Commit both: the \
                second one is refused.",
-    picture: "C1: begin\nC1: put x=1\nC1: put y=2\nC1: commit\nrun 560ms",
     ..StoreInfo::named("transactions")
 };
 

@@ -26,7 +26,6 @@ const INFO: StoreInfo = StoreInfo {
               unknown but final. A crash loses everything that isn't on disk.",
     try_this: "Put x as C1 and drop the reply. C1 retries and is told that the key exists. Did C1 create it, or \
                another client?",
-    picture: "put x=1 @0 expect ok\ntraffic every 300ms\nrun 430ms",
     ..StoreInfo::named("versioned")
 };
 

@@ -24,7 +24,6 @@ const INFO: StoreInfo = StoreInfo {
               stops.",
     try_this: "Crash the primary S1: S2 takes over. Restart S1: it recovers its state from the others. Then crash two \
                replicas at once: requests get no reply.",
-    picture: "put x=1 expect ok\ntraffic every 300ms\nrun 470ms",
     ..StoreInfo::named("vr")
 };
 
