@@ -26,6 +26,8 @@ use super::Run;
 use crate::world::World;
 use crate::{Ended, Input, Operation};
 
+const HIDDEN_VALUES: Undecided = Undecided::NotYet("the servers don't show their values");
+
 /// A violation, and the operations that prove it, as indices into the history.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Missing {
@@ -40,6 +42,9 @@ pub(super) struct Missing {
 /// acknowledged write that was called after `excused_until`.
 pub(super) fn convergence(run: &Run<'_>, excused_until: Time) -> Verdict<Missing> {
     let Run { world, architecture, .. } = run;
+    if hides_values(world) {
+        return Verdict::Undecided(HIDDEN_VALUES);
+    }
     let mut servers = architecture.server_ids();
     if servers.any(|server| !world.is_up(server) || world.is_paused(server)) {
         return Verdict::Undecided(Undecided::NotYet("a server is down"));
@@ -72,6 +77,9 @@ pub(super) fn convergence(run: &Run<'_>, excused_until: Time) -> Verdict<Missing
 /// Checks that no acknowledged write is lost: each one must still be on a server or in a message. Skips writes that
 /// were called before `excused_until` or that another write may have replaced.
 pub(super) fn durability(run: &Run<'_>, excused_until: Time) -> Verdict<Missing> {
+    if hides_values(run.world) {
+        return Verdict::Undecided(HIDDEN_VALUES);
+    }
     // Acknowledged writes are in the logs of a majority. Servers may take some time to execute them.
     if run.architecture.is_one_copy() && may_lag(run) {
         return Verdict::Undecided(Undecided::NotYet("some servers may have to catch up"));
@@ -80,6 +88,10 @@ pub(super) fn durability(run: &Run<'_>, excused_until: Time) -> Verdict<Missing>
         Some(missing) => Verdict::Broken(missing),
         None => Verdict::Holds,
     }
+}
+
+fn hides_values(world: &World) -> bool {
+    world.node_ids().any(|node| world.node(node).as_server().is_some_and(Server::hides_values))
 }
 
 /// Whether there is nothing left to wait for: all servers run and have equal data, which includes every acknowledged
