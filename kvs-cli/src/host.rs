@@ -9,7 +9,7 @@ use std::time::{Duration, Instant, SystemTime};
 use kvs_core::choice::{Purpose, Stream};
 use kvs_core::disk::{Disk, Honesty};
 use kvs_core::process;
-use kvs_core::process::{Clocks, Effect, Event, Leaves, Mark, NodeId, Process};
+use kvs_core::process::{Clocks, Effect, Event, Leaves, Mark, NodeId};
 use kvs_core::server::{Message, Node, Timer};
 use kvs_core::storage::engine::{Directory, StorageFault};
 use kvs_core::time;
