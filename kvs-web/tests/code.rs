@@ -91,7 +91,7 @@ fn code_follows_a_merge_and_skips_the_gossip_after_it() {
     let _changes = run.apply(Command::Play).unwrap();
     let ran = code::latest(&run).unwrap();
     assert!(ran.is_ahead);
-    assert_eq!(read(ran.line).0, "on_request");
+    assert_eq!(read(ran.line).0, "serve");
 }
 
 #[test]

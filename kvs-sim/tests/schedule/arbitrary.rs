@@ -1,12 +1,13 @@
 //! Random schedules, in which every kind of statement can occur.
 
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use kvs_core::catalog;
 use kvs_core::catalog::options;
 use kvs_core::choice::Probability;
 use kvs_core::disk::FileDamage;
 use kvs_core::op::{BatchOperation, KVSOperation, Key, Value};
+use kvs_core::options::OptionSpec;
 use kvs_core::process::NodeId;
 use kvs_core::server::{Call, OpenTraffic, Traffic, Watch};
 use kvs_core::time::{Span, Time};
@@ -241,11 +242,12 @@ fn lines(first: usize, statements: Vec<Statement>) -> (Vec<Line>, usize) {
 
 /// Any schedule: a store with some changed options, statements about it, and maybe a second half with a fix.
 pub(super) fn schedule() -> impl Strategy<Value = Schedule> {
+    static OPTIONS: LazyLock<Vec<&OptionSpec>> = LazyLock::new(|| options().collect());
     let turns = proptest::collection::vec((any::<Index>(), any::<Index>()), 0..6);
     let world = (0..catalog::composed().len(), turns).prop_map(|(kind, turns)| {
         let mut architecture = catalog::composed()[kind].architecture();
         for (option, choice) in turns {
-            let option = *option.get(&options().collect::<Vec<_>>());
+            let option = *option.get(&OPTIONS);
             let value = match option.kind {
                 Kind::Count { max, .. } => max.min(5).to_string(),
                 Kind::Span { max, .. } => max.to_string(),

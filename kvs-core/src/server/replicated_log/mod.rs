@@ -16,13 +16,12 @@ use super::notifier::Notifier;
 use super::{Message, OUTDATED, REPEATED};
 use crate::command::KVStoreError;
 use crate::consensus::{Agreement, Progress, ReplicaContext, Reply, Unasked};
-use crate::op::{ClientId, KVSOperation, KVSResponse, Key, RequestId};
+use crate::op::{ClientId, KVSOperation, KVSResponse, RequestId};
 use crate::process::{Context, Event, Inspect, Label, NodeId, Process};
 use crate::request::Request;
 use crate::sharding;
 use crate::sorted::SortedMap;
 use crate::status::{ServerStatus, ServerValues, ShardStatus};
-use crate::storage::smr::SubscriptionId;
 use crate::storage::{Known, Machine};
 
 /// A server that executes requests in an agreed order. A crash loses everything but what the protocol keeps on disk.
