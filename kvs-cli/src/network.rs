@@ -49,8 +49,11 @@ enum Frame {
     Hello(Vec<NodeId>),
     /// The reply to it, also with the nodes of the process.
     Welcome(Box<ClusterConfig>, Vec<NodeId>),
-    /// A message between nodes.
-    Envelope { from: NodeId, to: NodeId, message: Message },
+    Envelope {
+        from: NodeId,
+        to: NodeId,
+        message: Message,
+    },
     /// An order to change links.
     Fault(Fault),
 }

@@ -33,18 +33,15 @@ impl<K: Ord + Clone, V: Clone> ChunkedMap<K, V> {
         self.0.range(..=key).next_back().or_else(|| self.0.first_key_value())
     }
 
-    /// Returns the value of a key.
     pub(crate) fn get(&self, key: &K) -> Option<&V> {
         self.chunk(key)?.1.get(key)
     }
 
-    /// Returns the value of a key for mutation.
     pub(crate) fn get_mut(&mut self, key: &K) -> Option<&mut V> {
         let name = self.chunk(key)?.0.clone();
         self.0.get_mut(&name)?.get_mut(key)
     }
 
-    /// Sets the value of a key.
     pub(crate) fn insert(&mut self, key: K, value: V) {
         let name = self.chunk(&key).map_or_else(|| key.clone(), |(name, _)| name.clone());
         let chunk = self.0.entry(name.clone()).or_default();
@@ -61,7 +58,6 @@ impl<K: Ord + Clone, V: Clone> ChunkedMap<K, V> {
         self.0.insert(middle, upper);
     }
 
-    /// Removes a key.
     pub(crate) fn remove(&mut self, key: &K) {
         let Some((name, chunk)) = self.chunk(key) else { return };
         if !chunk.contains_key(key) {
@@ -79,7 +75,6 @@ impl<K: Ord + Clone, V: Clone> ChunkedMap<K, V> {
 }
 
 impl<K: Ord + Clone, V: Clone> ChunkedMap<K, V> {
-    /// Removes the keys that don't meet a condition.
     pub(crate) fn retain(&mut self, keeps: impl Fn(&K) -> bool) {
         let removed: Vec<K> = self.iter().map(|(key, _)| key).filter(|key| !keeps(key)).cloned().collect();
         removed.iter().for_each(|key| self.remove(key));

@@ -132,7 +132,6 @@ impl OptionSpec {
         Self { kind: Kind::Count { min, max }, ..self }
     }
 
-    /// Sets what the store must have.
     pub(crate) const fn needs(self, needs: Needs) -> Self {
         Self { needs, ..self }
     }

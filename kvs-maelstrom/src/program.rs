@@ -33,7 +33,6 @@ impl Program {
         self.0.starts_with("wasi:") || SERVICES.iter().any(|name| self.0.contains(name))
     }
 
-    /// The program of the services.
     pub(crate) fn of_services() -> Self {
         Self(include_str!("service.js").into())
     }

@@ -187,7 +187,6 @@ choices! {
     }
 }
 
-/// The names of all services.
 pub(crate) const SERVICES: [&str; 4] = ["lin-kv", "seq-kv", "lww-kv", "lin-tso"];
 
 impl Service {

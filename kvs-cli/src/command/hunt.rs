@@ -297,7 +297,6 @@ fn parse_percent(text: &str) -> std::result::Result<u32, &'static str> {
     number.ok_or("expected a percentage from 0% to 100%")
 }
 
-/// Returns the client requests of a schedule.
 fn calls(schedule: &Schedule) -> Vec<(NodeId, Call)> {
     let call = |line: &Line| match &line.statement {
         Statement::Call { client, call, .. } => Some((*client, Call::clone(call))),

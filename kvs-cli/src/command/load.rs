@@ -60,7 +60,6 @@ impl Arguments {
     }
 }
 
-/// Waits while the clients work.
 fn wait(duration: Duration) {
     let bar = progress(duration.as_secs(), "{wide_bar} {pos} of {len} seconds");
     for _ in 0..duration.as_secs() {

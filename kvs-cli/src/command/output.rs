@@ -29,7 +29,6 @@ macro_rules! say {
 }
 pub(super) use say;
 
-/// How results are printed.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Format {
     Text,

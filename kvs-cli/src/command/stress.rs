@@ -40,7 +40,6 @@ pub(super) struct Arguments {
     print_config: bool,
 }
 
-/// Returns the names of the storage engines.
 fn engines() -> impl Iterator<Item = &'static str> {
     let choices = match versioned::store().architecture().options().find(|(option, _)| option.name == "engine") {
         Some((OptionSpec { kind: Kind::Choice(choices), .. }, _)) => *choices,

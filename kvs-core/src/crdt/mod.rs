@@ -107,7 +107,6 @@ pub struct Replica<'a> {
     pub(crate) clocks: Clocks,
 }
 
-/// The logical clocks of a replica.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize)]
 pub(crate) struct Clocks {
     /// The latest timestamp assigned here or, with hybrid logical clocks, seen here.

@@ -250,7 +250,6 @@ impl Message {
     }
 }
 
-/// The kinds of [`Message`].
 pub(crate) const KINDS: &[MessageKind] = &[
     MessageKind::new("Mail", Color::Data, "direct mail: a change, sent to all others at once").routine(Routine::Always),
     MessageKind::new("Rumor", Color::Proposal, "a rumor: the sender's recent changes").routine(Routine::OnceKnown),
@@ -388,7 +387,6 @@ impl EpidemicGossip {
         self.peers.includes(node)
     }
 
-    /// Returns the rumors.
     pub(crate) fn rumors(&self) -> &Rumors {
         &self.rumors
     }
@@ -407,7 +405,6 @@ impl EpidemicGossip {
         self.dormant = dormant;
     }
 
-    /// Returns the dormant death certificates.
     pub(crate) fn dormant(&self) -> &Dormant {
         &self.dormant
     }

@@ -93,7 +93,6 @@ pub struct Noticed {
 }
 
 impl fmt::Display for Message {
-    /// Writes a short description.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Subscribe { prefix, heard, .. } => {

@@ -27,7 +27,6 @@ impl Saved {
         Ok(())
     }
 
-    /// Writes the value to the disk.
     pub(super) fn write(&mut self, disk: &mut Disk) {
         if let (true, Some(journal), Some(bytes)) = (mem::take(&mut self.has_changed), &mut self.journal, &self.bytes) {
             journal.checkpoint(disk, bytes);

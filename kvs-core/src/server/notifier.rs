@@ -41,7 +41,6 @@ impl Notifier {
         self.0.iter().map(|one| (one.client, &one.prefix, one.subscription, one.unheard.is_some()))
     }
 
-    /// Handles a subscriber's message.
     pub(super) fn on_message(
         &mut self,
         from: NodeId,

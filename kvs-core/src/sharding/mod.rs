@@ -285,7 +285,6 @@ impl Sharding {
         }
     }
 
-    /// Returns where a key belongs.
     pub(crate) fn ownership(&self, key: &Key) -> Ownership {
         if !self.map.owns(self.me, key) {
             return Ownership::Elsewhere;

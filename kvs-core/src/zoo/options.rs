@@ -112,7 +112,6 @@ impl Architecture {
         self.options().map(|(option, _)| option).find(|option| option.mark == Some(mark))
     }
 
-    /// Returns the safety rules that are switched off.
     pub(super) fn rules_off(&self) -> Vec<&'static OptionSpec> {
         let mut rules = Vec::new();
         for options in COMPONENTS.iter().filter_map(|component| (component.get)(self)) {

@@ -41,14 +41,12 @@ pub fn has_engine() -> bool {
     ENGINE.get().is_some()
 }
 
-/// The input of a program in one step.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct ProgramInput {
     /// The server's monotonic clock.
     pub(super) now: Instant,
     /// The server's wall clock.
     pub(super) wall: Time,
-    /// A random number.
     pub(super) random: u32,
     /// The line that it reads. Empty if only a timer is due.
     pub(super) line: Arc<str>,

@@ -199,7 +199,6 @@ fn json(text: &str) -> String {
     }
 }
 
-/// A line that a program has printed.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Printed {
     /// No message, and why: text for the event log.
@@ -207,14 +206,16 @@ pub(super) enum Printed {
     /// A message that can't be sent, and why.
     Wrong(String),
     /// A message to a server. `src` is the client or server that the message names as its sender.
-    ToServer { server: NodeId, src: Option<NodeId>, body: Arc<str> },
-    /// A reply to a client.
+    ToServer {
+        server: NodeId,
+        src: Option<NodeId>,
+        body: Arc<str>,
+    },
     ToClient(NodeId, ProgramReply),
     /// A reply to `init` or `topology`, and its type.
     ToOutside(String),
 }
 
-/// A reply to a client.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct ProgramReply {
     pub(super) in_reply_to: u64,

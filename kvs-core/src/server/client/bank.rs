@@ -15,7 +15,6 @@ use crate::transaction::TransactionOp;
 /// The maximum number of accounts that one transaction reads.
 const READ_AT_ONCE: u32 = 16;
 
-/// A transfer in progress.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(super) struct Transfer {
     accounts: [Key; 2],

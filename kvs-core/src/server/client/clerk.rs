@@ -110,7 +110,6 @@ pub const OVERWRITES: Mark = Mark("found that the key exists, and went on to ove
 /// Not safe: the clerk overwrites a newer version.
 pub const PUT_ON_TOP: Mark = Mark("got a version conflict, and overwrote the new version unread");
 
-/// The state of a clerk.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(super) struct Clerk {
     #[serde(skip)]
@@ -127,7 +126,6 @@ pub(super) struct Clerk {
     incarnation_before: u32,
 }
 
-/// The conclusion that a clerk draws from a response.
 enum Conclusion {
     /// The operation has ended.
     Over(Outcome),
@@ -142,7 +140,6 @@ impl Clerk {
         Self { options, incarnation: 0, seen: SortedMap::new(), attempt: 0, copies: 0, incarnation_before: 0 }
     }
 
-    /// Sets the probability that the client drops its own requests.
     pub(super) fn drop_requests(&mut self, loss: Probability) {
         self.options.request_loss = loss;
     }

@@ -124,7 +124,6 @@ impl Protocol for Client {
     type Timer = ClientTimer;
 }
 
-/// The operation in progress.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 struct PendingOperation {
     request: Arc<Request>,
@@ -198,7 +197,6 @@ pub struct Client {
     /// The next random write and read, if the workload derives them from a response.
     #[serde(skip)]
     follow_ups: Option<Box<[KVSOperation; 2]>>,
-    /// The subscriptions to changes.
     pub(super) subscriptions: Vec<Subscription>,
     pub(super) subscriptions_made: u32,
     /// In versioned stores: the clerk.
@@ -247,7 +245,6 @@ impl Client {
         Self { coordinator: Some(Coordinator::new(options, timestamp_server).into()), ..self }
     }
 
-    /// Sets what random requests ask for.
     #[must_use]
     pub(crate) fn asking_for(self, workload: &'static dyn Workload) -> Self {
         Self { workload, ..self }
@@ -312,7 +309,6 @@ impl Client {
         self.waiting.len()
     }
 
-    /// Handles one event.
     pub(super) fn run(&mut self, event: Event, mut host: Host<'_>) {
         let event = match event {
             Event::Boot => Event::Boot,
@@ -462,7 +458,6 @@ impl Client {
         }
     }
 
-    /// Handles the response to a request of the transaction protocol.
     fn on_transaction_response(
         &mut self,
         pending: PendingOperation,
@@ -689,7 +684,6 @@ impl Client {
         self.end(id, Outcome::Maybe, cx);
     }
 
-    /// Starts a new session.
     fn start_session(&mut self) {
         // The old operation may still take effect at any time, so later operations must not count as following it in
         // the same session.

@@ -54,7 +54,6 @@ impl OpenRequests {
         }
     }
 
-    /// Whether all requests have ended.
     pub(super) fn are_done(&self) -> bool {
         self.idle.len() == self.sessions.len()
     }

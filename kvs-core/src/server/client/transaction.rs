@@ -33,7 +33,6 @@ pub(super) enum Next {
     Idle,
 }
 
-/// Runs the transactions of a client.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(super) struct Coordinator {
     #[serde(skip)]
@@ -74,7 +73,6 @@ impl OpenTransaction {
     }
 }
 
-/// A lock that the client has met.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 struct Met {
     key: Key,
@@ -99,17 +97,14 @@ impl Coordinator {
         Self { options, timestamp_server, op: None, open: None, met: None, rest: VecDeque::new() }
     }
 
-    /// Returns the timestamp server.
     pub(super) fn timestamp_server(&self) -> NodeId {
         self.timestamp_server
     }
 
-    /// Whether timestamps come from the client's own clock.
     pub(super) fn has_own_timestamps(&self) -> bool {
         self.options.source == TimestampSource::Clock
     }
 
-    /// Whether an operation of the user is in progress.
     pub(super) fn has_operation(&self) -> bool {
         self.op.is_some()
     }
@@ -129,7 +124,6 @@ impl Coordinator {
         self.met.as_ref().is_some_and(|met| met.fate == LockOwner::Running)
     }
 
-    /// Begins an operation of the user.
     pub(super) fn begin(&mut self, id: RequestId, op: KVSOperation) {
         match &op {
             KVSOperation::Transaction(TransactionOp::Begin) => match &mut self.open {
@@ -160,7 +154,6 @@ impl Coordinator {
         self.op = Some((id, op));
     }
 
-    /// Returns what to do next.
     pub(super) fn next(&mut self, now: Instant) -> Next {
         let Some((_, op)) = &self.op else {
             return self.rest.pop_front().map_or(Next::Idle, |command| Next::Ask(command.into()));
@@ -303,7 +296,6 @@ impl Coordinator {
         self.end(if is_commit && !is_about_lock { Outcome::Maybe } else { Outcome::Unavailable })
     }
 
-    /// Ends the user's operation.
     fn end(&mut self, outcome: Outcome) -> Next {
         self.open.take_if(|open| open.is_single);
         if let Some(met) = &mut self.met {

@@ -25,21 +25,24 @@ use crate::storage::{Entries, KVSCore, Sessions};
 
 const CHECKPOINT_AFTER_RECORDS: u32 = 64;
 
-/// A record in the journal.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Record {
-    /// A write.
-    Write { id: RequestId, op: KVSOperation },
-    /// A request that was forwarded to another shard.
+    Write {
+        id: RequestId,
+        op: KVSOperation,
+    },
     Forwarded(Forwarded),
     /// In lattice stores: the new content of each changed key (None if the key is no longer stored), and the response
     /// to the write that has changed them. In one record: if a crash could lose the response alone, the client's retry
     /// would become a second write, newer than any write made since. `clock`: the store's clock after the changes,
     /// which can be ahead of all timestamps in the store.
-    Changed { entries: Vec<(Key, Option<Stored>)>, response: Option<Arc<Response>>, clock: HybridTimestamp },
+    Changed {
+        entries: Vec<(Key, Option<Stored>)>,
+        response: Option<Arc<Response>>,
+        clock: HybridTimestamp,
+    },
 }
 
-/// A checkpoint in the journal.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Checkpoint {
     core: KVSCore,

@@ -136,7 +136,6 @@ pub const PARKED: Mark = Mark("request waits: its client has seen updates that t
 /// With [`Pipeline::Split`]: how often the snapshot that answers reads is taken.
 const SNAPSHOT_INTERVAL: Span = Span::from_ms(100);
 
-/// A request that waits.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 struct ParkedRequest {
     from: NodeId,
@@ -304,7 +303,6 @@ impl DirectServer {
         }
     }
 
-    /// Returns the gossip component, if the server replicates.
     pub(crate) fn gossip(&self) -> Option<&EpidemicGossip> {
         self.gossip.as_ref()
     }
@@ -477,7 +475,6 @@ impl DirectServer {
         })
     }
 
-    /// Lets a request wait.
     fn park(&mut self, from: NodeId, request: &Arc<Request>, is_proxied: bool) {
         self.parked.insert(request.id.client, ParkedRequest { from, request: request.clone(), is_proxied });
     }

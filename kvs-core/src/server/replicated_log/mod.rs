@@ -30,7 +30,6 @@ pub struct ReplicatedLog<A: ?Sized = dyn Progress> {
     machine: Machine,
     /// For each client, the pending request and the node that gets the reply.
     asked: SortedMap<ClientId, (RequestId, NodeId)>,
-    /// The subscriptions to changes.
     subscribers: Notifier,
     #[serde(skip_serializing_if = "Mover::is_idle")]
     mover: Mover,

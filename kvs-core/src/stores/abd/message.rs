@@ -94,7 +94,6 @@ pub enum Message {
     },
 }
 
-/// The kinds of [`Message`].
 pub(super) const KINDS: &[MessageKind] = &[
     MessageKind::new("Query", Color::Query, "asks for a replica's value and tag"),
     MessageKind::new("QueryReply", Color::Answer, "the replica's value and tag"),

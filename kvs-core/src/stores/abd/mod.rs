@@ -110,7 +110,6 @@ pub struct Abd {
     rounds: u32,
 }
 
-/// A request in progress.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 struct QuorumOperation {
     request: Arc<Request>,
@@ -346,7 +345,6 @@ impl Abd {
         self.operations.values_mut().find(|operation| operation.round == round)
     }
 
-    /// Ends a request and sends the response to its client.
     #[track_caller]
     fn reply(&mut self, request: &Request, result: KVSResponse, cx: &mut Context<'_, Self>) {
         self.operations.remove(&request.id.client.sender());

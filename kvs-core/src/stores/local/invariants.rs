@@ -21,7 +21,6 @@ use crate::stores::shared_invariants::shown;
 
 type ReferenceMap = SortedMap<Key, Value>;
 
-/// The expected answer to a request.
 #[derive(Clone)]
 struct ExpectedAnswer {
     sequence: u32,

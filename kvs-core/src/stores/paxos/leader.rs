@@ -32,7 +32,6 @@ const SLOTS_AT_ONCE: u32 = 64;
 /// The usual maximum number of decisions that the leader resends to a replica with each heartbeat.
 const RESENT_AT_ONCE: u32 = 8;
 
-/// A proposed slot.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 struct Proposal {
     command: LogCommand,
@@ -69,7 +68,6 @@ struct Leases {
     until: Option<Instant>,
 }
 
-/// The state of a proposer that leads, with one ballot.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(super) struct Leader {
     #[serde(skip)]
@@ -86,7 +84,6 @@ pub(super) struct Leader {
     own_slot: u64,
     /// Requests that wait for room in the window of open slots.
     queue: VecDeque<Arc<Request>>,
-    /// Open reads.
     reads: SortedMap<Sender, Read>,
     replicas: SortedMap<NodeId, ReplicaProgress>,
     leases: Leases,

@@ -143,7 +143,6 @@ pub enum Message {
     },
 }
 
-/// The kinds of [`Message`].
 pub(super) const KINDS: &[MessageKind] = &[
     MessageKind::new("Propose", Color::Request, "the proxy forwards a request"),
     MessageKind::new("NotLeader", Color::Rejection, "rejected: another node leads"),

@@ -25,7 +25,6 @@ pub const STEPPED_DOWN: Mark = Mark("steps down: preempted by a higher ballot");
 /// How often the random part of the timeout can double.
 const DOUBLINGS_MAX: u32 = 3;
 
-/// A proposer's current phase.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 enum Phase {
     /// Waits for heartbeats of the leader.
@@ -372,7 +371,6 @@ impl Proposer {
         }
     }
 
-    /// Returns the leader state, if this proposer leads.
     pub(super) fn leader(&self) -> Option<&Leader> {
         match &self.phase {
             Phase::Lead(leader) => Some(leader),

@@ -40,7 +40,6 @@ impl PrimaryBackup {
         self.view.members().position(|member| self.is_me(member))
     }
 
-    /// Whether the server is the tail.
     pub(super) fn is_tail(&self) -> bool {
         self.position() == Some(self.view.backups.len())
     }
@@ -56,7 +55,6 @@ impl PrimaryBackup {
         }
     }
 
-    /// Returns the previous server in the chain.
     fn predecessor(&self) -> Option<NodeId> {
         let index = self.position()?.checked_sub(1)?;
         self.view.members().nth(index).map(|member| member.node)

@@ -87,7 +87,6 @@ pub enum Message {
     },
 }
 
-/// The kinds of [`Message`].
 pub(super) const KINDS: &[MessageKind] = &[
     MessageKind::new("Ping", Color::Ack, "a ping: the server is up").routine(Routine::Always),
     MessageKind::new("ViewReply", Color::Election, "a new view: the primary and its backups").routine(Routine::Always),

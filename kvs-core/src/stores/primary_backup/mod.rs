@@ -99,7 +99,6 @@ struct Record {
     request: Arc<Request>,
 }
 
-/// The content of a checkpoint.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct Durable {
     complete_in: u32,
@@ -109,7 +108,6 @@ struct Durable {
 
 const CHECKPOINT_AFTER_RECORDS: u32 = 64;
 
-/// The context of a step.
 type Cx<'a> = ReplicaContext<'a, PrimaryBackup>;
 
 /// The state of a server that is primary, backup or idle.
@@ -379,7 +377,6 @@ impl PrimaryBackup {
 
     // ---- status
 
-    /// Returns the view that the server is in.
     fn view(&self) -> &PrimaryView {
         &self.view
     }

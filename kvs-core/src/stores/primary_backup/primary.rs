@@ -214,7 +214,6 @@ impl PrimaryBackup {
         }
     }
 
-    /// Redirects a client to the primary.
     #[track_caller]
     pub(super) fn redirect(&self, id: RequestId, cx: &mut Cx<'_>) {
         let to = self.view.primary.map(|primary| primary.node).filter(|primary| *primary != self.me);

@@ -79,7 +79,6 @@ impl Parameters<'_> {
     }
 }
 
-/// The messages received in a phase.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 struct PhaseMessages {
     states: SortedMap<NodeId, bool>,

@@ -11,18 +11,24 @@ use crate::quorum::majority;
 use crate::sorted::SortedMap;
 use crate::storage::MachineSnapshot;
 
-/// A journal record.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Record {
     /// A message that the replica is about to send.
-    Said { slot: u64, said: Said },
+    Said {
+        slot: u64,
+        said: Said,
+    },
     /// The request that a majority has proposed, stored before the replica sends state 1.
-    Held { slot: u64, command: LogCommand },
-    /// The decided content of a slot.
-    Decided { slot: u64, command: LogCommand },
+    Held {
+        slot: u64,
+        command: LogCommand,
+    },
+    Decided {
+        slot: u64,
+        command: LogCommand,
+    },
 }
 
-/// The content of a checkpoint in the journal.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Checkpoint {
     /// The first slot that is not executed.

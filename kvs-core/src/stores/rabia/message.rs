@@ -122,7 +122,6 @@ impl Message {
     }
 }
 
-/// The kinds of [`Message`].
 pub(super) const KINDS: &[MessageKind] = &[
     MessageKind::new("Forward", Color::Data, "a replica sends a request to the others"),
     MessageKind::new("Proposal", Color::Proposal, "the request that a replica proposes for a slot"),

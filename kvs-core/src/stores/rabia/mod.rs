@@ -154,7 +154,6 @@ pub const TOO_FAR: Mark = Mark("ignored: too far ahead");
 /// How many slots and phases ahead a replica usually stores messages.
 const AHEAD_MAX: u32 = 64;
 
-/// The context of a step.
 type Cx<'a> = ReplicaContext<'a, Rabia>;
 
 /// A Rabia replica.
@@ -313,7 +312,6 @@ impl Rabia {
         &self.agreement
     }
 
-    /// Whether a request waits for a slot.
     fn is_pending(&self, id: RequestId) -> bool {
         self.pending.includes(id) || self.gathering.iter().any(|known| known.id == id)
     }

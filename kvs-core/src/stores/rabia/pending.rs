@@ -32,7 +32,6 @@ impl Pending {
         !is_done(command, machine) && self.0.insert(rank(command), command.clone()).is_none()
     }
 
-    /// Whether a request is waiting.
     pub(super) fn includes(&self, id: RequestId) -> bool {
         self.0.keys().flatten().any(|(_, waiting)| *waiting == id)
     }
@@ -42,7 +41,6 @@ impl Pending {
         self.0.values().next()
     }
 
-    /// Whether no command is waiting.
     pub(super) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }

@@ -14,7 +14,6 @@ use crate::storage::MachineSnapshot;
 use crate::storage::engine::StorageFault;
 use crate::storage::journal::Journal;
 
-/// The content of a checkpoint in the journal.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Durable {
     pub(super) term: u64,
@@ -38,7 +37,6 @@ impl Durable {
     }
 }
 
-/// A journal record.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Record {
     /// A term, and the server's vote in it.
@@ -102,7 +100,6 @@ impl Raft {
         if self.options.rules.is_on(Rule::KeepVote) { self.voted_for } else { None }
     }
 
-    /// Writes the term and the vote to the journal.
     pub(super) fn keep_vote(&mut self, cx: &mut Cx<'_>) {
         let voted_for = if cx.rule(Rule::KeepVote, self.voted_for.is_some()) { self.voted_for } else { None };
         self.append_record(&Record::Vote { term: self.term, voted_for }, cx);

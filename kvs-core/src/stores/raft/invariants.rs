@@ -180,7 +180,6 @@ impl RaftInvariants {
         self.reference = reference;
     }
 
-    /// Checks a message that a server sends.
     fn sent(&mut self, from: NodeId, to: NodeId, message: &Message) -> Checked {
         let vote = match message {
             Message::RequestVote { term, .. } => Some((*term, from)),

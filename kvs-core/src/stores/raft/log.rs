@@ -57,7 +57,6 @@ impl Log {
         self.changes = changes.map(|(index, _)| index).collect();
     }
 
-    /// Returns the members at the end of the snapshot.
     pub(super) fn base_members(&self) -> &Members {
         &self.base_members
     }

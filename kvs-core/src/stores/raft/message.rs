@@ -114,7 +114,6 @@ impl Message {
     }
 }
 
-/// The kinds of [`Message`].
 pub(super) const KINDS: &[MessageKind] = &[
     MessageKind::new("PreVote", Color::Election, "pre-vote: would you vote for me?").routine(Routine::Always),
     MessageKind::new("PreVoteReply", Color::Ack, "pre-vote: yes or no").routine(Routine::Always),

@@ -249,7 +249,6 @@ pub const LEAVES: Mark = Mark("tells a server that it was removed");
 /// A server has learned that it was removed from the cluster.
 pub const RETIRED: Mark = Mark("was removed from the cluster");
 
-/// A server's current role.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 enum RaftRole {
     /// Replicates the leader's log.
@@ -262,7 +261,6 @@ enum RaftRole {
     Leader(Box<Leadership>),
 }
 
-/// The context of a step.
 type Cx<'a> = ReplicaContext<'a, Raft>;
 
 /// A Raft server: its log, its role and its votes.
@@ -461,7 +459,6 @@ impl Raft {
         self.members().majority()
     }
 
-    /// Returns the current term.
     fn term(&self) -> u64 {
         self.term
     }

@@ -141,7 +141,6 @@ impl Leadership {
         is_new
     }
 
-    /// Stops replicating to a server.
     pub(super) fn stop_replicating(&mut self, server: NodeId) {
         self.followers.remove(&server);
     }

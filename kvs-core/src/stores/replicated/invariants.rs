@@ -74,7 +74,6 @@ const STATES_MAX: usize = 7;
 struct ReplicaState {
     store: LatticeKVSCore,
     rumors: Option<Rumors>,
-    /// The dormant death certificates.
     dormant: Dormant,
     /// With causal delivery: how many updates of each origin are applied.
     applied: Option<VectorClock>,
@@ -319,7 +318,6 @@ impl GossipInvariants {
             }
     }
 
-    /// A request reaches a server.
     fn asked(&mut self, server: NodeId, request: &Request) {
         if request.op.is_write() {
             self.reached.insert(request.id);

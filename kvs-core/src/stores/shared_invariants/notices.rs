@@ -19,7 +19,6 @@ pub(super) struct NoticeInvariants {
     heard: SortedMap<(NodeId, u32), ReceivedNotices>,
 }
 
-/// The notifications of one subscription.
 #[derive(Clone)]
 struct ReceivedNotices {
     prefix: Key,
@@ -44,7 +43,6 @@ impl Invariant for NoticeInvariants {
 }
 
 impl NoticeInvariants {
-    /// A client gets a notification.
     fn told(&mut self, client: NodeId, noticed: &Noticed) -> Checked {
         let new = || ReceivedNotices { prefix: noticed.prefix.clone(), latest: None, before: None, pairs: Vec::new() };
         let heard = self.heard.entry((client, noticed.id)).or_insert_with(new);

@@ -27,14 +27,12 @@ use crate::storage::transactions::{Isolation, Records};
 use crate::stores::shared_invariants::LogProtocol;
 use crate::transaction::{Action, Answer, Mutation, ShardCommand, Timestamp, TransactionOp};
 
-/// What is known about a transaction.
 #[derive(Clone, Default)]
 struct TransactionState {
     client: Option<NodeId>,
     primary: Option<Key>,
     /// The keys that it was to step.
     written: SortedSet<Key>,
-    /// The keys that it has locked.
     locked: SortedSet<Key>,
     /// The keys of which a server has said that it is committed there.
     committed: SortedSet<Key>,

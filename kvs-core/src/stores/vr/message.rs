@@ -122,7 +122,6 @@ impl Message {
     }
 }
 
-/// The kinds of [`Message`].
 pub(super) const KINDS: &[MessageKind] = &[
     MessageKind::new("Prepare", Color::Data, "the primary's next operation, with its view"),
     MessageKind::new("PrepareOk", Color::Ack, "a replica has stored everything up to this slot")

@@ -123,12 +123,10 @@ pub const RECOVERED: Mark = Mark("recovered its state");
 /// How many times a timeout can double while a view change or a recovery makes no progress.
 const DOUBLINGS_MAX: u32 = 3;
 
-/// A replica's status.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 enum Status {
     /// The replica is primary or backup of its view. A primary knows how much of the log each backup has.
     Normal(Acknowledged),
-    /// The replica takes part in a view change.
     ViewChange(ViewChangeProgress),
     /// The replica has lost its state and asks the others for it.
     Recovering(RecoveryProgress),
@@ -140,7 +138,6 @@ struct Durable {
     view: u32,
 }
 
-/// The context of a step.
 type Cx<'a> = ReplicaContext<'a, Vr>;
 
 /// A replica, one of `2f + 1`.
@@ -283,7 +280,6 @@ impl Vr {
         majority(self.servers.len() as u32)
     }
 
-    /// Returns the primary of a view.
     fn primary_of(&self, view: u32) -> NodeId {
         let count = self.servers.len().max(1);
         self.servers.get(view.saturating_sub(1) as usize % count).copied().unwrap_or(self.me)

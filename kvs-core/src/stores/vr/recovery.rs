@@ -10,13 +10,11 @@ use crate::sorted::SortedMap;
 /// The content of a `RecoveryResponse`: the sender's view and, from a primary, its log and commit-number.
 type Told = (u32, Option<(LogEntries, u64)>);
 
-/// The state of a recovery.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub(super) struct RecoveryProgress {
     /// The number that identifies the crash. Replies with an older nonce are ignored.
     nonce: u32,
     answers: SortedMap<NodeId, Told>,
-    /// How often `Recovery` was resent.
     pub(super) resent: u32,
 }
 

@@ -21,13 +21,11 @@ pub(super) struct Offer {
 }
 
 impl Offer {
-    /// Returns the op-number of the log's last entry.
     fn last_op(&self) -> u64 {
         self.after.saturating_add(self.log.len() as u64)
     }
 }
 
-/// The progress of a view change.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub(super) struct ViewChangeProgress {
     /// The other replicas that have sent `StartViewChange` for the new view.
@@ -38,7 +36,6 @@ pub(super) struct ViewChangeProgress {
     offers: SortedMap<NodeId, Offer>,
     /// How many view changes in a row have timed out here.
     pub(super) timeouts: u32,
-    /// How often the messages of this view change were resent.
     pub(super) resent: u32,
 }
 
@@ -67,7 +64,6 @@ impl Vr {
         self.offer(cx);
     }
 
-    /// Resends the messages of a view change.
     pub(super) fn resend_change(&self, change: &ViewChangeProgress, cx: &mut Cx<'_>) {
         self.send_to_all(&Message::StartViewChange { view: self.view }, cx);
         let primary = self.primary_of(self.view);
