@@ -17,7 +17,6 @@ pub fn unsynced(disk: &Disk) -> Option<String> {
     }
 }
 
-/// Formats a number of bytes.
 pub(crate) fn size(bytes: usize) -> String {
     if bytes < 1_000 { format!("{bytes} B") } else { format!("{}.{} kB", bytes / 1_000, bytes % 1_000 / 100) }
 }

@@ -77,7 +77,6 @@ pub enum End {
 pub(super) struct ForeignEvent {
     /// The operation, as an index among the calls.
     pub(super) operation: u32,
-    /// Whether this is the call. Otherwise it is the return.
     pub(super) is_call: bool,
 }
 

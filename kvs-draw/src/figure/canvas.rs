@@ -204,7 +204,6 @@ impl Canvas {
         best.map(|(point, anchor)| self.text(look, point, anchor, text)).is_some()
     }
 
-    /// Whether the figure has this text already.
     pub(super) fn has(&self, text: &str) -> bool {
         self.texts.iter().any(|known| known.text == text)
     }

@@ -31,7 +31,6 @@ impl Fault<'_> {
         self.words.split([' ', ',', ':']).next().unwrap_or_default()
     }
 
-    /// Whether it has set a clock back.
     pub(super) fn is_clock_behind(&self) -> bool {
         self.words.ends_with(BEHIND)
     }

@@ -92,7 +92,6 @@ const REWOUND_MAX: Span = Span::from_ms(300);
 /// Default for [`Player::set_step_limit`].
 const STEP_LIMIT: u64 = 200_000;
 
-/// Number of steps between two checks of the time budget.
 const STEPS_PER_TIME_CHECK: u64 = 64;
 
 /// The most replaced runs that are kept for [`Command::RestoreReplaced`].

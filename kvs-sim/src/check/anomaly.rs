@@ -161,7 +161,6 @@ impl Judge {
     }
 }
 
-/// Finds transactions that were not isolated from each other.
 fn broken_isolation(run: &Run<'_>) -> Option<Anomaly> {
     let (guarantee, found) = isolation::broken(run.history, run.events, &Names::new(run.architecture))?;
     let operations = found.proof.operations;

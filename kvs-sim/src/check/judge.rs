@@ -86,7 +86,6 @@ impl Judge {
         }
     }
 
-    /// Returns the store's claims.
     pub(super) fn claims(&self) -> &[Claim] {
         &self.claims
     }

@@ -92,7 +92,6 @@ impl SessionChecks {
         found.map(|found| Proof::new(&self.indices, &found.operations, found.pattern.meaning()))
     }
 
-    /// Checks a guarantee of single sessions.
     pub(super) fn judge_session(&self, which: SessionGuarantee) -> Verdict<Proof> {
         let what = match which {
             SessionGuarantee::ReadYourWrites => {
@@ -115,7 +114,6 @@ impl SessionChecks {
         verdict.map(|found| Proof::new(&self.ordered, &found, what))
     }
 
-    /// Adds the call of an operation.
     pub(super) fn called(&mut self, index: usize, operation: &Operation) {
         self.is_plain &= match operation.op() {
             KVSOperation::Put(..) | KVSOperation::Get(_) | KVSOperation::Delete(_) => true,
@@ -146,7 +144,6 @@ impl SessionChecks {
         self.indices.push(index);
     }
 
-    /// Adds the return of an operation.
     pub(super) fn returned(&mut self, index: usize, operation: &Operation) {
         let response = match operation.ended.as_ref().map(|ended| &ended.outcome) {
             Some(Outcome::Ok(response)) => Some(response).filter(|response| response.refusal().is_none()),

@@ -129,7 +129,6 @@ fn refused(expected: Version, error: KVStoreError) -> Observed {
     }
 }
 
-/// Returns a version of the store as one of the model.
 fn version(Version { generation, number }: Version) -> kvs_check::model::Version {
     kvs_check::model::Version::new(number).after(generation.incarnation, generation.deletions)
 }

@@ -163,7 +163,6 @@ impl Figures {
     }
 }
 
-/// Counts messages.
 #[derive(Default)]
 struct MessageCounter {
     messages: u64,

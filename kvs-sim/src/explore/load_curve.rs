@@ -57,7 +57,6 @@ pub struct Capacity {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Effort {
     server: NodeId,
-    /// How long it worked.
     worked: Span,
     /// Whether it leads at the end.
     leads: bool,

@@ -20,7 +20,6 @@ use super::FaultScenario;
 use crate::world::Moment;
 use crate::{Input, Links, Recording};
 
-/// A request of a client.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct PlannedRequest {
     at: Time,

@@ -55,12 +55,10 @@ impl fmt::Display for Schedule {
     }
 }
 
-/// Prints a statement as a line of a schedule.
 pub(super) fn line(statement: &Statement, names: &Names) -> String {
     NamedStatement { statement, names }.to_string()
 }
 
-/// A statement with the node names for printing it.
 struct NamedStatement<'a> {
     statement: &'a Statement,
     names: &'a Names,
@@ -207,7 +205,6 @@ impl NamedStatement<'_> {
     }
 }
 
-/// Prints an outcome.
 pub(super) fn outcome(expected: &Expected) -> String {
     match expected {
         Expected::Ok => "ok".into(),

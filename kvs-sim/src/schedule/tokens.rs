@@ -9,7 +9,6 @@ use kvs_core::quotes::{SIGNS, in_quotes, word_length};
 use super::{ParseError, ParseProblem};
 use crate::Fate;
 
-/// A token of a line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Token {
     Word(String),
@@ -49,7 +48,6 @@ pub(super) fn fate(word: &str) -> Option<Fate> {
     FATES.iter().find(|(name, _)| *name == word).map(|(_, fate)| *fate)
 }
 
-/// Returns the keyword of a statement about messages.
 pub(super) fn fate_word(fate: Fate) -> &'static str {
     FATES.iter().find(|(_, known)| *known == fate).map_or("drop", |(name, _)| name)
 }

@@ -46,7 +46,6 @@ pub struct Sim {
     is_replicated: bool,
     /// Whether the store is a replicated state machine, which supports more commands than put, get and delete.
     takes_commands: bool,
-    /// Whether clients can begin transactions.
     has_transactions: bool,
     /// Whether clients can subscribe to changes.
     notifies: bool,

@@ -33,7 +33,6 @@ pub struct Lesson {
     /// The runs of the lesson: one, or one with a bug and one with the fix.
     halves: Rc<[Half]>,
     stops: Rc<[Stop]>,
-    /// The index of the current stop.
     stop_index: usize,
     /// The highest index that was current so far.
     furthest: usize,

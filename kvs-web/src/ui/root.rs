@@ -94,7 +94,6 @@ pub fn Root() -> Html {
     }
 }
 
-/// The page for an address.
 #[component]
 fn Page(address: &Address) -> Html {
     let here = use_memo(address.clone(), |address| match Route::parse(&address.fragment) {

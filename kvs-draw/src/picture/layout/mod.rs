@@ -331,7 +331,6 @@ impl Layout {
         }
     }
 
-    /// Places clients in a row below all servers.
     fn place_clients_below(&mut self) {
         let across = (self.width - 2.0 * MARGIN) / self.clients.max(1) as f64;
         self.client.0 = self.client.0.min(across - 6.0);

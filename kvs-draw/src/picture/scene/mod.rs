@@ -80,7 +80,6 @@ struct Artist<'a> {
     usual: Vec<String>,
 }
 
-/// The path of messages from one node to another.
 #[derive(Clone, Copy, Debug)]
 struct MessagePath {
     start: Point,

@@ -23,7 +23,6 @@ const NOTE_MAX: usize = 22;
 /// The radius of the area around a dot that selects it.
 const REACH: f64 = 22.0;
 
-/// The state of a node.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum NodeState {
     Up,

@@ -97,7 +97,6 @@ impl Contradiction {
         }
     }
 
-    /// Returns the operations that it names.
     pub(super) fn operations(&self) -> Vec<usize> {
         match *self {
             Self::Missed { write, known: KnownBy::Acknowledgment, .. } | Self::Refused(_, write) => vec![write],

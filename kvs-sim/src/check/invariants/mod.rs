@@ -137,7 +137,6 @@ impl Invariants {
         }
     }
 
-    /// A node takes a step.
     fn steps(&mut self, node: NodeId, starts: bool) {
         if node.index() >= self.servers {
             return;

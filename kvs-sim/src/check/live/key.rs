@@ -12,10 +12,8 @@ const ANSWER: Budget = Budget { steps: 20_000, configurations: 20_000 };
 /// If more operations than this still matter, the key is no longer checked.
 const OPERATIONS_MAX: usize = 200;
 
-/// How an operation ended, from its client's point of view.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ClientOutcome {
-    /// It has not ended.
     UnderWay,
     /// The client has given up. The operation may still take effect at any later time.
     Unknown,
@@ -82,7 +80,6 @@ impl KeyHistory {
         self.forget_finished();
     }
 
-    /// Ends an operation that had no effect.
     pub(super) fn end_without_effect(&mut self, index: usize) {
         let Some(at) = self.open_operation(index) else { return };
         if self.is_done(at) {
@@ -255,7 +252,6 @@ impl KeyHistory {
     }
 }
 
-/// Passes the end of an operation to a search.
 fn pass_end(search: &mut Linearizability<StoreModel>, at: usize, access: Access, end: ClientOutcome) {
     let number = u32::try_from(at).unwrap_or(u32::MAX);
     match end {

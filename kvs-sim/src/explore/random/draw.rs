@@ -327,7 +327,6 @@ impl RandomRun<'_> {
         others.map(|(id, _, envelope)| (id, envelope.clone())).collect()
     }
 
-    /// Returns the number of operations that a client has queued.
     pub(super) fn queued(&self, client: NodeId) -> usize {
         self.runner.world().node(client).as_client().map_or(0, Client::waiting)
     }

@@ -131,7 +131,6 @@ impl RandomRun<'_> {
         Ok(())
     }
 
-    /// Lets time pass.
     fn let_pass(&mut self, span: Span) -> Result<(), Breach> {
         self.run_until(span, &mut (), |_, ()| false)
     }

@@ -104,7 +104,6 @@ pub struct ServerRunner<'a> {
     clients: Vec<ClientState>,
 }
 
-/// The state of one client.
 struct ClientState {
     node: NodeId,
     /// When the client starts its next operation; None while one is open.
@@ -238,7 +237,6 @@ impl<'a> ServerRunner<'a> {
         self.counted = self.runner.history().events().len();
     }
 
-    /// Waits for the open operations to end.
     fn finish_operations(&mut self) {
         let until = self.now() + FINISH_TIMEOUT;
         while self.clients.iter().any(|client| client.next.is_none()) && self.now() < until {

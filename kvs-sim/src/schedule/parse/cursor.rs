@@ -15,7 +15,6 @@ use super::super::tokens::Token;
 use super::{ParseError, ParseProblem};
 use crate::Links;
 
-/// A position in a line.
 pub(super) struct Cursor<'a> {
     pub(super) tokens: &'a [(u32, Token)],
     pub(super) index: usize,

@@ -22,7 +22,6 @@ use super::{Expected, Line, Schedule, Statement, print};
 use crate::world::{MessageStatus, Moment, Observer, Sequence, World, WorldEvent};
 use crate::{Fate, Input, Links, Pattern, Recording, Refusal, Runner};
 
-/// The maximum time that `settle` waits.
 const SETTLE_MAX: Span = Span::from_secs(120);
 
 /// The simulated time that a question takes, so that the page does not show the effect of the next lines with it.

@@ -6,7 +6,6 @@ use kvs_core::zoo::Guarantee;
 use super::uses;
 use crate::model::lessons;
 
-/// The most results.
 const FOUND_MAX: usize = 9;
 
 /// Something that can be found.

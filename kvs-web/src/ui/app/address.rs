@@ -57,7 +57,6 @@ impl Arrival {
         recording
     }
 
-    /// Opens the run in a player.
     pub(super) fn open(&self, run: &mut GuidedPlayer) -> Result<Changes, CommandError> {
         let Start { at, steps_back, lesson, level, speed, autoplay, answers, .. } = &*self.start;
         let load = Command::Load(Box::new(self.recording()), *at);
@@ -70,7 +69,6 @@ impl Arrival {
     }
 }
 
-/// Sets the page's title.
 pub(crate) fn name_page(title: &str) {
     if let Some(document) = web_sys::window().and_then(|window| window.document()) {
         document.set_title(&format!("{title} – KVS Zoo"));

@@ -74,7 +74,6 @@ impl App {
         self.next_focus = (!drawer.is_dialog()).then_some(if drawer == Drawer::Code { ".code" } else { ".drawer" });
     }
 
-    /// The drawer that contains the focus.
     pub(super) fn focused_drawer(&self) -> Option<Drawer> {
         let name = self.find(".drawer:focus-within")?.get_attribute("data-drawer")?;
         self.drawers.iter().copied().find(|drawer| drawer.words().0 == name)

@@ -24,7 +24,6 @@ use kvs_draw::picture::markup;
 /// How many pixels a pointer may move during a click. If it moves further, it drags.
 const SLIP: i32 = 4;
 
-/// The element of a figure.
 #[derive(Default)]
 pub(super) struct FigureCanvas {
     pub(super) canvas: Canvas,

@@ -7,7 +7,6 @@ const ENOUGH_MB: usize = 128;
 /// How much the memory may grow in MB before past states are dropped again.
 const MORE_MB: usize = 8;
 
-/// Watches the program's memory.
 pub(super) struct MemoryMonitor {
     most_mb: usize,
     has_said_so: bool,

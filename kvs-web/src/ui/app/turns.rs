@@ -23,7 +23,6 @@ pub(super) enum PanelGroup {
     Shards,
     /// The space-time diagram.
     Diagram,
-    /// A drawer.
     Drawer(Drawer),
     /// The link from a chapter to the page, which takes long to compute.
     Origin,
@@ -47,7 +46,6 @@ pub(super) struct Turns {
 }
 
 impl Turns {
-    /// Starts the next turn.
     pub(super) fn next(&mut self) {
         self.number = self.number.wrapping_add(1);
     }

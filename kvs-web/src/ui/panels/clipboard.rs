@@ -66,7 +66,6 @@ fn Selected(props: &SelectedProps) -> Html {
     }
 }
 
-/// Saves a text as a file.
 pub(super) fn download(name: &str, text: &str) {
     let link = || -> Result<(), JsValue> {
         let page = web_sys::window().and_then(|window| window.document()).ok_or(JsValue::NULL)?;

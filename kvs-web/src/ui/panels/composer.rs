@@ -24,7 +24,6 @@ struct PreviewedChoice {
     words: ChoiceEffects,
 }
 
-/// The effects of a choice.
 #[derive(Clone, PartialEq)]
 enum ChoiceEffects {
     /// The choice is invalid. Contains the reason.

@@ -9,7 +9,6 @@ use yew::prelude::*;
 pub(super) struct FileInput {
     /// Handles `dragover`. Without it, browsers don't allow a drop.
     pub(super) ondragover: Callback<DragEvent>,
-    /// Handles a drop on the dialog.
     pub(super) ondrop: Callback<DragEvent>,
     /// Handles a choice in the file field.
     pub(super) onchange: Callback<Event>,

@@ -58,7 +58,6 @@ impl ProgramVersions {
     }
 }
 
-/// The user's edits.
 #[derive(Default)]
 struct Edits {
     /// The program that the editor sent to the run last. The user may have typed more since.

@@ -36,7 +36,6 @@ const WORLDS_MAX: u32 = 50_000;
 /// Maximum number of runs in a search with a user's program, which runs more slowly.
 const PROGRAM_WORLDS_MAX: u32 = 1_000;
 
-/// The state of the search.
 #[derive(Clone, PartialEq)]
 enum SearchStage {
     Idle,

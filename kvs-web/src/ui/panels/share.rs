@@ -139,7 +139,6 @@ struct Export {
     write: fn(&Player) -> String,
 }
 
-/// Maximum number of events in a sequence diagram.
 const DIAGRAM_ENTRIES_MAX: usize = 400;
 
 const EXPORTS: [Export; 3] = [

@@ -8,7 +8,6 @@ use crate::ui::shared_player::SharedPlayer;
 use kvs_draw::Selection;
 use kvs_draw::picture::kinds::look_of;
 
-/// The most messages in the list.
 const LISTED_MAX: usize = 24;
 /// The most messages in the list while the run plays: about as many as fit beside each other.
 const LISTED_PLAYING_MAX: usize = 8;

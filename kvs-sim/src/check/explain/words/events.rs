@@ -13,7 +13,6 @@ use crate::words::{list, time};
 use crate::world::Loss;
 
 impl Explanation {
-    /// Says an event.
     pub(super) fn event(&self, event: &Event) -> String {
         let (at, name, write) = (time(event.at), self.name(event.node), self.write(event.write));
         let what = match &event.kind {

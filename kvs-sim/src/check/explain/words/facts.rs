@@ -128,7 +128,6 @@ impl Explanation {
         }
     }
 
-    /// Says a fact.
     pub(super) fn state(&self, fact: &Fact) -> String {
         match &fact.statement {
             Statement::Event(event) => self.event(event),
@@ -208,7 +207,6 @@ impl Explanation {
     }
 }
 
-/// Returns a noun for a fault.
 fn noun(fault: &Input) -> &'static str {
     match fault {
         Input::Cut(_) => "cut",
