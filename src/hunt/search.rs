@@ -6,9 +6,9 @@ use kvs_core::op::{KVSOperation as Op, Key, Value};
 use kvs_core::server::Call;
 use kvs_core::time::Span;
 use kvs_core::zoo::Architecture;
-use kvs_sim::Runner;
 use kvs_sim::check::invariants::Violation;
 use kvs_sim::explore::{self, CustomCheck, CustomSearch, PANIC};
+use kvs_sim::{Input, Runner};
 
 use super::calm::{Agreement, Progress, RECOVERY};
 use crate::blueprint::{Blueprint, NewCheck};
@@ -135,12 +135,19 @@ impl CustomCheck for Checks {
 
 /// Stops a user's process that would keep the simulator busy for ever.
 pub(super) fn check_that_run_ends(runner: &Runner) -> Result<(), Violation> {
-    const EVENTS_MAX: u32 = 2_000;
-    let (world, is_process) = (runner.world(), runner.architecture().runs_process());
-    let why = if is_process && world.waiting() > EVENTS_MAX as usize {
-        format!("more than {EVENTS_MAX} messages are in flight: do servers forward what they already have?")
-    } else if is_process && world.moment().events > EVENTS_MAX {
-        format!("more than {EVENTS_MAX} events happen while no time passes: is the delay of a timer zero?")
+    const EVENTS_MAX: usize = 2_000;
+    /// A server that resumes gets all that others have sent and resent during its pause at once.
+    const EVENTS_MAX_AFTER_PAUSE: usize = 50_000;
+    let (waiting, at_once) = (runner.world().waiting(), runner.world().moment().events as usize);
+    if waiting.max(at_once) <= EVENTS_MAX || !runner.architecture().runs_process() {
+        return Ok(());
+    }
+    let has_paused = runner.inputs().any(|(_, input)| matches!(input, Input::Pause(_)));
+    let max = if has_paused { EVENTS_MAX_AFTER_PAUSE } else { EVENTS_MAX };
+    let why = if waiting > max {
+        format!("more than {max} messages are in flight: do servers forward what they already have?")
+    } else if at_once > max {
+        format!("more than {max} events happen while no time passes: is the delay of a timer zero?")
     } else {
         return Ok(());
     };
