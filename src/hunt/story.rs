@@ -7,6 +7,7 @@ use kvs_core::op::RequestId;
 use kvs_core::process::fields;
 use kvs_core::server::{Message, Node};
 use kvs_core::time::Time;
+use kvs_core::zoo::Architecture;
 use kvs_sim::explore::Finding;
 use kvs_sim::world::World;
 use kvs_sim::{Input, Runner, Trace, TraceEntry, TraceEvent, describe, describe_input};
@@ -61,7 +62,7 @@ impl Story {
         let (mut before, mut told) = (data(&runner), 0);
         loop {
             story.failed = runner.world().first_panic().map(|(node, _)| (*node, runner.now()));
-            trace.entries()[told..].iter().for_each(|entry| story.add_event(entry));
+            trace.entries()[told..].iter().for_each(|entry| story.add_event(entry, store));
             if story.failed.is_some() {
                 break;
             }
@@ -121,14 +122,14 @@ impl Story {
         self.lines.push((format!("{:>11}  {}", milliseconds(time), self.naming.apply(line)), is_detail));
     }
 
-    fn add_event(&mut self, entry: &TraceEntry) {
+    fn add_event(&mut self, entry: &TraceEntry, store: &Architecture) {
         let Some(mut line) = describe(entry, &self.naming.names) else { return };
         let is_detail = match &entry.what {
             TraceEvent::Sent { to, message, .. } => !self.is_first_request(message, *to),
             TraceEvent::Delivered { message, .. } => !self.is_own(message),
             TraceEvent::Fired { node, .. } => !self.is_process || *node >= self.first_client,
             TraceEvent::Lost { message, .. } => {
-                line = format!("{line} ({})", message);
+                line = format!("{line} ({message})");
                 !self.is_own(message) && message.as_request().is_none() && message.as_response().is_none()
             }
             // The request that the client sends says the same.
@@ -142,6 +143,10 @@ impl Story {
                 false
             }
             TraceEvent::Booted { .. } => false,
+            TraceEvent::Marked { mark, .. } if let Some(rule) = store.rule_of(*mark) => {
+                line = format!("{line}, because `{}` is off", rule.name);
+                false
+            }
             _ => true,
         };
         self.add(entry.time, &line, is_detail);

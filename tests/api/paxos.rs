@@ -165,6 +165,8 @@ fn right_paxos_passes() {
 #[test]
 fn the_usual_hunt_finds_what_a_restart_forgets_in_a_contested_round() {
     for rule in ["save-promises", "save-ballots"] {
-        fails(hunt(&paxos().option(rule, "off")).check(Guarantee::Linearizability), "not linearizable", 20);
+        let result = hunt(&paxos().option(rule, "off")).check(Guarantee::Linearizability);
+        assert!(result.as_ref().is_err_and(|error| error.to_string().contains(&format!("because `{rule}` is off"))));
+        fails(result, "not linearizable", 20);
     }
 }
