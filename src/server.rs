@@ -9,7 +9,7 @@ use kvs_core::zoo::Architecture;
 use kvs_core::zoo::{Store, StoreInfo};
 
 use crate::Span;
-use crate::blueprint::Blueprint;
+use crate::blueprint::{Blueprint, UNNAMED};
 use crate::{Backend, Error, Routing};
 
 /// A store, composed of values `V`, a backend `S` that stores and replicates them, and a router `R`.
@@ -75,7 +75,7 @@ impl<V, S, R> KVSServer<V, S, R> {
 
     /// Sets any other option by its name, such as `option("election-timeout", "150ms")` or
     /// `option("crash-fate", "torn")`. A [`Process`](crate::Process) can have
-    /// [options of its own](crate::Process::OPTIONS).
+    /// [options of its own](crate::Process::Options).
     ///
     /// The error for an unknown name lists those of this store. The [command](crate#further) `kvs stores raft` also
     /// explains them. It is also an error to give an option two values, or to set one that undoes an earlier one.
@@ -118,7 +118,10 @@ impl<V, S, R> TryFrom<KVSServer<V, S, R>> for Architecture {
     type Error = Error;
 
     fn try_from(store: KVSServer<V, S, R>) -> Result<Self, Error> {
-        store.blueprint.architecture(1)
+        let mut architecture = store.blueprint.architecture(1)?;
+        // A client of real processes looks up the name of a store in its catalog. Without one, it takes the protocol's.
+        architecture.store.take_if(|store| store.name == UNNAMED);
+        Ok(architecture)
     }
 }
 
