@@ -142,7 +142,7 @@ pub(super) fn check_that_run_ends(runner: &Runner) -> Result<(), Violation> {
     if waiting.max(at_once) <= EVENTS_MAX || !runner.architecture().runs_process() {
         return Ok(());
     }
-    let has_paused = runner.inputs().any(|(_, input)| matches!(input, Input::Pause(_)));
+    let has_paused = runner.inputs().iter().any(|(_, input)| matches!(input, Input::Pause(_)));
     let max = if has_paused { EVENTS_MAX_AFTER_PAUSE } else { EVENTS_MAX };
     let why = if waiting > max {
         format!("more than {max} messages are in flight: do servers forward what they already have?")
