@@ -16,7 +16,7 @@ fn main() -> Result<(), Error> {
     println!("As soon as Bob sees the album, he also sees the photo: {photo:?}.");
 
     cluster.settle()?;
-    println!("Gossip stays within each shard:");
+    println!("Gossip stays within each shard. E is a spare one, which has not joined:");
     for server in cluster.servers() {
         println!("  {server}: [{}]", cluster.contents(&server)?.join(", "));
     }

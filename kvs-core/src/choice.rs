@@ -11,7 +11,7 @@ use xxhash_rust::xxh64::xxh64;
 
 use crate::time::Span;
 
-/// A source of numbers for [`Context::choose`](crate::process::Context::choose).
+/// A source of numbers for the random choices of a [`Context`](crate::process::Context).
 pub trait Choose {
     /// Returns a number from 0 up to, but not including, `bound`. A bound of 0 counts as 1.
     fn choose(&mut self, bound: u32) -> u32;

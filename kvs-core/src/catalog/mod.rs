@@ -96,8 +96,8 @@ pub fn composed() -> Vec<&'static Store> {
     stores().iter().filter(|store| store.properties().has_server_options).collect()
 }
 
-/// Lets links and schedules name a store that [`stores`] doesn't list, such as one that can't run everywhere. It can be
-/// called at any time. If a store with this name has been added before, that one stays and is returned.
+/// Lets links and schedules name a store that [`stores()`] doesn't list, such as one that can't run everywhere. It can
+/// be called at any time. If a store with this name has been added before, that one stays and is returned.
 pub fn add_unlisted(store: &Store) -> &'static Store {
     let mut next = &UNLISTED;
     loop {

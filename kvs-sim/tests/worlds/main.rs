@@ -332,7 +332,7 @@ fn simulate_all(Run { name, kind, options, requests, worlds }: &Run) -> Result<S
             fixed.push((*option, values[usize::try_from(place % count).expect("few")]));
             place /= count;
         }
-        if let Err(broken) = simulate(*kind, seed, &fixed, (mix_of(seed), Variety::All), *requests, &mut sights) {
+        if let Err(broken) = simulate(kind, seed, &fixed, (mix_of(seed), Variety::All), *requests, &mut sights) {
             return Err(format!("{name}, KVS_SEED={seed} KVS_WORLDS=1: {}", report(&broken)));
         }
     }

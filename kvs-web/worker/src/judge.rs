@@ -25,7 +25,7 @@ struct FailedRun {
 }
 
 /// Runs a program on all servers, under random faults, once for each of `runs` seeds from `seed` on. Stops at the first
-/// run that breaks a guarantee, and with `shrinks` makes it smaller: returns a [`FailedRun`], or null. `options` are
+/// run that breaks a guarantee, and with `shrinks` makes it smaller: returns a `FailedRun`, or null. `options` are
 /// those of the store, such as `replicas=5`. Needs an engine: see `setEngine`.
 #[wasm_bindgen(js_name = judgeProgram)]
 pub fn judge_program(program: &str, options: &str, seed: u32, runs: u32, shrinks: bool) -> Result<JsValue, JsError> {

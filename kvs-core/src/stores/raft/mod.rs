@@ -10,8 +10,8 @@
 //! The store makes progress while a majority is up and connected, if messages are faster than election timeouts.
 //! Membership changes weaken none of this. Exceptions:
 //!
-//! - [`ReadMode::Lease`](super::ReadMode::Lease) needs clocks that run at nearly the same speed.
-//! - [`ReadMode::Local`](super::ReadMode::Local) can return stale values.
+//! - [`ReadMode::Lease`](crate::consensus::ReadMode::Lease) needs clocks that run at nearly the same speed.
+//! - [`ReadMode::Local`](crate::consensus::ReadMode::Local) can return stale values.
 //! - A lost disk voids the guarantee: a server that forgets its votes and its log can let two different entries be
 //!   committed at the same index.
 //!
