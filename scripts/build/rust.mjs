@@ -44,7 +44,9 @@ async function bind(binary, name, folder, isRelease) {
   await run("wasm-bindgen", binary, "--target=web", `--out-dir=${folder}`, `--out-name=${name}`);
   const program = join(folder, `${name}_bg.wasm`);
   // `-Oz` gives a shorter file, but one that compresses worse, and it takes twice as long.
-  if (isRelease) await run("wasm-opt", "-O1", "--strip-producers", program, "--output", program);
+  // In the order of their names, the copies of a generic function are neighbours, and compress better.
+  const passes = ["-O1", "--reorder-functions-by-name", "--strip-producers"];
+  if (isRelease) await run("wasm-opt", ...passes, program, "--output", program);
 }
 
 /** Returns the files that `make` writes into a folder. Calls it only if an input has changed since the last time. */

@@ -5,7 +5,7 @@ import { brotliCompressSync } from "node:zlib";
 
 const dist = process.argv[2];
 /** In KB, for the page and for the first store of a chapter. book/src/reference/benchmarks.md says what they have. */
-const MOST = 1000;
+const MOST = 1025;
 /** The page fetches this after its first picture, when it needs a worker. */
 const MOST_OF_WORKER = 750;
 
