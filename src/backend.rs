@@ -113,7 +113,10 @@ ordered! {
     /// Chain replication: writes enter at the head, and the tail replies.
     ///
     /// Van Renesse and Schneider, *Chain Replication for Supporting High Throughput and Availability*, OSDI 2004.
-    Chain = Architecture { protocol: AnyProtocol::new(primary_backup::Options { form: Form::Chain, ..Default::default() }), ..primary_backup::store().architecture() };
+    Chain = Architecture {
+        protocol: AnyProtocol::new(primary_backup::Options { form: Form::Chain, ..Default::default() }),
+        ..primary_backup::store().architecture()
+    };
 }
 
 /// Registers that a majority keeps: linearizable reads and writes without an order of requests.

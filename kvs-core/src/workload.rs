@@ -115,7 +115,7 @@ impl Workload for DataModel {
 pub struct Verb {
     /// The word.
     pub name: &'static str,
-    /// What follows the word.
+    /// The arguments after the name.
     pub arguments: Arguments,
     /// Whether the operation may change the store.
     pub is_write: bool,

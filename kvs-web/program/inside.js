@@ -6,8 +6,9 @@
  *
  * Returns the function for one step. It takes an input, `NOW WALL RANDOM LINE`. With `start` before an input, it only sets the clocks and random
  * numbers for loading the program. It returns what the program did, one line for each thing (see
- * `Executor` in kvs-maelstrom), or only `+` if another timer is due. Then, and after promises have run, it is called without an input to go on. With
- * `var` it returns the program's variables, and with `end` what a program did before it failed.
+ * `Executor` in kvs-maelstrom), or only `+` if another timer is due. Then, and after promises have run, it is
+ * called without an input to go on. With `var` it returns the program's variables, and with `end` what a program did
+ * before it failed.
  */
 export function inside() {
   const LINES_MAX = 1_000;

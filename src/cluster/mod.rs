@@ -125,8 +125,8 @@ impl<V> Cluster<V> {
         self.act(self.runner.sim().change_of_members(&[self.server(server)?], true).map_err(Error::invalid)?)
     }
 
-    /// Lets a server leave its shard, which hands its keys over when its last server has left. If the servers of a shard
-    /// agree on an order, they all leave together.
+    /// Lets a server leave its shard, which hands its keys over when its last server has left. If the servers of a
+    /// shard agree on an order, they all leave together.
     ///
     /// # Errors
     ///

@@ -29,7 +29,7 @@ pub type Snapshot = Erased<dyn AnyData>;
 pub trait StateMachine: Data + Default {
     /// A request of a client.
     type Command: Data;
-    /// What they get back.
+    /// The reply to a command.
     type Response: Data;
 
     /// Executes a command. The result must depend only on the state and the command: if you need the time, let the

@@ -22,9 +22,9 @@ pub struct StoreInfo {
     pub other_names: &'static [&'static str],
     /// The title on the page.
     pub title: &'static str,
-    /// What the store is, in a sentence or two.
+    /// A description of the store, in a sentence or two.
     pub summary: &'static str,
-    /// What the store guarantees, in a few sentences. If it is empty, the guarantees are listed.
+    /// The store's guarantees, in a few sentences. If it is empty, they are listed by name.
     pub promise: &'static str,
     /// A first experiment for newcomers, in a few sentences.
     pub try_this: &'static str,

@@ -52,8 +52,8 @@ impl StoreProtocol for Options {
     }
 
     fn claims(&self, _store: &Architecture) -> Vec<Claim> {
-        // When all servers with the current state have lost it, the store stops answering: writes are lost, but no reply is
-        // wrong.
+        // When all servers with the current state have lost it, the store stops answering: writes are lost, but no
+        // reply is wrong.
         let lost_by: &[Fault] = if self.journal { &[Fault::Wipe] } else { &[Fault::LostMemory, Fault::Wipe] };
         let has_leases = self.reads == Reads::Lease;
         let ended_by: &[Fault] = if has_leases { &[Fault::Wipe, Fault::Drift] } else { &[Fault::Wipe] };

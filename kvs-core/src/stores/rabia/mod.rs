@@ -104,7 +104,7 @@ rules! {
         /// On: a replica writes its votes to disk before it sends them. Off: after a crash it can vote differently.
         PersistVotes = ("persist-votes", "Votes on disk", "sent a message about a slot without writing it to disk"),
         /// On: a replica that is behind gets the decisions that it missed. Off: it stays behind.
-        AnswerStragglers = ("answer-stragglers", "Help slow replicas", "did not tell another replica what had been decided"),
+        AnswerStragglers = ("answer-stragglers", "Help slow replicas", "did not tell another replica the decisions"),
     }
 }
 

@@ -172,8 +172,8 @@ impl RandomRun<'_> {
     /// Announces a view with all servers, in stores that get their views from outside.
     fn announce_all_servers(&mut self) -> Result<(), Breach> {
         let (architecture, servers) = (&self.hunt.architecture, &self.servers);
-        // The store must work with the current members, too: servers that were removed must not disrupt them. So half of the
-        // runs keep the view.
+        // The store must work with the current members, too: servers that were removed must not disrupt them. So half
+        // of the runs keep the view.
         let has_members = architecture.properties().spares.is_some() && !architecture.has_groups();
         if !architecture.has_views() || (has_members && self.random.one_in(2)) {
             return Ok(());

@@ -39,8 +39,8 @@ pub fn strip(
             html! {
                 <li key={id.0}>
                     <button class="chip" aria-pressed={is_picked.to_string()} data-chip={id.0.to_string()} {onclick}>
-                        <b title={look.meaning}>{ look.kind.into_owned() }</b>{ " " }<span>{ way }{ state }</span>{ " " }<bdi>
-                        { says }</bdi>
+                        <b title={look.meaning}>{ look.kind.into_owned() }</b>{ " " }
+                        <span>{ way }{ state }</span>{ " " }<bdi>{ says }</bdi>
                     </button>
                 </li>
             }
