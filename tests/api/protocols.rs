@@ -162,7 +162,7 @@ impl Process for Chatty {
     fn on_message(&mut self, _from: NodeId, (): (), _cx: &mut Context<'_, Self>) {}
 
     fn on_timer(&mut self, (): (), cx: &mut Context<'_, Self>) {
-        (0..50).for_each(|_| cx.broadcast(()));
+        (0..150).for_each(|_| cx.broadcast(()));
         cx.set_timer((), Duration::from_millis(50));
     }
 }
@@ -170,7 +170,7 @@ impl Process for Chatty {
 #[test]
 fn messages_that_have_waited_at_a_paused_server_are_no_flood() {
     let paused = hunt(&KVSServer::new(Servers::<Chatty>::new(), Sticky)).without_faults().with(Fault::Pause);
-    passes(paused.runs(5).check(Guarantee::Linearizability));
+    passes(paused.runs(30).check(Guarantee::Linearizability));
 }
 
 /// The write with the latest timestamp wins. Servers send a write once, or all their data again and again.
