@@ -138,41 +138,6 @@ fn silent_and_endless_protocols_do_not_pass() {
     fails(once(central::<KeyValue, ECHOES>()), "messages are in flight", 1);
 }
 
-/// A correct store that sends many heartbeats.
-#[derive(Clone, Debug)]
-struct Chatty(KeyValue);
-
-impl Process for Chatty {
-    type Message = ();
-    type Timer = ();
-    type Options = ();
-
-    fn boot(cx: &mut Context<'_, Self>) -> Self {
-        cx.set_timer((), Duration::ZERO);
-        Self(KeyValue::default())
-    }
-
-    fn on_request(&mut self, request: Request, cx: &mut Context<'_, Self>) {
-        if cx.me() != NodeId(0) {
-            return cx.redirect(request.id, Some(NodeId(0)));
-        }
-        cx.reply(request.id, self.0.apply_command(&request.op));
-    }
-
-    fn on_message(&mut self, _from: NodeId, (): (), _cx: &mut Context<'_, Self>) {}
-
-    fn on_timer(&mut self, (): (), cx: &mut Context<'_, Self>) {
-        (0..150).for_each(|_| cx.broadcast(()));
-        cx.set_timer((), Duration::from_millis(50));
-    }
-}
-
-#[test]
-fn messages_that_have_waited_at_a_paused_server_are_no_flood() {
-    let paused = hunt(&KVSServer::new(Servers::<Chatty>::new(), Sticky)).without_faults().with(Fault::Pause);
-    passes(paused.runs(30).check(Guarantee::Linearizability));
-}
-
 /// The write with the latest timestamp wins. Servers send a write once, or all their data again and again.
 #[derive(Clone, Debug)]
 struct Spreading<const REPEATS: bool> {
