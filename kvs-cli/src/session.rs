@@ -121,10 +121,12 @@ impl Session {
         let client = self.architecture.client_ids().next().ok_or_else(stopped)?;
         Sim::new(&self.architecture, 0, &mut ()).check(&input(client)).map_err(|refusal| {
             let why = match refusal {
-                Refusal::OtherWorkload => "it keeps a counter or a set: use add and read".into(),
-                Refusal::NeedsWorkload => "that needs the store gossip with values=counter or values=set".into(),
+                Refusal::NoKeys => "it keeps a counter or a set: use add and read".into(),
+                Refusal::NeedsKeyless => "that needs the store gossip with values=counter or values=set".into(),
                 Refusal::NoTransactions => "that needs the store transactions".into(),
-                Refusal::NoCommand | Refusal::NoNotifications => "it doesn't support that; see kvs --help".into(),
+                Refusal::NoCommand | Refusal::NoCas | Refusal::NoNotifications => {
+                    "it doesn't support that; see kvs --help".into()
+                }
                 other => other.to_string(),
             };
             error(format!("{request}: the cluster runs {}, and {why}", self.architecture.info().common_name()))

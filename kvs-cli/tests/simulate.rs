@@ -106,20 +106,12 @@ fn run_reports_success_failures_and_parse_errors() {
 #[test]
 fn run_exports_one_run_without_other_output() {
     let scene = concat!(env!("CARGO_MANIFEST_DIR"), "/../kvs-sim/tests/scenarios/retry_after_lost_reply.kvs");
-    for (format, first, piece) in [
-        ("json-lines", "{\"format\":\"kvs-zoo-trace\"", "\"what\":\"lost\""),
-        ("mermaid", "sequenceDiagram\n    participant Alice\n", "    S1-xAlice: "),
-        (
-            "jepsen",
-            "; kvs-zoo model: map\n{:process 0, :type :invoke, :f :put, :key \"x\", :value \"1\", :time 0, :index 0}\n",
-            ":type :ok",
-        ),
-    ] {
-        let output = kvs("run", &["--export", format, scene]);
-        assert_eq!(output.status.code(), Some(0), "{format}");
-        assert!(out(&output).starts_with(first) && out(&output).contains(piece), "{}", out(&output));
-        assert!(!out(&output).contains("all expectations hold") && output.stderr.is_empty(), "{format}");
-    }
+    let first =
+        "; kvs-zoo model: map\n{:process 0, :type :invoke, :f :put, :key \"x\", :value \"1\", :time 0, :index 0}\n";
+    let output = kvs("run", &["--export", "jepsen", scene]);
+    assert_eq!(output.status.code(), Some(0));
+    assert!(out(&output).starts_with(first) && out(&output).contains(":type :ok"), "{}", out(&output));
+    assert!(!out(&output).contains("all expectations hold") && output.stderr.is_empty());
     for arguments in [&["--export"][..], &["--export", "pdf", scene], &["--export", "jepsen", scene, scene]] {
         let refused = kvs("run", arguments);
         assert_eq!(refused.status.code(), Some(2), "{arguments:?}");

@@ -2,6 +2,9 @@
 //!
 //! It is empty until the program [installs](install) one, or names a [default](default_to). This crate has no stores:
 //! `kvs_core::catalog` has the same functions, with the built-in stores as the default.
+//!
+//! `kvs_cli::main` and `kvs_web::ui::start` install a list when the program starts. The page's list has plain names, so
+//! its nodes are Alice and Berlin, and elsewhere `C1` and `S1`. Both kinds of name are understood everywhere.
 
 use alloc::boxed::Box;
 use alloc::string::String;
@@ -20,13 +23,6 @@ use crate::zoo::{AnyProtocol, Architecture, Store};
 
 static STORES: OnceBox<Vec<Store>> = OnceBox::new();
 static DEFAULT: OnceBox<Vec<Store>> = OnceBox::new();
-static UNLISTED: OnceBox<Unlisted> = OnceBox::new();
-
-/// A link of a list that grows without a lock.
-struct Unlisted {
-    store: Store,
-    next: OnceBox<Self>,
-}
 
 /// Why a list of stores can't be installed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -62,7 +58,7 @@ pub fn default_to(stores: fn() -> Vec<Store>) {
     DEFAULT.get_or_init(|| Box::new(stores()));
 }
 
-/// Returns the listed stores.
+/// Returns all stores.
 pub fn stores() -> &'static [Store] {
     STORES.get().or(DEFAULT.get()).map_or(&[], Vec::as_slice)
 }
@@ -73,27 +69,9 @@ pub fn default_store() -> Option<&'static Store> {
     find("replicated").or(stores().first())
 }
 
-/// Lets links and schedules name a store that [`stores()`] doesn't list, such as one that can't run everywhere. It can
-/// be called at any time. If a store with this name has been added before, that one stays and is returned.
-pub fn add_unlisted(store: &Store) -> &'static Store {
-    let mut next = &UNLISTED;
-    loop {
-        let link = next.get_or_init(|| Box::new(Unlisted { store: store.clone(), next: OnceBox::new() }));
-        if link.store == *store {
-            return &link.store;
-        }
-        next = &link.next;
-    }
-}
-
-/// Returns the listed stores, and then the unlisted ones.
-fn all() -> impl Iterator<Item = &'static Store> {
-    stores().iter().chain(core::iter::successors(UNLISTED.get(), |link| link.next.get()).map(|link| &link.store))
-}
-
 /// Returns the store with this name or other name, in upper or lower case.
 pub fn find(name: &str) -> Option<&'static Store> {
-    all().find(|store| store.is_named(name))
+    stores().iter().find(|store| store.is_named(name))
 }
 
 /// Returns the store with this name, for names that stand in the source code.
@@ -111,7 +89,7 @@ pub fn get(name: &str) -> &'static Store {
 /// have options with the same name.
 pub fn options() -> impl Iterator<Item = &'static OptionSpec> {
     let mut all_options: Vec<&'static OptionSpec> = Vec::new();
-    for store in all().flat_map(variants) {
+    for store in stores().iter().flat_map(variants) {
         for option in store.declared_options() {
             if !all_options.iter().any(|known| (known.name, known.help) == (option.name, option.help)) {
                 all_options.push(option);
@@ -123,13 +101,13 @@ pub fn options() -> impl Iterator<Item = &'static OptionSpec> {
 
 /// Returns the kinds of the messages that the nodes of all stores send to each other.
 pub fn message_kinds() -> Vec<&'static str> {
-    let of_stores = all().flat_map(|store| store.properties().messages);
+    let of_stores = stores().iter().flat_map(|store| store.properties().messages);
     distinct(Message::common_kinds().iter().chain(of_stores).map(|kind| kind.name))
 }
 
 /// Returns the names of the timers of all stores and their clients.
 pub fn timer_names() -> Vec<&'static str> {
-    let of_stores = all().flat_map(|store| store.properties().timers);
+    let of_stores = stores().iter().flat_map(|store| store.properties().timers);
     distinct(ClientTimer::VARIANTS.iter().chain(sharding::Timer::VARIANTS).chain(of_stores).copied())
 }
 
@@ -166,7 +144,8 @@ type EncodedProtocol = (String, Vec<(String, String)>, Option<String>);
 /// Returns the protocol of this store, or of an unnamed one, that has been encoded like this.
 fn decode_protocol(store: Option<&Store>, (name, values, source): &EncodedProtocol) -> Option<AnyProtocol> {
     let chosen = store.and_then(|store| (store.protocols?.protocol)(name));
-    let named = || all().map(|store| store.architecture().protocol).find(|protocol| protocol.part().name == name);
+    let named =
+        || stores().iter().map(|store| store.architecture().protocol).find(|protocol| protocol.part().name == name);
     let mut protocol = chosen.or_else(|| Some(store?.architecture().protocol)).or_else(named)?;
     for option in protocol.specs() {
         let (_, text) = values.iter().find(|(name, _)| name == option.name)?;

@@ -72,7 +72,7 @@ pub enum KVStoreError {
     /// The storage engine has failed. This says nothing about whether the key exists.
     #[error("the storage engine has failed")]
     StorageError,
-    /// A server whose program comes from outside refused the command, without a more specific reason.
+    /// The server refused the command, without a more specific reason.
     #[error("the store declined the request")]
     Declined,
     /// The key has another value than the command expected.

@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use crate::client::Client;
 use crate::message::Message;
-use crate::process::{Event, Host, Server, Sketch, Timer};
+use crate::process::{Event, Host, Server, Timer};
 use crate::status::ServerStatus;
 
 /// A node of any store.
@@ -78,14 +78,6 @@ impl Node {
         match self {
             Self::Server(server) => server.actions(),
             Self::Client(_) => Vec::new(),
-        }
-    }
-
-    /// Returns the node's sketch, if it is a server that is up and shows one.
-    pub fn sketch(&self) -> Option<Sketch<'_>> {
-        match self {
-            Self::Server(server) => server.sketch(),
-            Self::Client(_) => None,
         }
     }
 

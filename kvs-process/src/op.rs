@@ -1,6 +1,5 @@
 //! Operations on a key-value store, and their responses.
 
-use alloc::borrow::Cow;
 use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -47,7 +46,7 @@ pub enum OperationOf<B> {
     /// Compare and set: store the second value only if the key has the first. In simulations, only
     /// [some stores](crate::zoo::Architecture::has_cas) get it.
     Cas(Key, Value, Value),
-    /// An operation on something else than keys with values. See [`workload`](crate::workload).
+    /// An operation on a set or a counter. See [`workload`](crate::workload).
     Keyless(Keyless),
     /// Move keys between groups of replicas. Only servers request this.
     Move(KeyMove),
@@ -90,48 +89,13 @@ impl fmt::Display for KeyMove {
     }
 }
 
-/// An operation on something else than keys with values.
+/// An operation on a set or a counter.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Keyless {
     /// Add this element to the set, or this number to the counter.
     Add(Value),
     /// Return all values, or the counter.
     Read,
-    /// An operation that the store's [workload](crate::workload::Workload::verbs) declares.
-    Named(Arc<NamedOp>),
-}
-
-/// An operation that only its store understands. It is written as `verb`, `verb k`, `verb v` or `verb k=v`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct NamedOp {
-    /// The name of its [`Verb`](crate::workload::Verb).
-    pub verb: Cow<'static, str>,
-    /// The name of what it is about. Routing and the checks of keys ignore it.
-    pub key: Option<Key>,
-    /// The argument.
-    pub value: Option<Value>,
-    /// Whether it may change the store.
-    pub is_write: bool,
-}
-
-impl Keyless {
-    /// Whether the operation may change the store.
-    pub fn is_write(&self) -> bool {
-        match self {
-            Self::Add(_) => true,
-            Self::Read => false,
-            Self::Named(op) => op.is_write,
-        }
-    }
-
-    /// Returns the value that the client sends, if it sends one.
-    pub fn value(&self) -> Option<&Value> {
-        match self {
-            Self::Add(value) => Some(value),
-            Self::Read => None,
-            Self::Named(op) => op.value.as_ref(),
-        }
-    }
 }
 
 impl fmt::Display for Keyless {
@@ -139,12 +103,6 @@ impl fmt::Display for Keyless {
         match self {
             Self::Add(value) => write!(f, "add {value}"),
             Self::Read => f.write_str("read"),
-            Self::Named(op) => match (&op.key, &op.value) {
-                (None, None) => f.write_str(&op.verb),
-                (Some(key), None) => write!(f, "{} {key}", op.verb),
-                (None, Some(value)) => write!(f, "{} {value}", op.verb),
-                (Some(key), Some(value)) => write!(f, "{} {key}={value}", op.verb),
-            },
         }
     }
 }
@@ -249,8 +207,7 @@ impl<B: Commands> OperationOf<B> {
     /// Whether the operation may change the store.
     pub fn is_write(&self) -> bool {
         match self {
-            Self::Clear | Self::Move(_) => true,
-            Self::Keyless(op) => op.is_write(),
+            Self::Clear | Self::Move(_) | Self::Keyless(Keyless::Add(_)) => true,
             Self::Transaction(op) => op.is_write(),
             Self::Batch(batch) => batch.commands().iter().any(BatchOperation::is_write),
             _ => self.written().is_some(),

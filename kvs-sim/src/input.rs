@@ -304,9 +304,9 @@ pub enum Refusal {
     /// The store has no transactions.
     #[error("this store has no transactions: use `zoo transactions`")]
     NoTransactions,
-    /// Only a store with another workload supports this operation.
-    #[error("this request needs a store with another workload")]
-    NeedsWorkload,
+    /// Only a set or a counter supports this operation.
+    #[error("this request needs a counter or a set: use `zoo gossip` with values=counter or values=set")]
+    NeedsKeyless,
     /// The store's values have no versions.
     #[error("this store can't create a key only if it doesn't exist: its values have no versions")]
     NoVersions,
@@ -322,15 +322,12 @@ pub enum Refusal {
     /// The store does not support subscriptions.
     #[error("clients can't subscribe to changes in this store")]
     NoNotifications,
-    /// The store's workload has no such operation.
-    #[error("clients can't send this here: see the option `workload`")]
-    OtherWorkload,
-    /// Only servers use a service.
-    #[error("clients can't use this service, only servers can")]
-    NotForClients,
-    /// A service does not fail.
-    #[error("this service never fails: cut its links instead")]
-    Service,
+    /// The store keeps a set or a counter, which has no such operation.
+    #[error("this store keeps a counter or a set: use `add` and `read`")]
+    NoKeys,
+    /// The servers don't take compare-and-set.
+    #[error("this store has no compare-and-set")]
+    NoCas,
 }
 
 /// The maximum for [`Input::Fill`].

@@ -29,6 +29,8 @@
 
 #![no_std]
 #![forbid(unsafe_code)]
+// `wasm-pack test` selects this crate, too, but its tests are native.
+#![cfg(not(all(any(test, doctest), target_arch = "wasm32")))]
 
 #[macro_use]
 extern crate alloc;
@@ -62,6 +64,6 @@ pub use input::{Fate, Input, Links, Pattern, Refusal, SLOWEST, SPEEDS};
 pub use manual::{Automatic, ManualNetwork};
 pub use recording::{Recording, Replay};
 pub use runner::Runner;
-pub use sim::{Coordinator, Sim};
+pub use sim::Sim;
 pub use trace::{Trace, TraceEntry, TraceEvent, TraceHash};
 pub use words::{describe, describe_input};

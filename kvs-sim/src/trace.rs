@@ -5,7 +5,6 @@ use alloc::vec::Vec;
 use kvs_process::message::Message;
 use kvs_process::process::{Mark, NodeId, SourceLine, Timer};
 use kvs_process::time::Time;
-use strum::IntoStaticStr;
 use xxhash_rust::xxh64::Xxh64;
 
 use crate::Input;
@@ -43,9 +42,8 @@ impl TraceEntry {
     }
 }
 
-/// An owned [`WorldEvent`], or an input of the user. Exports use the names of the variants.
-#[derive(Clone, Debug, PartialEq, Eq, IntoStaticStr)]
-#[strum(serialize_all = "lowercase")]
+/// An owned [`WorldEvent`], or an input of the user.
+#[derive(Clone, Debug, PartialEq, Eq)]
 #[expect(missing_docs, reason = "the fields are those of `WorldEvent`")]
 pub enum TraceEvent {
     /// A message was sent.

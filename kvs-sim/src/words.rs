@@ -39,9 +39,6 @@ pub fn describe(entry: &TraceEntry, names: &Names) -> Option<String> {
         TraceEvent::Told { node, message: Message::Noticed(noticed) } => {
             format!("{} gets a notification from {}: {}", name(node), name(&noticed.server), noticed.notice)
         }
-        TraceEvent::Told { node, message: message @ Message::Custom(_) } => {
-            format!("{}{}: {message}", name(node), if message.kind() == Message::PRINT { " prints" } else { "" })
-        }
         TraceEvent::Told { node, message: Message::Returned(returned) } => match &returned.outcome {
             Outcome::Ok(response) if response.refusal().is_some() => format!("{} is told: {response}", name(node)),
             Outcome::Ok(response @ KVSResponse::Custom(_)) => format!("{} is told: {response}", name(node)),

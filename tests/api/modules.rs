@@ -41,7 +41,7 @@ fn the_simulator_and_the_stores_know_nothing_of_each_other() {
         let tree = Command::new(env!("CARGO")).args(arguments).output().unwrap();
         String::from_utf8(tree.stdout).unwrap()
     };
-    for (package, unknown) in [("kvs-draw", "kvs-core"), ("kvs-maelstrom", "kvs-core"), ("kvs-core", "kvs-sim")] {
+    for (package, unknown) in [("kvs-draw", "kvs-core"), ("kvs-core", "kvs-sim")] {
         let crates = built_with(package);
         assert!(crates.contains("kvs-process") && !crates.contains(unknown), "{package} is built with:\n{crates}");
     }

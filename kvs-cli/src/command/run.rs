@@ -19,8 +19,6 @@ use super::output::{BAD, BOLD, DIM, Format, GOOD, Status, UNSURE, paint, progres
 use super::stories;
 use crate::{Result, error, print, set_options};
 
-/// Diagrams with more entries are too long to read.
-const DIAGRAM_ENTRIES_MAX: usize = 400;
 /// The most operations of a run whose whole history is judged after each of them. Longer runs are judged key by key.
 const SHORT_MAX: usize = 200;
 
@@ -64,10 +62,6 @@ pub(super) struct Arguments {
 
 #[derive(Clone, Copy, ValueEnum)]
 enum Export {
-    /// Every event
-    JsonLines,
-    /// A sequence diagram
-    Mermaid,
     /// The history of the clients, which `kvs check` reads
     Jepsen,
 }
@@ -287,11 +281,9 @@ fn store_words(architecture: &Architecture) -> String {
 }
 
 fn print_export(name: &str, options: &[String], export: Export) -> Result<Status> {
-    let ScheduleOutcome { recording, history, end, failure, .. } = play(&parse(name, options)?, &mut ());
-    let (mut text, trace) = (String::new(), || export::trace_of(&recording, end));
+    let ScheduleOutcome { recording, history, failure, .. } = play(&parse(name, options)?, &mut ());
+    let mut text = String::new();
     let written = match export {
-        Export::JsonLines => export::json_lines(&mut text, &recording, &trace()),
-        Export::Mermaid => export::mermaid(&mut text, &recording.architecture, &trace(), DIAGRAM_ENTRIES_MAX),
         Export::Jepsen => export::jepsen(&mut text, &recording.architecture, &history),
     };
     written.map_err(|why| error(format!("{name}: can't export this run: {why}")))?;

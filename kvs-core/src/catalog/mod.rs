@@ -11,7 +11,7 @@ use alloc::vec::Vec;
 
 pub use components::{Components, StoreComponent};
 use kvs_process::catalog;
-pub use kvs_process::catalog::{InstallError, add_unlisted, install};
+pub use kvs_process::catalog::{InstallError, install};
 use kvs_process::options::OptionSpec;
 use kvs_process::zoo::{Architecture, Store};
 

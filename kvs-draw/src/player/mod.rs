@@ -658,10 +658,9 @@ impl Player {
         changes
     }
 
-    /// Repeats the run in the same store with other options. Another store, or a black box, starts a new
-    /// run with the same seed.
+    /// Repeats the run in the same store with other options. Another store starts a new run with the same seed.
     fn compose(&mut self, architecture: Architecture) -> Changes {
-        if architecture.name() != self.architecture().name() || architecture.is_black_box() {
+        if architecture.name() != self.architecture().name() {
             return self.replace(Recording::new(architecture, self.recording().seed));
         }
         let mut renamed = self.recording().clone();

@@ -257,30 +257,17 @@ impl Held {
 
     /// Returns the first entries of a node.
     pub(crate) fn all(node: &Node) -> Vec<Self> {
-        let mut all = Vec::new();
-        if let Some(server) = node.as_server() {
-            for key in server.storage().keys().iter().take(KEYS_MAX) {
-                let clock = server.storage().kept(key).context;
-                let stored = if let StorageRef::Lattice(entries) = server.storage() { entries.get(key) } else { None };
-                let stamp = stored.and_then(Stored::timestamp).map(|timestamp| timestamp.time);
-                let read = server.read(key);
-                let siblings = read.values().filter(|values| values.len() > 1).unwrap_or_default();
-                let siblings = siblings.iter().map(ToString::to_string).collect();
-                all.push(Self { key: key.to_string(), value: read.to_string(), siblings, clock, stamp });
-            }
-        } else if let Some(sketch) = node.sketch() {
-            for line in sketch.rows.into_iter().take(KEYS_MAX) {
-                let (key, value) = line.split_once(" = ").unwrap_or(("state", line));
-                all.push(Self {
-                    key: key.into(),
-                    value: value.into(),
-                    siblings: Vec::new(),
-                    clock: VectorClock::default(),
-                    stamp: None,
-                });
-            }
-        }
-        all
+        let Some(server) = node.as_server() else { return Vec::new() };
+        let entry = |key| {
+            let clock = server.storage().kept(key).context;
+            let stored = if let StorageRef::Lattice(entries) = server.storage() { entries.get(key) } else { None };
+            let stamp = stored.and_then(Stored::timestamp).map(|timestamp| timestamp.time);
+            let read = server.read(key);
+            let siblings = read.values().filter(|values| values.len() > 1).unwrap_or_default();
+            let siblings = siblings.iter().map(ToString::to_string).collect();
+            Self { key: key.to_string(), value: read.to_string(), siblings, clock, stamp }
+        };
+        server.storage().keys().iter().take(KEYS_MAX).map(entry).collect()
     }
 
     /// Returns `x = 1`.

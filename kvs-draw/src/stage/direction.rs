@@ -48,7 +48,7 @@ impl Direction {
         let store = player.architecture();
         let calls = u32::try_from(player.inputs_done()).unwrap_or(u32::MAX);
         let requests = [false, true].map(|reads| store.workload().request(reads, calls + 1).or_else(|| usual(reads)));
-        let mut requests: Vec<_> = requests.into_iter().flatten().filter(|op| store.workload().has(op)).collect();
+        let mut requests: Vec<_> = requests.into_iter().flatten().collect();
         if store.properties().takes_transactions {
             requests.insert(0, KVSOperation::Transaction(TransactionOp::Begin));
             requests.push(KVSOperation::Transaction(TransactionOp::Commit));

@@ -281,7 +281,7 @@ fn disc(count: usize) -> Vec<Point> {
 /// Divides servers into rows by their roles, from top to bottom.
 fn tiers(store: &Architecture, servers: &[NodeId]) -> Vec<Vec<NodeId>> {
     let tier_of = |server: NodeId| match store.role(server) {
-        Role::ViewService | Role::Service | Role::TimestampServer => 0,
+        Role::ViewService | Role::TimestampServer => 0,
         Role::Acceptor => 1,
         Role::Proposer => 2,
         Role::Proxy | Role::Server | Role::Replica | Role::Client => 3,

@@ -204,8 +204,7 @@ impl Stage<'_> {
     /// Returns at most `rows` tokens for what a server holds. The key that clients used last comes first.
     fn tokens_of(&self, node: NodeId, latest_key: Option<&Key>, rows: usize) -> Vec<Token> {
         let Some(server) = self.world.node(node).as_server().filter(|server| !server.hides_values()) else {
-            let lines = self.world.node(node).sketch().map(|sketch| sketch.rows).unwrap_or_default();
-            return lines.iter().take(rows).map(|line| Token::solid(line.replace(" = ", "="), "muted")).collect();
+            return Vec::new();
         };
         let mut keys = server.storage().keys();
         if self.layout.has_dots() {

@@ -1,6 +1,6 @@
 //! Describes servers in words: briefly for the stage, and fully for screen readers.
 
-use kvs_process::process::NodeId;
+use kvs_process::process::{NodeId, Server};
 use kvs_process::status::{EntryState, LogEntry, ShardStatus, StatusSnapshot};
 use kvs_sim::world::World;
 
@@ -9,9 +9,6 @@ use crate::player::{Player, term_or_activity};
 
 /// Says in a word or three what keeps a server busy. Empty if nothing does.
 pub(super) fn activity(world: &World, server: NodeId) -> String {
-    if let Some(sketch) = world.node(server).sketch() {
-        return sketch.badge.into();
-    }
     let status = world.node(server).status();
     match (status.shards.and_then(|shards| resharding(server, shards)), status.waiting) {
         (Some(words), _) => words,
@@ -39,10 +36,7 @@ pub(super) fn server(player: &Player, server: NodeId) -> String {
         return format!("{name}, {role}, down. Its memory is gone. Press Enter to restart it.");
     }
     let mut words = format!("{name}, {role}, {}. ", if world.is_paused(server) { "paused" } else { "up" });
-    let held = match node.as_server().filter(|server| !server.hides_values()) {
-        Some(server) => Some(server.lines()),
-        None => node.sketch().map(|sketch| sketch.rows.into_iter().map(String::from).collect()),
-    };
+    let held = node.as_server().filter(|server| !server.hides_values()).map(Server::lines);
     words += &match held.as_deref() {
         None if node.as_server().is_some() => "It doesn't show its values.".into(),
         None => "It keeps no values.".into(),

@@ -85,7 +85,7 @@ impl StoreProtocol for Editable {
         if self.source.is_some() {
             for servers in store.groups() {
                 let (listing, protocol) = (self.listing, Arc::new(self.compiled.clone()));
-                list.add_for(servers.clone(), || TextInvariant { servers, listing, protocol });
+                list.add_for(servers.clone(), TextInvariant { servers, listing, protocol });
             }
         }
     }

@@ -42,7 +42,7 @@ use crate::routing::view::View;
 use crate::sorted::SortedMap;
 use crate::time::Span;
 use crate::transaction::{Answer, TransactionOp};
-use crate::workload::{DataModel, Workload};
+use crate::workload::{Workload, numbered_key};
 
 const CAUSAL_VALUES: &[Condition] = &[Condition::Is("values", "causal")];
 
@@ -185,9 +185,6 @@ pub struct Client {
     /// The current session. A new one begins when the outcome of an operation stays unknown.
     session: u32,
     last_sequence: u32,
-    /// Whether sequence numbers go on in a new session.
-    #[serde(skip)]
-    keeps_counting: bool,
     pending: Option<PendingOperation>,
     waiting: VecDeque<Arc<Call>>,
     /// The causal context read for each key.
@@ -197,11 +194,8 @@ pub struct Client {
     traffic: Option<Traffic>,
     /// What random requests ask for.
     #[serde(skip)]
-    workload: &'static dyn Workload,
+    workload: Workload,
     values_invented: u32,
-    /// The next random write and read, if the workload derives them from a response.
-    #[serde(skip)]
-    follow_ups: Option<Box<[KVSOperation; 2]>>,
     pub(super) subscriptions: Vec<Subscription>,
     pub(super) subscriptions_made: u32,
     /// In versioned stores: the clerk.
@@ -229,15 +223,13 @@ impl Client {
             router,
             session: 0,
             last_sequence: 0,
-            keeps_counting: false,
             pending: None,
             waiting: VecDeque::new(),
             contexts: SortedMap::new(),
             seen: Seen::default(),
             traffic: None,
-            workload: &DataModel::Map,
+            workload: Workload::Map,
             values_invented: 0,
-            follow_ups: None,
             subscriptions: Vec::new(),
             subscriptions_made: 0,
             clerk,
@@ -261,14 +253,8 @@ impl Client {
     }
 
     #[must_use]
-    pub(crate) fn asking_for(self, workload: &'static dyn Workload) -> Self {
+    pub(crate) fn asking_for(self, workload: Workload) -> Self {
         Self { workload, ..self }
-    }
-
-    /// Makes the client number its requests 1, 2, 3, … across all sessions.
-    #[must_use]
-    pub(crate) fn counting_across_sessions(self) -> Self {
-        Self { keeps_counting: true, ..self }
     }
 
     /// Sets the number of the first session. A client process that restarts needs a new number. Otherwise it would
@@ -590,9 +576,6 @@ impl Client {
         for Kept { key, context, .. } in response.result.items() {
             self.contexts.entry(key.clone()).or_default().merge(context);
         }
-        if let Some(follow_ups) = self.workload.follow_ups(op, &response.result) {
-            self.follow_ups = Some(follow_ups.into());
-        }
         self.seen.updates.merge(&response.seen.updates);
         self.seen.time = self.seen.time.max(response.seen.time);
         let Some(new) = &response.seen.versions else { return };
@@ -719,9 +702,7 @@ impl Client {
         // the same session.
         self.session += 1;
         self.is_in_transaction = self.is_in_transaction.and(Some(false));
-        if !self.keeps_counting {
-            self.last_sequence = 0;
-        }
+        self.last_sequence = 0;
         // New operations don't wait for what only the old session has seen. `contexts` stays: the client has read these
         // values.
         self.seen = Seen { time: self.seen.time, ..Seen::default() };
@@ -773,10 +754,6 @@ impl Client {
 
     /// Makes a read or a write of the key with this number, as random traffic does.
     fn invent_operation(&mut self, key: u32, is_read: bool, me: NodeId) -> Option<KVSOperation> {
-        if let Some(follow_ups) = self.follow_ups.take() {
-            let [write, read] = *follow_ups;
-            return Some(if is_read { read } else { write });
-        }
         // At most ten clients, whose numbers follow each other, so that each value is sent only once.
         let number = (self.values_invented + 1) * 10 + me.0 % 10;
         let request = self.workload.request(is_read, number);
@@ -784,19 +761,17 @@ impl Client {
         if request.is_some() {
             return request;
         }
-        let key = self.workload.key(key)?;
+        let key = numbered_key(key);
         if is_read {
             return Some(KVSOperation::Get(key));
         }
-        let is_number = self.workload.model() == DataModel::Registers;
-        let value = if is_number { format!("{number}") } else { format!("{}.{}", me.0, self.values_invented) };
+        let value = format!("{}.{}", me.0, self.values_invented);
         Some(KVSOperation::Put(key, Value::new(&value).ok()?))
     }
 
     fn on_fill(&mut self, Fill { keys, clients, index }: Fill, cx: &mut Context<'_, Client>) {
         for number in (1..=keys).filter(|number| (number - 1) % clients.max(1) == index) {
-            let (key, value) =
-                (Key::abridged(&format!("k{number}")), Value::abridged(&format!("{}.{number}", cx.me().0)));
+            let (key, value) = (numbered_key(number), Value::abridged(&format!("{}.{number}", cx.me().0)));
             self.waiting.push_back(Arc::new(Call { op: KVSOperation::Put(key, value), to: None }));
         }
         self.begin_next(cx);

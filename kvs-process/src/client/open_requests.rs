@@ -13,7 +13,6 @@ use crate::op::{ClientId, KVSOperation, Value};
 use crate::process::{Context, Effect, Event, NodeId};
 use crate::sorted::SortedMap;
 use crate::time::{Instant, Span};
-use crate::workload::DataModel;
 
 /// The open requests of a node. Each is in a session of its own, as if it came from another client.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -142,9 +141,7 @@ impl Client {
         let Some(open) = &mut self.open else { return };
         open.await_arrival(cx);
         let Some(mut op) = op else { return };
-        if let KVSOperation::Put(_, value) = &mut op
-            && self.workload.model() != DataModel::Registers
-        {
+        if let KVSOperation::Put(_, value) = &mut op {
             open.puts += 1;
             *value = Value::abridged(&format!("{}-{}", cx.me().0, open.puts));
         }

@@ -1,7 +1,6 @@
 //! The events of a simulated world.
 
 use serde::{Deserialize, Serialize};
-use strum::IntoStaticStr;
 
 use crate::message::Message;
 use crate::process::{Mark, NodeId, Timer};
@@ -116,9 +115,8 @@ impl WorldEvent<'_> {
     }
 }
 
-/// Why a message is lost. Exports use the names of the variants.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr)]
-#[strum(serialize_all = "lowercase")]
+/// Why a message is lost.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Loss {
     /// Random loss on the link.
     Random,

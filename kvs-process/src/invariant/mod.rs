@@ -16,7 +16,6 @@ use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::ops::Range;
-use core::sync::atomic::{AtomicBool, Ordering};
 
 pub use cluster::ClusterView;
 pub use consensus::{ConsensusCounts, ConsensusInvariants};
@@ -181,33 +180,19 @@ impl<T: Clone> PreviousStates<T> {
     }
 }
 
-/// Whether the program has created an [`InvariantList`], so always true where it is read. In a program that never
-/// creates one, such as the page, link-time optimisation finds it constant and removes all invariants. The vtables of
-/// the protocols would otherwise keep them.
-static IS_USED: AtomicBool = AtomicBool::new(false);
-
 /// The invariants of a store, each with the servers that it is about. They are checked in the order of the list.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub struct InvariantList(Vec<(Range<u32>, Box<dyn Invariant>)>);
-
-impl Default for InvariantList {
-    fn default() -> Self {
-        IS_USED.store(true, Ordering::Relaxed);
-        Self(Vec::new())
-    }
-}
 
 impl InvariantList {
     /// Adds an invariant of the whole store.
-    pub fn add<I: Invariant + 'static>(&mut self, create: impl FnOnce() -> I) {
-        self.add_for(0..u32::MAX, create);
+    pub fn add(&mut self, invariant: impl Invariant + 'static) {
+        self.add_for(0..u32::MAX, invariant);
     }
 
     /// Adds an invariant that sees the events of the servers with these numbers, and of all clients.
-    pub fn add_for<I: Invariant + 'static>(&mut self, servers: Range<u32>, create: impl FnOnce() -> I) {
-        if IS_USED.load(Ordering::Relaxed) {
-            self.0.push((servers, Box::new(create())));
-        }
+    pub fn add_for(&mut self, servers: Range<u32>, invariant: impl Invariant + 'static) {
+        self.0.push((servers, Box::new(invariant)));
     }
 
     /// Returns all invariants.

@@ -93,9 +93,6 @@ const KINDS: &[MessageKind] = &[
 ];
 
 impl Message {
-    /// The [kind](Self::kind) of a [custom](Self::Custom) message that is a line of a server's output.
-    pub const PRINT: &str = "Print";
-
     /// Returns the kinds of the common messages that travel between nodes.
     pub fn common_kinds() -> &'static [MessageKind] {
         KINDS

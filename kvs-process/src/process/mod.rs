@@ -82,11 +82,6 @@ pub trait Process<M: StateMachine = KeyValue>: Sized + Debug + Send + Sync + 'st
         ServerValues::Hidden
     }
 
-    /// Returns the state as text, for the figures of a server [without values](Server::without_values).
-    fn sketch(&self) -> Option<Sketch<'_>> {
-        None
-    }
-
     /// Returns the state as a tree, for the inspector: `Some(self)` if it implements `Serialize`. By default, the
     /// inspector shows the `Debug` text of each field.
     fn inspect(&self) -> Option<&dyn Inspect> {
@@ -104,15 +99,6 @@ pub trait Process<M: StateMachine = KeyValue>: Sized + Debug + Send + Sync + 'st
         label.kind = Label::debug(timer, "Timer").kind;
         label
     }
-}
-
-/// The state of a server as text. Figures show it, and no check reads it.
-#[derive(Clone, Debug)]
-pub struct Sketch<'a> {
-    /// The entries that the server stores, such as `x = 1`.
-    pub rows: Vec<&'a str>,
-    /// A word below the server's name, such as `stopped`. It may be empty.
-    pub badge: &'static str,
 }
 
 /// The messages and timers that a [`Context`] takes: those of a [`Process`], or of a [part](Context::part) of one.

@@ -13,7 +13,7 @@ use serde::{Serialize, Serializer};
 
 use super::saved::Saved;
 use super::steps::Steps;
-use super::{Context, Effect, Event, Host, Inspect, Leaves, NodeId, Process, Sketch, SourceLine, Timer};
+use super::{Context, Effect, Event, Host, Inspect, Leaves, NodeId, Process, SourceLine, Timer};
 use crate::data::{Data, fail};
 use crate::machine::{KeyValue, StateMachine, from_request};
 use crate::message::{Codec, Message, sharding};
@@ -153,11 +153,6 @@ impl Server {
         self.hosted.actions()
     }
 
-    /// Returns the state as text, if the process shows it.
-    pub fn sketch(&self) -> Option<Sketch<'_>> {
-        self.hosted.sketch()
-    }
-
     /// Whether the server may have values that its process doesn't show.
     pub fn hides_values(&self) -> bool {
         self.stores_values && matches!(self.hosted.values(), ServerValues::Hidden)
@@ -255,7 +250,6 @@ trait AnyHosted: Send + Sync {
     fn debug(&self) -> Option<&dyn Debug>;
     fn inspect(&self) -> Option<&dyn Inspect>;
     fn actions(&self) -> Vec<Timer>;
-    fn sketch(&self) -> Option<Sketch<'_>>;
     fn status(&self) -> ServerStatus<'_>;
     fn values(&self) -> ServerValues<'_>;
 }
@@ -319,10 +313,6 @@ impl<P: Process<M>, M: StateMachine> AnyHosted for Hosted<P, M> {
             timers.push(Timer::new(action, P::describe_timer));
         }
         timers
-    }
-
-    fn sketch(&self) -> Option<Sketch<'_>> {
-        self.process.as_ref()?.sketch()
     }
 
     fn inspect(&self) -> Option<&dyn Inspect> {

@@ -1,7 +1,6 @@
 //! The protocol, components and options of a store.
 
 use alloc::vec::Vec;
-use core::any::Any;
 use core::ops::Range;
 
 use serde::{Deserialize, Serialize};
@@ -20,7 +19,7 @@ use crate::process::NodeId;
 use crate::routing::RoutingOptions;
 use crate::routing::view::ShardName;
 use crate::time::Span;
-use crate::workload::{DataModel, Workload};
+use crate::workload::Workload;
 
 /// The components and options of a store, its clients, links and disks.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -152,24 +151,13 @@ impl Architecture {
         }
     }
 
-    /// Returns the requests that clients send: those of the protocol if it has its own, and otherwise those that fit
-    /// the values.
-    pub fn workload(&self) -> &'static dyn Workload {
-        self.protocol.workload().unwrap_or(match self.storage {
-            StorageOptions::Lattice(Values::Set) => &DataModel::Set,
-            StorageOptions::Lattice(Values::Counter) => &DataModel::Counter,
-            _ => &DataModel::Map,
-        })
-    }
-
-    /// Returns the protocol's [extension](StoreProtocol::extensions) of this type, if it has one.
-    pub fn extension<T: Any>(&self) -> Option<&'static T> {
-        self.protocol.extensions().iter().find_map(|extension| extension.downcast_ref())
-    }
-
-    /// Whether only the replies of the servers can be checked: see [`Properties::is_black_box`].
-    pub fn is_black_box(&self) -> bool {
-        self.properties().is_black_box
+    /// Returns the kind of data that requests are about, which follows from the values.
+    pub fn workload(&self) -> Workload {
+        match self.storage {
+            StorageOptions::Lattice(Values::Set) => Workload::Set,
+            StorageOptions::Lattice(Values::Counter) => Workload::Counter,
+            _ => Workload::Map,
+        }
     }
 
     /// Whether the servers bring their own storage and client table, as a user's [`Process`](crate::process::Process)
@@ -236,12 +224,7 @@ impl Architecture {
         self.server_ids().filter(move |server| match self.role(*server) {
             Role::Proxy => true,
             Role::Server | Role::Replica => !has_proxies,
-            Role::Proposer
-            | Role::Acceptor
-            | Role::ViewService
-            | Role::Service
-            | Role::TimestampServer
-            | Role::Client => false,
+            Role::Proposer | Role::Acceptor | Role::ViewService | Role::TimestampServer | Role::Client => false,
         })
     }
 
@@ -275,7 +258,7 @@ impl Architecture {
 
     /// Whether clients can send compare-and-set.
     pub fn has_cas(&self) -> bool {
-        self.workload().model() == DataModel::Registers || self.properties().takes_cas
+        self.properties().takes_cas
     }
 
     /// Whether users can begin, commit and abort transactions, which either their clients or the servers run.
@@ -305,12 +288,6 @@ impl Architecture {
     pub fn view_service(&self, server: NodeId) -> Option<NodeId> {
         let last = NodeId(self.groups().find(|group| group.contains(&server.0))?.next_back()?);
         (self.role(last) == Role::ViewService).then_some(last)
-    }
-
-    /// Returns the [service](Role::Service), if there is one: the last node that is not a client.
-    pub fn service(&self) -> Option<NodeId> {
-        let last = NodeId(self.servers.checked_sub(1)?);
-        (self.role(last) == Role::Service).then_some(last)
     }
 
     /// Whether shard maps, primaries or members are announced from outside.

@@ -40,7 +40,7 @@ pub enum Guarantee {
     Convergence,
     /// An acknowledged write is kept until another one replaces it, which may be a concurrent one.
     Durability,
-    /// Every reply follows the rule of the store's workload, if that is not about keys.
+    /// Every read of a set or a counter follows the [rule](crate::workload::Workload::rule) of the store's workload.
     Replies,
     /// Strict serializability: one order of all transactions explains every reply, and agrees with real time.
     StrictSerializability,
@@ -123,7 +123,6 @@ impl Guarantee {
                 store.servers > 1
                     && (matches!(store.storage, StorageOptions::Lattice(_)) || store.properties().ships_log)
             }
-            Self::Durability => !store.is_black_box(),
             _ => true,
         }
     }

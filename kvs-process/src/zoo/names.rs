@@ -127,7 +127,7 @@ impl Names {
     }
 
     fn standard_names(architecture: &Architecture) -> Vec<String> {
-        let (letter, first) = (architecture.info().letter, architecture.info().first_number);
+        let letter = architecture.info().letter;
         let mut counts: SortedMap<(Role, Option<char>), u32> = SortedMap::new();
         let has_groups = architecture.shard_size().is_some_and(|size| size > 1);
         let server = |node: NodeId| {
@@ -138,14 +138,13 @@ impl Names {
             let of_shard = shard.map(String::from).unwrap_or_default();
             match role {
                 Role::ViewService => format!("{of_shard}VS"),
-                Role::Service => String::from("KV"),
                 Role::TimestampServer => String::from("T1"),
                 // `L` for leader, which a proposer is or tries to become. `P` is taken by proxies.
                 Role::Proposer => format!("{of_shard}L{count}"),
                 Role::Acceptor => format!("{of_shard}A{count}"),
                 Role::Proxy => format!("{of_shard}P{count}"),
                 _ if shard.is_some() => format!("{of_shard}{count}"),
-                _ => format!("{letter}{}", *count - 1 + first),
+                _ => format!("{letter}{count}"),
             }
         };
         let servers = architecture.server_ids().map(server);
@@ -172,7 +171,6 @@ impl Names {
                 Role::Server | Role::Replica => (CITIES[before].into(), &CITIES),
                 Role::ViewService => (numbered("Views"), &[]),
                 Role::TimestampServer => (numbered("Clock"), &[]),
-                Role::Service => (numbered("Service"), &[]),
                 Role::Proposer => (numbered("Proposer"), &[]),
                 Role::Acceptor => (numbered("Acceptor"), &[]),
                 Role::Proxy => (numbered("Proxy"), &[]),

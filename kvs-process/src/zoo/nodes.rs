@@ -49,7 +49,6 @@ impl Architecture {
         match (self.transactions(), self.timestamp_server()) {
             (Some(options), Some(server)) => client.with_transactions(*options, server),
             _ if properties.takes_transactions => client.sending_transactions(),
-            _ if properties.is_black_box => client.counting_across_sessions(),
             _ => client,
         }
     }

@@ -186,11 +186,8 @@ impl Architecture {
 
     /// Whether the store has what an option needs.
     fn has(&self, needs: Needs) -> bool {
-        if needs == Needs::Component || self.is_black_box() {
-            return matches!(needs, Needs::Component | Needs::SeveralCopies);
-        }
         if self.runs_process() {
-            return matches!(needs, Needs::SeveralCopies | Needs::Disk);
+            return matches!(needs, Needs::Component | Needs::SeveralCopies | Needs::Disk);
         }
         let is_single = self.storage == StorageOptions::Core && !self.is_one_copy();
         let is_versioned = self.versioned().is_some();
@@ -212,10 +209,9 @@ impl Architecture {
         }
     }
 
-    /// Returns how many servers store no copy at first: the services, the timestamp server and the spares.
+    /// Returns how many servers store no copy at first: the view service, the timestamp server and the spares.
     fn servers_without_copies(&self) -> u32 {
-        u32::from(self.has_view_service() || self.service().or(self.timestamp_server()).is_some())
-            + self.properties().spares.unwrap_or(0)
+        u32::from(self.has_view_service() || self.timestamp_server().is_some()) + self.properties().spares.unwrap_or(0)
     }
 
     /// Returns the options that differ from the store's defaults, with their values.

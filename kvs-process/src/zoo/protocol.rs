@@ -18,7 +18,6 @@ use crate::process::{Mark, MessageKind, NodeId, Server};
 use crate::quorum::majority;
 use crate::routing::Retries;
 use crate::time::Span;
-use crate::workload::Workload;
 
 /// All that the simulator, the page and `kvs` know about a protocol. Its options implement this trait.
 pub trait StoreProtocol: Options + ErasedOptions {
@@ -76,11 +75,6 @@ pub trait StoreProtocol: Options + ErasedOptions {
         Ok(())
     }
 
-    /// Returns the requests of clients, if they are not those that fit the store's values.
-    fn workload(&self) -> Option<&'static dyn Workload> {
-        None
-    }
-
     /// Returns the source code that the servers run, if it is a setting. It is encoded with the options.
     fn source(&self) -> Option<&str> {
         None
@@ -89,12 +83,6 @@ pub trait StoreProtocol: Options + ErasedOptions {
     /// Replaces the [source code](Self::source).
     fn set_source(&mut self, source: &str) {
         let _ = source;
-    }
-
-    /// Returns values of types that other crates define, and look up with [`Architecture::extension`]. The simulator
-    /// looks for a `Coordinator`, a `ReplyCheck` and a `Harness`.
-    fn extensions(&self) -> &'static [&'static dyn Any] {
-        &[]
     }
 }
 
@@ -128,9 +116,6 @@ pub struct Properties {
     /// Whether servers hand keys over when the shard map changes. Otherwise each shard is an instance of the protocol,
     /// whose keys are fixed.
     pub moves_keys: bool,
-    /// Whether the servers have no disk, their state has no known meaning, and their steps are slow. Checks then use
-    /// only their replies, and don't count a refusal as one. Their clients never reuse a sequence number.
-    pub is_black_box: bool,
     /// Whether the process can't be cloned, as the exhaustive search must.
     pub lacks_clone: bool,
     /// Whether its messages can't be encoded, as real processes must.
@@ -241,11 +226,6 @@ impl AnyProtocol {
     /// Returns the options if they have the type `P`.
     pub fn downcast_ref<P: StoreProtocol>(&self) -> Option<&P> {
         (&*self.0 as &dyn Any).downcast_ref()
-    }
-
-    /// Returns the options for changes if they have the type `P`.
-    pub fn downcast_mut<P: StoreProtocol>(&mut self) -> Option<&mut P> {
-        (&mut *self.0 as &mut dyn Any).downcast_mut()
     }
 }
 

@@ -13,8 +13,6 @@ pub enum Role {
     Replica,
     /// Decides which server is primary.
     ViewService,
-    /// A store that only servers use. It never fails, and random runs keep its links fast and reliable.
-    Service,
     /// Gives out timestamps for transactions.
     TimestampServer,
     /// Sends requests.
@@ -31,7 +29,6 @@ impl Role {
             Self::Acceptor => "acceptor",
             Self::Replica => "replica",
             Self::ViewService => "view service",
-            Self::Service => "service",
             Self::TimestampServer => "timestamp server",
             Self::Client => "client",
         }

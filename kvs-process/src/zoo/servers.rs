@@ -167,9 +167,9 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> StoreProtocol for 
 
     fn invariants(&self, store: &Architecture, list: &mut InvariantList) {
         for servers in store.groups() {
-            list.add_for(servers.clone(), ConsensusInvariants::default);
+            list.add_for(servers.clone(), ConsensusInvariants::default());
             if let Some(check) = self.invariant {
-                list.add_for(servers.clone(), || ProcessInvariant { servers, check });
+                list.add_for(servers.clone(), ProcessInvariant { servers, check });
             }
         }
     }

@@ -33,8 +33,6 @@ pub struct StoreInfo {
     pub page_options: &'static [(&'static str, &'static str)],
     /// The letter in the names of servers, such as `S1`.
     pub letter: char,
-    /// The number in the name of the first server.
-    pub first_number: u32,
     /// Whether nodes are shown with [plain names](super::Names), such as Alice and Berlin.
     pub has_plain_names: bool,
     /// The figure that shows its idea, if that is not the [usual one](Figure::of) for its components.
@@ -57,7 +55,6 @@ impl StoreInfo {
             try_this: "",
             page_options: &[],
             letter: 'S',
-            first_number: 1,
             has_plain_names: false,
             figure: None,
             decode_file: None,

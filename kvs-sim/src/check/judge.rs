@@ -20,7 +20,7 @@ use kvs_process::zoo::{Architecture, Claim, Guarantee, Names, Role};
 use super::history::RunHistory;
 use super::mistake::Mistake;
 use super::proof::Proof;
-use super::replies::{ReplyCheck, is_excused};
+use super::replies::is_excused;
 use super::run::Run;
 use super::sessions::SessionChecks;
 use super::{isolation, replicas};
@@ -195,14 +195,7 @@ impl Judge {
             Guarantee::MonotonicReads => self.sessions.judge_session(SessionGuarantee::MonotonicReads),
             Guarantee::MonotonicWrites => self.sessions.judge_session(SessionGuarantee::MonotonicWrites),
             Guarantee::WritesFollowReads => self.sessions.judge_session(SessionGuarantee::WritesFollowReads),
-            Guarantee::Replies => {
-                let verdict = match (&self.mistake, run.architecture.extension::<ReplyCheck>()) {
-                    (Some(mistake), _) => Verdict::Broken(mistake.clone()),
-                    (None, Some(check)) => (check.run)(run, budget),
-                    (None, None) => Verdict::Holds,
-                };
-                verdict.map(|Mistake { operations, what, .. }| Proof { operations, what })
-            }
+            Guarantee::Replies => self.mistake.as_ref().map(Mistake::proof).map_or(Verdict::Holds, Verdict::Broken),
             Guarantee::StrictSerializability => isolation_of(run, IsolationLevel::StrictSerializable, budget),
             Guarantee::SnapshotIsolation => isolation_of(run, IsolationLevel::StrongSnapshot, budget),
             Guarantee::ReadCommitted => isolation_of(run, IsolationLevel::ReadCommitted, budget),
@@ -280,7 +273,7 @@ impl Judge {
         if self.mistake.is_some() || run.architecture.workload().has_keys() {
             return;
         }
-        self.mistake = Mistake::of(run.architecture, run.history.operations(), index)
+        self.mistake = Mistake::of(run.architecture.workload(), run.history.operations(), index)
             .filter(|mistake| !is_excused(mistake, run.world, run.inputs));
     }
 }

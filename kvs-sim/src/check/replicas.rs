@@ -198,10 +198,6 @@ fn may_be_converging(run: &Run<'_>) -> bool {
 /// ordered store, that is a few elections at most, since it doesn't depend on random contacts.
 pub fn catching_up_time(architecture: &Architecture) -> Span {
     let settling = settling_time(architecture);
-    if architecture.is_black_box() {
-        // Such servers are not compared.
-        return Span::ZERO;
-    }
     if architecture.has_groups() {
         // Many shard maps may follow each other, and each takes several agreements.
         return settling.saturating_mul(3);
@@ -216,10 +212,6 @@ pub fn settling_time(architecture: &Architecture) -> Span {
     const ROUNDS: u64 = 30;
     let Properties { gossip_round, reacts_within, .. } = architecture.properties();
     let round = gossip_round.max(reacts_within).max(architecture.sharding.is_some().then_some(HANDOFF_RESEND));
-    if architecture.is_black_box() {
-        // It should recover about as quickly as the stores that elect a leader.
-        return Span::from_secs(10);
-    }
     let has_copies = gossip_round.is_some() || architecture.is_one_copy() || architecture.runs_process();
     if !has_copies && architecture.sharding.is_none() {
         return Span::ZERO;
@@ -441,9 +433,6 @@ fn may_be_served(run: &Run<'_>, key: &Key, value: &Value) -> bool {
 /// Whether a server has this value, or will have it after a restart or after a message in flight.
 pub(super) fn is_kept(run: &Run<'_>, key: &Key, value: &Value) -> bool {
     let Run { world, architecture, .. } = run;
-    if architecture.is_black_box() {
-        return true;
-    }
     let keeps = |node: NodeId| match server(world, node) {
         Some(server) if world.is_up(node) => has(server, key, value),
         // The server is down: look at what it will recover from its disk.

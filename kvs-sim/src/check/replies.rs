@@ -2,19 +2,16 @@
 
 use alloc::vec::Vec;
 
-use kvs_check::{Budget, Verdict};
 use kvs_process::op::{KVSOperation, Keyless, Outcome, Value};
 use kvs_process::sorted::SortedSet;
 use kvs_process::time::Time;
-use kvs_process::workload::DataModel;
-use kvs_process::zoo::Architecture;
+use kvs_process::workload::Workload;
 
-use super::mistake::{Mistake, Phrases, SPREADING, answered, spreading_began};
-use super::run::Run;
+use super::mistake::{Mistake, MistakeKind, SPREADING, answered, spreading_began};
 use crate::world::{MessageStatus, Moment, World};
 use crate::{Input, Operation};
 
-/// An addition or another write, as far as a read can know of it.
+/// An addition, as far as a read can know of it.
 struct Sent<'a> {
     index: usize,
     value: &'a Value,
@@ -22,40 +19,22 @@ struct Sent<'a> {
     is_old: bool,
 }
 
-/// The check of the guarantee [`Replies`](kvs_process::zoo::Guarantee::Replies) for a store with a workload of its own.
-/// It is an [extension](kvs_process::zoo::StoreProtocol::extensions) of the store's protocol.
-pub struct ReplyCheck {
-    /// Checks the reply to the operation with this index, as [`Mistake::of`] does.
-    pub reply: fn(&Architecture, &[Operation], usize) -> Option<Mistake>,
-    /// Checks a run in which each reply has passed, for what takes too long to check after each one.
-    pub run: fn(&Run<'_>, Budget) -> Verdict<Mistake>,
-}
-
 impl Mistake {
-    /// Checks the reply to the operation with this index. None if it is right, or if there is no reply yet.
-    pub fn of(store: &Architecture, operations: &[Operation], index: usize) -> Option<Self> {
-        match store.extension::<ReplyCheck>() {
-            Some(check) => (check.reply)(store, operations, index),
-            None => wrong_read(store.workload().model(), operations, index),
-        }
+    /// Checks the reply to the operation with this index. None unless it is a wrong reply to a read.
+    pub(super) fn of(workload: Workload, operations: &[Operation], index: usize) -> Option<Self> {
+        let read = &operations[index];
+        let KVSOperation::Keyless(Keyless::Read) = read.op() else { return None };
+        let (at, response) = answered(read)?;
+        let check = if workload == Workload::Counter { wrong_sum } else { wrong_set };
+        check(index, response.values()?, &sent(operations, read.called, at), spreading_began(read))
     }
-}
-
-/// Checks the reply to the operation with this index, if it is a read of a set or a counter.
-pub fn wrong_read(model: DataModel, operations: &[Operation], index: usize) -> Option<Mistake> {
-    let read = &operations[index];
-    let KVSOperation::Keyless(Keyless::Read) = read.op() else { return None };
-    let (at, response) = answered(read)?;
-    let check = if model == DataModel::Counter { wrong_sum } else { wrong_set };
-    check(index, response.values()?, &sent(operations, read.called, at), spreading_began(read))
 }
 
 /// Returns the writes that a read may contain.
 fn sent(operations: &[Operation], called: Time, at: Time) -> Vec<Sent<'_>> {
     let known = operations.iter().enumerate().filter(|(_, operation)| operation.called <= at);
     let sent = known.filter_map(|(index, operation)| {
-        let KVSOperation::Keyless(op) = operation.op() else { return None };
-        let value = op.value()?;
+        let KVSOperation::Keyless(Keyless::Add(value)) = operation.op() else { return None };
         let (end, response) = match operation.ended.as_ref().map(|ended| (ended.at, &ended.outcome)) {
             Some((end, Outcome::Ok(response))) => (Some(end), Some(response)),
             _ => (None, None),
@@ -71,18 +50,14 @@ fn sent(operations: &[Operation], called: Time, at: Time) -> Vec<Sent<'_>> {
 fn wrong_set(read: usize, values: &[Value], sent: &[Sent<'_>], since: Time) -> Option<Mistake> {
     let all: SortedSet<&Value> = sent.iter().map(|write| write.value).collect();
     if let Some(value) = values.iter().find(|value| !all.contains(value)) {
-        return Some(Mistake::invented(read, value));
+        return Some(Mistake { read, kind: MistakeKind::Invented(value.clone()), excused_after: None });
     }
     let found: SortedSet<&Value> = values.iter().collect();
     if let Some((_, value)) = values.iter().enumerate().find(|(index, value)| values[..*index].contains(value)) {
-        let value = value.clone();
-        return Some(Mistake::new(vec![read], format!("a read returned {value} twice"), move |about| {
-            let Phrases { client, at, .. } = about(read);
-            format!("{client} read {value} twice in one reply{at}")
-        }));
+        return Some(Mistake { read, kind: MistakeKind::Repeated(value.clone()), excused_after: None });
     }
     let missing = sent.iter().find(|write| write.is_old && !found.contains(&write.value))?;
-    Some(Mistake::lacking(read, missing.index, "", missing.value, Some(since)))
+    Some(Mistake { read, kind: MistakeKind::Lacking(missing.index, missing.value.clone()), excused_after: Some(since) })
 }
 
 fn wrong_sum(read: usize, values: &[Value], sent: &[Sent<'_>], since: Time) -> Option<Mistake> {
@@ -104,13 +79,7 @@ fn wrong_sum(read: usize, values: &[Value], sent: &[Sent<'_>], since: Time) -> O
         (true, true) => return None,
     };
     let sum = if least == most { format!("{least}") } else { format!("between {least} and {most}") };
-    let mut mistake =
-        Mistake::new(vec![read], format!("a read returned a wrong sum: it must be {sum}"), move |about| {
-            let Phrases { client, reply, at, .. } = about(read);
-            format!("{client} read {reply}{at}, although the sum is {sum}")
-        });
-    mistake.excused_after = excused_after;
-    Some(mistake)
+    Some(Mistake { read, kind: MistakeKind::WrongSum(sum), excused_after })
 }
 
 /// Whether a write is only late, and something has kept servers from exchanging messages while it had to arrive.

@@ -48,7 +48,7 @@ impl MessageRef {
 
     /// Returns the message in flight that is most like this one, which had this ID, and whether it is similar at all.
     ///
-    /// Similar messages begin with the same word: all messages of a black box may have one kind, and that word is
+    /// Similar messages begin with the same word: all messages of a process may have one kind, and that word is
     /// their type. Any other message must have the same ID or index.
     fn find(&self, id: Sequence, fate: Fate, world: &World) -> Option<(Sequence, bool)> {
         let mut alike = world.in_flight();

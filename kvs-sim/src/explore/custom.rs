@@ -9,13 +9,12 @@ use kvs_check::Verdict;
 use kvs_process::choice::Choose;
 use kvs_process::message::Call;
 use kvs_process::op::KVSOperation;
-use kvs_process::time::{Span, Time};
+use kvs_process::time::Span;
 use kvs_process::zoo::{Architecture, Guarantee};
 
-use super::{Breach, Hunt, RandomRun, RunCheck};
+use super::RunCheck;
 use crate::Runner;
 use crate::check::invariants::{Invariants, Violation};
-use crate::world::WorldEvent;
 
 /// The requests and checks of a search, in place of those that follow from the store's options.
 pub trait CustomSearch: fmt::Debug + Send + Sync {
@@ -32,30 +31,8 @@ pub trait CustomSearch: fmt::Debug + Send + Sync {
     fn checks(&self) -> Box<dyn CustomCheck>;
 }
 
-/// The random runs of a store that needs other ones than most. It is an
-/// [extension](kvs_process::zoo::StoreProtocol::extensions) of the store's protocol, so every search of the store uses
-/// it.
-pub struct Harness {
-    /// Changes the defaults of a new search.
-    pub prepare: fn(&mut Hunt),
-    /// Runs the phase with faults.
-    pub faults: fn(&mut RandomRun<'_>) -> Result<(), Breach>,
-    /// Ends the phase without faults, after every client has got a reply.
-    pub ending: fn(&mut RandomRun<'_>) -> Result<(), Breach>,
-    /// Creates the checks that a run has besides those of its guarantees.
-    pub checks: fn(&Architecture) -> Box<dyn CustomCheck>,
-}
-
 /// A check of one run.
 pub trait CustomCheck {
-    /// Observes an event. Only the check of a [`Harness`] gets this call.
-    fn saw(&mut self, _now: Time, _event: WorldEvent<'_>) {}
-
-    /// Checks a random run that has reached its end. Only the check of a [`Harness`] gets this call.
-    fn finish(&mut self, _runner: &Runner) -> Result<(), Violation> {
-        Ok(())
-    }
-
     /// Checks the run after an event or an input.
     fn after_step(&mut self, _runner: &Runner) -> Result<(), Violation> {
         Ok(())

@@ -27,14 +27,14 @@ use alloc::string::String;
 use core::fmt;
 
 pub use coverage::Coverage;
-pub use custom::{CustomCheck, CustomSearch, Harness};
+pub use custom::{CustomCheck, CustomSearch};
 pub use figures::{Figures, Measure, Percentiles, Sample};
 use kvs_check::{Budget, Verdict};
-use kvs_process::message::Message;
 use kvs_process::process::NodeId;
 use kvs_process::time::Time;
 use kvs_process::zoo::{Architecture, Guarantee, Names};
-pub use random::{Hunt, Random, RandomRun, RequestMix, Style, Tally, has_long_timeouts, setting};
+pub use random::{Hunt, RandomRun, RequestMix, Style, Tally, setting};
+use random::{Random, has_long_timeouts};
 pub use rename::with_plain_data;
 pub use scenario::FaultScenario;
 pub use scenario_run::{FaultPeriod, PeriodFault, ScenarioRun};
@@ -118,9 +118,7 @@ impl Finding {
         }
         // The run can also have violated an invariant that the search didn't watch.
         let mut watch = RunCheck::for_invariants(&self.recording.architecture);
-        if !self.recording.architecture.is_black_box()
-            && let Some(found) = first_found(&mut watch, &self.recording, self.at)
-        {
+        if let Some(found) = first_found(&mut watch, &self.recording, self.at) {
             add(Statement::ExpectViolation(found.breach.name().into()));
         }
         schedule
@@ -168,9 +166,7 @@ impl Finding {
             Breach::Invariant(Violation { node: NodeId::OUTSIDE, what, .. }) => what.clone(),
             Breach::Invariant(Violation { node, what, .. }) => {
                 let names = Names::new(&self.recording.architecture);
-                // A black box has its own names for nodes.
-                let is_verbatim = self.recording.architecture.is_black_box();
-                let what = if is_verbatim { what.clone() } else { names.replace_ids(what) };
+                let what = names.replace_ids(what);
                 match what.strip_prefix("it ") {
                     Some(predicate) => format!("{} {predicate}", names.name(*node)),
                     None => format!("{}: {what}", names.name(*node)),
@@ -182,8 +178,6 @@ impl Finding {
 
 /// The name of the violation when a part that a user has written panics.
 pub const PANIC: &str = "Panic";
-/// The name of the violation when a client gets no reply from a black box, although no fault prevents it.
-pub const NO_REPLY: &str = "No reply";
 
 fn check_for_panic(runner: &Runner) -> Result<(), Breach> {
     let Some((node, what)) = runner.world().first_panic() else { return Ok(()) };
@@ -210,10 +204,6 @@ pub struct RunCheck {
     judged: usize,
     /// The number of events from which guarantees are judged again.
     due: usize,
-    /// The checks of the store's [`Harness`].
-    own: Option<Box<dyn CustomCheck>>,
-    /// The last line that a server has printed.
-    printed: Option<Message>,
     /// The number of events and inputs.
     steps: u32,
     /// The checks of a [`CustomSearch`]. With them, the judge checks only the goal.
@@ -233,8 +223,6 @@ impl RunCheck {
             judge: Judge::new(architecture),
             judged: 0,
             due: 0,
-            own: architecture.extension::<Harness>().map(|harness| (harness.checks)(architecture)),
-            printed: None,
             steps: 0,
             custom: None,
             is_undecided: false,
@@ -251,14 +239,12 @@ impl RunCheck {
         Self { judges: false, ..Self::new(architecture, true) }
     }
 
-    /// Copies the checks, for a copy of their run. Those of a custom search start anew, and a harness's are left out.
+    /// Copies the checks, for a copy of their run. Those of a custom search start anew.
     fn fork(&self, search: Option<&dyn CustomSearch>) -> Self {
         Self {
             architecture: self.architecture.clone(),
             invariants: self.invariants.clone(),
             judge: self.judge.clone(),
-            own: None,
-            printed: self.printed.clone(),
             custom: search.map(CustomSearch::checks),
             ..*self
         }
@@ -281,9 +267,6 @@ impl RunCheck {
 
     /// Checks the invariants, and the guarantees if an operation has ended. Must be called after every event and input.
     pub fn after_step(&mut self, runner: &Runner) -> Result<(), Breach> {
-        if let Some(own) = &mut self.own {
-            own.after_step(runner).map_err(Breach::Invariant)?;
-        }
         self.steps = self.steps.saturating_add(1);
         check_for_panic(runner)?;
         if let Some(custom) = &mut self.custom {
@@ -306,12 +289,6 @@ impl RunCheck {
             Ok(()) => checked,
             Err(what) => Err(Violation { id: PANIC, time: world.now(), node: NodeId::OUTSIDE, what }),
         }
-    }
-
-    /// Checks a random run whose phase without faults has ended.
-    fn finish(&mut self, runner: &Runner) -> Result<(), Breach> {
-        self.judge(runner)?;
-        self.own.as_mut().map_or(Ok(()), |own| own.finish(runner)).map_err(Breach::Invariant)
     }
 
     /// Whether all servers have equal data, which includes every acknowledged write, and agree on who belongs to the
@@ -352,10 +329,9 @@ impl RunCheck {
         };
         self.is_undecided |= is_out_of_budget;
         let events = runner.history().events().len();
-        let starts_over = self.architecture.has_transactions() || self.architecture.workload().has_transactions();
         self.due = match events {
             _ if is_out_of_budget => events + events / 2,
-            SHORT_HISTORY.. if starts_over => events + events / 8,
+            SHORT_HISTORY.. if self.architecture.has_transactions() => events + events / 8,
             _ => 0,
         };
         breach.map_or(Ok(()), Err)
@@ -366,14 +342,6 @@ impl Observer for RunCheck {
     fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
         if self.watches_inside {
             self.invariants.saw(now, event);
-        }
-        if let Some(own) = &mut self.own {
-            own.saw(now, event);
-        }
-        if let WorldEvent::Told { message: message @ Message::Custom(_), .. } = event
-            && message.kind() == Message::PRINT
-        {
-            self.printed = Some(message.clone());
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use alloc::sync::Arc;
 
-use kvs_process::time::{Span, Time};
+use kvs_process::time::Span;
 use kvs_process::zoo::Architecture;
 
 use super::{Breach, CustomSearch, Finding, Progress, RunCheck, STALL, first_found, stall};
@@ -10,7 +10,7 @@ use crate::check::Anomaly;
 use crate::check::explain::is_small;
 use crate::edit::without_traffic;
 use crate::shrink::{Shrinker, event_cost};
-use crate::{Input, Recording, Runner};
+use crate::{Recording, Runner};
 
 /// Shrinks a run while it still breaks the same guarantee or invariant. Calls `may_go_on` after every attempt; false
 /// stops and returns the smallest run so far.
@@ -52,7 +52,7 @@ fn shrink_with(
     goal: Goal,
     may_go_on: &mut dyn FnMut(&Progress) -> bool,
 ) -> Finding {
-    /// The budget for the steps of all replays of a reader's program. More would take minutes.
+    /// The budget for the steps of all replays of an interpreted store. More would take minutes.
     const STEPS_MAX: u64 = 1_000_000;
     /// The number of seeds with which calls are tried in place of random traffic.
     const SEEDS_FOR_CALLS: u64 = 8;
@@ -60,13 +60,10 @@ fn shrink_with(
         return stall::shrink(finding, custom, may_go_on);
     }
     let store = &finding.recording.architecture;
-    let is_black_box = store.is_black_box();
-    let has_budget = is_black_box || store.protocol.source().is_some();
-    // After a change, all later messages have other latencies, so the wrong reply may come later.
-    let slack = if is_black_box { Span::from_secs(1) } else { Span::ZERO };
+    let has_budget = store.protocol.source().is_some();
     let start = |recording, at| match goal {
-        Goal::Shortest if !is_black_box => Shrinker::new(recording, at),
-        _ => Shrinker::new(recording, at).without_tightening(),
+        Goal::Shortest => Shrinker::new(recording, at),
+        Goal::FewInputs => Shrinker::new(recording, at).without_tightening(),
     };
     let mut shrinker = start(finding.recording.clone(), finding.at);
     let (mut best, mut steps) = (finding.clone(), 0_u32);
@@ -80,14 +77,11 @@ fn shrink_with(
         }
         let mut latest = None;
         shrinker.attempt(&mut |recording, until| {
-            if is_black_box && !is_same_task(recording, &best.recording) {
-                return None;
-            }
             let mut check = match custom {
                 Some(search) => RunCheck::custom(&recording.architecture, search),
                 None => check_for(&finding.breach, &recording.architecture),
             };
-            let found = first_found(&mut check, recording, until + slack);
+            let found = first_found(&mut check, recording, until);
             steps = steps.saturating_add(check.steps);
             let found = latest.insert(found.filter(|found| found.breach.name() == finding.breach.name())?);
             found.recording.truncate(found.at.into());
@@ -123,27 +117,4 @@ fn with_calls_for_traffic(finding: &Finding, nth_seed: u64) -> Option<Recording>
     let mut calls = without_traffic(&finding.recording, finding.at);
     calls.seed = calls.seed.wrapping_add(nth_seed);
     (calls.inputs().len() <= INPUTS_MAX).then_some(calls)
-}
-
-/// Whether a changed run is still a test of the task that a black box was written for: it has the same cluster,
-/// says which server gets each request, and keeps the services fast and reliable.
-fn is_same_task(changed: &Recording, original: &Recording) -> bool {
-    let calls_without_server = |run: &Recording| {
-        run.inputs().iter().filter(|(_, input)| matches!(input, Input::Call { call, .. } if call.to.is_none())).count()
-    };
-    if changed.architecture != original.architecture || calls_without_server(changed) > calls_without_server(original) {
-        return false;
-    }
-    if changed.architecture.service().is_none() {
-        return true;
-    }
-    // The links to the services are set at the start, and again right after each change of all links.
-    let mut due = Some(Time::ZERO);
-    for (at, input) in changed.inputs() {
-        if due.is_some_and(|due| at.time != due || !matches!(input, Input::LinksBetween(..))) {
-            return false;
-        }
-        due = matches!(input, Input::LinksEverywhere(_)).then_some(at.time);
-    }
-    due.is_none()
 }

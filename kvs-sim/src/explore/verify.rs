@@ -23,7 +23,6 @@ pub fn verify(schedule: &Schedule, observer: &mut dyn Observer) -> ScheduleOutco
 fn check_invariants(schedule: &Schedule, outcome: &ScheduleOutcome) -> Option<Failure> {
     let mut watch = RunCheck::for_invariants(&outcome.recording.architecture);
     let found = first_found(&mut watch, &outcome.recording, outcome.end);
-    let found = found.filter(|_| !schedule.architecture.is_black_box());
     let mut expected = expected_violations(schedule).peekable();
     if expected.peek().is_none() {
         return found.map(|found| unexpected(schedule, &found));
@@ -38,7 +37,7 @@ fn check_guarantees(schedule: &Schedule, outcome: &ScheduleOutcome) -> Option<Fa
         return None;
     }
     let found = first_breach(&outcome.recording, outcome.end, false)?;
-    // No line can expect that a check of a harness fails.
+    // A panic counts as a violated invariant, which `check_invariants` reports.
     matches!(found.breach, Breach::Claim(..)).then(|| unexpected(schedule, &found))
 }
 

@@ -47,7 +47,7 @@ pub fn reduce(finding: &Finding, custom: Option<&Arc<dyn CustomSearch>>) -> Opti
     let needs_time = finding.breach.name() == STALL
         || matches!(finding.breach, Breach::Claim(Guarantee::Convergence, _) | Breach::Goal(Guarantee::Convergence, _));
     let has_leases = store.claims().iter().any(|claim| claim.ended_by.contains(&Fault::Drift));
-    if needs_time || has_leases || store.is_black_box() {
+    if needs_time || has_leases {
         return None;
     }
     let store = Architecture { clients: store.clients.max(CLIENTS), ..store.clone() };

@@ -45,7 +45,7 @@ use kvs_process::zoo::{Architecture, Guarantee, Names};
 pub use run::{
     ExpectedVerdict, Failure, Interpreter, Observations, Present, Problem, RunLimits, ScheduleOutcome, Shown, Words,
 };
-pub use vocabulary::{PATTERN_WORDS, message_kinds, timer_names};
+pub use vocabulary::{message_kinds, timer_names};
 
 use crate::world::Moment;
 use crate::{Fate, Input, Links, Pattern, Recording};

@@ -8,7 +8,7 @@ use kvs_process::process::MessageKind;
 use kvs_process::zoo::Architecture;
 
 /// The words of a statement about messages that can't be the kind of a message.
-pub const PATTERN_WORDS: [&str; 4] = ["all", "from", "next", "to"];
+pub(super) const PATTERN_WORDS: [&str; 4] = ["all", "from", "next", "to"];
 
 /// Returns the kinds of a store's messages: those between clients and servers, those of its shards, and those that its
 /// protocol lists.

@@ -43,7 +43,7 @@ pub fn shrink(recording: Recording, at: Time, replays_max: u64, fails: &mut Fail
 /// each machine, but they stand for time. An interpreted process needs more of that than a compiled one.
 pub(crate) fn event_cost(store: &Architecture) -> u64 {
     const INTERPRETED: u64 = 20;
-    if store.protocol.source().is_some() && !store.is_black_box() { INTERPRETED } else { 1 }
+    if store.protocol.source().is_some() { INTERPRETED } else { 1 }
 }
 
 /// Shrinks a run in single attempts, so that the caller can do other work in between.

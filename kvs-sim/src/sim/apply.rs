@@ -46,12 +46,6 @@ impl Sim {
     /// Checks an input and applies it.
     pub fn apply(&mut self, input: &Input, observer: &mut dyn Observer) -> Result<(), Refusal> {
         self.check(input)?;
-        self.apply_checked(input, observer)?;
-        self.coordinate(observer);
-        Ok(())
-    }
-
-    fn apply_checked(&mut self, input: &Input, observer: &mut dyn Observer) -> Result<(), Refusal> {
         match input {
             Input::Hold(pattern) => {
                 self.orders.push(MessageRule { pattern: pattern.clone(), what: Hit::Hold });
@@ -156,9 +150,6 @@ impl Sim {
         match input {
             Input::Call { client, call } => {
                 call.to.as_ref().map_or(Ok(()), server)?;
-                if call.to.is_some() && call.to == self.service {
-                    return Err(Refusal::NotForClients);
-                }
                 if let KVSOperation::MGet(keys) = &call.op {
                     let is_set = keys.windows(2).all(|pair| pair[0] < pair[1]);
                     if !is_set || keys.is_empty() || keys.len() > KVSOperation::KEYS_MAX {
@@ -178,22 +169,19 @@ impl Sim {
                     (KVSOperation::Put(..) | KVSOperation::Get(_) | KVSOperation::Delete(_), _) | (_, false) => {}
                     (_, true) => return Err(Refusal::NoCommand),
                 }
-                let is_known_cas = self.has_cas && matches!(op, KVSOperation::Cas(..));
-                match self.task {
-                    Some(workload) if !workload.has(op) => return Err(Refusal::OtherWorkload),
-                    None if !is_known_cas && matches!(op, KVSOperation::Cas(..) | KVSOperation::Keyless(_)) => {
-                        return Err(Refusal::NeedsWorkload);
-                    }
-                    _ if matches!(op, KVSOperation::Custom(_)) && !self.has_custom_types => {
-                        return Err(Refusal::NoCommand);
-                    }
-                    _ if matches!(op, KVSOperation::Move(_)) => return Err(Refusal::NoCommand),
+                match op {
+                    KVSOperation::Keyless(_) if self.has_keys => return Err(Refusal::NeedsKeyless),
+                    KVSOperation::Keyless(_) => {}
+                    _ if !self.has_keys => return Err(Refusal::NoKeys),
+                    KVSOperation::Cas(..) if !self.has_cas => return Err(Refusal::NoCas),
+                    KVSOperation::Custom(_) if !self.has_custom_types => return Err(Refusal::NoCommand),
+                    KVSOperation::Move(_) => return Err(Refusal::NoCommand),
                     _ => {}
                 }
                 if !has_versions && matches!(op, KVSOperation::PutIf(..)) {
                     return Err(Refusal::NoVersions);
                 }
-                if call.op.is_command() && !self.takes_commands && self.task.is_none() && !is_known_cas {
+                if call.op.is_command() && !self.takes_commands && !matches!(op, KVSOperation::Cas(..)) {
                     return Err(Refusal::NoCommand);
                 }
                 if let KVSOperation::Batch(commands) = &call.op
@@ -229,9 +217,6 @@ impl Sim {
             Input::Cut(some) | Input::Heal(some) => links(some),
             Input::LinksBetween(some, options) => links(some).and_then(|()| sensible(options)),
             Input::LinksEverywhere(options) => sensible(options),
-            Input::Crash(node) | Input::Wipe(node) | Input::FlipBit { node, .. } if self.service == Some(*node) => {
-                Err(Refusal::Service)
-            }
             // Transactions can take their timestamps from the clocks of clients.
             Input::Clock { node, .. } if self.has_transactions => {
                 is_known(node).then_some(()).ok_or(Refusal::NoSuchNode)

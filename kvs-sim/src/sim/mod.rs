@@ -5,11 +5,10 @@ mod apply;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::message::{Message, PacketLoss, sharding};
+use kvs_process::message::{PacketLoss, sharding};
 use kvs_process::process::{NodeId, SourceLine};
 use kvs_process::routing::view::{ShardName, View, ViewError};
 use kvs_process::time::Time;
-use kvs_process::workload::Workload;
 use kvs_process::zoo::{Architecture, StorageOptions};
 
 use crate::world::{Moment, Observer, Sequence, World, WorldEvent};
@@ -21,10 +20,6 @@ struct MessageRule {
     pattern: Pattern,
     what: Hit,
 }
-
-/// Returns the messages that nodes get from outside after an event or an input, for example when all have booted. It is
-/// an [extension](kvs_process::zoo::StoreProtocol::extensions) of a store's protocol.
-pub struct Coordinator(pub fn(&World) -> Vec<(NodeId, Message)>);
 
 /// A world of server and client nodes, with the user's rules for messages.
 #[derive(Clone)]
@@ -53,9 +48,8 @@ pub struct Sim {
     notifies: bool,
     /// Whether values have versions. Then puts are conditional, and there are no deletions.
     has_versions: bool,
-    /// The requests that clients may send, if the store doesn't support those of most stores.
-    task: Option<&'static dyn Workload>,
-    service: Option<NodeId>,
+    /// Whether the store maps keys to values. Otherwise it keeps a set or a counter.
+    has_keys: bool,
     /// The packet loss at clients and servers: from the options, if the store has it, and from the last
     /// [`Input::PacketLoss`].
     first_loss: Option<PacketLoss>,
@@ -63,7 +57,6 @@ pub struct Sim {
     orders: Vec<MessageRule>,
     /// The messages that declared shards lost, for servers that restart.
     lost: Vec<sharding::Message>,
-    coordinator: Option<&'static Coordinator>,
     /// Whether servers bring their own client table, if they have one.
     runs_process: bool,
     /// Whether a user has written the values, the state machine or the servers in Rust.
@@ -76,7 +69,7 @@ impl Sim {
         let custom = &architecture.custom;
         let (guard, nodes) = (custom.guard.clone(), architecture.build());
         let world = World::guarded(guard, nodes, seed, architecture.links, architecture.disks, observer);
-        let mut new = Self {
+        Self {
             world: world.with_load(architecture.load),
             servers: architecture.servers,
             views: architecture.has_views().then(|| architecture.first_map().view().clone()).into_iter().collect(),
@@ -99,21 +92,16 @@ impl Sim {
             has_cas: architecture.has_cas(),
             notifies: architecture.smr().is_some_and(|config| config.enable_notifications),
             has_versions: architecture.versioned().is_some(),
-            task: Some(architecture.workload())
-                .filter(|task| architecture.protocol.workload().is_some() || !task.has_keys()),
-            service: architecture.service(),
+            has_keys: architecture.workload().has_keys(),
             first_loss: architecture.packet_loss(),
             told_loss: None,
             orders: Vec::new(),
             lost: Vec::new(),
             runs_process: architecture.runs_process(),
-            coordinator: architecture.extension(),
             has_custom_types: custom.values.is_some()
                 || custom.machine.is_some()
                 || (architecture.runs_process() && custom.guard.is_some()),
-        };
-        new.coordinate(observer);
-        new
+        }
     }
 
     /// Returns all announced views, oldest first. Empty if the store takes no views from outside.
@@ -174,16 +162,7 @@ impl Sim {
 
     /// Executes the next event. Returns false if there is none.
     pub fn step(&mut self, observer: &mut dyn Observer) -> bool {
-        let is_step = self.apply_with_rules(observer, |world, watch| world.step(watch));
-        self.coordinate(observer);
-        is_step
-    }
-
-    fn coordinate(&mut self, observer: &mut dyn Observer) {
-        let Some(Coordinator(due)) = self.coordinator else { return };
-        for (node, message) in due(&self.world) {
-            self.apply_with_rules(observer, |world, watch| world.ask(node, message, watch));
-        }
+        self.apply_with_rules(observer, |world, watch| world.step(watch))
     }
 
     /// Executes all events up to a moment.

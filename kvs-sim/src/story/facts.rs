@@ -438,10 +438,7 @@ impl Collector<'_> {
             _ if !world.is_up(server) => ", before it crashed",
             _ => "",
         };
-        let mut servers = Vec::new();
-        if !self.store.is_black_box() {
-            servers.extend(self.store.server_ids().map(|server| self.servers.summary(server, note(server))));
-        }
+        let servers = self.store.server_ids().map(|server| self.servers.summary(server, note(server))).collect();
         let messages = self.unusual_messages.split_off(self.unusual_messages.len().saturating_sub(MESSAGES_MAX));
         Collected { facts: self.facts, messages, servers }
     }

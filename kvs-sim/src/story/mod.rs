@@ -50,7 +50,7 @@ pub struct Story {
     /// For programmers: the last messages that made a server do something unusual, such as to drop entries, as `Debug`
     /// prints them.
     pub messages: Vec<String>,
-    /// One line for each server at the end of the run, unless the servers are black boxes.
+    /// One line for each server at the end of the run.
     pub servers: Vec<String>,
     /// The step in which the run goes wrong, if that is known.
     pub culprit: Option<Culprit>,

@@ -34,8 +34,7 @@ fn values(server: &Server) -> Vec<String> {
 /// Whether a story tells the fields of a process as `Debug` prints them. They mean something only to its author, and
 /// aren't needed if its status offers fields.
 fn tells_debug(store: &Architecture, server: &Server) -> bool {
-    let is_of_user = store.custom.guard.is_some() || store.is_black_box();
-    is_of_user && !server.has_storage() && server.status().into_fields().is_empty()
+    store.custom.guard.is_some() && !server.has_storage() && server.status().into_fields().is_empty()
 }
 
 /// Returns the data that a story tells of a server. A value has its timestamp or version, if that decides which one is

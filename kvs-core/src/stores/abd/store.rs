@@ -55,7 +55,7 @@ impl StoreProtocol for Options {
 
     fn invariants(&self, store: &Architecture, list: &mut InvariantList) {
         for servers in store.groups() {
-            list.add_for(servers, || AbdInvariants::new(self, store.group_size()));
+            list.add_for(servers, AbdInvariants::new(self, store.group_size()));
         }
     }
 

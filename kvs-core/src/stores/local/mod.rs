@@ -53,10 +53,10 @@ impl StoreProtocol for Unreplicated {
     }
 
     fn invariants(&self, store: &Architecture, list: &mut InvariantList) {
-        list.add(|| ClientTableInvariants::new(None));
+        list.add(ClientTableInvariants::new(None));
         match &store.sharding {
-            Some(shards) => list.add(|| ShardingInvariants::new(store, shards)),
-            None => list.add(|| LocalInvariants::new(&store.server)),
+            Some(shards) => list.add(ShardingInvariants::new(store, shards)),
+            None => list.add(LocalInvariants::new(&store.server)),
         }
     }
 

@@ -49,7 +49,7 @@ impl StoreProtocol for RaftOptions {
 
     fn invariants(&self, store: &Architecture, list: &mut InvariantList) {
         for servers in store.groups() {
-            list.add_for(servers, ConsensusInvariants::default);
+            list.add_for(servers, ConsensusInvariants::default());
         }
         add_log_invariants(self, store, list, RaftInvariants::new);
     }

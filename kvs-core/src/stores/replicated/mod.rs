@@ -70,10 +70,10 @@ impl StoreProtocol for GossipConfig {
     }
 
     fn invariants(&self, store: &Architecture, list: &mut InvariantList) {
-        list.add(|| ClientTableInvariants::new(None));
-        list.add(|| GossipInvariants::new(self, &store.server));
+        list.add(ClientTableInvariants::new(None));
+        list.add(GossipInvariants::new(self, &store.server));
         if let Some(shards) = &store.sharding {
-            list.add(|| ShardingInvariants::new(store, shards));
+            list.add(ShardingInvariants::new(store, shards));
         }
     }
 

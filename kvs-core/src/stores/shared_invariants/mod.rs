@@ -94,20 +94,20 @@ pub(super) fn add_log_invariants<P: LogProtocol + Clone, I: Invariant + 'static>
     own: impl Fn(&P, &Architecture, &Range<u32>) -> I,
 ) {
     let shared = || -> Arc<dyn LogProtocol> { Arc::new(protocol.clone()) };
-    list.add(|| ClientTableInvariants::new(Some(shared())));
+    list.add(ClientTableInvariants::new(Some(shared())));
     if let Some(shards) = &store.sharding {
-        list.add(|| ShardingInvariants::new(store, shards));
-        list.add(|| GroupInvariants::new(shared(), store));
+        list.add(ShardingInvariants::new(store, shards));
+        list.add(GroupInvariants::new(shared(), store));
     }
     if store.smr().is_some_and(|config| config.enable_notifications) {
-        list.add(NoticeInvariants::default);
+        list.add(NoticeInvariants::default());
     }
     if let Some(options) = store.transactions() {
-        list.add(|| TransactionInvariants::new(shared(), options.isolation));
+        list.add(TransactionInvariants::new(shared(), options.isolation));
     }
     for servers in store.groups() {
-        list.add_for(servers.clone(), || own(protocol, store, &servers));
-        list.add_for(servers.clone(), || LogInvariants::new(shared(), store, &servers));
+        list.add_for(servers.clone(), own(protocol, store, &servers));
+        list.add_for(servers.clone(), LogInvariants::new(shared(), store, &servers));
     }
 }
 

@@ -65,7 +65,7 @@ impl StoreProtocol for ConditionalPuts {
     fn invariants(&self, store: &Architecture, list: &mut InvariantList) {
         let Some(options) = store.versioned() else { return };
         for server in store.server_ids() {
-            list.add_for(server.0..server.0 + 1, || VersionedInvariants::new(server, *options));
+            list.add_for(server.0..server.0 + 1, VersionedInvariants::new(server, *options));
         }
     }
 

@@ -54,7 +54,7 @@ impl StoreProtocol for VrOptions {
 
     fn invariants(&self, store: &Architecture, list: &mut InvariantList) {
         for servers in store.groups() {
-            list.add_for(servers, ConsensusInvariants::default);
+            list.add_for(servers, ConsensusInvariants::default());
         }
         add_log_invariants(self, store, list, VrInvariants::new);
     }

@@ -75,7 +75,7 @@ impl Contradiction {
                 }
             }
         }
-        if let Some(mistake) = Mistake::of(store, operations, subject) {
+        if let Some(mistake) = Mistake::of(store.workload(), operations, subject) {
             return Self::Mistake(mistake);
         }
         match anomaly.kind {

@@ -173,7 +173,7 @@ impl<'a> Lab<'a> {
             Contradiction::Siblings(key) => {
                 found(&run.operations()[subject], key).is_some_and(|values| values.len() > 1) && self.is_broken(run)
             }
-            Contradiction::Mistake(_) => Mistake::of(store, run.operations(), subject).is_some(),
+            Contradiction::Mistake(_) => Mistake::of(store.workload(), run.operations(), subject).is_some(),
             _ => false,
         }
     }

@@ -172,20 +172,13 @@ fn with_option(store: &Architecture, option: &OptionSpec, value: OptionValue) ->
     let mut changed = store.clone();
     changed.set(option.name, &value.to_string()).and_then(|()| changed.validate()).ok()?;
     let shape = |it: &Architecture| (it.servers, it.clients, it.workload());
-    // The options of a protocol with its own workload say what is tested.
-    let is_same_test = store.protocol.workload().is_none() || changed.protocol == store.protocol;
-    (is_same_test && shape(&changed) == shape(store)).then_some(changed)
+    (shape(&changed) == shape(store)).then_some(changed)
 }
 
 /// Whether all parts of a store are those of the catalog, so that its options say what it does.
 fn is_built_in(store: &Architecture) -> bool {
     let CustomParts { values, machine, engine, router, guard } = &store.custom;
-    guard.is_none()
-        && !store.is_black_box()
-        && values.is_none()
-        && machine.is_none()
-        && engine.is_none()
-        && router.is_none()
+    guard.is_none() && values.is_none() && machine.is_none() && engine.is_none() && router.is_none()
 }
 
 /// Returns the values of an option that are worth a try: all of them, but of a number only the smallest ones.

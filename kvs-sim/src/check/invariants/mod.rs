@@ -84,7 +84,7 @@ impl Invariants {
     /// Creates the invariants that this architecture keeps.
     pub fn new(architecture: &Architecture) -> Self {
         let mut all = InvariantList::default();
-        all.add(|| requests::RequestInvariants::new(architecture));
+        all.add(requests::RequestInvariants::new(architecture));
         Self::with(all, architecture)
     }
 

@@ -97,8 +97,8 @@ fn is_answer(op: &KVSOperation, result: &KVSResponse) -> bool {
         Op::Size => matches!(result, Answer::Size(_)),
         Op::Batch(commands) => matches!(result, Answer::Batch(results) if commands.len() == results.len()),
         Op::Transaction(_) => matches!(result, Answer::Transaction(_) | Answer::GetAt(_) | Answer::GetResult { .. }),
-        // Only users' code answers these, and its workload or model judges the answers.
-        Op::Keyless(_) | Op::Custom(_) => true,
+        // Only users' code answers these, and its model judges the answers.
+        Op::Custom(_) => true,
         // No client sends these.
         Op::Move(_) => false,
     }

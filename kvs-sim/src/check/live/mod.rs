@@ -20,6 +20,7 @@ use kvs_process::op::{BatchOperation, ClientId, KVSOperation, Key, Outcome, Requ
 use kvs_process::request::Request;
 use kvs_process::sorted::{SortedMap, SortedSet};
 use kvs_process::time::Time;
+use kvs_process::workload::Workload;
 use kvs_process::zoo::{Architecture, Guarantee, Names, StorageOptions};
 
 use super::anomaly::{Anomaly, AnomalyKind};
@@ -47,7 +48,7 @@ pub struct LiveCheck {
     /// In stores with transactions: all operations. Keys aren't judged separately there.
     transactions: Option<(Arc<Names>, History)>,
     /// All requests without keys. None if clients ask for keys.
-    keyless: Option<(Arc<Architecture>, History)>,
+    keyless: Option<(Workload, History)>,
     /// A reply that is wrong if nothing has kept servers from exchanging messages.
     suspect: Option<Mistake>,
     /// Whether a lack of isolation was reported. Later transactions would only repeat it.
@@ -73,7 +74,7 @@ impl LiveCheck {
             transactions: architecture
                 .has_transactions()
                 .then(|| (Names::new(architecture).into(), History::default())),
-            keyless: (!architecture.workload().has_keys()).then(|| (architecture.clone().into(), History::default())),
+            keyless: (!architecture.workload().has_keys()).then(|| (architecture.workload(), History::default())),
             suspect: None,
             has_found_transactions: false,
             looked_for: None,
@@ -122,17 +123,17 @@ impl LiveCheck {
     /// servers from exchanging messages. Must be called after each step, with all inputs so far.
     pub fn look_for_missing_values(&mut self, world: &World, inputs: &[(Moment, Input)]) {
         if let Some(mistake) = self.suspect.take().filter(|mistake| !is_excused(mistake, world, inputs)) {
-            self.found = anomaly(&mistake, world.now());
+            self.found = Some(anomaly(&mistake, world.now()));
         }
     }
 
     /// Checks a reply to a request without a key.
     fn keyless_returned(&mut self, now: Time) {
-        let Some((store, history)) = &self.keyless else { return };
+        let Some((workload, history)) = &self.keyless else { return };
         let Some(HistoryEvent::Returned(index)) = history.events().last() else { return };
-        match Mistake::of(store, history.operations(), *index) {
+        match Mistake::of(*workload, history.operations(), *index) {
             Some(mistake) if mistake.excused_after.is_some() => self.suspect = Some(mistake),
-            Some(mistake) => self.found = anomaly(&mistake, now),
+            Some(mistake) => self.found = Some(anomaly(&mistake, now)),
             None => {}
         }
     }
@@ -262,10 +263,9 @@ impl Observer for LiveCheck {
     }
 }
 
-fn anomaly(mistake: &Mistake, at: Time) -> Option<Anomaly> {
-    let operations = mistake.operations.clone();
-    let subject = *operations.last()?;
-    Some(Anomaly { kind: AnomalyKind::WrongAnswer, operations, subject, guarantee: Guarantee::Replies, at })
+fn anomaly(mistake: &Mistake, at: Time) -> Anomaly {
+    let (operations, subject) = (mistake.operations(), mistake.read);
+    Anomaly { kind: AnomalyKind::WrongAnswer, operations, subject, guarantee: Guarantee::Replies, at }
 }
 
 fn clears_all(op: &KVSOperation) -> bool {

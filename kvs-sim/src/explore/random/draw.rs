@@ -12,18 +12,17 @@ use kvs_process::process::NodeId;
 use kvs_process::time::Span;
 use kvs_process::transaction::TransactionOp;
 use kvs_process::version::Version;
-use kvs_process::workload::DataModel;
+use kvs_process::workload::numbered_key;
 use kvs_process::zoo::{Claim, Guarantee};
 
 use super::{RandomRun, RequestMix, Style};
-use crate::world::{Envelope, Sequence};
 use crate::{Fate, Input, Links, Pattern};
 
 /// The maximum number of queued operations per client in the fault phase.
 const QUEUED_MAX: usize = 8;
 
 /// The random choices of a run.
-pub struct Random(pub(super) Stream);
+pub(crate) struct Random(pub(super) Stream);
 
 impl Random {
     pub(crate) fn new(seed: u64) -> Self {
@@ -31,22 +30,22 @@ impl Random {
     }
 
     /// Draws a number below `bound`.
-    pub fn below(&mut self, bound: u32) -> u32 {
+    pub(crate) fn below(&mut self, bound: u32) -> u32 {
         self.0.choose(bound)
     }
 
     /// Returns true in one of `n` calls.
-    pub fn one_in(&mut self, n: u32) -> bool {
+    pub(crate) fn one_in(&mut self, n: u32) -> bool {
         self.below(n) == 0
     }
 
     /// Returns true in this percentage of calls.
-    pub fn percent(&mut self, percent: u32) -> bool {
+    pub(crate) fn percent(&mut self, percent: u32) -> bool {
         self.below(100) < percent
     }
 
     /// Draws an element, or returns `otherwise` if there is none.
-    pub fn pick<T: Copy>(&mut self, from: &[T], otherwise: T) -> T {
+    pub(crate) fn pick<T: Copy>(&mut self, from: &[T], otherwise: T) -> T {
         self.choose(from).copied().unwrap_or(otherwise)
     }
 
@@ -109,7 +108,7 @@ impl RandomRun<'_> {
                 _ => {}
             }
         }
-        let key = self.hunt.architecture.workload().key(self.random.below(keys.max(1)) + 1)?;
+        let key = numbered_key(self.random.below(keys.max(1)) + 1);
         let is_sharded = self.hunt.architecture.sharding.is_some()
             && !self.hunt.architecture.has_fixed_shards()
             && self.hunt.architecture.transactions().is_none();
@@ -129,7 +128,7 @@ impl RandomRun<'_> {
         let value = self.new_value()?;
         if self.hunt.architecture.has_cas() && self.random.one_in(2) {
             // Mostly the value that the key has.
-            let last = self.value(self.values.saturating_sub(1))?;
+            let last = written_value(self.values.saturating_sub(1))?;
             return Some(KVSOperation::Cas(key, last, value));
         }
         if self.hunt.architecture.versioned().is_some() && self.random.one_in(3) {
@@ -147,7 +146,7 @@ impl RandomRun<'_> {
     }
 
     /// Returns a request of a workload in which requests are not about one key.
-    pub fn request(&mut self, reads: bool) -> Option<KVSOperation> {
+    pub(super) fn request(&mut self, reads: bool) -> Option<KVSOperation> {
         let request = self.hunt.architecture.workload().request(reads, self.unique_number(self.values + 1))?;
         self.values += 1;
         Some(request)
@@ -188,16 +187,9 @@ impl RandomRun<'_> {
     }
 
     /// Returns a value that no write has had.
-    pub fn new_value(&mut self) -> Option<Value> {
+    pub(super) fn new_value(&mut self) -> Option<Value> {
         self.values += 1;
-        self.value(self.values)
-    }
-
-    /// Returns the value of the write with this index: for registers, a whole number.
-    fn value(&self, index: u32) -> Option<Value> {
-        let is_number = self.hunt.architecture.workload().model() == DataModel::Registers;
-        let (prefix, number) = if is_number { ("", self.unique_number(index)) } else { ("w", index) };
-        Value::new(&format!("{prefix}{number}")).ok()
+        written_value(self.values)
     }
 
     /// Returns a number whose last digit no client's random traffic uses. At most eight clients follow the servers.
@@ -276,7 +268,7 @@ impl RandomRun<'_> {
                 Some(Input::Clock { node: server, offset_us: (i64::from(drawn) - 200_000) * self.skew_factor() })
             }
             14 | 15 if has.contains(Fault::Loss) || has.contains(Fault::Duplicate) => {
-                let messages = self.in_flight();
+                let messages = self.runner.world().in_flight();
                 let count = u32::try_from(messages.len()).unwrap_or(u32::MAX);
                 let id = messages.get(self.random.below(count.max(1)) as usize)?.0;
                 let fates = [Fate::Drop, Fate::Duplicate, Fate::Duplicate, Fate::Hold, Fate::Release, Fate::Deliver];
@@ -355,27 +347,20 @@ impl RandomRun<'_> {
             let count = u32::try_from(self.delayed.len()).unwrap_or(u32::MAX);
             return Some(Input::Release(self.delayed.swap_remove(self.random.below(count) as usize)));
         }
-        let messages = self.in_flight();
+        let messages = self.runner.world().in_flight();
         let count = u32::try_from(messages.len()).unwrap_or(u32::MAX);
-        let (_, envelope) = messages.get(self.random.below(count) as usize)?;
-        let mut pattern = Pattern::of(envelope);
-        // Programs with the same protocol may name their messages differently, and must get the same faults.
-        if self.hunt.architecture.is_black_box() && matches!(envelope.message, kvs_process::message::Message::Peer(_)) {
-            pattern.kind = None;
-        }
+        let (.., envelope) = messages.get(self.random.below(count) as usize)?;
+        let pattern = Pattern::of(envelope);
         self.delayed.push(pattern.clone());
         Some(Input::Hold(pattern))
-    }
-
-    /// Returns the messages in flight that can meet faults.
-    fn in_flight(&self) -> Vec<(Sequence, Envelope)> {
-        let service = self.hunt.architecture.service();
-        let messages = self.runner.world().in_flight().into_iter();
-        let others = messages.filter(|(_, _, it)| service.is_none_or(|service| ![it.from, it.to].contains(&service)));
-        others.map(|(id, _, envelope)| (id, envelope.clone())).collect()
     }
 
     pub(super) fn queued(&self, client: NodeId) -> usize {
         self.runner.world().node(client).as_client().map_or(0, Client::waiting)
     }
+}
+
+/// Returns the value of the write with this index.
+fn written_value(index: u32) -> Option<Value> {
+    Value::new(&format!("w{index}")).ok()
 }

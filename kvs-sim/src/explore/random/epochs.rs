@@ -261,7 +261,7 @@ impl<'r, 'a> Epochs<'r, 'a> {
             let latency_max = links.latency_max.max(Span::from_ms(self.run.random.pick(&[200, 1_000], 200)));
             links = LinkOptions { loss: loss.max(links.loss), latency_max, ..links };
         }
-        self.run.set_links(links)
+        self.run.act(Input::LinksEverywhere(links))
     }
 
     // ---- requests and time

@@ -1,5 +1,9 @@
 //! Random runs in two phases. During the first, faults occur and no guarantee may break. Then all faults end, and the
 //! store must recover. Some seeds also have a batch of [`tiny`] runs.
+//!
+//! Seeds take turns among a few styles (`style`). Most styles make one move after the other, often after restarts that
+//! are aimed at a protocol's rounds (`opening`). `epochs` follows the servers' statuses, and strikes one leader after
+//! the other. `varied` changes the options that a store has marked. All that a seed does follows from that seed alone.
 
 mod ambush;
 mod draw;
@@ -16,7 +20,6 @@ mod varied;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::environment::LinkOptions;
 use kvs_process::fault::{Fault, Faults};
 use kvs_process::message::Traffic;
 use kvs_process::options::OptionSpec;
@@ -24,15 +27,15 @@ use kvs_process::process::NodeId;
 use kvs_process::time::{Span, Time};
 use kvs_process::zoo::{Architecture, Guarantee};
 
-pub use self::draw::Random;
+pub(super) use self::draw::Random;
 pub(super) use self::leaders::Leader;
 pub use self::pass::{Tally, setting};
-pub use self::recovery::has_long_timeouts;
+pub(super) use self::recovery::has_long_timeouts;
 pub(super) use self::recovery::{releases, reliable_links, repairs_of};
 pub use self::style::Style;
-use super::{Breach, CustomSearch, Finding, Harness, NO_REPLY, RunCheck};
+use super::{Breach, CustomSearch, Finding, RunCheck};
 use crate::world::Observer;
-use crate::{Fate, Input, Links, Pattern, Recording, Runner};
+use crate::{Fate, Input, Pattern, Recording, Runner};
 
 /// The requests of a random run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -101,7 +104,7 @@ impl Hunt {
             // A user's protocol may rely on a lease.
             faults = faults.without(&[Fault::EarlyTimer]);
         }
-        let mut hunt = Self {
+        Self {
             architecture,
             workload,
             faults,
@@ -111,12 +114,7 @@ impl Hunt {
             judges_liveness: true,
             custom: None,
             varied: Vec::new(),
-        };
-        if let Some(harness) = hunt.architecture.extension::<Harness>() {
-            hunt.style = Some(Style::Steady);
-            (harness.prepare)(&mut hunt);
         }
-        hunt
     }
 
     /// Returns the guarantees of a store that a search can be told to break.
@@ -163,27 +161,10 @@ impl Hunt {
         let mut run = RandomRun::new(self, seed, observer);
         let result = run.play();
         tally.add(&run);
-        let finding = match result {
-            Ok(after_faults) => return self.find_stall(after_faults?, tally),
-            Err(breach) => Finding::new(breach, &run.runner),
-        };
-        if finding.breach.name() == NO_REPLY {
-            return Some(self.single_request(seed, &finding).unwrap_or(finding));
+        match result {
+            Ok(after_faults) => self.find_stall(after_faults?, tally),
+            Err(breach) => Some(Finding::new(breach, &run.runner)),
         }
-        Some(finding)
-    }
-
-    /// Returns a run with only the last request of another one. None if it gets a reply there.
-    ///
-    /// Shrinking can't find this run: in the runs that it tries, a fault can be the reason for a
-    /// missing reply.
-    fn single_request(&self, seed: u64, finding: &Finding) -> Option<Finding> {
-        let mut calls = finding.recording.inputs().iter().rev().map(|(_, input)| input);
-        let call = calls.find(|input| matches!(input, Input::Call { .. }))?;
-        let mut observer = ();
-        let mut run = RandomRun::new(self, seed, &mut observer);
-        let breach = run.ask_once(call.clone()).err()?;
-        (breach.name() == NO_REPLY).then(|| Finding::new(breach, &run.runner))
     }
 }
 
@@ -216,11 +197,11 @@ fn draw_faults(hunt: &Hunt, allowed: Faults, random: &mut Random, own: &mut Rand
 /// One random run.
 pub struct RandomRun<'a> {
     /// The search that the run belongs to.
-    pub hunt: &'a Hunt,
+    hunt: &'a Hunt,
     /// The source of the run's choices.
-    pub random: Random,
+    random: Random,
     /// The kinds of fault in this run.
-    pub has: Faults,
+    has: Faults,
     style: Style,
     /// The kinds of fault of the search that fit the style. [`Self::has`] is drawn from them.
     allowed: Faults,
@@ -229,14 +210,13 @@ pub struct RandomRun<'a> {
     runner: Runner,
     watch: RunCheck,
     observer: &'a mut dyn Observer,
-    /// The servers that can fail: all but the service.
-    pub servers: Vec<NodeId>,
+    servers: Vec<NodeId>,
     clients: Vec<NodeId>,
     values: u32,
     /// The server whose disk can be damaged. The guarantees hold for a minority of them.
     damaged: NodeId,
     /// The patterns of messages that are held. The phase without faults releases them.
-    pub delayed: Vec<Pattern>,
+    delayed: Vec<Pattern>,
     /// Whether a view was announced to some servers only.
     is_partly_announced: bool,
     /// When the links stopped losing the messages that the store's own options make them lose.
@@ -262,8 +242,7 @@ impl<'a> RandomRun<'a> {
         if style == Style::Crashes && allowed.contains(Fault::Crash) {
             has = has.with(&[Fault::Crash]);
         }
-        let service = hunt.architecture.service();
-        let servers: Vec<_> = hunt.architecture.server_ids().filter(|server| Some(*server) != service).collect();
+        let servers: Vec<_> = hunt.architecture.server_ids().collect();
         let damaged = own.pick(&servers, NodeId(0));
         if !own.one_in(4) {
             has = has.without(&[Fault::DamagedFile]);
@@ -321,7 +300,7 @@ impl<'a> RandomRun<'a> {
     }
 
     /// Runs until the condition holds, but no longer than `limit`. The condition can use what the observer has found.
-    pub fn run_until<O: Observer>(
+    fn run_until<O: Observer>(
         &mut self,
         limit: Span,
         observer: &mut O,
@@ -341,30 +320,12 @@ impl<'a> RandomRun<'a> {
     }
 
     /// Draws worse options for all links, if this run has that kind of fault.
-    pub fn disturb_links(&mut self) -> Result<(), Breach> {
+    fn disturb_links(&mut self) -> Result<(), Breach> {
         if !self.has.contains(Fault::BadLinks) {
             return Ok(());
         }
         let links = self.draw_links();
-        self.set_links(links)
-    }
-
-    /// Changes all links, except for those to the service.
-    pub fn set_links(&mut self, links: LinkOptions) -> Result<(), Breach> {
-        self.act(Input::LinksEverywhere(links))?;
-        self.speed_up_services()
-    }
-
-    /// Lets servers always reach the service, which replies almost at once.
-    fn speed_up_services(&mut self) -> Result<(), Breach> {
-        let Some(service) = self.hunt.architecture.service() else { return Ok(()) };
-        let usual = self.hunt.architecture.links;
-        let links = LinkOptions {
-            latency_min: usual.latency_min.min(Span::from_ms(5)),
-            latency_max: usual.latency_max.min(Span::from_ms(20)),
-            ..usual
-        };
-        self.act(Input::LinksBetween(Links::Between([self.servers.clone(), [service].into()].into()), links))
+        self.act(Input::LinksEverywhere(links))
     }
 
     /// Runs both phases. If the search demands progress, returns the state between them, for [`Hunt::find_stall`].
@@ -377,10 +338,6 @@ impl<'a> RandomRun<'a> {
 
     /// Runs the fault phase.
     pub fn faults(&mut self) -> Result<(), Breach> {
-        self.speed_up_services()?;
-        if let Some(harness) = self.hunt.architecture.extension::<Harness>() {
-            return (harness.faults)(self);
-        }
         if self.style == Style::Epochs {
             return epochs::play(self);
         }

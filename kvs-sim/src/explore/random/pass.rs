@@ -24,9 +24,6 @@ impl Hunt {
         if let Some(goal) = self.goal {
             return format!("this guarantee: {}", goal.title());
         }
-        if self.architecture.protocol.workload().is_some() {
-            return "the rules of the workload".into();
-        }
         let claims: Vec<String> = self.architecture.own_claims().iter().map(Claim::title).collect();
         let invariants = if self.watches_inside { " or an internal invariant" } else { "" };
         format!("a guarantee that this store gives ({}){invariants}", claims.join(", "))
@@ -36,10 +33,6 @@ impl Hunt {
     pub fn setting(&self) -> String {
         let store = &self.architecture;
         let setting = setting(store.servers, &self.faults.iter().map(Fault::name).collect::<Vec<_>>());
-        // The progress of a black box is among the rules of its workload.
-        if store.is_black_box() {
-            return setting;
-        }
         let must_recover =
             self.judges_liveness && self.goal.is_none() && store.is_one_copy() && has_long_timeouts(store);
         format!("{setting}; {}", progress_text(self.most_victims().or(must_recover.then_some(0))))
@@ -180,11 +173,8 @@ impl Tally {
     }
 }
 
-/// Whether a store has requests of both kinds. A user's types and workloads need not.
+/// Whether a store has requests of both kinds. A user's types and requests need not.
 fn has_reads_and_writes(hunt: &Hunt) -> bool {
     let store = &hunt.architecture;
-    store.protocol.workload().is_none()
-        && store.custom.values.is_none()
-        && store.custom.machine.is_none()
-        && !(store.runs_process() && hunt.custom.is_some())
+    store.custom.values.is_none() && store.custom.machine.is_none() && !(store.runs_process() && hunt.custom.is_some())
 }

@@ -1,6 +1,5 @@
 //! The phase without faults, after which the store must have recovered.
 
-use alloc::string::ToString;
 use alloc::vec::Vec;
 
 use kvs_process::choice::Probability;
@@ -10,21 +9,19 @@ use kvs_process::message::Call;
 use kvs_process::op::{KVSOperation, Outcome};
 use kvs_process::process::NodeId;
 use kvs_process::time::Span;
+use kvs_process::workload::numbered_key;
 use kvs_process::zoo::Architecture;
 
 use super::RandomRun;
 use crate::check::invariants::Violation;
 use crate::check::{SPREADING, catching_up_time, is_stuck, settling_time};
-use crate::explore::{Breach, Harness, NO_REPLY};
+use crate::explore::Breach;
 use crate::world::{MessageStatus, World};
 use crate::{Fate, Input, Operation};
 
-/// Why a client should get a reply, in the phase without faults.
-const NO_FAULT: &str = "although no fault prevents it";
-
 /// Whether clients wait long enough for a reply to arrive. If they don't, an unanswered request is not the store's
 /// fault.
-pub fn has_long_timeouts(architecture: &Architecture) -> bool {
+pub(crate) fn has_long_timeouts(architecture: &Architecture) -> bool {
     /// The messages before an agreement: a redirect, then some to elect a leader.
     const ELECTION: u64 = 8;
     /// The messages of an agreement.
@@ -90,7 +87,7 @@ impl RandomRun<'_> {
             }
         }
         let links = reliable_links(&self.hunt.architecture);
-        self.set_links(links)?;
+        self.act(Input::LinksEverywhere(links))?;
         self.lossless_since = (self.hunt.architecture.links.loss != links.loss).then(|| self.now());
         if let Some(usual) = self.hunt.architecture.packet_loss().filter(|_| self.has.contains(Fault::BadLinks)) {
             self.act(Input::PacketLoss(usual))?;
@@ -110,23 +107,19 @@ impl RandomRun<'_> {
         // Wait for all operations, including queued ones. Then let replicas catch up.
         let deadline = self.now() + Span::from_secs(600);
         while !self.clients_are_idle() && self.now() < deadline && self.step()? {}
-        let harness = self.hunt.architecture.extension::<Harness>();
-        if self.hunt.architecture.is_one_copy() || harness.is_some() {
+        if self.hunt.architecture.is_one_copy() {
             self.announce_all_servers()?;
             if self.hunt.goal.is_none() {
                 self.check_liveness()?;
             }
         }
-        if let Some(harness) = harness {
-            (harness.ending)(self)?;
-        } else {
-            self.catch_up()?;
-            if !self.hunt.architecture.workload().has_keys() {
-                self.read_everywhere()?;
-            }
+
+        self.catch_up()?;
+        if !self.hunt.architecture.workload().has_keys() {
+            self.read_everywhere()?;
         }
         self.end_custom_search()?;
-        self.watch.finish(&self.runner)
+        self.watch.judge(&self.runner)
     }
 
     /// Makes the last calls of a custom search.
@@ -215,47 +208,19 @@ impl RandomRun<'_> {
                 None => return Ok(()),
                 Some(_) if self.now() < deadline && self.clients_are_idle() => {}
                 Some(_) if is_stuck(&self.hunt.architecture, self.runner.world()) => return Ok(()),
-                Some(last) => return Err(self.no_reply(last, NO_FAULT)),
+                Some(last) => {
+                    let what = format!("{} gets no reply, although no fault prevents it", last.op());
+                    let violation = Violation { id: "liveness", time: self.now(), node: last.client(), what };
+                    return Err(Breach::Invariant(violation));
+                }
             }
         }
     }
 
     /// Returns the operations without a reply, except for the first ones.
     pub(super) fn unanswered(&self, first: usize) -> impl DoubleEndedIterator<Item = &Operation> + Clone {
-        let is_black_box = self.hunt.architecture.is_black_box();
-        let is_served = move |outcome: &Outcome| match outcome {
-            // A refusal by a black box does not count as a reply: it could refuse every request.
-            Outcome::Ok(response) => !is_black_box || response.refusal().is_none(),
-            _ => false,
-        };
         let asked = self.runner.history().operations()[first..].iter();
-        asked.filter(move |operation| !operation.ended.as_ref().is_some_and(|ended| is_served(&ended.outcome)))
-    }
-
-    /// Returns the violation for an operation that has no reply, or a refusal. `why` says why it should have succeeded.
-    pub fn no_reply(&self, operation: &Operation, why: &str) -> Breach {
-        /// The number of characters that are quoted.
-        const QUOTED: usize = 200;
-        let is_refused = operation.ended.as_ref().is_some_and(|ended| matches!(ended.outcome, Outcome::Ok(_)));
-        let got = if is_refused { "gets only an error" } else { "gets no reply" };
-        let mut what = format!("{} {got}, {why}", operation.op());
-        if let Some(text) = &self.watch.printed {
-            what.push_str(". The last text that a server has logged: ");
-            what.extend(text.to_string().chars().take(QUOTED));
-        }
-        let is_black_box = self.hunt.architecture.is_black_box();
-        let id = if is_black_box { NO_REPLY } else { "liveness" };
-        Breach::Invariant(Violation { id, time: self.now(), node: operation.client(), what })
-    }
-
-    /// Runs the cluster with a single request and no faults. Fails if the client gets no reply.
-    pub(super) fn ask_once(&mut self, call: Input) -> Result<(), Breach> {
-        self.speed_up_services()?;
-        let until = self.now() + settling_time(&self.hunt.architecture);
-        self.runner.advance_to(until, &mut (&mut self.watch, &mut *self.observer));
-        self.act(call)?;
-        while !self.clients_are_idle() && self.step()? {}
-        self.unanswered(0).next().map_or(Ok(()), |operation| Err(self.no_reply(operation, NO_FAULT)))
+        asked.filter(|operation| !operation.ended.as_ref().is_some_and(|ended| matches!(ended.outcome, Outcome::Ok(_))))
     }
 
     fn send_request(&mut self, client: NodeId, writes: bool) -> Result<(), Breach> {
@@ -265,7 +230,7 @@ impl RandomRun<'_> {
 
     /// Returns a write or a read, which all stores support.
     pub(super) fn simple_operation(&mut self, writes: bool) -> Option<KVSOperation> {
-        let key = self.hunt.architecture.workload().key(1)?;
+        let key = numbered_key(1);
         if let Some(request) = self.request(!writes) {
             return Some(request);
         }

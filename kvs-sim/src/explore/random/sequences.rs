@@ -8,6 +8,7 @@ use kvs_process::message::Call;
 use kvs_process::op::KVSOperation;
 use kvs_process::process::NodeId;
 use kvs_process::transaction::TransactionOp;
+use kvs_process::workload::numbered_key;
 
 use super::RandomRun;
 use crate::Input;
@@ -65,11 +66,11 @@ impl RandomRun<'_> {
         if self.queued(client) > 0 {
             return None;
         }
-        let (workload, keys) = (self.hunt.architecture.workload(), self.workload.keys.max(2));
+        let keys = self.workload.keys.max(2);
         let first = self.random.below(keys);
         let second = (first + 1 + self.random.below(keys - 1)) % keys;
         let mut access = |number: u32, writes: bool| {
-            let key = workload.key(number + 1)?;
+            let key = numbered_key(number + 1);
             Some(if writes { KVSOperation::Put(key, self.new_value()?) } else { KVSOperation::Get(key) })
         };
         let ops = [

@@ -5,33 +5,23 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::message::Call;
-use kvs_process::op::{BatchOperation, KVSOperation, Key, Keyless, NamedOp, Value};
+use kvs_process::op::{BatchOperation, KVSOperation, Key, Keyless, Value};
 use kvs_process::process::NodeId;
 use kvs_process::time::Span;
 use kvs_process::transaction::TransactionOp;
 use kvs_process::version::Version;
-use kvs_process::workload::{Arguments, Verb};
 
 use super::super::Statement;
 use super::super::tokens::Token;
 use super::cursor::{Cursor, Parsed};
 
-const OPERATIONS: [&str; 18] = [
+/// The first words of all operations.
+pub(super) const OPERATIONS: [&str; 18] = [
     "put", "get", "delete", "exists", "mget", "getall", "keys", "size", "clear", "batch", "cas", "add", "read",
     "begin", "commit", "abort", "transfer", "txn",
 ];
 
 impl Cursor<'_> {
-    /// Returns the first words of all operations, with those of the store's workload.
-    pub(super) fn operations(&self) -> Vec<&'static str> {
-        let own = self.schedule.architecture.workload().verbs().iter().map(|verb| verb.name);
-        OPERATIONS.into_iter().chain(own.filter(|name| !OPERATIONS.contains(name))).collect()
-    }
-
-    fn verb(&self, word: &str) -> Option<&'static Verb> {
-        self.schedule.architecture.workload().verbs().iter().find(|verb| verb.name == word)
-    }
-
     pub(super) fn call(&mut self, client: NodeId, verb: &str) -> Parsed<Statement> {
         if verb == "transfer" {
             // It stands for several operations, so it has no server and no outcome of its own.
@@ -40,7 +30,6 @@ impl Cursor<'_> {
             return Ok(Statement::Call { client, call: Call { op, to: None }.into(), expect: None });
         }
         let op = match verb {
-            _ if let Some(verb) = self.verb(verb) => KVSOperation::Keyless(self.named(verb)?),
             "put" => match self.put()? {
                 (key, value, None) => match self.version()? {
                     None => KVSOperation::Put(key, value),
@@ -137,23 +126,6 @@ impl Cursor<'_> {
         Ok((key, value, Some(self.span()?)))
     }
 
-    /// Parses the arguments of an operation that the store's workload declares.
-    fn named(&mut self, verb: &Verb) -> Parsed<Keyless> {
-        let (key, value) = match verb.arguments {
-            Arguments::None => (None, None),
-            Arguments::Key => (Some(self.key()?), None),
-            Arguments::Value => (None, Some(self.value()?)),
-            Arguments::KeyAndValue => self.put().map(|(key, value, _)| (Some(key), Some(value)))?,
-            Arguments::KeyAndNumber => {
-                let key = self.key()?;
-                self.sign("=")?;
-                let number: u64 = self.meaning("a number, such as 3", |word| word.parse().ok())?;
-                (Some(key), Value::new(&format!("{number}")).ok())
-            }
-        };
-        Ok(Keyless::Named(NamedOp { verb: verb.name.into(), key, value, is_write: verb.is_write }.into()))
-    }
-
     /// Parses `k=x to y`.
     fn cas(&mut self) -> Parsed<KVSOperation> {
         let key = self.key()?;
@@ -202,7 +174,6 @@ impl Cursor<'_> {
                 "keys" => BatchOperation::ListKeys,
                 "size" => BatchOperation::Size,
                 "clear" => BatchOperation::Clear,
-                _ if let Some(verb) = self.verb(&word) => BatchOperation::Keyless(self.named(verb)?),
                 _ => {
                     self.index -= 1;
                     return self.expected(COMMANDS);

@@ -21,6 +21,7 @@ use super::super::vocabulary::{PATTERN_WORDS, kind_names, timer_names};
 use super::super::{Statement, Task};
 use super::cursor::{Cursor, Parsed};
 use super::front::HEAD;
+use super::operations::OPERATIONS;
 use super::{ParseError, ParseProblem};
 use crate::input::FILL_MAX;
 use crate::{Fate, Input, Links, Pattern, SLOWEST, SPEEDS};
@@ -45,10 +46,10 @@ impl Cursor<'_> {
         let first_client = NodeId(self.schedule.architecture.servers);
         let client = if is_prefixed { self.client_prefix()? } else { first_client };
         let Some(word) = self.word().map(str::to_owned) else { return self.expected_statement() };
-        let is_operation = self.operations().contains(&word.as_str());
+        let is_operation = OPERATIONS.contains(&word.as_str());
         let is_watch = matches!(word.as_str(), "subscribe" | "unsubscribe");
         if is_prefixed && !is_operation && !is_watch {
-            return self.expected(format!("an operation: {}", self.operations().join(", ")));
+            return self.expected(format!("an operation: {}", OPERATIONS.join(", ")));
         }
         self.index += 1;
         Ok(match word.as_str() {
@@ -332,17 +333,13 @@ impl Cursor<'_> {
     /// Whether the protocol doesn't list its messages and timers, so that any word but a node can name one.
     fn has_unlisted_kinds(&self) -> bool {
         let properties = self.schedule.architecture.properties();
-        properties.messages.is_empty() && (properties.is_black_box || !properties.has_server_options)
+        properties.messages.is_empty() && !properties.has_server_options
     }
 
     /// Returns the kind of message that a word names.
     pub(super) fn kind_of(&self, word: &str) -> Option<Arc<str>> {
         let is_unlisted =
             self.has_unlisted_kinds() && self.names.node(word).is_none() && !PATTERN_WORDS.contains(&word);
-        // A program spells its kinds in its own way, even if one of our stores has the same one.
-        if is_unlisted && self.schedule.architecture.is_black_box() {
-            return Some(word.into());
-        }
         let known = catalog::message_kinds().into_iter().find(|kind| kind.eq_ignore_ascii_case(word));
         known.or(is_unlisted.then_some(word)).map(Arc::from)
     }

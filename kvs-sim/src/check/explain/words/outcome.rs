@@ -10,7 +10,7 @@ use kvs_process::time::Span;
 use super::values;
 use crate::check::explain::contradiction::{earlier_read, found, knew, shows, write_of};
 use crate::check::explain::{Contradiction, Explanation, KnownBy};
-use crate::check::{AnomalyKind, Phrases, answered};
+use crate::check::{AnomalyKind, Mistake, MistakeKind, answered};
 use crate::words::{span, time};
 
 /// The most operations that a sentence lists.
@@ -47,7 +47,7 @@ impl Explanation {
                 format!("Stale read: {story}")
             }
             Contradiction::NotIsolated(_, story, _) => format!("Transactions were not isolated: {story}"),
-            Contradiction::Mistake(mistake) => mistake.tell(&|index| self.phrases(index)),
+            Contradiction::Mistake(mistake) => self.wrong_read(mistake),
             Contradiction::Unspecified if self.anomaly.kind == AnomalyKind::Divergence => {
                 format!(
                     "Replicas have different data after {}, although they had the time to become equal",
@@ -198,18 +198,17 @@ impl Explanation {
         format!("{client} sent “{}” at {} and got {end}", operation.op(), time(operation.called))
     }
 
-    fn phrases(&self, index: usize) -> Phrases {
-        let operation = &self.operations[index];
-        let (client, reply, from) = (self.client(index), self.reply(index), self.server(" from", index, None));
-        Phrases {
-            got: format!("{client} got “{reply}”{from} for “{}”", operation.op()),
-            client: client.into(),
-            called: time(operation.called),
-            reply,
-            at: self.server(" at", index, None),
-            from,
-            before: self.before(index),
-            exchange: self.exchange(index),
+    /// Tells a wrong read of a set or a counter.
+    fn wrong_read(&self, Mistake { read, kind, .. }: &Mistake) -> String {
+        let (client, at) = (self.client(*read), self.server(" at", *read, None));
+        match kind {
+            MistakeKind::Invented(value) => format!("{client} read {value}{at}, which no client had sent"),
+            MistakeKind::Repeated(value) => format!("{client} read {value} twice in one reply{at}"),
+            MistakeKind::Lacking(write, value) => {
+                let told = format!("{} was told {} that it was saved", self.client(*write), self.before(*write));
+                format!("{client}'s read{at} lacks {value}, although {told}")
+            }
+            MistakeKind::WrongSum(sum) => format!("{client} read {}{at}, although the sum is {sum}", self.reply(*read)),
         }
     }
 }

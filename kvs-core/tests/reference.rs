@@ -1,4 +1,4 @@
-//! Generates the book's list of options from their declarations. This crate sees those of all stores.
+//! Generates the book's list of options from their declarations.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -9,11 +9,11 @@ use kvs_core::catalog::options;
 
 /// Returns the list of all options, in Markdown.
 fn list_of_options() -> String {
-    let stores: Vec<_> = catalog::stores().iter().chain([crate::own()]).collect();
+    let stores = catalog::stores();
     let mut list = String::from(
         "# Options\n\nThese names work in links, in schedules and in the attribute `options`, such as `replicas=5 \
-         loss=10%`. An option without a store applies only together with other options. An option that would have no effect is \
-         refused; a need counts only in stores that have the option that it names.\n",
+         loss=10%`. An option without a store applies only together with other options. An option that would \
+         have no effect is refused; a need counts only in stores that have the option that it names.\n",
     );
     let (mut groups, mut listed): (Vec<(&str, String)>, _) = (Vec::new(), BTreeSet::new());
     for option in options().filter(|option| listed.insert((option.name, option.help))) {
@@ -44,7 +44,7 @@ fn list_of_options() -> String {
     list
 }
 
-/// `KVS_BLESS=1 cargo test -p kvs-maelstrom options_are_documented` updates the list.
+/// `KVS_BLESS=1 cargo test -p kvs-core options_are_documented` updates the list.
 #[test]
 fn options_are_documented() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../book/src/reference/options.md");

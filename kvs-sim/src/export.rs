@@ -1,3 +1,5 @@
+//! Exports the history of a run, for the checkers of other projects.
+
 use alloc::string::ToString;
 use alloc::vec::Vec;
 use core::fmt;
@@ -11,7 +13,7 @@ use kvs_process::op::{BatchOperation, KVSOperation, KVSResponse, Key, Keyless, O
 use kvs_process::sorted::SortedMap;
 use kvs_process::transaction::TransactionOp;
 use kvs_process::version::{Version, Versioned};
-use kvs_process::workload::{DataModel, Workload};
+use kvs_process::workload::Workload;
 use kvs_process::zoo::{Architecture, StorageOptions};
 
 use crate::check::observed::{Access, transactions};
@@ -26,8 +28,7 @@ use crate::{Ended, History, HistoryEvent, Operation};
 /// {:process 0, :type :ok, :f :put, :key "k", :value "v", :time 21000000, :index 1}
 /// ```
 ///
-/// - The first line is a comment. It names the model with which `kvs_check::foreign` checks the history. Some
-///   workloads have none.
+/// - The first line is a comment. It names the model with which `kvs_check::foreign` checks the history.
 /// - Operations that the model lacks are left out if they change no value: moves, and what the store can only refuse.
 /// - For a counter or a set, `:f` is `:add` or `:read`, which returns a number or a vector.
 /// - `:f` is `:put`, `:get` or `:delete`. The `:value` of a completed get is `nil`, a string, or a vector of concurrent
@@ -46,10 +47,7 @@ use crate::{Ended, History, HistoryEvent, Operation};
 /// - `:time` is in nanoseconds.
 pub fn jepsen(out: &mut impl fmt::Write, architecture: &Architecture, history: &History) -> fmt::Result {
     let model = model(architecture);
-    match model {
-        Some(model) => writeln!(out, "{MODEL_COMMENT}{model}")?,
-        None => writeln!(out, "; kvs-zoo has no model of this workload")?,
-    }
+    writeln!(out, "{MODEL_COMMENT}{model}")?;
     if architecture.has_transactions() {
         return write_transactions(out, history);
     }
@@ -59,10 +57,9 @@ pub fn jepsen(out: &mut impl fmt::Write, architecture: &Architecture, history: &
         let function = match operation.op() {
             KVSOperation::Get(_) if architecture.has_cas() => "read",
             KVSOperation::Put(..) if architecture.has_cas() => "write",
-            KVSOperation::Batch(_) if architecture.workload().has_transactions() => "txn",
             op => name(op),
         };
-        if model.is_some_and(|model| !is_of(model, function, operation.op())) && !has_used_values(operation) {
+        if !is_of(model, function, operation.op()) && !has_used_values(operation) {
             continue;
         }
         let client = operation.id.client;
@@ -152,39 +149,16 @@ fn write_transactions(out: &mut impl fmt::Write, history: &History) -> fmt::Resu
     Ok(())
 }
 
-/// Returns the requests of a transaction that a client sends as a whole, with the results in the response.
-fn requests(commands: &[BatchOperation], response: Option<&KVSResponse>, has_lists: bool) -> Datum {
-    let mut items = response.map_or(&[][..], KVSResponse::items).iter();
-    let each = commands.iter().filter_map(|command| match command {
-        BatchOperation::Put(key, value) => Some(request("w", key, text(value.as_str()))),
-        BatchOperation::Keyless(Keyless::Named(op)) => {
-            Some(request(&op.verb, op.key.as_ref()?, text(op.value.as_ref()?.as_str())))
-        }
-        BatchOperation::Get(key) => Some(match items.next() {
-            Some(item) if has_lists => {
-                request("r", key, Datum::List(item.values.iter().map(|value| text(value.as_str())).collect()))
-            }
-            item => request("r", key, item.map_or(Datum::Nil, |item| found(&item.values))),
-        }),
-        _ => None,
-    });
-    Datum::List(each.collect())
-}
-
 /// Returns `[:r "x" nil]`.
 fn request(name: &str, key: &Key, value: Datum) -> Datum {
     Datum::List([keyword(name), text(key.as_str()), value].into())
 }
 
-fn model(architecture: &Architecture) -> Option<ModelName> {
-    Some(match architecture.workload().model() {
-        DataModel::Other => return None,
-        DataModel::Registers => ModelName::CasRegister,
-        DataModel::Set => ModelName::Set,
-        DataModel::Counter => ModelName::Counter,
-        DataModel::ListTransactions => ModelName::ListAppend,
-        DataModel::Transactions => ModelName::RwRegister,
-        DataModel::Map => match architecture.storage {
+fn model(architecture: &Architecture) -> ModelName {
+    match architecture.workload() {
+        Workload::Set => ModelName::Set,
+        Workload::Counter => ModelName::Counter,
+        Workload::Map => match architecture.storage {
             _ if architecture.has_transactions() => ModelName::RwRegister,
             _ if architecture.has_cas() => ModelName::CasRegister,
             StorageOptions::Versioned(_) => ModelName::Versioned,
@@ -192,13 +166,13 @@ fn model(architecture: &Architecture) -> Option<ModelName> {
             StorageOptions::Smr(_) => ModelName::Cache,
             _ => ModelName::Map,
         },
-    })
+    }
 }
 
 /// Writes a call, or a return if `ended` is given.
 fn write_event(
     out: &mut impl fmt::Write,
-    workload: &dyn Workload,
+    workload: Workload,
     process: usize,
     function: &str,
     operation: &Operation,
@@ -217,11 +191,8 @@ fn write_event(
         Some(Outcome::Ok(response)) => Some(response),
         _ => None,
     };
-    let (op, counts) = (operation.op(), workload.model() == DataModel::Counter);
+    let (op, counts) = (operation.op(), workload == Workload::Counter);
     let value = match op {
-        KVSOperation::Batch(commands) if workload.has_transactions() => {
-            requests(commands, response, workload.model() == DataModel::ListTransactions)
-        }
         KVSOperation::Keyless(Keyless::Add(amount)) if counts => whole(amount).unwrap_or(Datum::Nil),
         KVSOperation::Keyless(Keyless::Read) => match response {
             Some(KVSResponse::GetResult { values, .. }) if counts => {
@@ -244,7 +215,7 @@ fn write_event(
     writeln!(out, ", :time {}, :index {index}}}", u128::from(time.as_us()) * 1_000)
 }
 
-fn name<B>(op: &OperationOf<B>) -> &str {
+fn name<B>(op: &OperationOf<B>) -> &'static str {
     match op {
         OperationOf::Put(..) | OperationOf::PutIf(..) => "put",
         OperationOf::Get(_) => "get",
@@ -260,7 +231,6 @@ fn name<B>(op: &OperationOf<B>) -> &str {
         OperationOf::Cas(..) => "cas",
         OperationOf::Keyless(Keyless::Add(_)) => "add",
         OperationOf::Keyless(Keyless::Read) => "read",
-        OperationOf::Keyless(Keyless::Named(op)) => &op.verb,
         OperationOf::Transaction(TransactionOp::Commit) => "commit",
         OperationOf::Move(_) => "move",
         OperationOf::Custom(_) => "custom",
@@ -300,7 +270,7 @@ fn value(op: &KVSOperation, response: Option<&KVSResponse>) -> Datum {
         (_, Some(KVSResponse::Items(items) | KVSResponse::All { items, .. })) => {
             Datum::Map(items.iter().map(|item| (text(item.key.as_str()), found(&item.values))).collect())
         }
-        (KVSOperation::Keyless(op), _) => op.value().map_or(Datum::Nil, |value| text(value.as_str())),
+        (KVSOperation::Keyless(Keyless::Add(value)), _) => text(value.as_str()),
         (KVSOperation::MGet(keys), _) => Datum::Map(keys.iter().map(|key| (text(key.as_str()), Datum::Nil)).collect()),
         (KVSOperation::GetAll, _) => Datum::Map(Vec::new()),
         (KVSOperation::Batch(commands), response) => {
