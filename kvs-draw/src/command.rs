@@ -44,9 +44,6 @@ pub enum Command {
         /// The new value.
         value: String,
     },
-    /// Replace the [source code](kvs_process::zoo::StoreProtocol::source) of the servers, and repeat the run up to the
-    /// present.
-    SetSource(String),
     /// Repeat the run with other options. Another store starts without inputs, with the same seed.
     Compose(Box<Architecture>),
     /// Return to the run that a restart, a change of the architecture or [`Command::Open`] has replaced, at the instant

@@ -434,7 +434,6 @@ impl Player {
                 }
                 self.compose(architecture)
             }
-            Command::SetSource(source) => self.set_source(&source),
             Command::Compose(architecture) => {
                 architecture.validate()?;
                 self.compose(*architecture)
@@ -643,18 +642,6 @@ impl Player {
     fn begin_at(&mut self, recording: Recording, time: Time) -> Changes {
         let changes = self.begin(recording);
         self.go(Goal::Time(time));
-        changes
-    }
-
-    /// Repeats the run up to the present with other source code. Goes on playing if it did. The inputs stay the same,
-    /// and can still be undone.
-    fn set_source(&mut self, source: &str) -> Changes {
-        let playing = self.playing;
-        let mut same = self.leave();
-        same.recording.architecture.protocol.set_source(source);
-        self.replaced_by.clear();
-        let changes = self.return_to(same);
-        self.playing = playing;
         changes
     }
 
