@@ -37,7 +37,7 @@ impl Board {
         if front.figure == Some(Figure::Disk) && !has_messages { Figure::Disk } else { Figure::Time }
     }
 
-    /// Returns the board of a reader's attempt, at the moment that she looks at.
+    /// Returns the board of a reader's attempt, at the moment that is shown.
     pub fn of_attempt(attempt: &Attempt) -> Self {
         let (front, play) = (&attempt.puzzle().front, attempt.play());
         let instants: Vec<Time> = attempt.story().steps.iter().map(|step| step.at.time).collect();

@@ -18,7 +18,7 @@ pub struct Error {
 pub(crate) type Result<T> = core::result::Result<T, Error>;
 
 impl Error {
-    /// Moves an error in code that the reader can't see to the place from which she has called it.
+    /// Moves an error in code that the reader can't see to the place where the reader's code calls it.
     pub(crate) fn or_at(self, caller: Position) -> Self {
         if self.line == Position::HIDDEN.line { caller.error(self.message) } else { self }
     }

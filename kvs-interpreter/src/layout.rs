@@ -125,7 +125,7 @@ impl Layout {
     }
 
     /// Returns a layout that encodes values of this type as values of the `original`, from which the reader has made
-    /// it. Fields and variants are matched by name, and her own fields are left out.
+    /// it. Fields and variants are matched by name, and the added fields are left out.
     ///
     /// A variant that doesn't fit the original is an error if the projection `is_total`. Otherwise its values just have
     /// no encoding.

@@ -25,7 +25,7 @@
 //! A [`schedule`] is a run as text. [`check`] judges runs and explains what broke, and [`explore`] searches for such
 //! runs. [`edit`] changes a run so that it keeps its meaning, and [`shrink`] makes one smaller while it still fails.
 //! [`moves`] reduces it to single deliveries and timeouts, and a [`story`] tells it in a few steps. In a [`puzzle`], a
-//! reader makes such moves herself.
+//! reader makes such moves by hand.
 
 #![no_std]
 #![forbid(unsafe_code)]

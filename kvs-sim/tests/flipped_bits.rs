@@ -142,7 +142,7 @@ fn random_runs_catch_a_server_that_ignores_each_kind_of_lost_file() {
         ..Hunt::new(parse("zoo local journal=on find-damage=off").architecture)
     };
     let mut missing = BTreeSet::from(["zero-file", "cut-file", "remove-file"]);
-    for finding in (0..3_000).filter_map(|seed| hunt.world(seed)) {
+    for finding in (0..3_000).filter_map(|seed| hunt.run(seed)) {
         for (_, input) in finding.recording.inputs() {
             if let Input::DamageFile { how, .. } = input {
                 missing.remove(how.name());
@@ -158,5 +158,5 @@ fn random_runs_catch_a_server_that_ignores_each_kind_of_lost_file() {
 #[test]
 fn the_usual_search_damages_disks_if_servers_ignore_damage() {
     let hunt = Hunt::new(parse("zoo raft find-damage=off").architecture);
-    assert!((0..1_000).any(|seed| hunt.world(seed).is_some()));
+    assert!((0..1_000).any(|seed| hunt.run(seed).is_some()));
 }

@@ -118,7 +118,7 @@ fn failures_of_the_search_are_told_in_moves() {
         "abd ask-majority=off",
     ] {
         let hunt = Hunt::new(parse_schedule(&format!("zoo {store}")).expect("a store").architecture);
-        let found = shrink(&(1..2_000).find_map(|seed| hunt.world(seed)).expect(store), &mut |_| true);
+        let found = shrink(&(1..2_000).find_map(|seed| hunt.run(seed)).expect(store), &mut |_| true);
         let report = Report::reduced(&found, None);
         check_moves(&found, &report);
         check_captions(&report);

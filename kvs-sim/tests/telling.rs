@@ -91,7 +91,7 @@ fn shrinking_removes_time_in_which_nothing_happens() {
     let mut store = kvs_core::catalog::find("raft").expect("a store").architecture();
     store.set("reads", "local").expect("an option");
     let hunt = Hunt { goal: Some(Guarantee::Linearizability), ..Hunt::new(store) };
-    for found in (1..50).filter_map(|seed| hunt.world(seed)).take(3) {
+    for found in (1..50).filter_map(|seed| hunt.run(seed)).take(3) {
         let small = shrink(&found, &mut |_| true);
         let (story, events) = (Story::new(&small), Runner::until(small.recording.clone(), small.at).world().events());
         assert!(story.steps.len() <= 7 && events <= 100, "{events} events:\n{story}");

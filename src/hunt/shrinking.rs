@@ -7,7 +7,7 @@ use kvs_sim::explore::{CustomSearch, Finding, shrink_custom};
 
 use crate::guard::warn;
 
-/// After this long, the user is told what she is waiting for.
+/// After this long, the user is told the reason for the wait.
 const SILENCE_MAX: Duration = Duration::from_secs(5);
 /// Shrinking mostly takes a few seconds, so that even a busy machine gets the same result.
 const TIME_MAX: Duration = Duration::from_secs(120);

@@ -144,7 +144,7 @@ fn a_pass_says_which_progress_was_checked() {
 fn the_search_of_the_command_and_the_page_finds_a_stall_that_is_no_list_of_moves() {
     let servers = Servers::<Central<KeyValue, RIGHT>>::new().surviving(Survives::AnyMinority);
     let hunt = explore::Hunt::new(kvs_core::zoo::Architecture::without_retries(servers));
-    let stall = explore::shrink(&(1..=20).find_map(|seed| hunt.world(seed)).unwrap(), &mut |_| true);
+    let stall = explore::shrink(&(1..=20).find_map(|seed| hunt.run(seed)).unwrap(), &mut |_| true);
     assert_eq!((stall.breach.name(), stall.recording.inputs().len()), (explore::STALL, 2));
     assert!(kvs_sim::moves::reduce(&stall, None).is_none());
 }
@@ -155,7 +155,7 @@ fn the_search_of_the_command_and_the_page_checks_the_invariant_of_a_process() {
         let servers = Servers::<Central<KeyValue, BUG>>::new().with_invariant(Central::invariant);
         let store = kvs_core::zoo::Architecture::without_retries(servers);
         let hunt = explore::Hunt::new(store);
-        (1..=5).find_map(|seed| hunt.world(seed)).map(|finding| finding.breach.name())
+        (1..=5).find_map(|seed| hunt.run(seed)).map(|finding| finding.breach.name())
     }
     assert_eq!(breach::<TWO_LEADERS>(), Some("process"));
     assert_ne!(breach::<RIGHT>(), Some("process"));

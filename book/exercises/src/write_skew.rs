@@ -7,7 +7,7 @@ use crate::support::{Verdict, code, submit};
 /// Signs this doctor off, if another one is on call.
 pub type GoHome = fn(&mut Transaction, &str);
 
-/// The keys. A doctor's value is true while she or he is on call.
+/// The keys. A doctor's value is true while that doctor is on call.
 pub const DOCTORS: [&str; 3] = ["Ann", "Bob", "Cem"];
 
 /// A transaction. It reads from a snapshot, and its commit fails if another one has written one of the same keys.

@@ -193,7 +193,7 @@ impl RandomRuns {
                     return tally;
                 }
                 guard::SEED.set(Some(seed));
-                let Some(finding) = hunt.world_counted(seed, &mut tally) else {
+                let Some(finding) = hunt.run_counted(seed, &mut tally) else {
                     bar.inc(1);
                     continue;
                 };

@@ -28,7 +28,7 @@ impl Choose for Least {
 
 pub(crate) const ME: NodeId = NodeId(0);
 pub(crate) const YOU: NodeId = NodeId(1);
-pub(crate) const SHE: NodeId = NodeId(2);
+pub(crate) const THIRD: NodeId = NodeId(2);
 
 /// The server's state outside the protocol.
 pub(crate) struct TestHost {

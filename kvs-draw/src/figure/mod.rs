@@ -52,7 +52,7 @@ pub struct View<'a> {
     pub hidden: &'a [String],
     /// The author's notes, each with its moment and its node. Only the space-time diagram shows them.
     pub notes: &'a [(Time, NodeId, &'a str)],
-    /// If the reader may add a spare server to the ring: how far she has dragged it, to the right and down.
+    /// If the reader may add a spare server to the ring: how far it has been dragged, to the right and down.
     pub spare: Option<(f64, f64)>,
     /// Whether the figure is for a file. It needn't fit a screen then, and nothing in it moves.
     pub is_file: bool,

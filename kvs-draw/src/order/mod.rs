@@ -33,13 +33,13 @@ pub(crate) struct Board {
 /// How far the reader has come.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Outcome {
-    /// She is looking for an order.
+    /// The reader is looking for an order.
     Open,
-    /// She has said that there is no order, but the checker has found one.
+    /// The reader has said that there is no order, but the checker has found one.
     Refuted,
-    /// She has found an order, or has rightly said that there is none.
+    /// The reader has found an order, or has rightly said that there is none.
     Solved,
-    /// She has asked for the solution.
+    /// The reader has asked for the solution.
     Shown,
 }
 

@@ -68,7 +68,7 @@ impl<'a> News<'a> {
         Self { player, writes, has_crowd }
     }
 
-    /// Returns the client that wrote this value. None if she has written the key again since.
+    /// Returns the client that wrote this value. None if that client has written the key again since.
     pub(crate) fn writer_of(&self, key: &Key, value: &Value) -> Option<NodeId> {
         let of_key = || self.writes.iter().filter(|(write, _)| write.key == *key);
         let (write, writer) = of_key().find(|(write, _)| write.value.as_ref() == Some(value))?;

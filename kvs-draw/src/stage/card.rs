@@ -42,7 +42,7 @@ fn total_width(columns: &[Column], size: f64) -> f64 {
     columns.iter().map(|column| column.width(size)).sum()
 }
 
-/// Returns the fields of a server that the author has chosen, in her order.
+/// Returns the fields of a server that the author has chosen, in the author's order.
 fn chosen(world: &World, direction: &Direction, server: NodeId) -> Vec<Field> {
     if direction.card.is_empty() {
         return Vec::new();

@@ -22,10 +22,10 @@ const BELOW: f64 = 20.0;
 const MARGIN: f64 = 8.0;
 /// A narrower stage has its people below the servers, and not beside them.
 const WIDE: f64 = 600.0;
-/// The height of a bubble of two lines with its tip, and that of a person with her name.
+/// The height of a bubble of two lines with its tip, and that of a person with a name.
 pub(super) const BUBBLE: f64 = 50.0;
 const PERSON: f64 = 64.0;
-/// The height of a person with her name beside her.
+/// The height of a person with the name beside the figure.
 const SMALL_PERSON: f64 = 36.0;
 pub(super) const BUTTON: f64 = 34.0;
 const BUTTON_GAP: f64 = 7.0;
@@ -49,11 +49,11 @@ pub(super) struct Layout {
 /// The place of a person.
 pub(super) struct Seat {
     pub(super) client: NodeId,
-    /// The center of her figure.
+    /// The center of the person's figure.
     pub(super) at: Point,
-    /// The width that she has for herself.
+    /// The width that is reserved for the person.
     pub(super) width: f64,
-    /// Whether her figure is small, with the name beside it.
+    /// Whether the figure is small, with the name beside it.
     pub(super) is_small: bool,
     pub(super) buttons: Vec<Area>,
 }
@@ -89,7 +89,7 @@ impl Layout {
     pub(super) fn rim(&self, node: NodeId) -> f64 {
         match self.seats.first() {
             _ if node.index() < self.servers => self.radius,
-            // Her links lead upwards, and begin above her bubble.
+            // A person's links lead upwards, and begin above the bubble.
             Some(seat) if seat.is_small => 56.0,
             _ => 28.0,
         }
@@ -112,7 +112,7 @@ impl Layout {
         for (index, &(client, buttons)) in people.iter().enumerate() {
             let x = if index % 2 == 0 { self.cluster.left + width / 2.0 } else { self.cluster.right - width / 2.0 };
             let row = self.cluster.height() / rows as f64;
-            // Her head is at the height of the servers' middle, if there is room for her buttons.
+            // The head is at the height of the servers' middle, if there is room for the buttons.
             let top =
                 self.cluster.top + row * (index / 2) as f64 + (row / 2.0 - BUBBLE - 19.0).min(row - tall).max(0.0);
             let first = top + BUBBLE + PERSON + BUTTON_GAP + BUTTON / 2.0;

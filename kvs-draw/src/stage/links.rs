@@ -30,8 +30,8 @@ impl Stage<'_> {
         pairs.into_iter().filter_map(|pair| self.link(pair, stop == Some(pair), interaction)).collect()
     }
 
-    /// Returns the server that a person's link leads to: the one that she waits for, that answered her last, or that
-    /// she will ask.
+    /// Returns the server that a person's link leads to: the one that the person waits for, that answered last, or that
+    /// gets the next request.
     pub(super) fn server_of(&self, person: NodeId) -> Option<NodeId> {
         let client = self.world.node(person).as_client()?;
         if let Some((_, server)) = client.pending() {

@@ -43,7 +43,7 @@ const SIZE_MIN: f64 = 240.0;
 /// What the reader is doing with the stage.
 #[derive(Clone, Debug, Default)]
 pub struct Interaction {
-    /// The part that she has selected.
+    /// The part that the reader has selected.
     pub selection: Selection,
     /// The part that a text highlights.
     pub lit: Lit,
@@ -51,7 +51,7 @@ pub struct Interaction {
     pub node_stop: Option<NodeId>,
     /// The link that Tab moves to; the first one if there is none.
     pub link_stop: Option<(NodeId, NodeId)>,
-    /// The partition that she is drawing.
+    /// The partition that the reader is drawing.
     pub stroke: Option<Segment>,
     /// The explanation of an anomaly. Everything else is dimmed.
     pub spotlight: Option<Spotlight>,

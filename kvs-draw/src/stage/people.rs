@@ -1,4 +1,4 @@
-//! Draws clients as people: a figure in her color, a bubble with what she was told, and her buttons.
+//! Draws clients as people: a colored figure, a bubble with the last reply, and buttons.
 
 use kvs_process::client::Client;
 use kvs_process::op::{KVSOperation, KVSResponse, Outcome, Value};
@@ -18,9 +18,9 @@ use crate::text::{shortened, wrapped};
 const FIGURE: &str = "M0-24a11 11 0 1 0 .01 0ZM-20 22a20 21 0 0 1 40 0Z";
 /// How many of the latest operations are searched for a person's last one.
 const OPERATIONS_MAX: usize = 5_000;
-/// A person with less width than this has no bubble, and her name is below her.
+/// A person with less width than this has no bubble, and the name is below the figure.
 const WIDTH_MIN: f64 = 84.0;
-/// A text of this many times her width fits into the two lines of a bubble.
+/// A text of this many times a person's width fits into the two lines of a bubble.
 const TWO_LINES: f64 = 1.2;
 
 impl Stage<'_> {
@@ -83,7 +83,7 @@ impl Stage<'_> {
                 ("good", format!("{request} is saved ✓"))
             }
             Outcome::Ok(response) if response.is_confirmation() => ("good", format!("{request} ✓")),
-            // Whether a value is new or stale shows only beside the one that she has read before.
+            // Whether a value is new or stale shows only beside the one that the person has read before.
             Outcome::Ok(_)
                 if let Some((_, previous)) = own.next()
                     && let Some(words) = change(previous, operation)

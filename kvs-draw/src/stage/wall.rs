@@ -202,7 +202,7 @@ impl Stage<'_> {
 
     /// Returns the inputs for the partition that a stroke draws. It replaces all earlier cuts.
     ///
-    /// The line through the stroke divides servers and people, but a person keeps the servers that she always asks.
+    /// The line through the stroke divides servers and people, but people keep the servers that they always ask.
     /// If all servers are on one side, the stroke cuts off the people whose links it crosses.
     pub fn partition_by(&self, stroke: Segment) -> Vec<Input> {
         let is_right = |node: &NodeId| self.layout.position_of(*node).is_some_and(|at| stroke.side_of(at) > 0.0);

@@ -63,7 +63,7 @@ impl Interpreted {
     fn keep(&mut self, state: Value, code: &Code) -> Trapping<()> {
         let fuel = &mut Fuel::full();
         if self.shown.is_none() || state.compare(&self.state, fuel)?.is_ne() {
-            // This limits the size of her own fields, too.
+            // This limits the size of the fields that the reader has added, too.
             code.state.own.encode(&state, fuel)?;
             let shown = code.state.encode_shown(&state, fuel).and_then(|bytes| code.compiled.state(&bytes));
             self.shown = Some(shown.ok_or_else(|| Trap::not_covered("a state with such large values"))?);
@@ -104,11 +104,11 @@ impl Process for Interpreted {
     fn actions(&self) -> Vec<Self::Timer> {
         let (Ok(code), Some(shown)) = (&self.code, &self.shown) else { return Vec::new() };
         let fuel = &mut Fuel::full();
-        let as_hers = |bytes: Vec<u8>| {
+        let as_edited = |bytes: Vec<u8>| {
             let bytes = code.action.encode_shown(&decode(&code.action.own, &bytes)?, fuel)?;
             code.timer(&decode(&code.timer.own, &bytes)?, fuel).ok()
         };
-        shown.encoded_actions().into_iter().filter_map(as_hers).collect()
+        shown.encoded_actions().into_iter().filter_map(as_edited).collect()
     }
 
     fn status(&self) -> ServerStatus<'_> {

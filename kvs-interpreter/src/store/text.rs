@@ -64,7 +64,7 @@ pub(super) struct Code {
     pub(super) state: Mirrored,
     pub(super) message: Mirrored,
     pub(super) timer: Mirrored,
-    /// The compiled timer, and its projection onto hers: the compiled process offers the actions.
+    /// The compiled timer, and its projection onto the edited one: the compiled process offers the actions.
     pub(super) action: Mirrored,
     pub(super) options: Layout,
     pub(super) request: Layout,
@@ -88,24 +88,24 @@ impl Code {
             files.push(File::parse(module, Origin::Module)?);
         }
         let with = |main| Checker::new(&files.iter().chain([main]).collect::<Vec<_>>());
-        let (mut hers, mut ours) = (with(&edited)?, with(&original)?);
-        let state = hers.layout_of("ProcessState")?;
-        let shown = Some(state.project(&ours.layout_of("ProcessState")?, true)?);
+        let (mut edited, mut original) = (with(&edited)?, with(&original)?);
+        let state = edited.layout_of("ProcessState")?;
+        let shown = Some(state.project(&original.layout_of("ProcessState")?, true)?);
         Ok(Self {
             compiled: listing.compiled,
-            boot: hers.entry("boot")?,
-            on_request: hers.entry("on_request")?,
-            on_message: hers.entry("on_message")?,
-            on_timer: hers.entry("on_timer")?,
+            boot: edited.entry("boot")?,
+            on_request: edited.entry("on_request")?,
+            on_message: edited.entry("on_message")?,
+            on_timer: edited.entry("on_timer")?,
             state: Mirrored { own: state, shown },
-            message: mirror("ProcessMessage", &mut hers, &mut ours)?,
-            timer: mirror("ProcessTimer", &mut hers, &mut ours)?,
-            action: mirror("ProcessTimer", &mut ours, &mut hers)?,
-            options: ours.layout_of("ProcessOptions")?,
-            request: hers.layout_of("Request")?,
-            request_id: hers.layout_of("RequestId")?,
-            response: hers.layout_of("KVSResponse")?,
-            program: hers.finish()?,
+            message: mirror("ProcessMessage", &mut edited, &mut original)?,
+            timer: mirror("ProcessTimer", &mut edited, &mut original)?,
+            action: mirror("ProcessTimer", &mut original, &mut edited)?,
+            options: original.layout_of("ProcessOptions")?,
+            request: edited.layout_of("Request")?,
+            request_id: edited.layout_of("RequestId")?,
+            response: edited.layout_of("KVSResponse")?,
+            program: edited.finish()?,
         })
     }
 }

@@ -28,7 +28,7 @@ pub(crate) fn is_handler(method: &str) -> bool {
 pub(crate) enum Origin {
     /// The file that the reader edits.
     Reader,
-    /// Another file of her store.
+    /// Another file of the reader's store.
     Module,
     Library,
 }

@@ -1,4 +1,4 @@
-//! A reader's place in a puzzle: her moves, the store that they are played on, and the moment that she looks at.
+//! A reader's place in a puzzle: the moves so far, the store that they are played on, and the moment that is shown.
 
 use alloc::rc::Rc;
 use alloc::vec::Vec;
@@ -19,17 +19,17 @@ const MOVES_MAX: usize = 200;
 pub enum Turn {
     /// Goes on to the next caption of the set-up, or to the task.
     Next,
-    /// Makes a move at the moment that is shown. Her later moves are gone.
+    /// Makes a move at the moment that is shown. Later moves are gone.
     Move(Action),
     /// Delivers a message, and then its answer.
     Exchange(MessageName),
     /// Takes back this many moves before the moment that is shown.
     Undo(usize),
-    /// Takes back all her moves.
+    /// Takes back all of the reader's moves.
     Reset,
     /// Asks for a hint.
     Hint,
-    /// Replaces her moves by the author's.
+    /// Replaces the reader's moves by the author's.
     ShowMe,
     /// Shows the moment after this many moves, with those of the set-up.
     Show(usize),
@@ -39,9 +39,9 @@ pub enum Turn {
 #[derive(Clone)]
 pub struct Attempt {
     puzzle: Rc<Puzzle>,
-    /// Her moves. After a change of the store, some may not be possible, and are left out of `play`.
+    /// The reader's moves. After a change of the store, some may not be possible, and are left out of `play`.
     moves: Vec<Move>,
-    /// The set-up and her moves, on the present store.
+    /// The set-up and the reader's moves, on the present store.
     play: Play,
     /// The number of moves of `play` that are of the set-up.
     set_up: usize,
@@ -49,10 +49,10 @@ pub struct Attempt {
     is_won: bool,
     /// The beginning of `play` that is shown.
     shown: Play,
-    /// The number of captions of the set-up that she has left behind.
+    /// The number of captions of the set-up that the reader has left behind.
     captions_read: usize,
     hint: Option<Hint>,
-    /// The ID of the move in which her moves went wrong when they last won, with the culprit.
+    /// The ID of the move in which the reader's moves went wrong when they last won, with the culprit.
     weak_point: Option<(u32, Culprit)>,
 }
 
@@ -88,7 +88,7 @@ impl Attempt {
         &self.puzzle
     }
 
-    /// Returns the whole run: the set-up, and her moves.
+    /// Returns the whole run: the set-up, and the reader's moves.
     pub fn play(&self) -> &Play {
         &self.play
     }
@@ -108,7 +108,7 @@ impl Attempt {
         &self.story
     }
 
-    /// Returns the caption of the set-up that she reads, with its index. None when it is her turn.
+    /// Returns the caption of the set-up that is shown, with its index. None when it is the reader's turn.
     pub fn caption(&self) -> Option<(usize, &str)> {
         self.puzzle.captions.get(self.captions_read).map(|(text, _)| (self.captions_read, text.as_str()))
     }
@@ -123,7 +123,7 @@ impl Attempt {
         self.play.runner().architecture() != self.puzzle.start(&self.puzzle.store).runner().architecture()
     }
 
-    /// Whether her moves have won on another store than the present one, and don't on this one.
+    /// Whether the reader's moves have won on another store than the present one, and don't on this one.
     pub fn is_repelled(&self) -> bool {
         !self.is_won && self.weak_point.is_some()
     }
@@ -135,17 +135,17 @@ impl Attempt {
         Some(Culprit { step: self.play.moves().position(|made| made.id == *id)?, ..culprit.clone() })
     }
 
-    /// Returns how many of her moves aren't possible on the present store.
+    /// Returns how many of the reader's moves aren't possible on the present store.
     pub fn impossible_moves(&self) -> usize {
         self.moves.len() + self.set_up - self.play.moves().len()
     }
 
-    /// Returns the hint that she has asked for in this position.
+    /// Returns the hint that the reader has asked for in this position.
     pub fn hint(&self) -> Option<&Hint> {
         self.hint.as_ref()
     }
 
-    /// Whether she can make a move at the moment that is shown.
+    /// Whether the reader can make a move at the moment that is shown.
     pub fn is_open(&self) -> bool {
         let shown = self.shown.moves().len();
         let is_over = self.is_won && shown == self.play.moves().len();
@@ -162,12 +162,12 @@ impl Attempt {
         if self.is_open() || self.caption().is_some() { self.puzzle.inbox(&self.shown) } else { Vec::new() }
     }
 
-    /// Returns the move that she can make in place of one of the author's.
+    /// Returns the move that the reader can make in place of one of the author's.
     pub fn offered_like(&self, wanted: &Action) -> Option<Action> {
         if self.is_open() { self.puzzle.offered_like(wanted, &self.shown) } else { None }
     }
 
-    /// Plays her moves on another store, such as one with a rule on.
+    /// Plays the reader's moves on another store, such as one with a rule on.
     pub fn switch(&mut self, store: &Architecture) {
         self.captions_read = self.puzzle.captions.len();
         self.replay(store);

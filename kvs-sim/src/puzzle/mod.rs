@@ -1,5 +1,5 @@
-//! Puzzles: the reader is the network. Time stands still, and she delivers a message, fires a timer, reboots a server
-//! or lets a person ask, until she has reached a goal. What she never delivers is lost.
+//! Puzzles: the reader is the network. Time stands still, and each move delivers a message, fires a timer, reboots a
+//! server or lets a person ask, until a goal is reached. A message that is never delivered is lost.
 //!
 //! A [`Puzzle`] is a [schedule](crate::schedule#puzzles) with the line `puzzle`, or a failure that the search has
 //! found. An [`Attempt`] is a reader's place in it.

@@ -130,7 +130,7 @@ fn state(play: &Play, node: NodeId) -> String {
 }
 
 /// Returns the move of a button, if it works now. A person sends a write only once, unless it is refused. Without a
-/// server, her request goes to the leader of the latest term.
+/// server, the request goes to the leader of the latest term.
 fn offer(Button { label, statements }: &Button, play: &Play) -> Option<Offer> {
     match &statements[..] {
         [Statement::Call { client, call, .. }] => {

@@ -35,7 +35,7 @@ pub struct Front {
     pub controls: Vec<Control>,
     /// The code beside the stage, which the reader can change and search.
     pub listing: Option<Listing>,
-    /// The puzzles about the history of the run, which the reader solves before she sees the stage.
+    /// The puzzles about the history of the run, which the reader solves before the stage appears.
     pub orders: Vec<Order>,
     /// The fields on the servers' cards, such as `term` and `voted-for`. If there are none, a card has all.
     pub card: Vec<String>,
@@ -97,7 +97,7 @@ pub struct Hole {
     pub text: String,
     /// The lines with which the reader begins. They do what the scene's store does.
     pub code: Vec<String>,
-    /// The answers that she can try without typing.
+    /// The answers that the reader can try without typing.
     pub ideas: Vec<Idea>,
 }
 

@@ -365,7 +365,7 @@ pub fn field_words(value: &FieldValue, names: &Names) -> String {
     }
 }
 
-/// Returns the word on the token of an entry: `read`, `x=1`, or `Alice` if she writes her own name.
+/// Returns the word on the token of an entry: `read`, `x=1`, or `Alice` if Alice writes her own name.
 pub fn token_words(entry: &LogEntry, names: &Names) -> String {
     let Some(command) = &entry.command else { return "hole".into() };
     match command.requests() {

@@ -1,6 +1,6 @@
 //! Leader and followers.
 //!
-//! `server.rs` uses nothing but the prelude of `kvs-zoo`, so a user can copy it into her own crate.
+//! `server.rs` uses nothing but the prelude of `kvs-zoo`, so a user can copy it into another crate.
 
 mod server;
 

@@ -7,7 +7,7 @@ use kvs_process::rules::RuleSet;
 
 use super::*;
 use crate::consensus::Reply;
-use crate::consensus::test_host::{ME, SHE, TestHost, YOU, put, request};
+use crate::consensus::test_host::{ME, THIRD, TestHost, YOU, put, request};
 
 /// A replica with its machine and its disk.
 struct Bench {
@@ -29,12 +29,12 @@ impl Bench {
 
     /// Creates one of three replicas: ME leads view 1, and YOU lead view 2.
     fn primary() -> Self {
-        Self::new(&[ME, YOU, SHE], RuleSet::default())
+        Self::new(&[ME, YOU, THIRD], RuleSet::default())
     }
 
-    /// Creates one of three replicas: YOU lead view 1, ME leads view 2, and SHE leads view 3.
+    /// Creates one of three replicas: YOU lead view 1, ME leads view 2, and THIRD leads view 3.
     fn backup() -> Self {
-        Self::new(&[YOU, ME, SHE], RuleSet::default())
+        Self::new(&[YOU, ME, THIRD], RuleSet::default())
     }
 
     fn step(&mut self, event: Event<Message, Timer>) -> Sent {
@@ -74,7 +74,7 @@ fn prepare(view: u32, op: u32, commit: u64) -> Message {
 }
 
 fn to_others(message: &Message) -> Sent {
-    [YOU, SHE].map(|to| (to, message.clone())).into()
+    [YOU, THIRD].map(|to| (to, message.clone())).into()
 }
 
 /// "The primary advances op-number, adds the request to the end of the log […]. Then it sends a PREPARE message to the
@@ -120,10 +120,10 @@ fn requests_are_committed_when_f_backups_have_them() {
     primary.receive(YOU, Message::PrepareOk { view: 1, op: 2 });
     assert_eq!((primary.log().1, primary.host.replies.len()), (2, 2));
 
-    let others = [YOU, SHE, NodeId(8), NodeId(9)];
+    let others = [YOU, THIRD, NodeId(8), NodeId(9)];
     let mut of_five = Bench::new(&[&[ME][..], &others[..]].concat(), RuleSet::default());
     of_five.submit(1, put());
-    for (from, committed) in [(YOU, 0), (YOU, 0), (SHE, 1)] {
+    for (from, committed) in [(YOU, 0), (YOU, 0), (THIRD, 1)] {
         of_five.receive(from, Message::PrepareOk { view: 1, op: 1 });
         assert_eq!(of_five.log().1, committed, "from {from}");
     }
@@ -151,7 +151,7 @@ fn primary_resends_unacknowledged_requests() {
     primary.submit(1, put());
     primary.receive(YOU, Message::PrepareOk { view: 1, op: 1 });
     let sent = primary.step(Event::Timer(Timer::Again));
-    assert_eq!(sent, [(YOU, Message::Commit { view: 1, commit: 1 }), (SHE, prepare(1, 1, 1))]);
+    assert_eq!(sent, [(YOU, Message::Commit { view: 1, commit: 1 }), (THIRD, prepare(1, 1, 1))]);
 }
 
 /// "A replica i that notices the need for a view change advances its view-number, sets its status to view-change, and
@@ -165,7 +165,11 @@ fn backup_starts_a_view_change_after_a_timeout() {
     assert_eq!(backup.receive(YOU, prepare(1, 1, 0)), [], "messages of the old view are ignored");
     assert!(backup.vr.log.is_empty());
     assert_eq!(Bench::primary().step(Event::Timer(Timer::ViewChange)), [], "the primary ignores this timer");
-    assert_eq!(Bench::backup().receive(SHE, Message::StartViewChange { view: 1 }), [], "this view has already started");
+    assert_eq!(
+        Bench::backup().receive(THIRD, Message::StartViewChange { view: 1 }),
+        [],
+        "this view has already started"
+    );
 }
 
 /// "When replica i receives STARTVIEWCHANGE messages for its view-number from f other replicas, it sends a DOVIEWCHANGE
@@ -177,14 +181,14 @@ fn log_goes_to_the_next_primary_after_f_view_change_messages() {
     backup.receive(YOU, prepare(1, 2, 1));
     let offer = Message::DoViewChange { view: 3, after: 0, log: entries(&[1, 2]), last_normal: 1, commit: 1 };
     let mut expected = to_others(&Message::StartViewChange { view: 3 });
-    expected.push((SHE, offer));
+    expected.push((THIRD, offer));
     assert_eq!(backup.receive(YOU, Message::StartViewChange { view: 3 }), expected);
     assert_eq!(backup.receive(YOU, Message::StartViewChange { view: 3 }), [], "sent only once");
 
-    let mut of_five = Bench::new(&[YOU, SHE, ME, NodeId(8), NodeId(9)], RuleSet::default());
+    let mut of_five = Bench::new(&[YOU, THIRD, ME, NodeId(8), NodeId(9)], RuleSet::default());
     for (from, is_enough) in [(YOU, false), (YOU, false), (NodeId(8), true)] {
         let sent = of_five.receive(from, Message::StartViewChange { view: 2 });
-        let offers = sent.iter().any(|(to, message)| *to == SHE && matches!(message, Message::DoViewChange { .. }));
+        let offers = sent.iter().any(|(to, message)| *to == THIRD && matches!(message, Message::DoViewChange { .. }));
         assert_eq!(offers, is_enough, "from {from}");
     }
 }
@@ -207,10 +211,10 @@ fn new_primary_adopts_the_longest_log_of_the_latest_view() {
         (offer(0, &[8, 9, 10], 0), (&[1, 2], 0)),
     ] {
         for takes_longest_log in [true, false] {
-            let mut bench = Bench::new(&[YOU, ME, SHE], RuleSet::default().with(Rule::LongestLog, takes_longest_log));
+            let mut bench = Bench::new(&[YOU, ME, THIRD], RuleSet::default().with(Rule::LongestLog, takes_longest_log));
             bench.receive(YOU, prepare(1, 1, 0));
             bench.receive(YOU, prepare(1, 2, 0));
-            bench.receive(SHE, Message::StartViewChange { view: 5 });
+            bench.receive(THIRD, Message::StartViewChange { view: 5 });
             assert!(!bench.vr.leads(), "its own log is not enough");
             let sent = bench.receive(YOU, told.clone());
             let (log, commit) = if takes_longest_log { taken } else { (&[1, 2][..], taken.1) };
@@ -228,11 +232,11 @@ fn backup_installs_the_log_of_a_new_view_once() {
     backup.receive(YOU, prepare(1, 1, 0));
     let begins = Message::StartView { view: 3, after: 0, log: entries(&[5, 6]), commit: 1 };
     assert_eq!(backup.receive(YOU, begins.clone()), [], "YOU are not the primary of view 3");
-    let ok = |op| vec![(SHE, Message::PrepareOk { view: 3, op })];
-    assert_eq!(backup.receive(SHE, begins.clone()), ok(2));
+    let ok = |op| vec![(THIRD, Message::PrepareOk { view: 3, op })];
+    assert_eq!(backup.receive(THIRD, begins.clone()), ok(2));
     assert_eq!((backup.log(), backup.vr.is_normal()), ((vec![5, 6], 1), true));
-    backup.receive(SHE, Message::Prepare { view: 3, op: 3, request: request(7, put()), commit: 1 });
-    assert_eq!(backup.receive(SHE, begins), ok(3));
+    backup.receive(THIRD, Message::Prepare { view: 3, op: 3, request: request(7, put()), commit: 1 });
+    assert_eq!(backup.receive(THIRD, begins), ok(3));
     assert_eq!(backup.log(), (vec![5, 6, 7], 1), "a late duplicate has no effect");
 }
 
@@ -246,22 +250,22 @@ fn view_change_sends_only_the_end_of_the_log() {
         bench.vr.options = options.clone();
         bench
     };
-    let mut backup = new(&[YOU, ME, SHE]);
+    let mut backup = new(&[YOU, ME, THIRD]);
     for op in 1..=4 {
         backup.receive(YOU, prepare(1, op, u64::from(op) - 1));
     }
     let offer = Message::DoViewChange { view: 3, after: 2, log: entries(&[3, 4]), last_normal: 1, commit: 3 };
-    assert!(backup.receive(YOU, Message::StartViewChange { view: 3 }).contains(&(SHE, offer.clone())));
+    assert!(backup.receive(YOU, Message::StartViewChange { view: 3 }).contains(&(THIRD, offer.clone())));
     let begins = Message::StartView { view: 3, after: 2, log: entries(&[3, 5]), commit: 3 };
-    assert_eq!(backup.receive(SHE, begins.clone()), [(SHE, Message::PrepareOk { view: 3, op: 4 })]);
+    assert_eq!(backup.receive(THIRD, begins.clone()), [(THIRD, Message::PrepareOk { view: 3, op: 4 })]);
     assert_eq!(backup.log(), (vec![1, 2, 3, 5], 3));
 
-    let mut behind = new(&[YOU, ME, SHE]);
+    let mut behind = new(&[YOU, ME, THIRD]);
     behind.receive(YOU, prepare(1, 1, 1));
-    assert_eq!(behind.receive(SHE, begins), [(SHE, Message::GetState { view: 3, op: 1 })]);
+    assert_eq!(behind.receive(THIRD, begins), [(THIRD, Message::GetState { view: 3, op: 1 })]);
     assert_eq!((behind.log(), behind.vr.view()), ((vec![1], 1), 1));
 
-    let mut next = new(&[YOU, SHE, ME]);
+    let mut next = new(&[YOU, THIRD, ME]);
     next.receive(YOU, prepare(1, 1, 1));
     next.receive(YOU, Message::StartViewChange { view: 3 });
     next.receive(YOU, offer);
@@ -275,10 +279,10 @@ fn uncommitted_requests_stay_until_a_later_log_arrives() {
     backup.receive(YOU, prepare(1, 1, 0));
     backup.receive(YOU, prepare(1, 2, 1));
     let later = Message::Prepare { view: 3, op: 3, request: request(9, put()), commit: 1 };
-    assert_eq!(backup.receive(SHE, later), [(SHE, Message::GetState { view: 3, op: 1 })]);
+    assert_eq!(backup.receive(THIRD, later), [(THIRD, Message::GetState { view: 3, op: 1 })]);
     assert_eq!(backup.log(), (vec![1, 2], 1), "it may be the last copy");
     let state = Message::NewState { view: 3, after: 1, log: entries(&[8, 9]), commit: 2 };
-    assert_eq!(backup.receive(SHE, state), [(SHE, Message::PrepareOk { view: 3, op: 3 })]);
+    assert_eq!(backup.receive(THIRD, state), [(THIRD, Message::PrepareOk { view: 3, op: 3 })]);
     assert_eq!((backup.log(), backup.vr.view()), ((vec![1, 8, 9], 2), 3));
 }
 
@@ -303,28 +307,28 @@ fn restarted_replica_recovers_from_a_majority_first() {
     backup.receive(YOU, prepare(1, 1, 0));
     assert_eq!(backup.restart(), to_others(&Message::Recovery { nonce: 1, view: 1 }));
     assert_eq!(backup.receive(YOU, prepare(1, 1, 0)), []);
-    assert_eq!(backup.receive(SHE, Message::StartViewChange { view: 2 }), []);
+    assert_eq!(backup.receive(THIRD, Message::StartViewChange { view: 2 }), []);
     let told = |view, nonce, log: Option<&[u32]>| {
         let state = log.map(|log| (entries(log), 1));
         Message::RecoveryResponse { view, nonce, state }
     };
     backup.receive(YOU, told(1, 1, Some(&[1])));
     backup.receive(YOU, told(1, 1, Some(&[1])));
-    backup.receive(SHE, told(1, 0, None));
+    backup.receive(THIRD, told(1, 0, None));
     assert!(backup.vr.is_recovering(), "a reply with an old nonce does not count");
-    backup.receive(SHE, told(3, 1, None));
-    assert!(backup.vr.is_recovering(), "SHE is the primary of the latest view and has not sent its log");
-    assert_eq!(backup.receive(SHE, told(3, 1, Some(&[1, 4]))), [(SHE, Message::PrepareOk { view: 3, op: 2 })]);
+    backup.receive(THIRD, told(3, 1, None));
+    assert!(backup.vr.is_recovering(), "THIRD is the primary of the latest view and has not sent its log");
+    assert_eq!(backup.receive(THIRD, told(3, 1, Some(&[1, 4]))), [(THIRD, Message::PrepareOk { view: 3, op: 2 })]);
     assert_eq!((backup.log(), backup.vr.view(), backup.vr.is_normal()), ((vec![1, 4], 1), 3, true));
 
     let mut late = Bench::backup();
     late.restart();
     late.receive(YOU, told(1, 1, Some(&[1])));
-    late.receive(SHE, told(4, 1, None));
+    late.receive(THIRD, told(4, 1, None));
     assert!(late.vr.is_recovering(), "YOU are the primary of view 4 as well, but have sent the log of view 1");
 
     let without_recovery = RuleSet::default().with(Rule::RecoveryQuorum, false);
-    let mut without_recovery = Bench::new(&[YOU, ME, SHE], without_recovery);
+    let mut without_recovery = Bench::new(&[YOU, ME, THIRD], without_recovery);
     without_recovery.receive(YOU, prepare(1, 1, 0));
     assert!(
         without_recovery.restart().is_empty() && without_recovery.vr.is_normal() && without_recovery.vr.log.is_empty()
@@ -335,10 +339,10 @@ fn restarted_replica_recovers_from_a_majority_first() {
 #[test]
 fn view_number_survives_a_crash() {
     for (keeps_view, kept) in [(true, 2), (false, 0)] {
-        let mut backup = Bench::new(&[YOU, ME, SHE], RuleSet::default().with(Rule::KeepView, keeps_view));
+        let mut backup = Bench::new(&[YOU, ME, THIRD], RuleSet::default().with(Rule::KeepView, keeps_view));
         backup.step(Event::Timer(Timer::ViewChange));
         assert_eq!(backup.restart(), to_others(&Message::Recovery { nonce: 1, view: kept }));
-        for from in [YOU, SHE] {
+        for from in [YOU, THIRD] {
             let state = (from == YOU).then(|| (entries(&[]), 0));
             backup.receive(from, Message::RecoveryResponse { view: 1, nonce: 1, state });
         }
@@ -350,16 +354,16 @@ fn view_number_survives_a_crash() {
 /// message names.
 #[test]
 fn normal_replicas_answer_recovery_and_join_a_later_view() {
-    let answer = |state| vec![(SHE, Message::RecoveryResponse { view: 1, nonce: 4, state })];
+    let answer = |state| vec![(THIRD, Message::RecoveryResponse { view: 1, nonce: 4, state })];
     let mut primary = Bench::primary();
     primary.submit(1, put());
-    assert_eq!(primary.receive(SHE, Message::Recovery { nonce: 4, view: 1 }), answer(Some((entries(&[1]), 0))));
+    assert_eq!(primary.receive(THIRD, Message::Recovery { nonce: 4, view: 1 }), answer(Some((entries(&[1]), 0))));
     let mut backup = Bench::backup();
-    assert_eq!(backup.receive(SHE, Message::Recovery { nonce: 4, view: 0 }), answer(None));
-    let sent = backup.receive(SHE, Message::Recovery { nonce: 4, view: 3 });
+    assert_eq!(backup.receive(THIRD, Message::Recovery { nonce: 4, view: 0 }), answer(None));
+    let sent = backup.receive(THIRD, Message::Recovery { nonce: 4, view: 3 });
     assert_eq!((sent, backup.vr.view()), (to_others(&Message::StartViewChange { view: 3 }), 3));
     assert_eq!(
-        backup.receive(SHE, Message::Recovery { nonce: 4, view: 3 }),
+        backup.receive(THIRD, Message::Recovery { nonce: 4, view: 3 }),
         [],
         "a replica does not reply during a view change"
     );

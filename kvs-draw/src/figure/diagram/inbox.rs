@@ -36,7 +36,7 @@ pub struct Controls {
     pub hinted: Option<Action>,
     /// The inbox that the reader has turned, and by how many pages.
     pub turned: Option<(NodeId, usize)>,
-    /// Whether she can only look at the messages, as during the set-up.
+    /// Whether the reader can only look at the messages, as during the set-up.
     pub is_locked: bool,
 }
 

@@ -1,7 +1,7 @@
 //! The space-time diagram: a line for each node, messages as arrows, and a card for each server at the present.
 //!
 //! A server's line carries its state: a band for its term or its first field, a crown, and a token where it stores a
-//! request. A person's line has her requests as bars. The time of a run that is made of moves is [logical](moves), and
+//! request. A person's line has the requests as bars. The time of a run that is made of moves is [logical](moves), and
 //! runs downwards in a narrow figure. That of any other run is [real](real_time).
 
 mod arrows;

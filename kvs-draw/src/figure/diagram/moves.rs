@@ -37,7 +37,7 @@ pub struct Moves {
     pub set_up: usize,
     /// Whether people have lines of their own.
     pub shows_people: bool,
-    /// The moves on offer. None if she can't take a turn from here.
+    /// The moves on offer. None if the reader can't take a turn from here.
     pub controls: Option<Controls>,
 }
 
@@ -268,7 +268,7 @@ impl Diagram<'_> {
         let is_culprit = self.run.view.circle.is_some_and(|circle| (circle.at, circle.node) == (ended.0, flight.to));
         let is_first_attempt = |other: &Flight<'_>| other.sent < flight.sent && other.message == flight.message;
         let is_retry = flight.message.as_request().is_some() && events.flights.iter().any(is_first_attempt);
-        // A person's bar says what she asks and gets.
+        // A person's bar says what was asked and answered.
         let (hue, mut words) = match self.hue_of_person(flight) {
             None => (term.map_or("muted", hue_of_term), events::words(flight.message)),
             Some(hue) if is_retry => (hue, "retry".into()),

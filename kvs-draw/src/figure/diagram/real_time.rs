@@ -51,7 +51,7 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas, states: &[ServerState], ch
     let top = if has_cards && rows.first() == servers.first() { ABOVE.max(card_height / 2.0 + 1.0) } else { ABOVE };
     let start = super::names_width(run, &rows);
     let end = canvas.width - if has_cards { cards::WIDTH + 3.0 * MARGIN } else { MARGIN };
-    // On a screen, the reader can click her way back to the beginning. A file begins with its first event, unless
+    // On a screen, the reader can go back to the beginning. A file begins with its first event, unless
     // that may be a token, which needs room on both sides.
     let is_trimmed = run.view.is_file && !(has_bands && events.bars.is_empty());
     let axis = axis(run, &events, &faults, is_trimmed, (start, end - 2.0 * MARGIN), top + pitch * gaps + BELOW);
@@ -203,7 +203,7 @@ impl Diagram<'_> {
     /// Writes each mark once, beside its node.
     fn marks(&self, canvas: &mut Canvas, events: &Events<'_>) {
         for &(at, node, mark) in &events.marks {
-            // The author has chosen fields as the subject. Her store may lack rules that she has not come to yet.
+            // The author has chosen fields as the subject. The store may lack rules that the text has not come to yet.
             if !self.run.view.card.is_empty() && self.run.store.rule_of(mark).is_some() {
                 continue;
             }

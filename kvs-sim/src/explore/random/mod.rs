@@ -129,17 +129,17 @@ impl Hunt {
     }
 
     /// Simulates the random run of this seed, and then its [tiny runs](Self::tiny_runs). Returns the first violation.
-    pub fn world(&self, seed: u64) -> Option<Finding> {
-        self.world_counted(seed, &mut Tally::default())
+    pub fn run(&self, seed: u64) -> Option<Finding> {
+        self.run_counted(seed, &mut Tally::default())
     }
 
-    /// Like [`Self::world`] without the tiny runs, and with an observer.
-    pub fn world_seen_by(&self, seed: u64, observer: &mut dyn Observer) -> Option<Finding> {
+    /// Like [`Self::run`] without the tiny runs, and with an observer.
+    pub fn run_seen_by(&self, seed: u64, observer: &mut dyn Observer) -> Option<Finding> {
         self.with_options_of(seed).simulate(seed, observer, &mut Tally::default())
     }
 
-    /// Like [`Self::world`], and adds the random run to a tally. Tiny runs don't count.
-    pub fn world_counted(&self, seed: u64, tally: &mut Tally) -> Option<Finding> {
+    /// Like [`Self::run`], and adds the random run to a tally. Tiny runs don't count.
+    pub fn run_counted(&self, seed: u64, tally: &mut Tally) -> Option<Finding> {
         let hunt = self.with_options_of(seed);
         if let Some(finding) = hunt.simulate(seed, &mut (), tally) {
             return Some(finding);

@@ -51,6 +51,6 @@ pub(crate) fn hunt(store: &str) -> Hunt {
 /// Simulates random runs, none of which may break anything.
 pub(crate) fn live(hunt: &Hunt, first: u64) {
     for seed in first..first + WORLDS {
-        assert!(hunt.world(seed).is_none(), "the defaults are safe");
+        assert!(hunt.run(seed).is_none(), "the defaults are safe");
     }
 }

@@ -7,7 +7,7 @@ use kvs_process::routing::view::{Shard, ShardName, View};
 use super::super::*;
 use super::{Bench, at, entries};
 use crate::consensus::LogCommand;
-use crate::consensus::test_host::{ME, SHE, YOU, put};
+use crate::consensus::test_host::{ME, THIRD, YOU, put};
 
 impl Bench {
     fn announce(&mut self, epoch: u32, nodes: &[NodeId]) -> Vec<(NodeId, Message)> {
@@ -44,17 +44,18 @@ fn with_one_spare(options: &mut RaftOptions) {
 fn new_servers_start_as_learners() {
     let mut bench = Bench::new(with_one_spare).elected();
     assert_eq!(bench.members(), [ME, YOU]);
-    assert_eq!(messages_to(&bench.announce(2, &[ME, YOU, SHE]), SHE), 1);
+    assert_eq!(messages_to(&bench.announce(2, &[ME, YOU, THIRD]), THIRD), 1);
     assert_eq!(bench.members(), [ME, YOU]);
     bench.submit(1, put());
     let commit = bench.raft.commit;
-    bench.receive(SHE, Message::AppendReply { term: 1, round: 1, result: Appended::Refused { term: None, index: 1 } });
+    bench
+        .receive(THIRD, Message::AppendReply { term: 1, round: 1, result: Appended::Refused { term: None, index: 1 } });
     assert_eq!((bench.raft.commit, bench.members()), (commit, [ME, YOU].into()));
     bench.acknowledge_all(YOU);
     assert_eq!(bench.raft.commit, commit + 1);
-    bench.acknowledge_all(SHE);
-    assert_eq!(bench.members(), [ME, YOU, SHE]);
-    bench.acknowledge_all(SHE);
+    bench.acknowledge_all(THIRD);
+    assert_eq!(bench.members(), [ME, YOU, THIRD]);
+    bench.acknowledge_all(THIRD);
     assert_eq!(bench.raft.commit, bench.raft.log.last().index, "two of three");
 }
 
@@ -62,16 +63,16 @@ fn new_servers_start_as_learners() {
 #[test]
 fn slow_learner_has_not_caught_up() {
     let mut bench = Bench::new(with_one_spare).elected();
-    bench.announce(2, &[ME, YOU, SHE]);
+    bench.announce(2, &[ME, YOU, THIRD]);
     bench.host.now = Instant::START + bench.raft.options.election_timeout;
-    bench.acknowledge_all(SHE);
+    bench.acknowledge_all(THIRD);
     assert_eq!(bench.members(), [ME, YOU]);
-    bench.acknowledge_all(SHE);
-    assert_eq!(bench.members(), [ME, YOU, SHE]);
+    bench.acknowledge_all(THIRD);
+    assert_eq!(bench.members(), [ME, YOU, THIRD]);
 
     let mut without_catch_up = Bench::new(|options| (options.spares, options.catch_up) = (1, false)).elected();
-    without_catch_up.announce(2, &[ME, YOU, SHE]);
-    assert_eq!(without_catch_up.members(), [ME, YOU, SHE]);
+    without_catch_up.announce(2, &[ME, YOU, THIRD]);
+    assert_eq!(without_catch_up.members(), [ME, YOU, THIRD]);
 }
 
 /// A change waits until the previous one is committed, and the first one until an entry of the leader's own term is.
@@ -102,20 +103,20 @@ fn membership_changes_wait_for_earlier_commits() {
 #[test]
 fn removed_leader_does_not_count_itself_and_steps_down() {
     let mut bench = Bench::new(|_| {}).elected();
-    bench.announce(2, &[YOU, SHE]);
+    bench.announce(2, &[YOU, THIRD]);
     assert_eq!(
         bench.members(),
-        [ME, YOU, SHE],
+        [ME, YOU, THIRD],
         "the leader stays until both others have replied: they must commit its removal"
     );
     bench.acknowledge_all(YOU);
-    bench.acknowledge_all(SHE);
-    assert_eq!((bench.members(), bench.raft.leads()), ([YOU, SHE].into(), true));
+    bench.acknowledge_all(THIRD);
+    assert_eq!((bench.members(), bench.raft.leads()), ([YOU, THIRD].into(), true));
     bench.acknowledge_all(YOU);
     assert!(bench.raft.leads(), "a removed leader's own copy does not count");
-    let sent = bench.acknowledge_all(SHE);
+    let sent = bench.acknowledge_all(THIRD);
     assert_eq!((bench.raft.leads(), bench.raft.commit), (false, 2));
-    assert!(matches!(&sent[..], [.., (SHE, Message::AppendEntries { commit: 2, .. })]), "{sent:?}");
+    assert!(matches!(&sent[..], [.., (THIRD, Message::AppendEntries { commit: 2, .. })]), "{sent:?}");
     assert_eq!(bench.step(Event::Timer(Timer::Election)), []);
 }
 
@@ -124,17 +125,17 @@ fn removed_leader_does_not_count_itself_and_steps_down() {
 #[test]
 fn uncommitted_membership_applies_until_it_is_deleted() {
     let mut bench = Bench::new(|_| {});
-    let change = Entry { term: 1, command: LogCommand::Members(Members::new(2, [YOU, SHE])) };
+    let change = Entry { term: 1, command: LogCommand::Members(Members::new(2, [YOU, THIRD])) };
     bench.receive(
         YOU,
         Message::AppendEntries { term: 1, prev: at(0, 0), entries: [change].into(), commit: 0, round: 1 },
     );
-    assert_eq!(bench.members(), [YOU, SHE]);
+    assert_eq!(bench.members(), [YOU, THIRD]);
     assert_eq!(bench.step(Event::Timer(Timer::Election)).len(), 2, "a removed server can still become a candidate");
     bench.receive(YOU, Message::VoteReply { term: 2, granted: true });
     assert!(!bench.raft.leads(), "a removed server's own vote does not count");
-    bench.receive(SHE, entries(3, at(0, 0), &[3], 0));
-    assert_eq!(bench.members(), [ME, YOU, SHE]);
+    bench.receive(THIRD, entries(3, at(0, 0), &[3], 0));
+    assert_eq!(bench.members(), [ME, YOU, THIRD]);
 }
 
 /// Thesis, section 4.2.3: a removed server does not disrupt servers that hear from a leader.
@@ -143,9 +144,9 @@ fn followers_of_a_live_leader_ignore_nonmember_candidates() {
     let mut bench = Bench::new(with_one_spare);
     bench.receive(YOU, entries(1, at(0, 0), &[1], 0));
     let vote_request = Message::RequestVote { term: 7, last: at(9, 9) };
-    assert_eq!((bench.receive(SHE, vote_request.clone()), bench.raft.term), ([].into(), 1));
+    assert_eq!((bench.receive(THIRD, vote_request.clone()), bench.raft.term), ([].into(), 1));
     bench.host.now = Instant::START + bench.raft.options.election_timeout;
-    assert_eq!(bench.receive(SHE, vote_request), [(SHE, Message::VoteReply { term: 7, granted: true })]);
+    assert_eq!(bench.receive(THIRD, vote_request), [(THIRD, Message::VoteReply { term: 7, granted: true })]);
 }
 
 /// A spare server never starts an election.
@@ -154,7 +155,7 @@ fn nonmembers_start_no_election() {
     let mut bench = Bench::new(with_one_spare);
     // Restarts with an empty disk.
     bench.host.disk = Arc::new(Disk::new(Honesty::Honest));
-    bench.raft = Raft::new(bench.raft.options.clone(), [YOU, SHE, ME].into(), ME);
+    bench.raft = Raft::new(bench.raft.options.clone(), [YOU, THIRD, ME].into(), ME);
     bench.step(Event::Boot);
     assert_eq!(bench.raft.status().role, Some(ServerRole::NotAMember));
     bench.receive(YOU, entries(1, at(0, 0), &[1], 1));

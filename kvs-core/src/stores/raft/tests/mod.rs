@@ -10,7 +10,7 @@ use kvs_process::op::KVSOperation;
 use kvs_process::time::Span;
 
 use super::*;
-use crate::consensus::test_host::{ME, SHE, TestHost, YOU, get, put, request};
+use crate::consensus::test_host::{ME, THIRD, TestHost, YOU, get, put, request};
 use crate::consensus::{LogCommand, ReadMode, Reply};
 
 /// One of three servers, with its machine and its disk.
@@ -25,7 +25,7 @@ impl Bench {
         let mut options = RaftOptions { pre_vote: false, ..RaftOptions::default() };
         change(&mut options);
         let host = TestHost::following(&options);
-        let mut bench = Self { raft: Raft::new(Arc::new(options), [ME, YOU, SHE].into(), ME), host };
+        let mut bench = Self { raft: Raft::new(Arc::new(options), [ME, YOU, THIRD].into(), ME), host };
         bench.step(Event::Boot);
         bench
     }
@@ -87,8 +87,8 @@ fn reply(term: u64, result: Appended) -> Vec<(NodeId, Message)> {
 fn no_vote_in_an_old_term() {
     let mut bench = Bench::new(|_| {});
     bench.receive(YOU, entries(3, at(0, 0), &[], 0));
-    let sent = bench.receive(SHE, Message::RequestVote { term: 2, last: at(9, 9) });
-    assert_eq!(sent, [(SHE, Message::VoteReply { term: 3, granted: false })]);
+    let sent = bench.receive(THIRD, Message::RequestVote { term: 2, last: at(9, 9) });
+    assert_eq!(sent, [(THIRD, Message::VoteReply { term: 3, granted: false })]);
 }
 
 /// "RequestVote 2. If votedFor is null or candidateId […] grant vote", also after a crash.
@@ -100,11 +100,14 @@ fn one_vote_per_term_even_after_a_crash() {
         let vote = Message::VoteReply { term: 1, granted: true };
         assert_eq!(bench.receive(YOU, vote_request.clone()), [(YOU, vote.clone())]);
         assert_eq!(bench.receive(YOU, vote_request.clone()), [(YOU, vote)], "a retry gets the same reply");
-        assert_eq!(bench.receive(SHE, vote_request.clone()), [(SHE, Message::VoteReply { term: 1, granted: false })]);
+        assert_eq!(
+            bench.receive(THIRD, vote_request.clone()),
+            [(THIRD, Message::VoteReply { term: 1, granted: false })]
+        );
         bench.raft = Raft::new(bench.raft.options.clone(), bench.raft.servers.clone(), ME);
         bench.step(Event::Boot);
         assert_eq!(bench.raft.term, 1);
-        assert_eq!(bench.receive(SHE, vote_request), [(SHE, Message::VoteReply { term: 1, granted: second })]);
+        assert_eq!(bench.receive(THIRD, vote_request), [(THIRD, Message::VoteReply { term: 1, granted: second })]);
     }
 }
 
@@ -114,8 +117,8 @@ fn no_vote_for_an_outdated_log() {
     for (last, granted) in [(at(1, 9), false), (at(2, 2), false), (at(2, 3), true), (at(3, 1), true)] {
         let mut bench = Bench::new(|_| {});
         bench.receive(YOU, entries(2, at(0, 0), &[1, 2, 2], 0));
-        let sent = bench.receive(SHE, Message::RequestVote { term: 4, last });
-        assert_eq!(sent, [(SHE, Message::VoteReply { term: 4, granted })]);
+        let sent = bench.receive(THIRD, Message::RequestVote { term: 4, last });
+        assert_eq!(sent, [(THIRD, Message::VoteReply { term: 4, granted })]);
     }
 }
 
@@ -123,7 +126,7 @@ fn no_vote_for_an_outdated_log() {
 #[test]
 fn entries_from_a_stale_leader_are_rejected() {
     let mut bench = Bench::new(|_| {});
-    bench.receive(SHE, entries(3, at(0, 0), &[], 0));
+    bench.receive(THIRD, entries(3, at(0, 0), &[], 0));
     assert_eq!(bench.receive(YOU, entries(2, at(0, 0), &[2], 0)), reply(3, Appended::TermIsOver));
     assert!(bench.terms().is_empty());
 }
@@ -170,9 +173,9 @@ fn only_entries_that_match_the_leader_are_committed() {
 #[test]
 fn leader_steps_down_on_a_higher_term_but_not_on_a_pre_vote() {
     let mut bench = Bench::new(|_| {}).elected();
-    bench.receive(SHE, Message::PreVote { term: 7, last: at(9, 9) });
+    bench.receive(THIRD, Message::PreVote { term: 7, last: at(9, 9) });
     assert!(bench.raft.leads());
-    bench.receive(SHE, Message::VoteReply { term: 7, granted: false });
+    bench.receive(THIRD, Message::VoteReply { term: 7, granted: false });
     assert_eq!((bench.raft.leads(), bench.raft.term), (false, 7));
 }
 
@@ -182,7 +185,7 @@ fn leader_steps_down_on_a_higher_term_but_not_on_a_pre_vote() {
 fn earlier_terms_are_committed_with_an_entry_of_the_current_term() {
     for (commit_own_term, early) in [(true, 0), (false, 2)] {
         let mut bench = Bench::new(|options| options.rules = options.rules.with(Rule::CommitOwnTerm, commit_own_term));
-        bench.receive(SHE, entries(1, at(0, 0), &[1, 1], 0));
+        bench.receive(THIRD, entries(1, at(0, 0), &[1, 1], 0));
         bench.step(Event::Timer(Timer::Election));
         bench.receive(YOU, Message::VoteReply { term: 2, granted: true });
         bench.receive(YOU, Message::AppendReply { term: 2, round: 1, result: Appended::UpTo(2) });
@@ -196,7 +199,7 @@ fn earlier_terms_are_committed_with_an_entry_of_the_current_term() {
 #[test]
 fn waiting_requests_are_batched() {
     let mut bench = Bench::new(|_| {}).elected();
-    // SHE has acknowledged nothing, so the first entry is still in flight to her.
+    // THIRD has acknowledged nothing, so the first entry is still in flight to it.
     let to_you = |sent: Vec<(NodeId, Message)>| sent.into_iter().filter(|(to, _)| *to == YOU).count();
     assert_eq!(to_you(bench.submit(1, put())), 1);
     assert_eq!([to_you(bench.submit(2, put())), to_you(bench.submit(3, put()))], [0, 0]);
@@ -211,7 +214,7 @@ fn waiting_requests_are_batched() {
 fn replies_of_earlier_terms_are_ignored() {
     for (replies_by_term, commit) in [(true, 0), (false, 2)] {
         let mut bench = Bench::new(|options| options.rules = options.rules.with(Rule::RepliesByTerm, replies_by_term));
-        bench.receive(SHE, entries(1, at(0, 0), &[1], 0));
+        bench.receive(THIRD, entries(1, at(0, 0), &[1], 0));
         bench.step(Event::Timer(Timer::Election));
         bench.receive(YOU, Message::VoteReply { term: 2, granted: true });
         assert_eq!(bench.terms(), [1, 2]);
@@ -236,10 +239,10 @@ fn reads_wait_for_a_new_round() {
         let mut bench = Bench::new(change).elected();
         let in_progress = round(&bench.step(Event::Timer(Timer::Heartbeat)));
         assert_eq!(bench.submit(1, get()), []);
-        let sent = bench.receive(SHE, answer(in_progress));
+        let sent = bench.receive(THIRD, answer(in_progress));
         assert_eq!(bench.host.replies.len(), usize::from(!reads_start_round));
         if reads_start_round {
-            bench.receive(SHE, answer(round(&sent)));
+            bench.receive(THIRD, answer(round(&sent)));
             assert!(matches!(bench.host.replies[..], [Reply::Answer(..)]));
         }
     }
@@ -251,7 +254,7 @@ fn rejections_confirm_no_round() {
     let mut bench = Bench::new(|options| options.reads = ReadMode::ReadIndex).elected();
     bench.step(Event::Timer(Timer::Heartbeat));
     bench.submit(1, get());
-    bench.receive(SHE, Message::AppendReply { term: 1, round: 9, result: Appended::TermIsOver });
+    bench.receive(THIRD, Message::AppendReply { term: 1, round: 9, result: Appended::TermIsOver });
     assert!(bench.host.replies.is_empty());
 }
 
@@ -285,14 +288,14 @@ fn lease_ends_before_another_leader_can_be_elected() {
         let mut follower = Bench::new(|options| options.reads = ReadMode::Lease);
         follower.receive(YOU, entries(1, at(0, 0), &[], 0));
         follower.host.now = Instant::START + Span::from_us(after);
-        assert_eq!(follower.receive(SHE, Message::RequestVote { term: 2, last: at(9, 9) }).len(), votes);
+        assert_eq!(follower.receive(THIRD, Message::RequestVote { term: 2, last: at(9, 9) }).len(), votes);
     }
 }
 
 /// "If existing log entry has same index and term as snapshot's last included entry, retain log entries following it."
 #[test]
 fn snapshot_replaces_only_the_entries_it_covers() {
-    let members = || Members::new(1, [ME, YOU, SHE]);
+    let members = || Members::new(1, [ME, YOU, THIRD]);
     let install =
         |last| Message::InstallSnapshot { term: 2, last, machine: Arc::default(), members: members(), round: 1 };
     for (last, kept) in [(at(1, 2), &[2][..]), (at(2, 2), &[]), (at(2, 9), &[])] {
