@@ -120,6 +120,7 @@
 
 // `wasm-pack test` in the top folder would build the examples in these docs for WebAssembly, where no panic is caught.
 #![cfg(not(all(doctest, target_arch = "wasm32")))]
+#![warn(clippy::missing_errors_doc)]
 
 #[cfg(feature = "tokio")]
 mod asynchronous;

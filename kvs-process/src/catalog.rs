@@ -39,6 +39,10 @@ pub enum InstallError {
 }
 
 /// Sets the list of stores for the whole program.
+///
+/// # Errors
+///
+/// Fails if the list is empty, if two of its stores share a name, or if a list has been installed before.
 pub fn install(stores: Vec<Store>) -> Result<(), InstallError> {
     if stores.is_empty() {
         return Err(InstallError::Empty);

@@ -52,6 +52,10 @@ macro_rules! text {
             pub const CHARS_MAX: u32 = $limit;
 
             #[doc = concat!("A ", $what, " with this text, which may be empty.")]
+            ///
+            /// # Errors
+            ///
+            /// Fails if the text has more than [`Self::CHARS_MAX`] characters.
             pub fn new(text: &str) -> Result<Self, TooLong> {
                 let length = u32::try_from(text.chars().count()).unwrap_or(u32::MAX);
                 if length > $limit {

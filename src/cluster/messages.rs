@@ -24,10 +24,6 @@ use crate::{Cluster, Error};
 /// assert_eq!(cluster.client("Bob").get("x")?.as_deref(), Some("1"));
 /// # Ok::<(), Error>(())
 /// ```
-///
-/// # Errors
-///
-/// The calls for a single message return [`Error::Invalid`] if none is in flight or held.
 #[must_use = "this only selects messages"]
 pub struct Messages<'a, V> {
     cluster: &'a mut Cluster<V>,
@@ -57,36 +53,67 @@ impl<'a, V> Messages<'a, V> {
     }
 
     /// Holds those in flight, and all that are sent until the same selection is [released](Self::release).
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Invalid`] if [`from`](Self::from) or [`to`](Self::to) names no server.
     pub fn hold(self) -> Result<(), Error> {
         self.cluster.act(Input::Hold(self.pattern()?))
     }
 
     /// Lets those that are held travel again.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Invalid`] if [`from`](Self::from) or [`to`](Self::to) names no server.
     pub fn release(self) -> Result<(), Error> {
         self.cluster.act(Input::Release(self.pattern()?))
     }
 
     /// Drops the next one that is sent.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Invalid`] if [`from`](Self::from) or [`to`](Self::to) names no server.
     pub fn drop_next(self) -> Result<(), Error> {
         self.cluster.act(Input::DropNext(self.pattern()?))
     }
 
     /// Drops the oldest one that is in flight or held.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Invalid`] if [`from`](Self::from) or [`to`](Self::to) names no server, or if no such message is
+    /// in flight or held.
     pub fn drop(self) -> Result<(), Error> {
         self.cluster.act(Input::Message { id: self.oldest()?, fate: Fate::Drop })
     }
 
     /// Duplicates the oldest one that is in flight or held. While messages are held, the copy is held, too.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Invalid`] if [`from`](Self::from) or [`to`](Self::to) names no server, or if no such message is
+    /// in flight or held.
     pub fn repeat(self) -> Result<(), Error> {
         self.cluster.act(Input::Message { id: self.oldest()?, fate: Fate::Duplicate })
     }
 
     /// Delivers the oldest one that is in flight or held, at once.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Invalid`] if [`from`](Self::from) or [`to`](Self::to) names no server, or if no such message is
+    /// in flight or held. Returns [`Error::Failed`] if the receiver panics or breaks an invariant.
     pub fn deliver(self) -> Result<(), Error> {
         self.cluster.act(Input::Message { id: self.oldest()?, fate: Fate::Deliver })
     }
 
     /// Describes those that are in flight or held, oldest first.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Invalid`] if [`from`](Self::from) or [`to`](Self::to) names no server.
     pub fn list(&self) -> Result<Vec<String>, Error> {
         let (pattern, names) = (self.pattern()?, &self.cluster.names);
         let mut lines = Vec::new();

@@ -64,7 +64,12 @@ pub struct Cluster<V> {
 }
 
 impl<V> Cluster<V> {
-    /// Starts the servers of a store. Fails if its settings don't fit together.
+    /// Starts the servers of a store.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Invalid`] if an option is unknown or the settings don't fit together, and [`Error::Failed`] if
+    /// a server panics or breaks an invariant as it boots.
     pub fn new<S: Backend<V>, R: Routing>(store: &KVSServer<V, S, R>, seed: Seed) -> Result<Self, Error> {
         let blueprint = store.blueprint();
         let store = blueprint.architecture(CLIENTS_MAX)?;
@@ -89,6 +94,10 @@ impl<V> Cluster<V> {
     }
 
     /// Cuts all links between two groups of servers. Clients still reach both.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Invalid`] for the name of no server.
     pub fn cut<'a>(
         &mut self,
         some: impl IntoIterator<Item = &'a str>,
@@ -100,6 +109,10 @@ impl<V> Cluster<V> {
     }
 
     /// Heals all links.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Failed`] if the run has already failed, as after a panic in your code.
     pub fn heal(&mut self) -> Result<(), Error> {
         self.act(Input::HealAll)
     }
@@ -118,37 +131,67 @@ impl<V> Cluster<V> {
     }
 
     /// Returns the [status](crate::Process::status) of a server. It is empty while the server is down.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Invalid`] if there is no such server.
     pub fn status(&self, server: &str) -> Result<ServerStatus<'_>, Error> {
         Ok(self.runner.world().node(self.server(server)?).status())
     }
 
     /// Fires a server's running timer of this [kind](crate::Process::describe_timer) now, or takes such an
     /// [action](crate::Process::actions).
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Invalid`] if there is no such server, or if it has no such timer or action now. Returns
+    /// [`Error::Failed`] if your code panics or breaks its laws or invariants.
     pub fn fire(&mut self, server: &str, timer: &str) -> Result<(), Error> {
         self.act(Input::Fire { node: self.server(server)?, timer: timer.into() })
     }
 
     /// Crashes a server. It loses its memory, and the writes that are not on its disk yet.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Invalid`] if there is no such server, or if it is already down.
     pub fn crash(&mut self, server: &str) -> Result<(), Error> {
         self.act(Input::Crash(self.server(server)?))
     }
 
     /// Starts a server that has crashed.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Invalid`] if there is no such server, or if it is up. Returns [`Error::Failed`] if it panics or
+    /// breaks an invariant as it boots.
     pub fn restart(&mut self, server: &str) -> Result<(), Error> {
         self.act(Input::Restart(self.server(server)?))
     }
 
     /// Stops a server for a while. Its messages and timers wait.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Invalid`] if there is no such server, or if it is down or already paused.
     pub fn pause(&mut self, server: &str) -> Result<(), Error> {
         self.act(Input::Pause(self.server(server)?))
     }
 
     /// Lets a paused server continue.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Invalid`] if there is no such server, or if it isn't paused.
     pub fn resume(&mut self, server: &str) -> Result<(), Error> {
         self.act(Input::Resume(self.server(server)?))
     }
 
     /// Lets the spare shard of this server join a [`Sharded`](crate::Sharded) store. Keys begin to move to it.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Invalid`] if there is no such server, or if the store has fixed shards or members.
     pub fn join(&mut self, server: &str) -> Result<(), Error> {
         self.act(self.runner.sim().change_of_members(&[self.server(server)?], true).map_err(Error::invalid)?)
     }
@@ -164,13 +207,22 @@ impl<V> Cluster<V> {
     }
 
     /// Lets simulated time pass.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Failed`] if your code panics or breaks its laws or invariants meanwhile.
     pub fn run_for(&mut self, duration: Duration) -> Result<(), Error> {
         self.run_until(self.runner.now() + Span::from(duration))
     }
 
-    /// Lets time pass until all replicas that are up have equal data. Fails with [`Error::Diverged`] if they don't.
+    /// Lets time pass until all replicas that are up have equal data.
     ///
     /// The states of a [`Process`](crate::Process) can't be compared, so it gets five seconds.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Diverged`] if the replicas still differ after the time that they should need, and
+    /// [`Error::Failed`] if your code panics or breaks its laws or invariants.
     pub fn settle(&mut self) -> Result<(), Error> {
         const PAUSE: Span = Span::from_ms(500);
         if self.blueprint.store.runs_process() {
@@ -187,9 +239,13 @@ impl<V> Cluster<V> {
         if states(self.runner.world()) <= 1 { Ok(()) } else { Err(Error::Diverged) }
     }
 
-    /// Checks a guarantee on all that has happened so far. Fails with [`Error::Failed`] if it is broken, and with
-    /// [`Error::Invalid`] if that can't be decided, or if no request was answered.
-    /// [`Hunt::check`](crate::Hunt::check) lists the guarantees.
+    /// Checks a guarantee on all that has happened so far. [`Hunt::check`](crate::Hunt::check) lists the guarantees.
+    ///
+    /// # Errors
+    ///
+    /// - [`Error::Failed`] tells the run if it breaks the guarantee.
+    /// - [`Error::Invalid`] says that the guarantee doesn't apply to the store or can't be decided, or that no request
+    ///   was answered.
     pub fn check(&self, guarantee: Guarantee) -> Result<(), Error> {
         determinism::check(&self.runner)?;
         let store = self.runner.architecture();
@@ -226,6 +282,10 @@ impl<V> Cluster<V> {
     }
 
     /// Returns the data of a server as text, such as `x = 1` for each key. Empty while the server is down.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Invalid`] if there is no such server.
     pub fn contents(&self, server: &str) -> Result<Vec<String>, Error> {
         Ok(contents(self.runner.world(), self.server(server)?))
     }
@@ -292,11 +352,20 @@ impl<V> Cluster<V> {
 impl Cluster<KVStoreSMR> {
     /// Returns a replica's state as it would send it to another one. Equal states have equal bytes.
     /// [`KVStoreSMR::deserialize_state`] restores it.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Invalid`] if there is no such server, if it is down or no replica, or if its state has more
+    /// than 64 MiB.
     pub fn snapshot(&self, server: &str) -> Result<Vec<u8>, Error> {
         self.store(server)?.serialize_state().map_err(Error::invalid)
     }
 
     /// Returns what a replica has counted since it started.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Invalid`] if there is no such server, or if it is down or no replica.
     pub fn metrics(&self, server: &str) -> Result<Metrics, Error> {
         Ok(self.store(server)?.metrics())
     }

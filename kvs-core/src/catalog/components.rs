@@ -154,8 +154,11 @@ pub trait Components: Sized {
     /// Returns what a choice is called in this store. A store with a log needs no replication besides that.
     fn label_of(&self, component: StoreComponent, part: Part) -> &'static str;
 
-    /// Returns the store with another choice for one component, and with the changes that it requires. Returns an error
-    /// if the choice doesn't fit.
+    /// Returns the store with another choice for one component, and with the changes that it requires.
+    ///
+    /// # Errors
+    ///
+    /// Returns a sentence for the user if the choice doesn't fit the other components or their options.
     fn with_part(&self, component: StoreComponent, part: Part) -> Result<Self, String>;
 }
 

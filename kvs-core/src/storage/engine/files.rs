@@ -12,38 +12,85 @@ use super::StorageFault;
 /// the content of a file, [`sync_directory`](Self::sync_directory) its name.
 pub trait Files {
     /// Returns the names of all files, in order.
+    ///
+    /// # Errors
+    ///
+    /// In a real directory, returns [`StorageFault::Io`] if the directory can't be read.
     fn list(&self) -> Result<Vec<String>, StorageFault>;
 
     /// Returns the content of a file; None if there is no such file.
+    ///
+    /// # Errors
+    ///
+    /// In a real directory, returns [`StorageFault::Io`] if the file exists, but can't be read.
     fn read(&self, file: &str) -> Result<Option<Cow<'_, [u8]>>, StorageFault>;
 
     /// Returns the length of a file in bytes; None if there is no such file.
+    ///
+    /// # Errors
+    ///
+    /// In a real directory, returns [`StorageFault::Io`] if the file exists, but can't be read.
     fn length(&self, file: &str) -> Result<Option<u64>, StorageFault>;
 
     /// Reads at most `length` bytes from `position` on, fewer at the end of the file. Returns None if there is no such
     /// file.
+    ///
+    /// # Errors
+    ///
+    /// In a real directory, returns [`StorageFault::Io`] if the file exists, but can't be read.
     fn read_at(&self, file: &str, position: u64, length: u32) -> Result<Option<Cow<'_, [u8]>>, StorageFault>;
 
     /// Appends bytes to a file. Creates the file if necessary.
+    ///
+    /// # Errors
+    ///
+    /// In a real directory, returns [`StorageFault::Io`] if the file can't be written. Also fails if another program
+    /// has cut off synced bytes.
     fn append(&mut self, file: &str, bytes: &[u8]) -> Result<(), StorageFault>;
 
     /// Empties a file. Creates the file if necessary.
+    ///
+    /// # Errors
+    ///
+    /// In a real directory, returns [`StorageFault::Io`] if the file can't be created or written.
     fn truncate(&mut self, file: &str) -> Result<(), StorageFault>;
 
     /// Renames a file. Replaces any file that has the new name.
+    ///
+    /// # Errors
+    ///
+    /// In a real directory, returns [`StorageFault::Io`] if there is no file `from`, or if the system refuses.
     fn rename(&mut self, from: &str, to: &str) -> Result<(), StorageFault>;
 
     /// Removes a file, if there is one.
+    ///
+    /// # Errors
+    ///
+    /// In a real directory, returns [`StorageFault::Io`] if the file exists, but can't be removed.
     fn remove(&mut self, file: &str) -> Result<(), StorageFault>;
 
     /// Syncs the content of a file: it is durable before anything that is written later.
+    ///
+    /// # Errors
+    ///
+    /// In a real directory, returns [`StorageFault::Io`] if the sync fails, or if another program has removed, moved or
+    /// replaced the file.
     fn sync(&mut self, file: &str) -> Result<(), StorageFault>;
 
     /// Syncs the directory: created, renamed and removed files are durable before anything that is written later.
+    ///
+    /// # Errors
+    ///
+    /// In a real directory, returns [`StorageFault::Io`] if the sync fails, or if another program has removed, moved or
+    /// replaced the directory.
     fn sync_directory(&mut self) -> Result<(), StorageFault>;
 
-    /// Fails if a file is known to have lost synced data: it is missing, cut short, or has another end. An engine would
-    /// take that for a crash during a write, so call this before opening one.
+    /// Checks that no file is known to have lost synced data. An engine would take that for a crash during a write, so
+    /// call this before opening one.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a synced file is missing, is cut short, or has another end.
     fn verify(&self) -> Result<(), StorageFault> {
         Ok(())
     }

@@ -134,15 +134,35 @@ impl Incarnation {
 /// An ordered store of versioned values. Each call passes in the files.
 pub trait Storage {
     /// Returns the value of a key.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`StorageError::Fault`] if a file is damaged or can't be read.
     fn get(&self, files: &dyn Files, key: &Key) -> Result<Option<Versioned>, StorageError>;
 
     /// Returns the values of all keys in a range, in key order.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`StorageError::Fault`] if a file is damaged or can't be read.
     fn scan(&self, files: &dyn Files, range: &KeyRange) -> Result<Vec<(Key, Versioned)>, StorageError>;
 
     /// Executes all changes, or none if one is refused. Returns the version that each change has created or deleted.
+    ///
+    /// # Errors
+    ///
+    /// Returns the error of the first change that is refused, as for [`put`](Self::put) and [`delete`](Self::delete).
+    /// After a [`StorageError::Fault`], either all changes were written or none.
     fn batch(&mut self, files: &mut dyn Files, batch: &Batch) -> Result<Vec<Version>, StorageError>;
 
     /// Stores a value and returns its new version.
+    ///
+    /// # Errors
+    ///
+    /// - [`StorageError::KeyNotFound`] if a version is expected, but the key doesn't exist.
+    /// - [`StorageError::KeyAlreadyExists`] if [`Version::ABSENT`] is expected, but the key exists.
+    /// - [`StorageError::VersionMismatch`] if the key has another version than expected.
+    /// - [`StorageError::Fault`] if a file is damaged, or can't be read or written.
     fn put(
         &mut self,
         files: &mut dyn Files,
@@ -155,12 +175,22 @@ pub trait Storage {
     }
 
     /// Deletes a key and returns the deleted version.
+    ///
+    /// # Errors
+    ///
+    /// - [`StorageError::KeyNotFound`] if the key doesn't exist.
+    /// - [`StorageError::VersionMismatch`] if the key has another version than expected.
+    /// - [`StorageError::Fault`] if a file is damaged, or can't be read or written.
     fn delete(&mut self, files: &mut dyn Files, key: &Key, expected: ExpectedVersion) -> Result<Version, StorageError> {
         let change = Change::Delete { key: key.clone(), expected };
         Ok(only(&self.batch(files, &change.into())?))
     }
 
     /// Prints all entries, one per line.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`StorageError::Fault`] if a file is damaged or can't be read.
     fn print_all(&self, files: &dyn Files) -> Result<String, StorageError> {
         let mut text = String::new();
         for (key, versioned) in self.scan(files, &KeyRange::all())? {

@@ -100,11 +100,19 @@ impl KVStoreSMR {
     }
 
     /// Encodes the replicated state. Equal states have equal bytes.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`SnapshotError::Encoding`] if the state has more than 64 MiB before compression.
     pub fn serialize_state(&self) -> Result<Vec<u8>, SnapshotError> {
         snapshot::encode(&self.state, self.config.snapshot_compression)
     }
 
-    /// Replaces the replicated state with an encoded one. Changes nothing on an error.
+    /// Replaces the replicated state with an encoded one.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the bytes are no snapshot, are cut short, or are damaged. The state then stays as it was.
     pub fn deserialize_state(&mut self, bytes: &[u8]) -> Result<(), SnapshotError> {
         self.set_state(snapshot::decode(bytes)?);
         Ok(())
