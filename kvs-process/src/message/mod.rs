@@ -65,8 +65,6 @@ pub enum Message {
     Clerk(ClerkMessage),
     /// User to clerks and servers of versioned values: drop messages at these rates.
     PacketLoss(PacketLoss),
-    /// Between the user and a server: a message of a type that the store declares. The event log shows a server's.
-    Custom(PeerMessage),
     /// Shard maps, handoffs and forwarded requests.
     Sharding(sharding::Message),
     /// User to client: open traffic.
@@ -106,7 +104,7 @@ impl Message {
     /// Describes the message.
     pub fn label(&self) -> Label<'_> {
         let label = match self {
-            Self::Peer(message) | Self::Custom(message) => return message.label(),
+            Self::Peer(message) => return message.label(),
             Self::Sharding(message) => Label::lazy(message.into(), message),
             Self::Clerk(message) => Label::lazy(message.into(), self),
             Self::Subscription(message) => Label::lazy(message.into(), self),
@@ -123,7 +121,7 @@ impl Message {
     /// Returns a message of the store's own if it has the type `T`.
     pub fn get<T: 'static>(&self) -> Option<&T> {
         match self {
-            Self::Peer(message) | Self::Custom(message) => message.get(),
+            Self::Peer(message) => message.get(),
             _ => None,
         }
     }
@@ -189,7 +187,7 @@ impl fmt::Display for Message {
             Self::Subscription(message) => message.fmt(f),
             Self::Sharding(message) => message.fmt(f),
             Self::OpenTraffic(message) => message.fmt(f),
-            Self::Peer(message) | Self::Custom(message) => message.label().fmt(f),
+            Self::Peer(message) => message.label().fmt(f),
         }
     }
 }
