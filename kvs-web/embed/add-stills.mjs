@@ -17,7 +17,7 @@ const ENTITIES = { quot: '"', apos: "'", lt: "<", gt: ">", amp: "&" };
 const [folder] = process.argv.slice(2);
 if (!folder || !existsSync(folder)) fail("usage: node add-stills.mjs FOLDER, where FOLDER has the built book");
 
-const { program, engine } = await loadProgram();
+const program = await loadProgram();
 /** The pictures for each start of a run. Pages such as mdBook's print.html repeat the elements of others. */
 const pictures = new Map();
 mkdirSync(join(folder, "stills"), { recursive: true });
@@ -38,26 +38,16 @@ function fail(message) {
   process.exit(1);
 }
 
-/** Loads the playground, and the engine for users' programs. */
+/** Loads the playground. */
 async function loadProgram() {
   // The folder may have the files of earlier releases, too. In the package for JavaScript, names have no checksum.
   const script = readFileSync(new URL("playground.js", import.meta.url));
   const [release] = /playground-[0-9a-f]{16}/.exec(script) ?? ["playground"];
   const read = (ending) => readFileSync(new URL(release + ending, import.meta.url));
   // As a `data:` URL it is a module, whatever the folder around the file says.
-  const load = (ending) => import(`data:text/javascript;base64,${read(ending).toString("base64")}`);
-  const [program, engine] = await Promise.all([load(".js"), load("_engine.js")]);
+  const program = await import(`data:text/javascript;base64,${read(".js").toString("base64")}`);
   await program.default({ module_or_path: read("_bg.wasm") });
-  const started = await engine.startEngine(true, await WebAssembly.compile(read("_engine.wasm")));
-  program.setEngine({
-    step: (...step) => started.step(...step),
-    recall(text, ...past) {
-      if (engine.isFile(text) && !engine.isHere(text))
-        throw new Error("The link doesn't contain its program: put a picture of your own between the tags.");
-      started.recall(text, ...past);
-    },
-  });
-  return { program, engine };
+  return program;
 }
 
 /** Reads attributes as a browser does: the first one of a name counts. */
@@ -76,27 +66,21 @@ function attributesOf(tag) {
   return attributes;
 }
 
-/** Whether an attribute of an element describes its run. Only scripts can give the text of a program. */
+/** Whether an attribute of an element describes its run. */
 function isOfRun(name) {
-  return name === "src" || (name !== "program" && program.attributes().includes(name));
+  return name === "src" || program.attributes().includes(name);
 }
 
 /** Returns what `Run` takes, for the run that kvs-zoo.js starts with these attributes. */
 function startOf(page, attributes) {
   const { src, ...start } = Object.fromEntries(Object.entries(attributes).filter(([name]) => isOfRun(name)));
-  // A link replaces the store, and all files.
-  if ("run" in start) return start;
-  for (const address of src?.match(/\S+/g) ?? []) {
-    const path = decodeURIComponent(address.replace(/[?#].*/, ""));
-    const kind = /\.([cm]?js|wasm)$/.test(path) ? "program" : "schedule";
-    if (kind in start) throw new Error(`An element takes only one ${kind}: remove ${address} from \`src\`.`);
-    const file = [join(folder, path), join(folder, dirname(page), path)].find(existsSync);
-    if (!file) throw new Error(`There is no file ${path}, neither in ${folder} nor in the folder of the page.`);
-    const bytes = readFileSync(file);
-    start[kind] = path.endsWith(".wasm") ? engine.fromModule(new Uint8Array(bytes)) : String(bytes);
-  }
-  if ((attributes.editor ?? "false") !== "false") start.store ??= "own";
-  return start;
+  // A link replaces the store and the schedule.
+  if ("run" in start || !src) return start;
+  if ("schedule" in start) throw new Error("An element takes only one schedule: remove `src` or `schedule`.");
+  const path = decodeURIComponent(src.replace(/[?#].*/, ""));
+  const file = [join(folder, path), join(folder, dirname(page), path)].find(existsSync);
+  if (!file) throw new Error(`There is no file ${path}, neither in ${folder} nor in the folder of the page.`);
+  return { ...start, schedule: readFileSync(file, "utf8") };
 }
 
 /** Returns the tags of an element's pictures. */

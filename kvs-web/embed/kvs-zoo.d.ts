@@ -25,7 +25,6 @@ export class KvsZoo extends HTMLElement {
   autoplay: boolean;
   figure: string | null;
   code: boolean;
-  editor: boolean;
   theme: string | null;
   controls: string | null;
   /** Loads the element now, wherever it is on the page. */

@@ -27,12 +27,11 @@ const RUN_ATTRIBUTES = [
   "figure",
   "code",
   "src",
-  "editor",
 ];
 /** The attributes that count if `run` is given. Its link replaces all others. */
 const LINK_ATTRIBUTES = ["run", "at", "speed", "autoplay", "figure", "code"];
 /** Attributes that are present or absent. */
-const SWITCHES = ["autoplay", "editor", "code"];
+const SWITCHES = ["autoplay", "code"];
 /** All attributes of the element. Each has a property of the same name. */
 export const ATTRIBUTES = [...RUN_ATTRIBUTES, "theme", "controls"];
 
@@ -215,14 +214,10 @@ export class KvsZoo extends HTMLElement {
   /** Shows a still picture of the store, unless the author has put one between the tags. */
   async #drawStill() {
     if (!this.shadowRoot) return;
-    const reserveEditor = (isNeeded) => this.#still.parentElement?.classList.toggle("has-editor", isNeeded);
-    const attributes = this.#attributes();
-    reserveEditor("editor" in attributes || filesOf(attributes.src).some(isProgram) || storeOf(attributes) === "own");
-    if (isScene(attributes)) return this.#reserveScene();
+    if (isScene(this.#attributes())) return this.#reserveScene();
     if (this.querySelector("img, picture, svg")) return;
     const pictures = stills();
-    const store = await this.#store().catch(() => undefined);
-    reserveEditor(store === "own");
+    const store = await this.#options().then(storeOf, () => undefined);
     await this.#styled;
     const byWidth = (await pictures)[store] ?? {};
     const difference = (width) => Math.abs(width - this.clientWidth);
@@ -249,12 +244,6 @@ export class KvsZoo extends HTMLElement {
     this.#still.hidden = false;
   }
 
-  /** The name of the store that the attributes describe. */
-  async #store() {
-    const { src } = this.#attributes();
-    return filesOf(src).some(isProgram) ? "own" : storeOf(await this.#options());
-  }
-
   async #begin() {
     this.setAttribute("aria-busy", "true");
     try {
@@ -274,22 +263,16 @@ export class KvsZoo extends HTMLElement {
   /** The given attributes that describe a run. */
   #attributes() {
     const known = this.hasAttribute("run") ? LINK_ATTRIBUTES : RUN_ATTRIBUTES;
-    const names = known.filter((name) => this.hasAttribute(name) && !(name === "editor" && !this.editor));
+    const names = known.filter((name) => this.hasAttribute(name));
     return Object.fromEntries(names.map((name) => [name, this.getAttribute(name)]));
   }
 
-  /** The attributes, with the text of the file that `src` names, and the store that `editor` stands for. */
+  /** The attributes, with the schedule that `src` names. */
   async #options() {
-    const { src, editor, ...options } = this.#attributes();
-    for (const file of filesOf(src)) {
-      const kind = isProgram(file) ? "program" : "schedule";
-      if (kind in options) throw new Error(`An element takes only one ${kind}: remove ${file} from \`src\`.`);
-      options[kind] = await textAt(file);
-    }
-    if (editor === undefined) return options;
-    const store = options.store ?? (options.schedule === undefined ? "own" : storeOf(options));
-    if (store !== "own") throw new Error(`The attribute \`editor\` needs the store \`own\`, not \`${store}\`.`);
-    return { ...options, store };
+    const { src, ...options } = this.#attributes();
+    if (!src) return options;
+    if ("schedule" in options) throw new Error("An element takes only one schedule: remove `src` or `schedule`.");
+    return { ...options, schedule: await textAt(src) };
   }
 
   /** The attributes, as options for `Run`. */
@@ -300,7 +283,6 @@ export class KvsZoo extends HTMLElement {
     if (![null, "none"].includes(controls))
       throw new Error(`\`controls\` must be \`none\` or absent, not \`${controls}\`.`);
     const start = await this.#options();
-    if (storeOf(start) === "own") await (await playground()).loadEditor();
     // Here, bundlers find this script. If it can't be loaded, the program tries again, and tells the reader.
     if (this.code) await import("./playground_code.js").catch(() => {});
     // Nothing moves by itself for readers who prefer reduced motion.
@@ -382,28 +364,16 @@ function reflect(element, name, value) {
 }
 
 /** The name of the store that these options describe. */
-const storeOf = ({ store, program, run, schedule }) =>
-  store ??
-  (program === undefined ? undefined : "own") ??
-  run?.match(/^(?:.*#)?\s*([\w-]+)/s)?.[1] ??
-  schedule?.match(/^\s*zoo\s+([\w-]+)/m)?.[1] ??
-  "replicated";
+const storeOf = ({ store, run, schedule }) =>
+  store ?? run?.match(/^(?:.*#)?\s*([\w-]+)/s)?.[1] ?? schedule?.match(/^\s*zoo\s+([\w-]+)/m)?.[1] ?? "replicated";
 
 /** Whether these attributes describe a scene: a schedule, but not one moment of it. */
-const isScene = ({ schedule, src, at }) =>
-  at === undefined && (schedule !== undefined || !filesOf(src).every(isProgram));
-
-/** The addresses in `src`: a schedule, a program, or both. */
-const filesOf = (src) => src?.match(/\S+/g) ?? [];
-
-/** Whether an address names a user's program, and not a schedule. */
-const isProgram = (src) => /\.([cm]?js|wasm)$/.test(pathOf(src));
-const pathOf = (src) => src.replace(/[?#].*/, "");
+const isScene = ({ schedule, src, at }) => at === undefined && (schedule !== undefined || Boolean(src));
 
 /**
- * Fetches a schedule or a program. Its address is relative to the folder above this script's or to the page. The first
- * one is the same on all pages of a book: mdBook's print.html has the chapters of all folders, and a site without page
- * reloads may change the address of the page.
+ * Fetches a schedule. Its address is relative to the folder above this script's or to the page. The first one is the
+ * same on all pages of a book: mdBook's print.html has the chapters of all folders, and a site without page reloads may
+ * change the address of the page.
  */
 async function textAt(src) {
   // The playground's own book is in the folder of this script.
@@ -417,10 +387,7 @@ async function textAt(src) {
     // The script may be on another host, which may refuse.
     const answer = await fetch(address).catch(() => undefined);
     // Some servers send a web page instead of an error.
-    if (!answer?.ok || answer.headers.get("content-type")?.startsWith("text/html")) continue;
-    if (!pathOf(src).endsWith(".wasm")) return answer.text();
-    const { fromModule } = await import("./playground_engine.js");
-    return fromModule(new Uint8Array(await answer.arrayBuffer()));
+    if (answer?.ok && !answer.headers.get("content-type")?.startsWith("text/html")) return answer.text();
   }
   throw new Error(
     `The file ${src} could not be loaded, neither from the folder of this page nor from the top folder of the book.`,

@@ -2,7 +2,6 @@
 
 use kvs_core::catalog;
 use kvs_core::time::{Span, Time};
-use kvs_maelstrom::{Program, ProgramStore};
 use kvs_sim::Input;
 use kvs_sim::explore::{FaultScenario, Figures, Measure, Sample, survey};
 use kvs_sim::world::Moment;
@@ -195,8 +194,6 @@ fn a_link_restores_the_comparison() {
     let vr = catalog::find("vr").expect("a store").architecture();
     assert_eq!(ComparisonLink::with(&vr).stores.len(), 3);
     assert_eq!(ComparisonLink::with(&vr).stores[0], vr);
-    let own = kvs_web::model::own_store().architecture().with_program(Program::new("// é %").expect("short"));
-    assert_eq!(ComparisonLink::decode(&ComparisonLink::with(&own).encode()), Ok(ComparisonLink::with(&own)));
 }
 
 #[test]
@@ -212,7 +209,6 @@ fn invalid_links_are_rejected_with_a_clear_error() {
         ("compare?store=replicated&replicas=9000&store=raft", "must be a number"),
         ("compare?store=replicated&replicas=200&store=raft", "this link needs 200"),
         ("compare?store=replicated&fanout=9&store=raft", "fanout (9) must not exceed"),
-        ("compare?store=own&code=AAAA%&store=raft", "`code=AAAA%`"),
         ("compare?store=raft&code=AAAA&store=local", "`code=AAAA`"),
         ("compare?nonsense", "`nonsense`"),
     ] {

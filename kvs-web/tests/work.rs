@@ -67,8 +67,8 @@ fn workers_that_share_a_search_report_as_one() {
     assert_eq!(finds.merge(2, shrinking.clone()), Some(shrinking));
     assert_eq!(finds.chosen(), Some(2));
     assert_eq!(finds.merge(1, Report::Nothing(4)), None);
-    let (run, name, title, what) = Default::default();
-    let found = FoundRun { run, name, title, what, worlds: 2, steps: Vec::new(), culprit: None, attack: None };
+    let (run, name, what) = Default::default();
+    let found = FoundRun { run, name, what, worlds: 2, steps: Vec::new(), culprit: None, attack: None };
     let Some(Report::Found(merged)) = finds.merge(2, Report::Found(found)) else { panic!("nothing was found") };
     assert_eq!(merged.worlds, 4 + 3 + 2);
 }

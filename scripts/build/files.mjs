@@ -11,13 +11,10 @@ const SCRIPTS = {
   embed: "kvs-web/embed/embed.js",
   "kvs-zoo": "kvs-web/embed/kvs-zoo.js",
   playground_worker: "kvs-web/embed/worker.js",
-  playground_engine: "kvs-web/program/engine.js",
-  playground_editor: "kvs-web/program/editor.js",
-  playground_editor_rust: "kvs-web/program/rust_editor.js",
-  playground_code: "kvs-web/program/code.js",
+  playground_editor: "kvs-web/code/editor.js",
+  playground_code: "kvs-web/code/code.js",
 };
 const COPIED = ["embed.html", "kvs-zoo-frame.js", "kvs-zoo.d.ts", "add-stills.mjs"];
-const ENGINE = "@jitl/quickjs-wasmfile-release-sync/dist/emscripten-module.wasm";
 const FONTS = {
   "font_text.woff2": "@fontsource/source-serif-4/files/source-serif-4-latin-400-normal.woff2",
   "font_bold.woff2": "@fontsource/source-serif-4/files/source-serif-4-latin-600-normal.woff2",
@@ -79,21 +76,18 @@ export function excerpts(crate) {
  */
 export async function collect(rust) {
   const plugins = [provide("excerpts", rust.get("excerpts.js"))];
-  const files = new Map([
+  return new Map([
     ...(await bundle(SCRIPTS, { plugins, define: { HAS_PAGE: "true" } })),
     ...styles(),
     ...fonts(),
     ...COPIED.map((name) => [name, read(`kvs-web/embed/${name}`)]),
     ["playground_texts.txt", texts()],
     ["playground_attacks.txt", attacks()],
-    ["playground_engine.wasm", readFileSync(join(packages, ENGINE))],
     ["playground.js", (await esbuild.transform(rust.get("playground.js"), SCRIPT_OPTIONS)).code],
     ["playground_bg.wasm", rust.get("playground_bg.wasm")],
     // The types use `Symbol.dispose`, which TypeScript knows only by this library.
     ["playground.d.ts", `/// <reference lib="esnext.disposable" />\n${rust.get("playground.d.ts")}`],
   ]);
-  // The engine is started with its compiled program, and users' bundlers would look for this file in vain.
-  return files.set("playground_engine.js", files.get("playground_engine.js").replaceAll(`"${basename(ENGINE)}"`, '""'));
 }
 
 /** The files that keep their names in all releases, because authors and readers know them. */
@@ -119,8 +113,8 @@ export function withChecksum(files) {
   return named.set("kvs-zoo.js", named.get(rename("kvs-zoo.js")));
 }
 
-/** Files that few readers need, or none: the editor with its engine, the code of the stores, and those for authors. */
-const SELDOM_NEEDED = /_(engine|editor|code|attacks)|\.d\.ts$|\.mjs$|^licenses/;
+/** Files that few readers need, or none: the editor, the code of the stores, and those for authors. */
+const SELDOM_NEEDED = /_(editor|code|attacks)|\.d\.ts$|\.mjs$|^licenses/;
 
 /** Returns a service worker that keeps these files. */
 export async function serviceWorker(names) {

@@ -33,12 +33,12 @@ async function addCrates(folder, features) {
   visit(resolve.root);
 }
 
-/** Adds the packages from npm, except for those that only hold types. */
+/** Adds the packages from npm, except for the tools of the build. */
 function addPackages() {
   const { packages } = JSON.parse(readFileSync(join(modules, "../package-lock.json"), "utf8"));
   for (const [path, { dev, version, license }] of Object.entries(packages)) {
     const name = path.replace(/^node_modules\//, "");
-    if (name && !dev && !/types/.test(name)) add(`${name} ${version}`, license, join(modules, name));
+    if (name && !dev) add(`${name} ${version}`, license, join(modules, name));
   }
 }
 

@@ -6,13 +6,10 @@ import { GALLERY } from "./stills.mjs";
 import { esbuild, read, readFiles, root, run, writeFiles } from "./tools.mjs";
 
 const FROM_PAGE = /^(playground|kvs-zoo\.(css|d\.ts)|add-stills\.mjs|stills\.json|licenses\.txt)/;
-/** The command `kvs-zoo`. */
-const JUDGE = "judge draw judge_worker threads show offline process_worker processes sources challenges".split(" ");
 const COPIED = [
-  ...["LICENSE-MIT", "LICENSE-APACHE", "kvs-web/package/README.md"],
-  ...JUDGE.map((name) => `kvs-web/program/${name}.js`),
+  ...["LICENSE-MIT", "LICENSE-APACHE"],
+  ...["README.md", "command.js", "draw.js", "error.js", "offline.js"].map((name) => `kvs-web/package/${name}`),
   ...["kvs-sim/src/schedule/language.md", "book/src/reference/options.md"],
-  ...["kvs-web/program/prelude.py", "kvs-maelstrom/src/starter.js"],
 ];
 
 const [dist, folder] = process.argv.slice(2);

@@ -11,9 +11,6 @@ axe=$axe_home/node_modules/axe-core/axe.min.js
 prettier_version=3.10.3
 prettier_home=$cargo_home/prettier-$prettier_version
 prettier=$prettier_home/node_modules/.bin/prettier
-go_version=1.26.3
-zig_version=0.17.1
-compilers=$cargo_home/kvs-zoo-compilers-$go_version-$zig_version
 conda_rust_version=1.96.0
 conda_rust=$cargo_home/conda-rust-$conda_rust_version
 cd "$root"
@@ -69,11 +66,6 @@ from_conda_forge() {
     local prefix=$1
     shift
     micromamba create --yes --prefix "$prefix" --override-channels --channel conda-forge --no-deps "$@"
-}
-
-# install_go_release FOLDER VERSION
-install_go_release() {
-    micromamba create --yes --prefix "$1" --override-channels --channel conda-forge "go-nocgo=$2"
 }
 
 fail_with_log() {

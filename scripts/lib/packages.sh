@@ -2,7 +2,7 @@
 # Installs the packages from npm that the page is built with, and those of its editor. Prints their folder.
 set -euo pipefail
 
-sources=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../kvs-web/program" && pwd)
+sources=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../kvs-web" && pwd)
 # Beside the other tools, so that the next clone finds the packages there.
 home=${CARGO_HOME:-$HOME/.cargo}/kvs-zoo-editor-$(cksum <"$sources/package-lock.json" | cut -d ' ' -f 1)
 

@@ -10,6 +10,7 @@ mdbook_version=0.5.4
 oldest_wasm_pack_version=0.14.0
 oldest_mdbook_version=0.5.2
 geckodriver_version=0.37.1
+cargo_deny_version=0.19.0
 binaryen_version=132
 # Older ones cannot read what rustc emits today (the instruction table.fill).
 oldest_binaryen_version=123
@@ -45,6 +46,10 @@ set_up_geckodriver() {
     have geckodriver || install_tool "geckodriver@$geckodriver_version" geckodriver --locked
 }
 
+set_up_cargo_deny() {
+    have cargo-deny || install_tool "cargo-deny@$cargo_deny_version" cargo-deny --locked
+}
+
 # The version of a crate in the lock file.
 locked_version() {
     awk -v name="\"$1\"" \
@@ -64,6 +69,7 @@ conda_package() {
     trunk) say "trunk>=$trunk_version" ;;
     wasm-pack) say "wasm-pack>=$oldest_wasm_pack_version" ;;
     mdbook) say "mdbook>=$oldest_mdbook_version" ;;
+    geckodriver | cargo-deny) say "$1" ;;
     *) return 1 ;;
     esac
 }
@@ -133,39 +139,6 @@ set_up_npm_tools() {
 }
 
 install_from_npm() { quietly "install $2" npm install --prefix "$1" --no-audit --no-fund "$2"; }
-
-need_python() { python3 -c 'import ensurepip, venv' 2>/dev/null || need "Python with venv" python3 python3-venv; }
-
-# The compilers for users' programs in C, Go and Rust.
-set_up_compilers() {
-    [ -e "$compilers/bin/zig" ] || quietly "install Zig $zig_version" install_zig
-    set_up_go
-    set_up_wasi
-}
-
-install_zig() {
-    python3 -m venv "$compilers" &&
-        "$compilers/bin/pip" install "ziglang==$zig_version" &&
-        ln -s python-zig "$compilers/bin/zig"
-}
-
-set_up_go() {
-    [ ! -e "$compilers/bin/go" ] || return 0
-    if have micromamba; then
-        quietly "install Go $go_version" install_go_release "$compilers/go" "$go_version"
-        ln -sf ../go/bin/go "$compilers/bin/go"
-    else
-        have go || die "Go is missing; please install it, or micromamba, and run this again."
-    fi
-}
-
-# Only rustup has this target. Without it, the tests of the other languages can still run.
-set_up_wasi() {
-    local wasi=wasm32-wasip1
-    [ -d "$(rustc --print target-libdir --target $wasi)" ] ||
-        attempt "add the target $wasi by rustup" rustup target add $wasi ||
-        say "setup: rustup could not add the target $wasi, so the tests that compile Rust for it will fail."
-}
 
 remind_of_path() {
     [ "$(PATH=$path_of_the_user command -v trunk)" = "$(command -v trunk)" ] ||

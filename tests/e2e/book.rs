@@ -62,7 +62,7 @@ async fn each_link_leads_to_a_heading_or_to_a_run() {
             {
                 let run = format!(
                     "return import('../kvs-zoo.js').then(({{ playground }}) => playground())
-                         .then(async (module) => (await module.loadEditor(), new module.Run({{ run: {} }}).now >= 0))",
+                         .then((module) => new module.Run({{ run: {} }}).now >= 0)",
                     json!(route.trim_start_matches("search/"))
                 );
                 assert_eq!(page.script(&run).await, true, "{route}");

@@ -17,7 +17,7 @@ const DAMAGE_WORKERS: &str = "
             const program = JSON.stringify(new URL(script.replace('_worker', ''), location.href).href);
             const source = `
                 import init, { serve } from ${program};
-                onmessage = async ({ data: [module_or_path] }) => {
+                onmessage = async ({ data: module_or_path }) => {
                     const { memory } = await init({ module_or_path });
                     serve(self);
                     new Uint8Array(memory.buffer).fill(255);

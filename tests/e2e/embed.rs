@@ -346,10 +346,7 @@ async fn a_scene_goes_on_after_its_element_was_moved_and_ends_with_another_run()
 }
 
 #[tokio::test]
-async fn a_removed_element_is_freed() {
-    if !has_devtools() {
-        return;
-    }
+async fn a_removed_element_is_freed_in_chromium() {
     browse(WIDE, |page| {
         Box::pin(async move {
             chapter(&page).await;
@@ -502,17 +499,17 @@ async fn the_page_and_an_element_work_offline_after_the_first_visit() {
             page.go(&own.address).await;
             page.until("it is shown", "return document.querySelector('[data-node]') !== null").await;
             page.until("all of it is kept", "return navigator.serviceWorker.controller !== null").await;
-            let editor = "return document.querySelector('[data-testid=challenge]') !== null";
-            page.go(&format!("{}#own", own.address)).await;
-            page.until("the editor is shown", editor).await;
+            // The script of the code is kept only once a reader has needed it.
+            let show_code = async || {
+                page.go("about:blank").await;
+                page.go(&format!("{}#raft?seed=2", own.address)).await;
+                page.until("a run is shown", "return document.querySelector('[data-node=Berlin]') !== null").await;
+                page.click("[data-testid=open-code]").await;
+                page.until("its code is shown", "return document.querySelector('kvs-code .source') !== null").await;
+            };
+            show_code().await;
             own.close();
-            page.go("about:blank").await;
-            page.go(&format!("{}#own", own.address)).await;
-            page.until("it is shown again without a network", editor).await;
-            page.go(&format!("{}#raft?seed=2", own.address)).await;
-            page.go("about:blank").await;
-            page.go(&format!("{}#raft?seed=2", own.address)).await;
-            page.until("it is shown again", "return document.querySelector('[data-node=Berlin]') !== null").await;
+            show_code().await;
             page.go(&format!("{}embed.html?store=local", own.address)).await;
             page.until(
                 "so is a store",
@@ -526,10 +523,7 @@ async fn the_page_and_an_element_work_offline_after_the_first_visit() {
 
 #[tokio::test]
 async fn elements_work_in_an_mdbook_and_in_print() {
-    let Ok(folder) = std::env::var("KVS_ZOO_BOOK") else {
-        assert!(std::env::var_os("CI").is_none(), "there is no book; `scripts/test e2e` builds one");
-        return;
-    };
+    let folder = std::env::var("KVS_ZOO_BOOK").expect("KVS_ZOO_BOOK names the book; `scripts/test e2e` builds it");
     assert!(std::path::Path::new(&folder).join("print.html").exists(), "the book was not built");
     browse(WIDE, |page| {
         Box::pin(async move {

@@ -15,7 +15,6 @@ mod front;
 mod harness;
 mod keyboard;
 mod load;
-mod own;
 mod puzzles;
 mod releases;
 mod scenes;

@@ -12,7 +12,7 @@ async fn every_store_is_one_screen_with_its_figure_and_two_or_three_options() {
             page.visit("local").await;
             let stores = "return [...document.querySelectorAll('[data-testid=store] option')].map((it) => it.value)";
             let stores = page.script(stores).await;
-            for store in stores.as_array().expect("a list").iter().filter(|store| *store != "own") {
+            for store in stores.as_array().expect("a list") {
                 page.visit(store.as_str().expect("a name")).await;
                 let look = "const { scrollWidth, scrollHeight } = document.documentElement;
                     const stage = document.querySelector('.stage').getBoundingClientRect();

@@ -1,10 +1,9 @@
-//! From a run to a published figure: Share, its pictures, names, and a tag with a program and a schedule.
+//! From a run to a published figure: Share, its pictures, and names.
 
 use fantoccini::key::Key;
 use serde_json::{Value, json};
 
-use crate::embed::{alive, look, until};
-use crate::harness::{Page, WIDE, browse, read_empty, site};
+use crate::harness::{Page, WIDE, browse, read_empty};
 use crate::{now_us, open_run, seek};
 
 const LINK: &str = "return document.querySelector('[data-testid=link]').value";
@@ -77,26 +76,6 @@ async fn a_renamed_node_keeps_its_run_and_its_name_is_shared() {
             page.go("about:blank").await;
             page.go(link.as_str().expect("a link")).await;
             page.says("[data-node=Paris]", "x=1").await;
-        })
-    })
-    .await;
-}
-
-#[tokio::test]
-async fn a_tag_plays_a_schedule_with_a_program() {
-    browse(WIDE, |page| {
-        Box::pin(async move {
-            page.go(&format!("{}a/chapter/editor.html", site())).await;
-            let tag = r#"<kvs-zoo id="both" src="forgetful.kvs memory.js"></kvs-zoo>"#;
-            page.script(&format!("document.querySelector('main').innerHTML = {}", json!(tag))).await;
-            alive(&page, "both").await;
-            let outcomes = "run.history().map(({ outcome }) => outcome).join() === 'ok,none,7'";
-            until(&page, "both", "the scene has played", outcomes).await;
-            let says = "find('[data-testid=scene]').textContent.includes('in its own memory')";
-            assert_eq!(look(&page, "both", says).await, true);
-            // A program that answers otherwise makes the schedule fail, so it is this program that has run.
-            look(&page, "both", "void (it.src = 'forgetful.kvs constant.js')").await;
-            until(&page, "both", "it fails", "find('[data-testid=trouble]').textContent.includes('line 4')").await;
         })
     })
     .await;

@@ -145,7 +145,7 @@ async fn a_background_worker_ends_with_the_page_of_the_run_that_it_judges() {
             page.click("[data-testid=traffic]").await;
             page.choose("[data-testid=speed]", "10×").await;
             page.until("a worker judges the run", "return window.started === 1").await;
-            page.until("it has the compiled program", "return window.first[0] instanceof WebAssembly.Module").await;
+            page.until("it has the compiled program", "return window.first instanceof WebAssembly.Module").await;
             page.click("[data-testid=home]").await;
             page.until("it has ended", "return window.ended === 1").await;
         })
@@ -165,11 +165,8 @@ async fn a_run_is_exported() {
                          window.files.push(t)); return '#'; }",
             )
             .await;
-            for (id, piece) in [("json-lines", "kvs-zoo-trace"), ("mermaid", "sequenceDiagram"), ("jepsen", ":f :put")]
-            {
-                page.click(&format!("[data-testid=export-{id}]")).await;
-                page.until(id, &format!("return (window.files.at(-1) ?? '').includes(\"{piece}\")")).await;
-            }
+            page.click("[data-testid=export-jepsen]").await;
+            page.until("the history has the put", "return window.files.some((text) => text.includes(':f :put'))").await;
         })
     })
     .await;

@@ -4,7 +4,7 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { test } from "node:test";
-import { around, tokens } from "../../kvs-web/program/rust.js";
+import { around, tokens } from "../../kvs-web/code/rust.js";
 import { excerpts } from "../../scripts/build/files.mjs";
 
 const root = resolve(import.meta.dirname, "../..");

@@ -1,7 +1,7 @@
 // A listing finds its functions, its hole and its rules in the text of a file.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { functionOf, holeOf, rulesIn } from "../../kvs-web/program/listing.js";
+import { functionOf, holeOf, rulesIn } from "../../kvs-web/code/listing.js";
 
 const file = `impl Raft {
     /// Counts a vote.

@@ -1,6 +1,6 @@
 // The package as users get it: packed by npm, and installed from its tarball into an empty project.
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, relative, resolve } from "node:path";
@@ -100,6 +100,31 @@ test("the package draws its gallery, also with a store of the book", () => {
   ]) {
     run("npx", "kvs-zoo", "draw", installed(`gallery/${name}.kvs`));
     assert.ok(readFileSync(installed(`gallery/${name}.svg`), "utf8").includes(words), name);
+  }
+});
+
+test("a page for a lecture contains the program and its styles", () => {
+  writeFileSync(join(project, "talk.html"), '<script type="module" src="kvs/kvs-zoo.js"></script><kvs-zoo></kvs-zoo>');
+  run("sh", "-c", "npx kvs-zoo offline talk.html >lecture.html");
+  const page = readFileSync(join(project, "lecture.html"), "utf8");
+  assert.ok(page.startsWith('<script type="module">') && page.endsWith("</script><kvs-zoo></kvs-zoo>\n"));
+  for (const name of ["playground_bg.wasm", "kvs-zoo.css"])
+    assert.ok(page.includes(readFileSync(installed(name), "base64")), name);
+});
+
+test("an invalid command prints an error and exits with 2", () => {
+  for (const [words, why] of [
+    [[], /Usage: kvs-zoo draw/],
+    [["darw", "story.kvs"], /there is no command "darw"/],
+    [["draw"], /draw takes one file/],
+    [["draw", "nowhere.kvs"], /there is no file nowhere\.kvs/],
+    [["draw", "story.kvs", "--quickly"], /Unknown option '--quickly'/],
+    [["offline", "package.json"], /package\.json has no <script>/],
+  ]) {
+    const options = { cwd: project, encoding: "utf8" };
+    const { status, stdout, stderr } = spawnSync(process.execPath, [installed("command.js"), ...words], options);
+    assert.deepEqual([status, stdout], [2, ""], words.join(" "));
+    assert.match(stderr, why);
   }
 });
 

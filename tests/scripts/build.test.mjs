@@ -60,6 +60,6 @@ test("every file refers only to files whose names identify their contents", () =
 
 test("the program finds its parts by its own name", () => {
   const program = [...first.keys()].find((name) => /^playground-[0-9a-f]+\.js$/.test(name));
-  for (const part of ["texts.txt", "code.js", "editor.js", "worker.js"])
+  for (const part of ["texts.txt", "code.js", "attacks.txt", "worker.js"])
     assert.ok(first.has(program.replace(".js", `_${part}`)), part);
 });

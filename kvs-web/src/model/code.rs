@@ -1,13 +1,12 @@
-//! Chooses the line of code that the page shows beside the picture. `program/code.js` shows its function.
+//! Chooses the line of code that the page shows beside the picture. `code/code.js` shows its function.
 
 use std::fmt::Write;
 
 use kvs_core::process::{NodeId, SourceLine};
 use kvs_core::time::Time;
-use kvs_core::zoo::{Architecture, OptionValue};
+use kvs_core::zoo::OptionValue;
 use kvs_draw::figure::is_plain;
 use kvs_draw::player::{Player, is_periodic};
-use kvs_maelstrom::ProgramStore;
 use kvs_sim::world::Sequence;
 use kvs_sim::{Replay, Trace, TraceEntry, TraceEvent, describe};
 
@@ -45,11 +44,6 @@ pub fn place_of(line: SourceLine) -> Option<String> {
         SourceLine::Unknown => None,
         SourceLine::Compiled(location) => Some(format!("{}:{}", location.file(), location.line())),
     }
-}
-
-/// Whether a store's steps can have lines. Of users' programs, only modules report them.
-pub fn is_known(store: &Architecture) -> bool {
-    store.program().is_none_or(|program| program.as_str().starts_with("wasm:"))
 }
 
 /// Returns the line that has sent a message. None unless the message is in flight, or was sent at the present instant.
@@ -98,8 +92,7 @@ fn last_reply(trace: &[TraceEntry], run: &GuidedPlayer) -> Option<Ran> {
 /// Returns the first line that matters in a run that has just begun, so that there is code to read from the start.
 fn ahead(run: &GuidedPlayer) -> Option<Ran> {
     let recording = run.player.recording();
-    // The steps of users' programs take too long.
-    if run.player.progress() > AHEAD_MAX || recording.architecture.program().is_some() {
+    if run.player.progress() > AHEAD_MAX {
         return None;
     }
     let (mut replay, mut trace) = (Replay::new(recording, &mut ()), Trace::default());

@@ -7,7 +7,6 @@ use kvs_core::time::Time;
 use kvs_core::zoo::{Architecture, DistinctOptions, OptionError, parse_span};
 use kvs_draw::command::Speed;
 use kvs_draw::figure::Figure;
-use kvs_maelstrom::{Program, ProgramStore, has_engine};
 use kvs_sim::Recording;
 use kvs_sim::schedule::{ParseError, Schedule};
 
@@ -15,8 +14,8 @@ use crate::model::scene::Script;
 use crate::model::share::{self, Presentation, ShareError};
 
 /// The known attributes.
-pub const ATTRIBUTES: [&str; 11] =
-    ["store", "options", "seed", "schedule", "program", "run", "at", "speed", "autoplay", "figure", "code"];
+pub const ATTRIBUTES: [&str; 10] =
+    ["store", "options", "seed", "schedule", "run", "at", "speed", "autoplay", "figure", "code"];
 
 /// The end of a link that plays the run from its beginning.
 pub const REPLAY: &str = "&replay";
@@ -60,17 +59,6 @@ pub enum EmbedError {
     /// The figure is unknown.
     #[error("there is no figure `{0}`; there are network, {known}", known = Figure::ALL.map(Figure::name).join(", "))]
     Figure(String),
-    /// The run has a program, and the engine for programs is not loaded.
-    #[error(
-        "this run has a program, which needs an engine: first call `await loadEditor()`, or `setEngine` in Node.js"
-    )]
-    NoEngine,
-    /// The program is too long.
-    #[error("the program is too long: at most {max} KB", max = Program::BYTES_MAX / 1_000)]
-    LongProgram,
-    /// Only one store runs programs, and `store` names another.
-    #[error("a program needs the store `{own}`, not `{0}`", own = "own")]
-    NoProgram(&'static str),
     /// The schedule uses another store than the `store` attribute.
     #[error("this schedule is about the store `{0}`, not `{1}`")]
     OtherStore(&'static str, &'static str),
@@ -95,7 +83,7 @@ pub enum EmbedError {
 }
 
 fn store_names() -> String {
-    catalog::stores().iter().chain([crate::model::own_store()]).map(|store| store.name).collect::<Vec<_>>().join(", ")
+    catalog::stores().iter().map(|store| store.name).collect::<Vec<_>>().join(", ")
 }
 
 /// The error without the sentence about the new run: an embedded element shows none.
@@ -113,15 +101,8 @@ impl<'a> AttributeValues<'a> {
         ATTRIBUTES.iter().position(|known| *known == name).and_then(|index| self.0[index])
     }
 
-    /// Gives a store the program and the options.
-    fn apply_to(&self, mut store: Architecture) -> Result<Architecture, EmbedError> {
-        if let Some(text) = self.get("program") {
-            let program = Program::new(text).ok_or(EmbedError::LongProgram)?;
-            if store.program().is_none() {
-                return Err(EmbedError::NoProgram(store.name()));
-            }
-            store = store.with_program(program);
-        }
+    /// Gives a store the options.
+    fn apply_to(&self, store: Architecture) -> Result<Architecture, EmbedError> {
         with_options(store, self.get("options").unwrap_or_default())
     }
 
@@ -218,8 +199,8 @@ impl Start {
 
     /// Starts a run without inputs.
     fn without_inputs(written: &AttributeValues<'_>) -> Result<Self, EmbedError> {
-        let usual = if written.get("program").is_some() { crate::model::own_store() } else { catalog::default_store() };
-        let architecture = written.apply_to(named_store(written)?.unwrap_or(usual).page_architecture())?;
+        let store = named_store(written)?.unwrap_or_else(catalog::default_store);
+        let architecture = written.apply_to(store.page_architecture())?;
         let recording = Recording::new(architecture, seed(written)?.unwrap_or(1));
         Ok(Self::new(recording, Time::ZERO))
     }
@@ -252,7 +233,6 @@ impl Start {
             schedule.seed = seed;
             schedule.fixed.iter_mut().for_each(|fixed| fixed.seed = seed);
         }
-        check_engine(&schedule.architecture)?;
         let script = Script::new(&schedule).map_err(|failure| EmbedError::Failed(failure.to_string()))?;
         let (recording, end) = script.first_run();
         let start = Self::new(recording.clone(), end);
@@ -263,11 +243,6 @@ impl Start {
             ..start
         })
     }
-}
-
-/// Returns an error if the store has a program that nothing can execute. Its run would look as if no server answered.
-pub fn check_engine(store: &Architecture) -> Result<(), EmbedError> {
-    if store.program().is_some() && !has_engine() { Err(EmbedError::NoEngine) } else { Ok(()) }
 }
 
 /// The lines of a schedule up to the one that names the store. Empty if none does.
@@ -286,13 +261,6 @@ fn named_store(written: &AttributeValues<'_>) -> Result<Option<&'static kvs_core
 fn seed(written: &AttributeValues<'_>) -> Result<Option<u64>, EmbedError> {
     let parse = |text: &str| text.parse().map_err(|_| EmbedError::Value("seed", "a whole number", short(text)));
     written.get("seed").map(parse).transpose()
-}
-
-/// Returns the store that runs a program, with options such as `replicas=5`. Unlike [`Start::parse`], it needs no
-/// schedules, so workers don't have to download their code.
-pub fn program_store(program: &str, options: &str) -> Result<Architecture, EmbedError> {
-    let program = Program::new(program.trim()).ok_or(EmbedError::LongProgram)?;
-    with_options(crate::model::own_store().architecture().with_program(program), options)
 }
 
 /// Sets options such as `replicas=5 loss=10%`.
@@ -359,14 +327,6 @@ C2: get x -> R3 expect none";
     }
 
     #[test]
-    fn the_program_attribute_selects_the_store_own() {
-        let start = parse(&[("program", "let x;"), ("options", "replicas=5")]).expect("it is valid");
-        let architecture = start.recording.architecture;
-        assert_eq!((architecture.name(), architecture.servers), ("own", 5));
-        assert_eq!(architecture.program().map(Program::as_str), Some("let x;"));
-    }
-
-    #[test]
     fn options_apply_before_the_names_in_a_schedule_are_resolved() {
         let text = "zoo replicated\ncut R1 | R5\nC4: put x=1 -> R5 expect ok";
         let start = parse(&[("schedule", text), ("options", "replicas=5 clients=4")]).expect("it has these nodes");
@@ -391,11 +351,9 @@ C2: get x -> R3 expect none";
 
     #[test]
     fn invalid_attributes_are_rejected_with_a_clear_error() {
-        let long = "x".repeat(Program::BYTES_MAX + 1);
         let cases: &[(&[(&str, &str)], &str)] = &[
             (&[("stroe", "local")], "there is no attribute `stroe`; there are store, options"),
             (&[("store", "elephant")], "there is no store `elephant`; there are local,"),
-            (&[("store", "elephant")], "dynamo, own"),
             (&[("figure", "pie")], "there is no figure `pie`; there are network, time,"),
             (&[("seed", "many")], "`seed` must be a whole number, not `many`"),
             (&[("options", "replicas")], "`options` must be"),
@@ -406,9 +364,6 @@ C2: get x -> R3 expect none";
                 &[("schedule", STALE_READ), ("store", "local")],
                 "this schedule is about the store `replicated`, not `local`",
             ),
-            (&[("program", "let x;"), ("schedule", "run 1s")], "a program needs the store `own`, not `replicated`"),
-            (&[("program", "let x;"), ("store", "raft")], "a program needs the store `own`, not `raft`"),
-            (&[("program", &long)], "the program is too long: at most 400 KB"),
             (&[("run", "replicated?run=AAAA")], "This link is damaged"),
             (&[("schedule", "jump")], "line 1, column 1"),
             (&[("schedule", "get x -> R1 expect 1")], "line 1: expected 1, found none"),

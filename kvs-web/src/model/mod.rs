@@ -1,6 +1,10 @@
 //! The part of the page that needs no browser: it judges runs, and reads links and scenes.
 //!
 //! It compiles without the feature `ui`, so it can't use Yew or a web API, and is tested natively.
+//!
+//! - `guide` has the run that components share, and `scene` the reader's place in a scene, with its task and draft.
+//! - `work` is the long work of web workers: searches, judging, explanations and load curves.
+//! - `route`, `share` and `embed` read addresses, links, and the attributes of `<kvs-zoo>`.
 
 pub mod anomaly;
 pub mod clerk_thoughts;
@@ -25,12 +29,6 @@ pub mod work;
 /// Sets the list of stores for a program that shows them as the page does: with plain names, such as Alice and Berlin.
 pub fn install(stores: Vec<kvs_core::zoo::Store>) -> Result<(), kvs_core::catalog::InstallError> {
     kvs_core::catalog::install(stores.into_iter().map(|store| store.with_plain_names()).collect())
-}
-
-/// Returns the store whose servers run a user's program. Links and schedules can name it after the first call.
-pub fn own_store() -> &'static kvs_core::zoo::Store {
-    static OWN: std::sync::OnceLock<kvs_core::zoo::Store> = std::sync::OnceLock::new();
-    kvs_core::catalog::add_unlisted(OWN.get_or_init(kvs_maelstrom::store))
 }
 
 /// Turns a text into a sentence: adds a period unless it is a question, and capitalizes the first word unless it

@@ -13,8 +13,6 @@
 //!
 //! To add a page, add a variant to [`Route`], a line to [`Route::parse`] and an arm to `ui::root::Root`.
 
-use kvs_maelstrom::ProgramStore;
-
 use std::rc::Rc;
 
 use kvs_core::catalog;
@@ -86,15 +84,6 @@ impl Route {
                 Ok(opening.into_start())
             }
             _ => Ok(Start::link(fragment)?),
-        }
-    }
-
-    /// Whether the page runs a program of the user's own, which needs an engine.
-    pub fn needs_engine(&self) -> bool {
-        match self {
-            Self::Front | Self::Stores => false,
-            Self::Run(start) => start.recording.architecture.program().is_some(),
-            Self::Comparison(link) => link.stores.iter().any(|store| store.program().is_some()),
         }
     }
 

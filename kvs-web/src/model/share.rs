@@ -2,9 +2,9 @@
 //!
 //! Example: `replicated?v=1&seed=42&replicas=5&at=1.25s&run=…&sum=…`. Everything but `run` and `code` is readable.
 //! `run` holds the inputs, each as (time since the previous input, events at that instant, input), encoded with
-//! postcard, deflated if that is shorter, in base64url. `code` is the reader's program or listing, deflated in the
-//! same way. `back`, `figure` and `hide` are the [`Presentation`]. `sum` is a checksum of everything before it, so that
-//! a damaged link is rejected instead of showing another run.
+//! postcard, deflated if that is shorter, in base64url. `code` is the reader's listing, deflated in the same way.
+//! `back`, `figure` and `hide` are the [`Presentation`]. `sum` is a checksum of everything before it, so that a
+//! damaged link is rejected instead of showing another run.
 
 use std::fmt::Write;
 use std::rc::Rc;
@@ -14,7 +14,6 @@ use kvs_core::catalog;
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::{Architecture, DistinctOptions, GivenNames, OptionError, Store, parse_span};
 use kvs_draw::figure::Figure;
-use kvs_maelstrom::{Program, ProgramStore};
 use kvs_sim::moves::Move;
 use kvs_sim::world::Moment;
 use kvs_sim::{Input, Recording, Sim};
@@ -22,8 +21,10 @@ use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh64::xxh64;
 
 const VERSION: &str = "1";
-/// The longest link accepted, in bytes: a program that can't be compressed, in base64, and the rest.
-pub(super) const LENGTH_MAX: usize = Program::BYTES_MAX / 3 * 4 + 200_000;
+/// The longest link accepted, in bytes.
+pub(super) const LENGTH_MAX: usize = 750_000;
+/// The most bytes that a listing may decompress to. The interpreter accepts fewer.
+const CODE_MAX: usize = 100_000;
 /// The most bytes that the inputs may decompress to.
 const UNPACKED_MAX: usize = 4_000_000;
 /// The longest schedule in a link, in bytes.
@@ -113,7 +114,7 @@ pub fn encode_presented(recording: &Recording, at: Time, presentation: &Presenta
     if !architecture.names.is_empty() {
         add(GivenNames::OPTION, &architecture.names.to_string());
     }
-    if let Some(code) = encode_program(architecture) {
+    if let Some(code) = encode_source(architecture) {
         add("code", &code);
     }
     if at > Time::ZERO {
@@ -207,7 +208,7 @@ pub fn decode(fragment: &str) -> Result<(Recording, Time), ShareError> {
             "seed" => recording.seed = value.parse().map_err(|_| ShareError::BadPart("seed"))?,
             "at" => at = parse_span(&value).map(|span| Time::ZERO + span).ok_or(ShareError::BadPart("at"))?,
             "code" if takes_code(&recording.architecture) => {
-                recording.architecture.protocol.set_source(decode_program(&value)?.as_str());
+                recording.architecture.protocol.set_source(&decode_source(&value)?);
             }
             "run" => run = Some(Base64UrlUnpadded::decode_vec(&value).map_err(|_| ShareError::Damaged)?),
             "sum" => {
@@ -244,20 +245,19 @@ pub fn decode(fragment: &str) -> Result<(Recording, Time), ShareError> {
 
 /// Whether a reader can write the code of a store.
 pub(super) fn takes_code(store: &Architecture) -> bool {
-    store.program().is_some() || kvs_interpreter::listing(store).is_some()
+    kvs_interpreter::listing(store).is_some()
 }
 
-/// Returns the reader's code, as links contain it. None if there is none, or if it is the program that she begins with.
-pub(super) fn encode_program(architecture: &Architecture) -> Option<String> {
-    let code = architecture.protocol.source().filter(|code| *code != Program::default().as_str())?;
+/// Returns the reader's code, as links contain it. None if the compiled store runs.
+pub(super) fn encode_source(architecture: &Architecture) -> Option<String> {
+    let code = architecture.protocol.source()?;
     Some(Base64UrlUnpadded::encode_string(&deflated(code.as_bytes())))
 }
 
-/// Reverses [`encode_program`].
-pub(super) fn decode_program(code: &str) -> Result<Program, ShareError> {
+/// Reverses [`encode_source`].
+pub(super) fn decode_source(code: &str) -> Result<String, ShareError> {
     let code = Base64UrlUnpadded::decode_vec(code).map_err(|_| ShareError::Damaged)?;
-    let code = String::from_utf8(inflated(&code, Program::BYTES_MAX)?).map_err(|_| ShareError::Damaged)?;
-    Program::new(&code).ok_or(ShareError::Damaged)
+    String::from_utf8(inflated(&code, CODE_MAX)?).map_err(|_| ShareError::Damaged)
 }
 
 fn checksum(text: &str) -> String {
@@ -461,27 +461,11 @@ mod tests {
     }
 
     #[test]
-    fn a_link_contains_the_program() {
-        let mut recording = Recording::new(crate::model::own_store().architecture(), 1);
-        assert!(!encode(&recording, Time::ZERO).contains("code="), "the starter program is left out");
-        for code in ["", "// é\nlet a;", &"console.log(1);\n".repeat(1_000)] {
-            recording.architecture = recording.architecture.with_program(Program::new(code).expect("short"));
-            let link = encode(&recording, Time::ZERO);
-            assert!(link.len() < 500, "{link}");
-            assert_eq!(decode(&link), Ok((recording.clone(), Time::ZERO)));
-        }
-        // A WebAssembly module is such a text. Compressed, it is hardly shorter.
-        let mut state = 1_u32;
-        let mut random = || {
-            state = state.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
-            char::from(b'0' + u8::try_from(state >> 26).expect("6 bits"))
-        };
-        let longest: String = (0..Program::BYTES_MAX).map(|_| random()).collect();
-        recording.architecture = recording.architecture.with_program(Program::new(&longest).expect("short"));
-        assert_eq!(decode(&encode(&recording, Time::ZERO)), Ok((recording.clone(), Time::ZERO)));
-        assert_eq!(decode("own?code=AAAA%"), Err(ShareError::Damaged));
-        let bomb = Base64UrlUnpadded::encode_string(&deflated(&vec![b' '; Program::BYTES_MAX + 1]));
-        assert_eq!(decode(&format!("own?code={bomb}")), Err(ShareError::Damaged));
+    fn code_that_is_damaged_too_long_or_for_a_built_in_store_is_rejected() {
+        let spaces = |count| Base64UrlUnpadded::encode_string(&deflated(&vec![b' '; count]));
+        assert_eq!(decode_source(&spaces(CODE_MAX)), Ok(" ".repeat(CODE_MAX)));
+        assert_eq!(decode_source(&spaces(CODE_MAX + 1)), Err(ShareError::Damaged));
+        assert_eq!(decode_source("AAAA%"), Err(ShareError::Damaged));
         assert!(decode("raft?code=AAAA").is_err(), "its servers are built in");
     }
 

@@ -12,7 +12,7 @@ pub fn scene(schedule: &str) -> String {
     format!("{SCRIPT}\n<div><kvs-zoo schedule='\n{schedule}\n'>Write a caption here.</kvs-zoo></div>")
 }
 
-/// Returns an element that shows the run of an address fragment, which can contain a program.
+/// Returns an element that shows the run of an address fragment, which can contain a reader's code.
 pub fn run(fragment: &str) -> String {
     format!("{SCRIPT}\n<div><kvs-zoo run=\"{}\">Write a caption here.</kvs-zoo></div>", in_attribute(fragment))
 }

@@ -21,7 +21,7 @@ extern "C" {
 }
 
 thread_local! {
-    /// How often loading a script has failed.
+    /// How often loading the script of `<kvs-code>` has failed.
     static FAILURES: Cell<u32> = const { Cell::new(0) };
 }
 
@@ -63,12 +63,15 @@ pub(crate) fn has_code() -> bool {
 /// Loads the script that defines `<kvs-code>`, and has the source code of the stores. The error is a message to show to
 /// the user.
 pub(crate) async fn code() -> Result<(), &'static str> {
-    let loaded = Promise::new(&mut |done, failed| add_script("code", Some(&done), &failed));
-    wait_for_script(loaded, "The code could not be loaded. Is there a connection to the network?").await
+    let loaded = Promise::new(&mut |done, failed| add_code_script(&done, &failed));
+    JsFuture::from(loaded).await.map(drop).map_err(|_| {
+        FAILURES.set(FAILURES.get() + 1);
+        "The code could not be loaded. Is there a connection to the network?"
+    })
 }
 
-/// Adds a module of this program to the page. Calls `done` when it has run.
-pub(super) fn add_script(part: &str, done: Option<&Function>, failed: &Function) {
+/// Adds the script of `<kvs-code>` to the page. Calls `done` when it has run.
+fn add_code_script(done: &Function, failed: &Function) {
     let add = || {
         let document = web_sys::window()?.document()?;
         let script: HtmlScriptElement = document.create_element("script").ok()?.dyn_into().ok()?;
@@ -77,9 +80,9 @@ pub(super) fn add_script(part: &str, done: Option<&Function>, failed: &Function)
             0 => String::new(),
             failures => format!("?{failures}"),
         };
-        script.set_src(&address_of(&format!("{part}.js{attempt}")));
+        script.set_src(&address_of(&format!("code.js{attempt}")));
         script.set_type("module");
-        script.set_onload(done);
+        script.set_onload(Some(done));
         script.set_onerror(Some(failed));
         document.head()?.append_child(&script).ok()
     };
@@ -87,12 +90,4 @@ pub(super) fn add_script(part: &str, done: Option<&Function>, failed: &Function)
         // Rejecting a promise doesn't throw.
         let _undefined = failed.call0(&JsValue::NULL);
     }
-}
-
-/// Waits until a script is loaded. If that fails, returns the message, and the next attempt gets a new address.
-pub(super) async fn wait_for_script(loaded: Promise, message: &'static str) -> Result<(), &'static str> {
-    JsFuture::from(loaded).await.map(|_| ()).map_err(|_| {
-        FAILURES.set(FAILURES.get() + 1);
-        message
-    })
 }

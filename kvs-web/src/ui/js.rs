@@ -3,7 +3,6 @@
 //! Times are milliseconds of simulated time. Errors are thrown as an `Error` with a one-sentence message and leave the
 //! run unchanged.
 
-pub mod judge;
 mod view;
 
 use std::cell::{Cell, RefCell};
@@ -24,12 +23,11 @@ use wasm_bindgen::prelude::*;
 use web_sys::Element;
 use yew::Callback;
 
-use crate::model::embed::{ATTRIBUTES, Start, check_engine, with_options};
+use crate::model::embed::{ATTRIBUTES, Start, with_options};
 use crate::model::guide::GuidedPlayer;
 use crate::model::sentence;
 use crate::ui::app::{Embedded, Msg};
 use crate::ui::element::Mounted;
-use crate::ui::program;
 use crate::ui::shared_player::SharedPlayer;
 
 #[wasm_bindgen(typescript_custom_section)]
@@ -404,8 +402,7 @@ fn parse(start: Option<&Object>) -> Result<Start, JsError> {
         }
     }
     let pairs = pairs.iter().map(|(name, value)| (name.as_str(), value.as_str()));
-    let start = Start::parse(pairs).and_then(|start| check_engine(&start.recording.architecture).map(|()| start));
-    start.map_err(|error| wrong(&error.to_string()))
+    Start::parse(pairs).map_err(|error| wrong(&error.to_string()))
 }
 
 /// The attributes that a `<kvs-zoo>` element accepts.
@@ -418,13 +415,6 @@ pub fn attributes() -> Vec<String> {
 #[wasm_bindgen]
 pub fn stores() -> Vec<String> {
     catalog::stores().iter().map(|store| store.name.into()).collect()
-}
-
-/// Loads the engine and the editor for users' programs, unless they are loaded already. A run of the store `own` needs
-/// them.
-#[wasm_bindgen(js_name = loadEditor)]
-pub async fn load_editor() -> Result<(), JsError> {
-    program::load().await.map_err(wrong)
 }
 
 fn check_size(width: f64, height: f64) -> Result<(), JsError> {

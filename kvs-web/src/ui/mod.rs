@@ -1,5 +1,8 @@
 //! The user interface: Yew components, the painter, and everything else that uses web APIs. It shows the
 //! [`model`](crate::model).
+//!
+//! `app` shows one run, on its page or in a chapter, and `panels` has a file for each of its panels. `painter` puts a
+//! picture into the page, and changes only what differs. `worker` starts web workers, and `js` is the API for scripts.
 
 pub mod app;
 mod canvas;
@@ -14,7 +17,6 @@ mod nav;
 pub mod painter;
 mod panels;
 mod panic;
-pub mod program;
 pub mod root;
 pub mod saved;
 pub mod shared_player;
@@ -31,7 +33,6 @@ pub fn start(stores: Vec<Store>) {
     if let Err(why) = crate::model::install(stores) {
         panic!("{why}");
     }
-    crate::model::own_store();
     let page = web_sys::window().and_then(|window| window.document());
     if let Some(root) = page.and_then(|page| page.get_element_by_id("kvs-zoo-page")) {
         yew::Renderer::<root::Root>::with_root(root).render();

@@ -12,7 +12,6 @@ use crate::ui::app::{App, Arrival, Place, name_page};
 use crate::ui::compare::page::ComparisonPage;
 use crate::ui::focus::FocusKeeper;
 use crate::ui::front::Front;
-use crate::ui::panels::with_texts::WithEngine;
 use crate::ui::stores::Stores;
 
 /// Delay between a change on the page and the update of the address.
@@ -104,7 +103,7 @@ fn Page(address: &Address) -> Html {
         // The app sets the title itself, since it depends on the store.
         Route::Run(_) => {}
     });
-    let page = match &**route {
+    match &**route {
         Route::Front => html! { <Front /> },
         Route::Stores => html! { <Stores /> },
         Route::Comparison(link) => {
@@ -114,6 +113,5 @@ fn Page(address: &Address) -> Html {
             let arrival = Arrival { number: address.number, start: start.clone(), trouble: trouble.clone() };
             html! { <App place={Place::Page(arrival)} /> }
         }
-    };
-    html! { <WithEngine needed={route.needs_engine()}>{ page }</WithEngine> }
+    }
 }

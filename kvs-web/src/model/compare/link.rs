@@ -2,8 +2,7 @@
 //!
 //! `compare?scenario=partition&seed=3&store=replicated&replicas=5&store=raft&at=4.2s`.
 //!
-//! Options belong to the `store` before them, and so does `code`,
-//! the program of a user's own store.
+//! Options belong to the `store` before them, and so does `code`, a reader's text of its listing.
 
 use std::fmt::Write;
 
@@ -113,7 +112,7 @@ impl ComparisonLink {
             for (option, value) in store.changes_since(&store.with_page_options()) {
                 add(option.name, &value.to_string());
             }
-            if let Some(code) = share::encode_program(store) {
+            if let Some(code) = share::encode_source(store) {
                 add("code", &code);
             }
         }
@@ -153,7 +152,7 @@ impl ComparisonLink {
                 }
                 "code" => {
                     let store = link.stores.last_mut().filter(|store| share::takes_code(store)).ok_or_else(bad)?;
-                    store.protocol.set_source(share::decode_program(&value).map_err(|_| bad())?.as_str());
+                    store.protocol.set_source(&share::decode_source(&value).map_err(|_| bad())?);
                 }
                 option => link.stores.last_mut().ok_or_else(bad)?.set(option, &value)?,
             }

@@ -14,11 +14,10 @@ use crate::model::texts;
 pub const CHAPTERS: &str = include_str!("chapters.html");
 
 /// The links of the navigation bar: title, address, and the name in tests.
-pub const LINKS: [(&str, &str, &str); 4] = [
+pub const LINKS: [(&str, &str, &str); 3] = [
     ("Book", "book/index.html", "to-book"),
     ("Stores", "#stores", "to-stores"),
     ("Compare", "#compare", "to-comparison"),
-    ("Workshop", "#own?workload=echo&replicas=1&faults=none", "own"),
 ];
 
 /// What the page is, in a sentence.

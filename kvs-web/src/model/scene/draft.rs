@@ -7,7 +7,7 @@ use kvs_core::zoo::{Architecture, OptionValue};
 use kvs_interpreter::{Error, Listing};
 use kvs_sim::schedule::{Hole, Idea};
 
-/// The lines before and after a hole. `program/listing.js` looks for them.
+/// The lines before and after a hole. `code/listing.js` looks for them.
 const MARKS: [&str; 2] = ["// Your code begins here.", "// Your code ends here."];
 
 /// Where the text of a [`Draft`] comes from.

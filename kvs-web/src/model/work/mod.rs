@@ -36,20 +36,6 @@ pub enum Job {
     Load(Vec<String>),
 }
 
-impl Job {
-    /// Whether the job runs a program of the user's own. Such a job needs a worker that has loaded the engine for
-    /// programs.
-    pub fn needs_engine(&self) -> bool {
-        match self {
-            Self::Search(Search { run, .. })
-            | Self::Attacks(Attacks { search: Search { run, .. }, .. })
-            | Self::Check(Check { run, .. })
-            | Self::Explain(Explain { run, .. }) => run.split('?').next() == Some("own"),
-            Self::Load(_) => false,
-        }
-    }
-}
-
 /// A message from the worker to the page.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Report {

@@ -4,9 +4,8 @@ use kvs_core::op::KVSOperation;
 use kvs_core::process::NodeId;
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::{Architecture, Guarantee};
-use kvs_maelstrom::ProgramStore;
 use kvs_sim::check::{Anomaly, AnomalyKind};
-use kvs_sim::explore::{Breach, Finding, Hunt, NO_REPLY, Tally, shrink, with_plain_data};
+use kvs_sim::explore::{Breach, Finding, Hunt, Tally, shrink, with_plain_data};
 use kvs_sim::moves::{Attack, Move, Play, in_story, reduce};
 use kvs_sim::puzzle::Puzzle;
 use kvs_sim::schedule::{Front, Statement};
@@ -47,9 +46,6 @@ impl Search {
     pub fn without_result(&self, architecture: &Architecture, worlds: u32) -> String {
         let hunt = self.hunt(architecture.clone());
         let (setting, target) = (hunt.setting(), hunt.target());
-        if architecture.program().is_some() {
-            return format!("✓ Passed: all replies were right in {worlds} runs ({setting}).");
-        }
         format!("{worlds} random runs ({setting}). None broke {target}.")
     }
 }
@@ -61,8 +57,6 @@ pub struct FoundRun {
     pub run: String,
     /// The name of the guarantee or invariant.
     pub name: String,
-    /// A short heading, such as "No reply" or "Linearizable: broken".
-    pub title: String,
     /// The violation, in a sentence.
     pub what: String,
     /// The number of random runs tried.
@@ -130,15 +124,10 @@ const WATCHED: Span = Span::from_ms(150);
 impl FoundRun {
     pub(super) fn new(finding: &Finding, attack: Option<&Attack>, worlds: u32) -> Self {
         let Finding { breach, recording, at } = finding;
-        let name = breach.name();
-        // The names of a program's failures, such as "No reply", say what is wrong. Those of guarantees and invariants
-        // don't.
-        let is_failure = recording.architecture.program().is_some() && matches!(breach, Breach::Invariant(_));
         let Story { steps, culprit, .. } = Story::new(finding);
         Self {
             run: share::encode(recording, *at),
-            name: name.into(),
-            title: if is_failure { name.into() } else { format!("{name}: broken") },
+            name: breach.name().into(),
             what: attack.map_or(finding, |attack| &attack.finding).outcome(),
             worlds,
             steps: steps.into_iter().map(FoundStep::from).collect(),
@@ -148,14 +137,9 @@ impl FoundRun {
     }
 
     /// Returns the run, and where its replay starts: shortly before the guarantee breaks, but after all other
-    /// violations, because the replay would pause there. If a client gets no reply, the replay starts with the client's
-    /// request.
+    /// violations, because the replay would pause there.
     pub fn replay(&self) -> Result<(Recording, Time), ShareError> {
         let (recording, at) = share::decode(&self.run)?;
-        if let Some((request, _)) = recording.inputs().last().filter(|_| self.name == NO_REPLY) {
-            let start = request.time;
-            return Ok((recording, start));
-        }
         let belongs =
             |anomaly: &Anomaly| anomaly.kind == AnomalyKind::LostWrite || anomaly.guarantee.title() == self.name;
         let violations = violations(&recording, at);
@@ -181,7 +165,7 @@ pub fn search(order: &Search, report: &mut impl FnMut(Report)) {
     let mut tally = Tally::default();
     for tried in 0..order.worlds {
         let seed = u64::from(order.seed) + u64::from(tried);
-        if let Some(finding) = hunt.world_counted(seed, &mut tally) {
+        if let Some(finding) = hunt.run_counted(seed, &mut tally) {
             let found = smallest(&finding, &order.story, tried + 1, report);
             return report(Report::Found(found));
         }

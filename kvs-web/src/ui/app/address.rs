@@ -3,14 +3,11 @@
 use std::rc::Rc;
 
 use kvs_core::time::Time;
-use kvs_maelstrom::{Program, ProgramStore};
-use kvs_sim::Recording;
 use yew::prelude::*;
 
 use super::{App, Drawer, Place};
 use crate::model::embed::Start;
 use crate::model::guide::GuidedPlayer;
-use crate::ui::program;
 use crate::ui::root::update_address;
 use kvs_draw::command::Command;
 use kvs_draw::player::{Changes, CommandError};
@@ -40,34 +37,15 @@ impl Default for Arrival {
 }
 
 impl Arrival {
-    /// Returns the run. If the address names only a store of the user's own, its program is the one that the user wrote
-    /// last.
-    fn recording(&self) -> Recording {
-        let Start { recording, at, .. } = &*self.start;
-        let has_run = *at > Time::ZERO || !recording.inputs().is_empty();
-        let mut recording = recording.clone();
-        if !has_run && recording.architecture.program() == Some(&Program::default()) {
-            recording.architecture = program::recall(recording.architecture);
-        }
-        if recording.architecture.program().is_some()
-            && let Some(program) = program::typed_late()
-        {
-            recording.architecture = recording.architecture.with_program(program);
-        }
-        recording
-    }
-
     pub(super) fn open(&self, run: &mut GuidedPlayer) -> Result<Changes, CommandError> {
-        let Start { at, steps_back, speed, autoplay, .. } = &*self.start;
-        let load = Command::Load(Box::new(self.recording()), *at);
+        let Start { recording, at, steps_back, speed, autoplay, .. } = &*self.start;
+        let load = Command::Load(Box::new(recording.clone()), *at);
         let commands = [load, Command::StepsBack(*steps_back), Command::SetSpeed(*speed)];
         let play = (*autoplay && !run.is_still).then_some(Command::Play);
         run.direct(&self.start);
         let changes = run.arrive(commands.into_iter().chain(play))?;
         let is_new = *at == Time::ZERO && run.player.recording().inputs().is_empty() && run.scene.is_none();
-        // A reader's program may be unfinished.
-        let warms_up = is_new && run.player.architecture().program().is_none();
-        Ok(if warms_up { changes.and(run.warm_up()?) } else { changes })
+        Ok(if is_new { changes.and(run.warm_up()?) } else { changes })
     }
 }
 

@@ -1,14 +1,13 @@
 //! The layout of a run without a scene in a chapter. Panels that don't fit beside text are collapsed.
 
 use kvs_core::time::Time;
-use kvs_maelstrom::ProgramStore;
 use yew::prelude::*;
 
 use super::turns::PanelGroup;
 use super::{App, Embedded, Msg};
 use crate::model::guide::GuidedPlayer;
 use crate::ui::panels::disclosure::Disclosure;
-use crate::ui::panels::{guarantees, notice, operations, program, transport};
+use crate::ui::panels::{guarantees, notice, operations, transport};
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
 
@@ -23,14 +22,10 @@ impl App {
             }
         });
         let title = store.read(|player| player.architecture().info().title);
-        let has_program = store.read(|player| player.architecture().program().is_some());
         let has_figure = store.guided(|run| run.figure.is_some());
         html! {
             <div class={classes!("page", "compact", has_figure.then_some("figure-alone"))} data-testid="embedded">
                 { notice::notice(self.notice.as_ref(), ctx.link().callback(|()| Msg::Notice(None))) }
-                if has_program { { self.turns.show(PanelGroup::Program, || html! {
-                    <program::ProgramPanel store={store.clone()} send={send.clone()} />
-                }) } }
                 { self.stage(ctx) }
                 if has_figure { { self.figure_frame(ctx) } }
                 { self.code(ctx) }

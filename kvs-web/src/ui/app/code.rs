@@ -18,7 +18,7 @@ impl App {
 
     fn code_frame(&self, ctx: &Context<Self>) -> Option<Html> {
         let is_on_page = ctx.props().embedded().is_none() && !self.has_scene();
-        let is_open = self.drawers.contains(&Drawer::Code) && self.offers(Drawer::Code);
+        let is_open = self.drawers.contains(&Drawer::Code);
         let follows = is_open || self.store.guided(|run| run.shows_code);
         let selected = match self.selection {
             Selection::Message(id) if follows || is_on_page => self.store.read(|player| code::of_message(player, id)),

@@ -1,13 +1,11 @@
 //! The panels that open beside the pictures, and the buttons that open them.
 
-use kvs_maelstrom::ProgramStore;
 use wasm_bindgen::JsCast;
 use web_sys::{Element, EventTarget, HtmlElement};
 use yew::prelude::*;
 
 use super::turns::PanelGroup;
 use super::{App, Msg};
-use crate::model::code;
 use crate::model::compare::ComparisonLink;
 use crate::ui::panels::{
     guarantees, help, inspector, load, log, operations, options, schedule, search, share, verdict,
@@ -79,25 +77,16 @@ impl App {
         self.drawers.iter().copied().find(|drawer| drawer.words().0 == name)
     }
 
-    /// Whether a drawer makes sense for this run. An editor has a search of its own.
-    pub(super) fn offers(&self, drawer: Drawer) -> bool {
-        self.store.guided(|run| match drawer {
-            Drawer::Search | Drawer::Load => run.player.architecture().program().is_none(),
-            Drawer::Code => code::is_known(run.player.architecture()),
-            _ => true,
-        })
-    }
-
     /// Returns the button that opens a drawer. One in the menu closes that.
     pub(super) fn opener(&self, ctx: &Context<Self>, drawer: Drawer) -> Html {
         let (name, label) = drawer.words();
         let menu = (drawer.is_dialog() || drawer == Drawer::Load).then_some("more");
-        html! { if self.offers(drawer) {
+        html! {
             <button class="opener" data-testid={format!("open-{name}")}
                 aria-expanded={self.drawers.contains(&drawer).to_string()}
                 popovertarget={menu} popovertargetaction={menu.map(|_| "hide")}
                 onclick={ctx.link().callback(move |_: MouseEvent| Msg::Toggle(drawer))}>{ label }</button>
-        } }
+        }
     }
 
     /// Returns the buttons beside the time controls.
@@ -123,7 +112,7 @@ impl App {
 
     /// Returns the open drawers, the newest first.
     pub(super) fn open_drawers(&self, ctx: &Context<Self>) -> Html {
-        let open = self.drawers.iter().copied().filter(|drawer| *drawer != Drawer::Code && self.offers(*drawer));
+        let open = self.drawers.iter().copied().filter(|drawer| *drawer != Drawer::Code);
         open.map(|drawer| {
             let (name, label) = drawer.words();
             let onclick = ctx.link().callback(move |_: MouseEvent| Msg::Toggle(drawer));
@@ -172,10 +161,7 @@ impl App {
                     <h2>{ "Load curve" }</h2><load::LoadCurves stores={vec![architecture()]} />
                 </section>
             },
-            Drawer::Schedule => {
-                let program = architecture().program().cloned();
-                html! { <schedule::ScheduleDialog {program} {send} {on_close} /> }
-            }
+            Drawer::Schedule => html! { <schedule::ScheduleDialog {send} {on_close} /> },
             Drawer::Help => help::help(&architecture(), on_close),
         }
     }

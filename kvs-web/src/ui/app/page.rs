@@ -2,7 +2,6 @@
 //! drawers and a figure are in a column beside the stage.
 
 use kvs_core::catalog;
-use kvs_maelstrom::ProgramStore;
 use yew::prelude::*;
 
 use super::turns::PanelGroup;
@@ -11,24 +10,17 @@ use crate::model::front::HEADLINE;
 use crate::ui::nav::nav;
 use crate::ui::panels::options::MainOptions;
 use crate::ui::panels::verdict::Verdict;
-use crate::ui::panels::{anomaly, notice, open_list, program, transport, value_of};
+use crate::ui::panels::{anomaly, notice, open_list, transport, value_of};
 
 impl App {
     pub(super) fn page(&self, ctx: &Context<Self>) -> Html {
         let send = ctx.link().callback(Msg::Command);
-        let has_program = self.store.read(|player| player.architecture().program().is_some());
-        let section = if has_program { "Workshop" } else { "Stores" };
-        let class = classes!("page", "lab", has_program.then_some("with-program"));
         html! {
-            <div {class}>
-                { nav(section) }
+            <div class="page lab">
+                { nav("Stores") }
                 { notice::notice(self.notice.as_ref(), ctx.link().callback(|()| Msg::Notice(None))) }
                 <main>
                     { self.headline(ctx) }
-                    if has_program { { self.turns.show(PanelGroup::Program, || html! {
-                        <program::ProgramPanel store={self.store.clone()} send={send.clone()} />
-                    }) } }
-                    if has_program { { self.code(ctx) } }
                     { self.stage(ctx) }
                     <div class="verdict-line">{ self.verdict(ctx) }{ self.opener(ctx, Drawer::Guarantees) }</div>
                     { self.time_bar(ctx) }
@@ -41,7 +33,7 @@ impl App {
                     <div class="side">
                         { self.anomaly_card(ctx) }
                         { self.open_drawers(ctx) }
-                        if !has_program { { self.code(ctx) } }
+                        { self.code(ctx) }
                         { self.figure_frame(ctx) }
                     </div>
                 </main>
@@ -53,13 +45,12 @@ impl App {
     fn headline(&self, ctx: &Context<Self>) -> Html {
         let architecture = self.store.read(|player| player.architecture().clone());
         let (summary, _) = architecture.introduction();
-        let has_options = architecture.program().is_none();
         html! {
             <div class="about">
                 { self.store_picker() }
                 <p title={summary.clone()}>{ summary }</p>
                 <div class="main-options">
-                    if has_options { <MainOptions {architecture} send={ctx.link().callback(Msg::Command)} /> }
+                    <MainOptions {architecture} send={ctx.link().callback(Msg::Command)} />
                     { self.opener(ctx, Drawer::Options) }
                 </div>
             </div>
@@ -104,7 +95,7 @@ impl App {
         });
         html! {
             <select class="title" aria-label="Store" data-testid="store" onkeydown={open_list} {onchange}>
-                { for catalog::stores().iter().chain([crate::model::own_store()]).map(|each| html! {
+                { for catalog::stores().iter().map(|each| html! {
                     <option value={each.name} selected={each.name == kind}>{ each.title }</option>
                 }) }
             </select>

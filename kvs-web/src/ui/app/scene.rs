@@ -3,7 +3,6 @@
 use kvs_core::zoo::Kind;
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
-use kvs_maelstrom::ProgramStore;
 use kvs_sim::schedule::{Button, Control, Setting, Statement};
 use yew::prelude::*;
 
@@ -15,7 +14,7 @@ use crate::model::guide::{GuideStep, GuidedPlayer};
 use crate::model::scene::{Phase, Scene, SceneStep, Success, Trial, clock_reading};
 use crate::ui::panels::emphasis::with_people;
 use crate::ui::panels::scene_texts::{Reserved, foot, head};
-use crate::ui::panels::{listing, notice, order, program, puzzle, trial, value_of};
+use crate::ui::panels::{listing, notice, order, puzzle, trial, value_of};
 
 impl App {
     /// Returns the frame of the scene. Empty if the run has none.
@@ -48,9 +47,6 @@ impl App {
                 data-captioned={scene.fits_caption().then_some("")}
                 data-stroke={scene.awaits_stroke(player).then_some("")}>
                 { notice::notice(self.notice.as_ref(), ctx.link().callback(|()| Msg::Notice(None))) }
-                if player.architecture().program().is_some() { { self.turns.show(PanelGroup::Program, || html! {
-                    <program::ProgramPanel store={self.store.clone()} send={ctx.link().callback(Msg::Command)} />
-                }) } }
                 if let Some((game, is_last)) = scene.game() {
                     { order::frame(game, is_last, &clients, &on_step) }
                 } else if let Some(sheet) = scene.sheet() {

@@ -13,8 +13,6 @@ pub(super) enum PanelGroup {
     Time,
     /// The messages in flight.
     Messages,
-    /// The program of the user's own store.
-    Program,
     /// The line with the verdict.
     Verdict,
     /// The figure beside the network.
@@ -26,7 +24,7 @@ pub(super) enum PanelGroup {
     Drawer(Drawer),
     /// The link from a chapter to the page, which takes long to compute.
     Origin,
-    /// The link to a comparison, which contains the program.
+    /// The link to a comparison, which can contain a reader's code.
     Comparison,
 }
 
@@ -58,7 +56,7 @@ impl Turns {
             }
             PanelGroup::Time | PanelGroup::Messages | PanelGroup::Drawer(Drawer::Events) => 0,
             PanelGroup::Figure | PanelGroup::Shards => 1,
-            PanelGroup::Verdict | PanelGroup::Program | PanelGroup::Drawer(_) => 2,
+            PanelGroup::Verdict | PanelGroup::Drawer(_) => 2,
             PanelGroup::Diagram => 3,
         };
         !self.are_in_turn.get() || self.number % TURNS == turn

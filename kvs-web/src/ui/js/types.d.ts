@@ -103,6 +103,3 @@ export interface Change {
   /** The trace entries since the last change. Empty if the present did not move forward. */
   happened: Entry[];
 }
-
-/** Executes users' programs: `startEngine` in `playground_engine.js` returns one. */
-export interface ProgramEngine {}

@@ -84,7 +84,7 @@ fn look(player: &Player, last: &UseStateHandle<Option<Rc<Verdicts>>>, checking: 
     let run = share::encode(asked.recording(), moment.time);
     let order = Job::Check(Check { run, events: moment.events, looks: state.looks });
     // A worker that refused the last order may not have started.
-    let worker = state.worker.take().filter(|worker| state.refused.is_none() && worker.can_execute(&order));
+    let worker = state.worker.take().filter(|_| state.refused.is_none());
     let is_sent = match worker {
         Some(worker) => {
             let is_sent = worker.send(&order);

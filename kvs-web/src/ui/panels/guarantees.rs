@@ -2,7 +2,6 @@ use std::rc::Rc;
 
 use kvs_core::fault::Fault;
 use kvs_core::sorted::SortedSet;
-use kvs_maelstrom::ProgramStore;
 use yew::prelude::*;
 
 use super::term::term;
@@ -49,7 +48,7 @@ pub fn Guarantees(props: &GuaranteesProps) -> Html {
         <section class="panel promises" aria-labelledby="promises-title" data-testid="promises">
             <h2 id="promises-title">{ "Guarantees" }</h2>
             if props.is_introduced {
-                <p class="hint">{ props.store.read(promise) }</p>
+                <p class="hint">{ props.store.read(|player| player.architecture().promise()) }</p>
             }
             <ul class="verdicts">{ for claimed.iter().map(row) }</ul>
             if let Some(note) = note { <p class="hint" data-testid="checked">{ note }</p> }
@@ -60,12 +59,6 @@ pub fn Guarantees(props: &GuaranteesProps) -> Html {
             { props.children.clone() }
         </section>
     }
-}
-
-/// Returns the store's guarantees as text. For a user's program: the rule of its workload.
-fn promise(player: &Player) -> String {
-    let architecture = player.architecture();
-    if architecture.program().is_some() { architecture.workload().rule().into() } else { architecture.promise() }
 }
 
 fn row(standing: &GuaranteeResult, on_point: &Callback<Vec<usize>>) -> Html {

@@ -6,7 +6,6 @@ use kvs_core::zoo::OptionValue;
 use kvs_draw::Selection;
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
-use kvs_maelstrom::ProgramStore;
 use kvs_sim::world::{MessageStatus, Sequence};
 use kvs_sim::{Fate, Input, Links};
 use yew::prelude::*;
@@ -39,7 +38,7 @@ pub fn inspector(
         html! {
             <section class="panel inspector" aria-labelledby="inspector-title">
                 <h2 id="inspector-title">{ "Inspector" }</h2>
-                if player.architecture().program().is_none() { { holdings(player, on_select) } }
+                { holdings(player, on_select) }
                 { picked }
             </section>
         }

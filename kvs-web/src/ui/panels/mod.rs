@@ -5,7 +5,6 @@
 
 pub mod anomaly;
 mod board;
-pub mod challenges;
 mod checking;
 mod clipboard;
 pub mod commands;
@@ -28,7 +27,6 @@ pub mod options;
 pub mod order;
 mod picture_files;
 pub mod popover;
-pub mod program;
 pub mod puzzle;
 pub mod scene_texts;
 pub mod schedule;

@@ -2,17 +2,16 @@ use std::sync::Arc;
 
 use kvs_core::client::Client;
 use kvs_core::message::{Call, Traffic};
-use kvs_core::op::{BatchOperation, KVSOperation, Key, Outcome, TooLong, Value};
+use kvs_core::op::{KVSOperation, Key, Keyless, Outcome, TooLong, Value};
 use kvs_core::process::NodeId;
 use kvs_core::sorted::SortedSet;
 use kvs_core::time::Span;
 use kvs_core::transaction::TransactionOp;
 use kvs_core::version::Version;
-use kvs_core::workload::DataModel;
+use kvs_core::workload::Workload;
 use kvs_draw::Selection;
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
-use kvs_maelstrom::{Op, ProgramStore, Workload};
 use kvs_sim::{Input, Operation};
 use yew::prelude::*;
 
@@ -171,7 +170,7 @@ pub fn Operations(props: &OperationsProps) -> Html {
                     <button data-testid="get" disabled={get.is_none()} onclick={send(get.clone(), to)}>
                         { "Get" }
                     </button>
-                    if !has_versions && architecture.program().is_none() && !architecture.runs_process() {
+                    if !has_versions && !architecture.runs_process() {
                         <button data-testid="delete" disabled={delete.is_none()} onclick={send(delete, to)}>
                             { "Delete" }
                         </button>
@@ -246,7 +245,7 @@ fn transaction(player: &Player, client: NodeId, send: &dyn Fn(TransactionOp) -> 
     }
 }
 
-/// Returns the buttons for requests without keys. `value` is what the client sends.
+/// Returns the buttons for a set or a counter. `value` is what the client adds.
 fn keyless(
     player: &Player,
     to: Option<NodeId>,
@@ -255,48 +254,11 @@ fn keyless(
     send: &dyn Fn(KVSOperation, Option<NodeId>) -> Callback<MouseEvent>,
 ) -> Html {
     let store = player.architecture();
-    // The set and the counter of a built-in store have the same buttons.
-    let workload = store.task().map_or(Workload::GSet, |task| task.workload);
-    let counts = store.workload().model() == DataModel::Counter;
+    let counts = store.workload() == Workload::Counter;
     let parsed = Value::new(value).ok().filter(|value| !counts || value.as_str().parse::<i64>().is_ok());
-    // Only schedules and random traffic use several logs and offsets, and other transactions.
-    let keys = ["1", "2"].map(|name| Key::new(name).unwrap_or_default());
-    let write = |value: Value| match workload {
-        Workload::Echo => Op::Echo(&value).into(),
-        Workload::Broadcast => Op::Broadcast(&value).into(),
-        Workload::Kafka => Op::Send(&keys[0], &value).into(),
-        Workload::TxnListAppend => KVSOperation::Batch(keys.iter().map(|key| Op::Append(key, &value).into()).collect()),
-        Workload::TxnRwRegister => {
-            KVSOperation::Batch(keys.clone().map(|key| BatchOperation::Put(key, value.clone())).into())
-        }
-        _ => Op::Add(&value).into(),
-    };
-    let word = match workload {
-        Workload::Echo => "Echo",
-        Workload::Broadcast => "Broadcast",
-        Workload::Kafka => "Send",
-        Workload::TxnListAppend => "Append to keys 1 and 2",
-        Workload::TxnRwRegister => "Write keys 1 and 2",
-        _ => "Add",
-    };
-    let read = || match workload {
-        Workload::Kafka => Op::Poll(&keys[0], 0).into(),
-        Workload::TxnRwRegister | Workload::TxnListAppend => {
-            KVSOperation::Batch(keys.clone().map(BatchOperation::Get).into())
-        }
-        _ => Op::Read.into(),
-    };
-    if workload == Workload::UniqueIds {
-        return html! {
-            <div class="verbs">
-                <button class="primary" data-testid="generate"
-                    onclick={send(Op::Generate.into(), to)}>
-                    { "Get an ID" }
-                </button>
-            </div>
-        };
-    }
-    let servers: Vec<NodeId> = player.architecture().asked_ids().collect();
+    let add = |value| send(KVSOperation::Keyless(Keyless::Add(value)), to);
+    let read = |from| send(KVSOperation::Keyless(Keyless::Read), from);
+    let servers: Vec<NodeId> = store.asked_ids().collect();
     html! { <>
         <div class="fields">
             <label>{ if counts { "Number" } else { "Value" } }
@@ -307,14 +269,14 @@ fn keyless(
         </div>
         <div class="verbs">
             <button class="primary" data-testid="send-value" disabled={parsed.is_none()}
-                onclick={parsed.map_or_else(Callback::noop, |value| send(write(value), to))}>{ word }</button>
-            if workload != Workload::Echo { <button data-testid="read" onclick={send(read(), to)}>{ "Read" }</button> }
+                onclick={parsed.map_or_else(Callback::noop, add)}>{ "Add" }</button>
+            <button data-testid="read" onclick={read(to)}>{ "Read" }</button>
         </div>
-        if workload != Workload::Echo && (2..=5).contains(&servers.len()) {
+        if (2..=5).contains(&servers.len()) {
             <div class="verbs small" aria-label="One-click reads">
                 { for servers.into_iter().map(|server| html! {
                     <button data-testid={format!("read-{}", player.names().name(server))}
-                        onclick={send(read(), Some(server))}>
+                        onclick={read(Some(server))}>
                         { "Read from " }{ player.names().name(server) }
                     </button>
                 }) }

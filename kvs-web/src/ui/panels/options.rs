@@ -1,5 +1,4 @@
 use kvs_core::zoo::{Architecture, Kind, OptionSpec, OptionValue};
-use kvs_maelstrom::ProgramStore;
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
@@ -52,9 +51,7 @@ pub fn Options(props: &OptionsProps) -> Html {
         });
         html! {
             <section class="panel options" aria-label="Options" data-testid="options">
-                if architecture.program().is_none() {
-                    <Composer store={props.store.clone()} send={props.send.clone()} />
-                }
+                <Composer store={props.store.clone()} send={props.send.clone()} />
                 <p class="hint">
                     { "All settings of this store. Changing one repeats the run with it. " }
                     <button class="quiet" onclick={reset} disabled={is_usual(architecture)}>

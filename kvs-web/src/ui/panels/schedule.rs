@@ -1,9 +1,7 @@
 use gloo_timers::callback::Timeout;
 use kvs_draw::scene::{Moments, Still};
-use kvs_maelstrom::{Program, ProgramStore};
 use kvs_sim::check::play_within;
 use kvs_sim::schedule::{RunLimits, Schedule};
-use yew::platform::spawn_local;
 use yew::prelude::*;
 
 use super::clipboard::use_copied;
@@ -15,14 +13,11 @@ use crate::model::front::DARE;
 use crate::model::scene::Script;
 use crate::model::share::encode_schedule;
 use crate::model::snippet;
-use crate::ui::program;
 use crate::ui::saved::use_draft;
 use kvs_draw::command::Command;
 
 #[derive(Properties, PartialEq)]
 pub struct ScheduleDialogProps {
-    /// The program in the editor, for a schedule that runs one.
-    pub program: Option<Program>,
     pub send: Callback<Command>,
     pub on_close: Callback<()>,
 }
@@ -43,19 +38,17 @@ pub fn ScheduleDialog(props: &ScheduleDialogProps) -> Html {
     let error = use_state(|| None::<String>);
     let (copied, copy_text) = use_copied();
     {
-        let (picture, error, program) = (picture.clone(), error.clone(), props.program.clone());
-        let verdict = verdict.clone();
+        let (picture, error, verdict) = (picture.clone(), error.clone(), verdict.clone());
         use_effect_with((*text).clone(), move |text| {
             verdict.set(None);
             let text = text.clone();
-            let redraw = async move {
-                let drawn = draw(&text, program).await;
+            let timer = Timeout::new(DRAW_AFTER_MS, move || {
+                let drawn = draw(&text);
                 error.set(drawn.as_ref().err().cloned());
                 if let Ok(svg) = drawn {
                     picture.set(Some(svg));
                 }
-            };
-            let timer = Timeout::new(DRAW_AFTER_MS, move || spawn_local(redraw));
+            });
             move || drop(timer)
         });
     }
@@ -86,11 +79,8 @@ pub fn ScheduleDialog(props: &ScheduleDialogProps) -> Html {
         })
     };
     let run = {
-        let (text, verdict, send, program) = (text.clone(), verdict.clone(), props.send.clone(), props.program.clone());
-        Callback::from(move |_: MouseEvent| {
-            let (text, verdict, send, program) = (text.clone(), verdict.clone(), send.clone(), program.clone());
-            spawn_local(async move { verdict.set(Some(run(&text, program, &send).await)) });
-        })
+        let (text, verdict, send) = (text.clone(), verdict.clone(), props.send.clone());
+        Callback::from(move |_: MouseEvent| verdict.set(Some(run(&text, &send))))
     };
     let tag = snippet::scene(&text);
     let is_stale = error.is_some();
@@ -127,36 +117,25 @@ pub fn ScheduleDialog(props: &ScheduleDialogProps) -> Html {
     }
 }
 
-/// Parses a schedule. If its store runs a program, it gets this one.
-async fn parse(text: &str, program: Option<Program>) -> Result<Schedule, String> {
-    let mut schedule = Schedule::parse(text).map_err(|error| error.to_string())?;
-    if schedule.architecture.program().is_some() {
-        program::load().await?;
-        schedule.architecture = schedule.architecture.with_program(program.unwrap_or_default());
-    }
-    Ok(schedule)
-}
-
 /// Returns the stage and the figure at the end of a schedule as SVG, or else why it fails.
-async fn draw(text: &str, program: Option<Program>) -> Result<String, String> {
-    let script = Script::new(&parse(text, program).await?).map_err(|failure| failure.to_string())?;
+fn draw(text: &str) -> Result<String, String> {
+    let schedule = Schedule::parse(text).map_err(|error| error.to_string())?;
+    let script = Script::new(&schedule).map_err(|failure| failure.to_string())?;
     Ok(Still::new(&script.pictures()).of_script(&script, &script.parts[0], Moments::End))
 }
 
 /// Opens a schedule as a scene. If it fails, loads the run up to there, unless it exceeds a limit. Returns whether all
 /// expectations hold, and a sentence that says so.
-async fn run(text: &str, program: Option<Program>, send: &Callback<Command>) -> (bool, String) {
-    let schedule = match parse(text, program).await {
+fn run(text: &str, send: &Callback<Command>) -> (bool, String) {
+    let schedule = match Schedule::parse(text) {
         Ok(schedule) => schedule,
-        Err(why) => return (false, why),
+        Err(error) => return (false, error.to_string()),
     };
     let failure = Script::new(&schedule).err();
     if let Some(refused) = failure.as_ref().filter(|failure| failure.problem.is_limit()) {
         return (false, refused.to_string());
     }
-    // An address has no room for a program and a schedule.
     if failure.is_none()
-        && schedule.architecture.program().is_none()
         && web_sys::window().is_some_and(|window| window.location().set_hash(&encode_schedule(text)).is_ok())
     {
         return (true, "All expectations hold.".into());

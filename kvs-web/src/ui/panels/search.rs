@@ -2,7 +2,6 @@ use std::cell::RefCell;
 
 use kvs_core::time::Time;
 use kvs_core::zoo::{Architecture, Guarantee};
-use kvs_maelstrom::{Program, ProgramStore};
 use kvs_sim::Recording;
 use kvs_sim::explore::Hunt;
 use kvs_sim::schedule::Front;
@@ -23,22 +22,10 @@ pub struct SearchProps {
     /// The guarantee that the present run breaks. The search looks for it unless the user chooses another one.
     #[prop_or_default]
     pub broken: Option<Guarantee>,
-    /// For a user's program: sends the newest one to the run, and returns it. None if the run has it.
-    #[prop_or_default]
-    pub newest: Option<Callback<(), Option<Program>>>,
-    /// For the test of a challenge: called when the search has found nothing.
-    #[prop_or_default]
-    pub on_passed: Option<Callback<()>>,
-    /// Starts the next challenge.
-    #[prop_or_default]
-    pub on_next: Option<Callback<MouseEvent>>,
 }
 
 /// Maximum number of runs in a search.
 const WORLDS_MAX: u32 = 50_000;
-
-/// Maximum number of runs in a search with a user's program, which runs more slowly.
-const PROGRAM_WORLDS_MAX: u32 = 1_000;
 
 #[derive(Clone, PartialEq)]
 enum SearchStage {
@@ -71,37 +58,16 @@ pub fn SearchPanel(props: &SearchProps) -> Html {
             }
         });
     }
-    {
-        // A result for one task of a user's program means nothing for another one.
-        let (stage, team) = (stage.clone(), team.clone());
-        let task = architecture.program().map(|_| architecture.clone().with_program(Program::default()));
-        use_effect_with(task, move |task| {
-            if task.is_some() {
-                *team.borrow_mut() = None;
-                stage.set(SearchStage::Idle);
-            }
-        });
-    }
-    let worlds_max = if architecture.program().is_some() { PROGRAM_WORLDS_MAX } else { WORLDS_MAX };
     let begin = {
-        let (stage, team, inside, on_passed) = (stage.clone(), team.clone(), *inside, props.on_passed.clone());
-        let newest = props.newest.clone();
+        let (stage, team, inside) = (stage.clone(), team.clone(), *inside);
         Callback::from(move |_: MouseEvent| {
-            let mut architecture = architecture.clone();
-            if let Some(program) = newest.as_ref().and_then(|newest| newest.emit(())) {
-                architecture = architecture.with_program(program);
-            }
             let run = share::encode(&Recording::new(architecture.clone(), 1), Time::ZERO);
             #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "any number will do")]
             let seed = (js_sys::Math::random() * 1e9) as u32;
-            let order = Search { run, seed, worlds: worlds_max, goal, watches_inside: inside, story: Vec::new() };
+            let order = Search { run, seed, worlds: WORLDS_MAX, goal, watches_inside: inside, story: Vec::new() };
             let on_report = {
-                let (stage, on_passed) = (stage.clone(), on_passed.clone());
-                let (order, searched) = (order.clone(), architecture.clone());
+                let (stage, order, searched) = (stage.clone(), order.clone(), architecture.clone());
                 move |report| {
-                    if let (Report::Nothing(_), Some(on_passed)) = (&report, &on_passed) {
-                        on_passed.emit(());
-                    }
                     stage.set(match report {
                         Report::Found(found) => SearchStage::Found(found),
                         Report::Nothing(worlds) => SearchStage::Nothing(order.without_result(&searched, worlds)),
@@ -112,7 +78,7 @@ pub fn SearchPanel(props: &SearchProps) -> Html {
             };
             match Team::search(&order, on_report) {
                 Ok(started) => {
-                    *team.borrow_mut() = Some((architecture, started));
+                    *team.borrow_mut() = Some((architecture.clone(), started));
                     stage.set(SearchStage::Running(Report::Searching(0)));
                 }
                 Err(why) => stage.set(SearchStage::Failed(why)),
@@ -135,12 +101,11 @@ pub fn SearchPanel(props: &SearchProps) -> Html {
         Callback::from(move |_: MouseEvent| inside.set(!*inside))
     };
     let since_ms = team.borrow().as_ref().map(|(_, team)| team.since_ms());
-    let has_program = props.store.read(|player| player.architecture().program().is_some());
     let start_button = |word: &'static str| {
         html! {
             <div class="verbs">
                 <button data-testid="search" onclick={begin.clone()}>{ word }</button>
-                if !has_program && goal.is_none() {
+                if goal.is_none() {
                     <button class="switch" role="switch" aria-checked={inside.to_string()} onclick={look_inside.clone()}
                         title="Also look for runs that break an invariant inside the servers"><i></i>
                         { "Check internal invariants, too" }</button>
@@ -150,32 +115,22 @@ pub fn SearchPanel(props: &SearchProps) -> Html {
     };
     html! {
         <div class="search" role="group" aria-label="Search" data-testid="search-panel">
-            if !has_program && !matches!(*stage, SearchStage::Running(_)) { { goal_choice } }
+            if !matches!(*stage, SearchStage::Running(_)) { { goal_choice } }
             { match &*stage {
                 SearchStage::Idle => html! { <>
-                    { start_button(if props.on_passed.is_some() { "Test it" } else { "Find a counterexample" }) }
-                    <p class="hint">{ if has_program {
-                        "Runs your program 1,000 times, each time with other requests and faults, until one run fails."
-                    } else {
+                    { start_button("Find a counterexample") }
+                    <p class="hint">{
                         // Follows from kvs-sim/tests/mutants/searches.txt.
                         "Runs this store thousands of times with crashes, partitions and lost messages until a \
                          guarantee breaks. With all safety options on, it should find nothing. With one off, it mostly \
                          takes less than 1,000 runs if you also check internal invariants. Clients notice only about \
                          half of the mistakes that soon."
-                    } }</p>
+                    }</p>
                 </> },
-                SearchStage::Running(report) => running(report, worlds_max, since_ms, cancel),
+                SearchStage::Running(report) => running(report, since_ms, cancel),
                 SearchStage::Found(found) => html! {
-                    <>{ show(found, &props.store, &props.send) }{ start_button("Search again") }</>
+                    <>{ show(found, &props.send) }{ start_button("Search again") }</>
                 },
-                SearchStage::Nothing(words) if props.on_passed.is_some() => html! { <>
-                    <p class="fine" role="status" data-testid="passed">{ words }</p>
-                    if let Some(onclick) = props.on_next.clone() {
-                        <div class="verbs">
-                            <button class="primary" data-testid="next-challenge" {onclick}>{ "Next challenge" }</button>
-                        </div>
-                    }
-                </> },
                 SearchStage::Nothing(words) => html! { <>
                     <p role="status" data-testid="found-nothing">
                         { format!("{words} A longer search can still find a failure.") }
@@ -207,9 +162,6 @@ fn use_goal(architecture: &Architecture, broken: Option<Guarantee>) -> (Option<G
     if broken.is_some() {
         *seen.borrow_mut() = broken;
     }
-    if architecture.program().is_some() {
-        return (None, html! {});
-    }
     let goal = chosen.unwrap_or(*seen.borrow());
     let onchange = Callback::from(move |event: Event| chosen.set(Some(Guarantee::named(&value_of(&event)))));
     let list = html! {
@@ -225,7 +177,7 @@ fn use_goal(architecture: &Architecture, broken: Option<Guarantee>) -> (Option<G
     (goal, list)
 }
 
-fn running(report: &Report, worlds_max: u32, since_ms: Option<f64>, cancel: Callback<MouseEvent>) -> Html {
+fn running(report: &Report, since_ms: Option<f64>, cancel: Callback<MouseEvent>) -> Html {
     let seconds = since_ms.map_or(0.0, |since_ms| (crate::ui::frame::elapsed_ms() - since_ms) / 1_000.0);
     let said = match report {
         Report::Searching(0) => "Starting…".into(),
@@ -247,7 +199,7 @@ fn running(report: &Report, worlds_max: u32, since_ms: Option<f64>, cancel: Call
     };
     html! {
         <div class="running">
-            <progress aria-hidden="true" max={worlds_max.to_string()} value={share}></progress>
+            <progress aria-hidden="true" max={WORLDS_MAX.to_string()} value={share}></progress>
             <span data-testid="search-progress">{ said }</span>
             <span class="sr-only" role="status">{ announced }</span>
             <button class="quiet" data-testid="search-cancel" onclick={cancel}>{ "Cancel" }</button>
@@ -255,32 +207,26 @@ fn running(report: &Report, worlds_max: u32, since_ms: Option<f64>, cancel: Call
     }
 }
 
-fn show(found: &FoundRun, store: &SharedPlayer, send: &Callback<Command>) -> Html {
+fn show(found: &FoundRun, send: &Callback<Command>) -> Html {
     let watch = {
-        let (found, store, send) = (found.clone(), store.clone(), send.clone());
+        let (found, send) = (found.clone(), send.clone());
         Callback::from(move |_: MouseEvent| {
-            if let Ok((mut recording, before)) = found.replay() {
-                // The user may have corrected the program since, and wants to know whether that helps.
-                let present = store.read(|player| player.architecture().clone());
-                if recording.architecture.is_same_task(&present) {
-                    recording.architecture = present;
-                }
+            if let Ok((recording, before)) = found.replay() {
                 send.emit(Command::Open(Box::new(recording), before));
                 send.emit(Command::Play);
             }
         })
     };
-    let has_program = store.read(|player| player.architecture().program().is_some());
     html! {
         <div class="found" data-testid="found">
             <div class="verbs">
                 <p role="status">
-                    <b class="trouble">{ sentence(&found.title) }</b>{ format!(" Run {} fails.", found.worlds) }
+                    <b class="trouble">{ sentence(&format!("{}: broken", found.name)) }</b>
+                    { format!(" Run {} fails.", found.worlds) }
                 </p>
                 <button class="primary" data-testid="watch" onclick={watch}>{ "Replay it" }</button>
             </div>
             <Failure found={found.clone()} />
-            if has_program { <p class="hint">{ "The replay uses the program in the editor." }</p> }
         </div>
     }
 }

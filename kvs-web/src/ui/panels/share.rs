@@ -1,7 +1,6 @@
 use std::borrow::Cow;
 
-use kvs_maelstrom::ProgramStore;
-use kvs_sim::{History, Runner, Trace, export};
+use kvs_sim::{History, Runner, export};
 use yew::prelude::*;
 
 use super::clipboard::{download, use_copied};
@@ -25,7 +24,7 @@ const PICTURES: [(&str, &str, bool, bool); 3] = [
     ("figure", "only the figure", false, true),
 ];
 
-/// Shares the run up to its present: as a link, a tag, a schedule, a picture, or a file for another tool.
+/// Shares the run up to its present: as a link, a tag, a schedule, a picture, or a Jepsen history.
 #[component]
 pub fn SharePanel(props: &SharePanelProps) -> Html {
     let (copied, copy_text) = use_copied();
@@ -33,15 +32,10 @@ pub fn SharePanel(props: &SharePanelProps) -> Html {
     let (chosen, _, has_stage, has_figure) = *choice;
     let figure = has_figure.then(|| props.store.guided(GuidedPlayer::shown_figure));
     let (fragment, schedule) = props.store.guided(|run| (run.link(), run.schedule(figure).to_string()));
-    let (has_program, has_keys) = props.store.read(|player| {
-        let store = player.architecture();
-        (store.program().is_some(), store.workload().has_keys())
-    });
-    // The checkers have no model for the other tasks of users' own stores.
-    let has_model = !has_program || has_keys;
+    let has_code = props.store.read(|player| player.architecture().protocol.source().is_some());
     let link = format!("{}#{fragment}", address());
-    // A schedule has no room for a program.
-    let (element, frame) = if has_program {
+    // A schedule has no room for a reader's code.
+    let (element, frame) = if has_code {
         (snippet::run(&fragment), snippet::frame(&address(), &fragment))
     } else {
         (snippet::scene(&schedule), snippet::frame(&address(), &share::encode_schedule(&schedule)))
@@ -56,6 +50,8 @@ pub fn SharePanel(props: &SharePanelProps) -> Html {
         let pictures: Vec<Picture> = pictures.into_iter().flatten().collect();
         store.guided(|run| Still::new(&pictures).of_player(&run.player, &run.direction()))
     });
+    let store = props.store.clone();
+    let export = move |_: MouseEvent| download("history.edn", &store.read(jepsen));
     html! {
         <section class="panel share" aria-labelledby="share-title">
             <h2 id="share-title">{ "Share this run" }</h2>
@@ -96,61 +92,24 @@ pub fn SharePanel(props: &SharePanelProps) -> Html {
             </details>
             <details class="exports"><summary>{ "For other tools" }</summary>
                 <div class="verbs small">
-                { for EXPORTS.iter().filter(|each| each.id != "jepsen" || has_model).map(|each| {
-                    let (store, each) = (props.store.clone(), *each);
-                    let onclick = Callback::from(move |_: MouseEvent| {
-                        let text = store.read(|player| (each.write)(player));
-                        download(each.file, &text);
-                    });
-                    html! {
-                        <button data-testid={format!("export-{}", each.id)} title={each.what} {onclick}>
-                            { each.name }
-                        </button>
-                    }
-                }) }</div>
-                <p class="hint">{ "The run up to this moment: all events as JSON lines, a sequence diagram for \
-                    Mermaid, or the clients' operations as a Jepsen history." }</p>
+                    <button data-testid="export-jepsen" onclick={export}>{ "Save a Jepsen history" }</button>
+                </div>
+                <p class="hint">{ "The clients' requests and replies up to this moment, for history checkers." }</p>
             </details>
             <details><summary>{ "The schedule" }</summary><pre data-testid="schedule-text">{ schedule }</pre></details>
         </section>
     }
 }
 
-/// A file format for another tool.
-#[derive(Clone, Copy)]
-struct Export {
-    id: &'static str,
-    name: &'static str,
-    what: &'static str,
-    file: &'static str,
-    write: fn(&Player) -> String,
+/// Returns the operations of the run as a Jepsen history.
+fn jepsen(player: &Player) -> String {
+    let mut text = String::new();
+    // Writing to a string can't fail, but the format may. Then the text ends where it failed.
+    match export::jepsen(&mut text, player.architecture(), &history(player)) {
+        Ok(()) => text,
+        Err(std::fmt::Error) => text + "\n",
+    }
 }
-
-const DIAGRAM_ENTRIES_MAX: usize = 400;
-
-const EXPORTS: [Export; 3] = [
-    Export {
-        id: "json-lines",
-        name: "JSON lines",
-        what: "All events, one JSON object per line",
-        file: "run.jsonl",
-        write: |player| written(|out| export::json_lines(out, player.recording(), &trace(player))),
-    },
-    Export {
-        id: "mermaid",
-        name: "Mermaid",
-        what: "A sequence diagram",
-        file: "run.mmd",
-        write: |player| written(|out| export::mermaid(out, player.architecture(), &trace(player), DIAGRAM_ENTRIES_MAX)),
-    },
-    Export {
-        id: "jepsen",
-        name: "Jepsen",
-        what: "Requests and replies, for history checkers",
-        file: "history.edn",
-        write: |player| written(|out| export::jepsen(out, player.architecture(), &history(player))),
-    },
-];
 
 /// Returns all operations of the run. A long run no longer has its first ones, so it is replayed.
 fn history(player: &Player) -> Cow<'_, History> {
@@ -159,19 +118,6 @@ fn history(player: &Player) -> Cow<'_, History> {
     }
     let (_, history) = Runner::until(player.recording().clone(), player.now()).finish();
     Cow::Owned(history)
-}
-
-fn trace(player: &Player) -> Trace {
-    export::trace_of(player.recording(), player.now())
-}
-
-fn written(write: impl FnOnce(&mut String) -> std::fmt::Result) -> String {
-    let mut text = String::new();
-    // Writing to a string can't fail, but the format may. Then the text ends where it failed.
-    match write(&mut text) {
-        Ok(()) => text,
-        Err(std::fmt::Error) => text + "\n",
-    }
 }
 
 /// The address of the page, without its fragment.

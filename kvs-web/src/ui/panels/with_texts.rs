@@ -5,13 +5,10 @@ use yew::platform::spawn_local;
 use yew::prelude::*;
 
 use crate::model::texts;
-use crate::ui::{fetch, program};
+use crate::ui::fetch;
 
 #[derive(Properties, PartialEq)]
 pub struct WithTextsProps {
-    /// Whether the content needs what is loaded. If not, it is shown at once.
-    #[prop_or(true)]
-    pub needed: bool,
     pub children: Html,
 }
 
@@ -19,20 +16,8 @@ pub struct WithTextsProps {
 /// why that failed.
 #[component]
 pub fn WithTexts(props: &WithTextsProps) -> Html {
-    let is_waiting = props.needed && !texts::are_here();
     html! {
-        <Loaded {is_waiting} words="Loading the texts …" load={load_texts as TextsState}>
-            { props.children.clone() }
-        </Loaded>
-    }
-}
-
-/// Shows its content once [programs](crate::ui::program) of users can run.
-#[component]
-pub fn WithEngine(props: &WithTextsProps) -> Html {
-    let is_waiting = props.needed && !program::is_here();
-    html! {
-        <Loaded {is_waiting} words="Loading the editor …" load={load_engine as TextsState}>
+        <Loaded is_waiting={!texts::are_here()} words="Loading the texts …" load={load_texts as TextsState}>
             { props.children.clone() }
         </Loaded>
     }
@@ -53,10 +38,6 @@ type TextsState = fn() -> Loading;
 
 fn load_texts() -> Loading {
     Box::pin(fetch::texts())
-}
-
-fn load_engine() -> Loading {
-    Box::pin(program::load())
 }
 
 fn load_code() -> Loading {

@@ -2,7 +2,6 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use gloo_events::EventListener;
-use js_sys::Array;
 use wasm_bindgen::prelude::*;
 use web_sys::{ErrorEvent, Event, MessageEvent, WorkerOptions, WorkerType};
 
@@ -13,7 +12,6 @@ use crate::ui::fetch::address_of;
 /// A web worker. It is terminated when this is dropped.
 pub struct Worker {
     worker: web_sys::Worker,
-    has_engine: bool,
     _listeners: [EventListener; 2],
 }
 
@@ -31,8 +29,7 @@ impl Worker {
         let refused = |_| String::from("this browser can't start a background worker");
         let worker = web_sys::Worker::new_with_options(&address_of("worker.js"), &options).map_err(refused)?;
         // The worker gets the compiled program, so that it neither downloads nor compiles it again.
-        let has_engine = order.needs_engine();
-        worker.post_message(&Array::of2(&wasm_bindgen::module(), &has_engine.into())).map_err(refused)?;
+        worker.post_message(&wasm_bindgen::module()).map_err(refused)?;
         let report = Rc::new(report);
         let order = RefCell::new(Some(order));
         let on_message = {
@@ -60,12 +57,7 @@ impl Worker {
         };
         let listeners =
             [EventListener::new(&worker, "message", on_message), EventListener::new(&worker, "error", on_error)];
-        Ok(Self { worker, has_engine, _listeners: listeners })
-    }
-
-    /// Whether the worker has what the order needs.
-    pub fn can_execute(&self, order: &Job) -> bool {
-        self.has_engine || !order.needs_engine()
+        Ok(Self { worker, _listeners: listeners })
     }
 
     /// Sends another order, which runs after the one before. Returns false if it can't be sent.

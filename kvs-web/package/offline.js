@@ -3,6 +3,7 @@
 import { readFileSync } from "node:fs";
 import { extname } from "node:path";
 import { fileURLToPath } from "node:url";
+import { UsageError } from "./error.js";
 
 const TYPES = { ".wasm": "application/wasm", ".css": "text/css", ".json": "application/json" };
 const beside = (name) => new URL(name, import.meta.url);
@@ -20,19 +21,15 @@ const inline = {
     }),
 };
 
-/** Returns the page with the playground in it, or undefined if it doesn't use that. */
-export async function offline(page, { build }) {
-  if (!SCRIPT.test(page)) return undefined;
-  // Without the engine for users' programs, which few lectures need.
-  const options = {
-    bundle: true,
-    write: false,
-    format: "esm",
-    minify: true,
-    external: ["./playground_engine.js"],
-    plugins: [inline],
-    logLevel: "silent",
-  };
+/** Returns the page at this path with the playground in it. */
+export async function offline(path) {
+  const page = readFileSync(path, "utf8");
+  if (!SCRIPT.test(page)) throw new UsageError(`${path} has no <script> with the address of kvs-zoo.js`);
+  // An optional dependency, because nothing else needs it.
+  const { build } = await import("esbuild").catch(() => {
+    throw new UsageError("offline needs esbuild: npm install esbuild");
+  });
+  const options = { bundle: true, write: false, format: "esm", minify: true, plugins: [inline], logLevel: "silent" };
   const { outputFiles } = await build({ ...options, entryPoints: [fileURLToPath(beside("kvs-zoo.js"))] });
   const script = outputFiles[0].text.replaceAll("</script", "<\\/script");
   return page.replace(SCRIPT, () => `<script type="module">${script}</script>`);

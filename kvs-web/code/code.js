@@ -205,7 +205,7 @@ class KvsListing extends HTMLElement {
 
   /** Opens the editor for the whole file or for the hole, with its cursor at a point of the window. */
   async #edit(isWhole, point) {
-    const { RustEditor } = await import("./playground_editor_rust.js").catch(() => ({}));
+    const { RustEditor } = await import("./playground_editor.js").catch(() => ({}));
     if (!RustEditor) return this.#error.replaceChildren("The editor could not be loaded. Try to reload the page.");
     this.#close();
     this.#isWhole = isWhole;

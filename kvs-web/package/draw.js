@@ -2,8 +2,8 @@
 import { copyFileSync, existsSync, fstatSync, mkdirSync, readFileSync, readdirSync } from "node:fs";
 import { statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
+import { UsageError } from "./error.js";
 import init, { Run } from "./playground.js";
-import { Unusable } from "./sources.js";
 
 /** The files that the element loads. */
 const OF_ELEMENT = /^(kvs-zoo\.(js|css)|playground.*\.(js|wasm)|stills\.json|licenses\.txt)$/;
@@ -17,10 +17,9 @@ const here = (name) => new URL(name, import.meta.url);
  * the element there. Returns the `html` for a page in that folder, and the `paths` that the page needs.
  */
 export async function draw(path, isLive) {
-  if (!existsSync(path) || !statSync(path).isFile()) throw new Unusable(`there is no file ${path}`);
   const stem = path.replace(/\.kvs$/, "");
   const [wide, narrow] = [`${stem}.svg`, `${stem}-narrow.svg`];
-  if (existsSync(wide) && isOutput(wide)) throw new Unusable(`draw writes ${wide} itself: leave out ">${wide}"`);
+  if (existsSync(wide) && isOutput(wide)) throw new UsageError(`draw writes ${wide} itself: leave out ">${wide}"`);
 
   const run = await runOf(path);
   const svg = run.storySvg(720);
@@ -48,13 +47,12 @@ async function runOf(path) {
   const bytes = readFileSync(path);
   // Windows PowerShell writes UTF-16.
   const schedule = new TextDecoder(bytes[0] === 0xff ? "utf-16le" : "utf-8").decode(bytes);
-  if (/^\s*zoo\s+own\b/m.test(schedule)) throw new Unusable(`${path}: draw can't run the store \`own\``);
   await init({ module_or_path: readFileSync(here("playground_bg.wasm")) });
   try {
     return new Run({ schedule });
   } catch (error) {
     const advice = /: expected .*, found /.test(error.message) ? " To see what happens, leave out that `expect`." : "";
-    throw new Unusable(`${path}: ${error.message}${advice}`);
+    throw new UsageError(`${path}: ${error.message}${advice}`);
   }
 }
 
