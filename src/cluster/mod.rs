@@ -97,7 +97,7 @@ impl<V> Cluster<V> {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Invalid`] for the name of no server.
+    /// Returns [`Error::Invalid`] if a group is empty, or has the name of no server.
     pub fn cut<'a>(
         &mut self,
         some: impl IntoIterator<Item = &'a str>,
