@@ -9,15 +9,14 @@ use std::collections::BTreeMap;
 
 use hydro_lang::live_collections::stream::NoOrder;
 use hydro_lang::prelude::*;
-use serde::{Deserialize, Serialize};
 
 /// The cluster of all servers.
 pub struct Server {}
 
 /// A request of a client.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug)]
 pub struct Request {
-    pub client: String,
+    /// Tells the requests of one server apart.
     pub id: u64,
     /// The time of day on the server's clock, in µs.
     pub time: u64,
@@ -29,11 +28,11 @@ pub struct Request {
 /// A key, the time of its newest write, and the value.
 pub type Entry = (String, (u64, String));
 
-/// What a server returns.
+/// The streams that leave a server.
 pub struct Output<'a> {
     /// The reply to each request: for a read, the value.
     pub replies: Stream<(Request, Option<String>), Cluster<'a, Server>, Unbounded, NoOrder>,
-    /// The keys and values of the server, whenever they may have changed. The page shows them.
+    /// The keys and values of the server, whenever they may have changed. Checks and the page read them.
     pub contents: Stream<BTreeMap<String, String>, Cluster<'a, Server>, Unbounded>,
 }
 

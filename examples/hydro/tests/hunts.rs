@@ -1,0 +1,56 @@
+//! The store converges, but isn't linearizable, and its runs repeat.
+
+use std::thread;
+
+use kvs_hydro::store;
+use kvs_zoo::prelude::*;
+
+#[track_caller]
+fn counterexample(hunt: &Hunt) -> Failure {
+    let error = hunt.check(Guarantee::Linearizability).unwrap_err();
+    error.failure().unwrap_or_else(|| panic!("{error}")).clone()
+}
+
+#[test]
+fn a_hunt_finds_the_stale_read() {
+    let failure = counterexample(&hunt(&store()));
+    println!("{failure}");
+    assert!(failure.reason().contains("not linearizable"));
+    assert_eq!(failure.inputs(), 2, "a put and a get are enough");
+}
+
+#[test]
+fn the_servers_converge() -> Result<(), Error> {
+    hunt(&store()).runs(30).check(Guarantee::Convergence).map(drop)
+}
+
+#[test]
+fn a_restarted_server_catches_up_by_gossip() -> Result<(), Error> {
+    let mut cluster = Cluster::new(&store(), Seed(1))?;
+    cluster.client("Alice").at("S1").put("city", "Rome")?;
+    cluster.client("Alice").at("S2").put("city", "Oslo")?;
+    assert_eq!(cluster.contents("S1")?, [r#"data: {"city": "Rome"}"#]);
+
+    cluster.crash("S1")?;
+    cluster.restart("S1")?;
+    assert_eq!(cluster.contents("S1")?, ["data: {}"]);
+
+    cluster.run_for(Duration::from_secs(1))?;
+    assert_eq!(cluster.contents("S1")?, [r#"data: {"city": "Oslo"}"#]);
+    assert_eq!(cluster.client("Bob").at("S1").get("city")?.as_deref(), Some("Oslo"));
+    Ok(())
+}
+
+#[test]
+fn a_run_repeats_on_another_thread() {
+    let store = store();
+    let found = counterexample(&hunt(&store));
+    let saved = found.saved_run().unwrap();
+    thread::scope(|scope| {
+        scope.spawn(|| {
+            // A saved run ends with the hash of all its events.
+            assert_eq!(counterexample(&hunt(&store)).saved_run(), Some(saved));
+            assert_eq!(counterexample(&hunt(&store).replay(saved)).reason(), found.reason());
+        });
+    });
+}
