@@ -1,4 +1,4 @@
-// Returns the reader to her place after a reload, or after Back. The browser remembers only a number of pixels, and the
+// Restores the reader's place after a reload, or after Back. The browser remembers only a number of pixels, and the
 // scenes get their heights later than that. So this script remembers a block of text, and its distance from the top.
 (() => {
   const main = document.querySelector("main");

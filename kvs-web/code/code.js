@@ -179,7 +179,7 @@ class KvsListing extends HTMLElement {
     this.#toggle.onclick = () => this.#edit(!this.#isWhole);
     const head = element("p", "file", this.#path, this.#toggle);
     this.replaceChildren(head, this.#above, this.#place, this.#error, this.#below);
-    // Any button must act on what she has typed.
+    // Any button must act on what the reader has typed.
     for (const type of ["click", "pagehide"]) addEventListener(type, this.#send, true);
     this.#show();
   }

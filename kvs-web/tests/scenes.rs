@@ -210,7 +210,7 @@ fn a_try_that_fails_is_told_the_first_goal_that_it_misses() {
     ] {
         let mut reader = Reader::of(&QUORUMS.replace("goal linearizable broken", &format!("goal S1 up\ngoal {goal}")));
         reader.wait(1_000);
-        assert_eq!(reader.scene().foot().miss, None, "she hasn't tried yet");
+        assert_eq!(reader.scene().foot().miss, None, "the reader hasn't tried yet");
         reader.step(SceneStep::Press(1));
         reader.wait(5_000);
         assert_eq!(reader.scene().foot().miss, Some(words));

@@ -51,8 +51,7 @@ fn a_search_can_break_a_guarantee_that_the_store_does_not_give() {
     let mut architecture = catalog::find("raft").expect("a store").architecture();
     architecture.set("reads", "local").expect("an option");
     let run = share::encode(&Recording::new(architecture.clone(), 1), Time::ZERO);
-    let order =
-        |goal, worlds| Search { run: run.clone(), seed: 1, worlds, goal, watches_inside: false, story: Vec::new() };
+    let order = |goal, runs| Search { run: run.clone(), seed: 1, runs, goal, watches_inside: false, story: Vec::new() };
     let last = |order: &Search| {
         let mut last = None;
         search(order, &mut |report| last = Some(report));

@@ -33,10 +33,10 @@ fn a_search_reports_its_progress_and_the_smallest_run_it_found() {
     let run = run("local", &[("dedupe", "off"), ("duplication", "25%"), ("journal", "off")]);
     for watches_inside in [true, false] {
         let mut reports =
-            reports(&Search { run: run.clone(), seed: 1, worlds: 500, goal: None, watches_inside, story: Vec::new() });
+            reports(&Search { run: run.clone(), seed: 1, runs: 500, goal: None, watches_inside, story: Vec::new() });
         let Some(Report::Found(found)) = reports.pop() else { panic!("nothing was found") };
         let searching = reports.iter().filter(|report| matches!(report, Report::Searching(_))).count();
-        assert_eq!(searching + 1, found.worlds as usize);
+        assert_eq!(searching + 1, found.runs as usize);
         let Report::Shrinking { inputs: before, .. } = reports[searching] else { panic!("it isn't shrunk") };
         assert!(found.replay().expect("it is one of ours").0.inputs().len() < before as usize, "{found:?}");
 
@@ -50,8 +50,8 @@ fn a_search_reports_its_progress_and_the_smallest_run_it_found() {
 #[test]
 fn workers_that_share_a_search_report_as_one() {
     let whole =
-        Search { run: run("local", &[]), seed: 7, worlds: 10, goal: None, watches_inside: false, story: Vec::new() };
-    let parts: Vec<_> = whole.parts(3).map(|part| (part.seed, part.worlds)).collect();
+        Search { run: run("local", &[]), seed: 7, runs: 10, goal: None, watches_inside: false, story: Vec::new() };
+    let parts: Vec<_> = whole.parts(3).map(|part| (part.seed, part.runs)).collect();
     assert_eq!(parts, [(7, 4), (11, 4), (15, 4)]);
 
     let mut merger = Merger::new(3);
@@ -68,9 +68,9 @@ fn workers_that_share_a_search_report_as_one() {
     assert_eq!(finds.chosen(), Some(2));
     assert_eq!(finds.merge(1, Report::Nothing(4)), None);
     let (run, name, what) = Default::default();
-    let found = FoundRun { run, name, what, worlds: 2, steps: Vec::new(), culprit: None, attack: None };
+    let found = FoundRun { run, name, what, runs: 2, steps: Vec::new(), culprit: None, attack: None };
     let Some(Report::Found(merged)) = finds.merge(2, Report::Found(found)) else { panic!("nothing was found") };
-    assert_eq!(merged.worlds, 4 + 3 + 2);
+    assert_eq!(merged.runs, 4 + 3 + 2);
 }
 
 #[test]
@@ -79,7 +79,7 @@ fn the_replay_of_a_found_run_pauses_where_it_breaks_the_guarantee() {
     // In the first two, a client gets a stale answer shortly before. In the third, a wiped disk loses a write that the
     // store need not keep.
     for seed in [502_741, 502_781, 502_475] {
-        let order = Search { run: run.clone(), seed, worlds: 1, goal: None, watches_inside: false, story: Vec::new() };
+        let order = Search { run: run.clone(), seed, runs: 1, goal: None, watches_inside: false, story: Vec::new() };
         let Some(Report::Found(found)) = reports(&order).pop() else { panic!("nothing was found") };
         let (recording, before) = found.replay().expect("it is one of ours");
         let mut player = Player::new(Recording::new(recording.architecture.clone(), 1));
@@ -99,7 +99,7 @@ fn the_replay_of_a_found_run_pauses_where_it_breaks_the_guarantee() {
 #[test]
 fn a_search_without_a_result_reports_the_number_of_runs() {
     let order =
-        Search { run: run("replicated", &[]), seed: 7, worlds: 5, goal: None, watches_inside: true, story: Vec::new() };
+        Search { run: run("replicated", &[]), seed: 7, runs: 5, goal: None, watches_inside: true, story: Vec::new() };
     assert_eq!(
         reports(&order),
         [1, 2, 3, 4, 5].map(Report::Searching).into_iter().chain([Report::Nothing(5)]).collect::<Vec<_>>()
@@ -108,8 +108,7 @@ fn a_search_without_a_result_reports_the_number_of_runs() {
 
 #[test]
 fn a_search_rejects_an_invalid_run() {
-    let order =
-        Search { run: "zab?v=1".into(), seed: 1, worlds: 5, goal: None, watches_inside: true, story: Vec::new() };
+    let order = Search { run: "zab?v=1".into(), seed: 1, runs: 5, goal: None, watches_inside: true, story: Vec::new() };
     assert!(matches!(&reports(&order)[..], [Report::Refused(why)] if why.contains("zab")));
 }
 

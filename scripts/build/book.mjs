@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { chapters } from "./chapters.mjs";
 import { withPreview } from "./previews.mjs";
 
-/** Which client each person is in the scenes. That decides her color. */
+/** Which client each person is in the scenes. That decides the name's color. */
 export const PEOPLE = { Alice: 1, Ann: 1, Bob: 2, Carol: 3 };
 /** The parts of a page in which names stay as they are: some elements, and all tags. */
 const SKIPPED = String.raw`<(a|button|code|h\d|script|svg)\b.*?</\1>|<(?:"[^"]*"|[^">])*>`;

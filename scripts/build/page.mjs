@@ -18,7 +18,7 @@ const site = process.env.KVS_ZOO_SITE;
 const built = readFiles(dist);
 const index = String(built.get("index.html"));
 
-// An author's own index.html names her crate: see book/src/reference/api.md.
+// An author's own index.html names another crate: see book/src/reference/api.md.
 const [link] = /<link\b[^>]*\brel="rust"[^>]*>/.exec(readFileSync(process.env.TRUNK_HTML_FILE, "utf8"));
 const attribute = (name) => new RegExp(`\\s${name}="(.*?)"`).exec(link)?.[1] ?? "";
 const crate = relative(root, resolve(process.env.TRUNK_SOURCE_DIR, attribute("href").replace(/Cargo\.toml$/, "")));

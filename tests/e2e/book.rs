@@ -73,7 +73,7 @@ async fn each_link_leads_to_a_heading_or_to_a_run() {
 }
 
 #[tokio::test]
-async fn the_reader_keeps_her_place_after_a_reload_and_after_back() {
+async fn the_readers_place_is_kept_after_a_reload_and_after_back() {
     browse(LAPTOP, |page| {
         Box::pin(async move {
             let heading = "[...document.querySelectorAll('main h2')].at(6)";

@@ -135,7 +135,7 @@ fn what_matters(step: &[TraceEntry], run: &GuidedPlayer) -> Option<Ran> {
 }
 
 /// Returns a line for each safety rule that is switched off: `option=value`, a space, and the option's help. Empty
-/// while the user is to find the rule herself.
+/// while finding the rule is the user's task.
 pub fn rules_off(run: &GuidedPlayer) -> String {
     let mut lines = String::new();
     let is_secret = run.scene.as_ref().is_some_and(Scene::asks_later);

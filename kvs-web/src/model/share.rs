@@ -155,14 +155,14 @@ pub fn decode_schedule(code: &str) -> Result<String, ShareError> {
     read().ok_or(ShareError::Damaged)
 }
 
-/// A reader's work on a listing. Searches are deterministic, so it also stands for the failure that she has got.
+/// A reader's work on a listing. Searches are deterministic, so it also stands for the failure that it leads to.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Answer {
     /// The whole file.
     pub text: Rc<str>,
     /// Whether each of the listing's switches is on.
     pub switches: Vec<bool>,
-    /// The moves with which she has won the scene's puzzle.
+    /// The moves with which the reader has won the scene's puzzle.
     pub moves: Vec<Move>,
 }
 

@@ -1,4 +1,4 @@
-//! The HTML that an author pastes into her page.
+//! The HTML that an author pastes into a page.
 //!
 //! The files of the playground are expected in the folder `kvs` beside that page, as the reference recommends.
 

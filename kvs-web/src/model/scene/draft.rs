@@ -1,4 +1,4 @@
-//! The file of a listing as the reader edits it. Two comments mark its hole, so the hole moves along with her changes.
+//! The file of a listing as the reader edits it. Two comments mark its hole, so the hole moves along with each edit.
 
 use std::ops::Range;
 use std::rc::Rc;
@@ -27,7 +27,7 @@ pub struct Draft {
     /// The indices of the book's lines that the hole replaces.
     hole: Option<Range<usize>>,
     first: Rc<str>,
-    /// The text that she has typed last. She can return to it after trying an idea.
+    /// The text that the reader has typed last. It is kept while an idea is tried.
     own: Option<Rc<str>>,
     version: Version,
     text: Rc<str>,

@@ -1,4 +1,4 @@
-//! Tells the reader why her run doesn't meet a goal of her task.
+//! Explains why the reader's run doesn't meet a goal of the task.
 
 use kvs_core::op::{KVSResponse, Outcome, Value};
 use kvs_core::process::NodeId;
@@ -42,7 +42,7 @@ pub(super) fn why(goal: &Statement, since: Time, player: &Player) -> Option<Stri
     })
 }
 
-/// Says what has become of a client's last request. The words follow her name.
+/// Says what has become of a client's last request. The words follow the client's name.
 fn reply(client: NodeId, expected: &Expected, since: Time, player: &Player) -> Option<String> {
     let outcome = match player.last_operation_of(client).map(|last| &last.ended) {
         Some(None) => return Some("is waiting for a reply".into()),

@@ -47,7 +47,7 @@ pub enum Phase {
     Asking,
     /// A passage has played, and the next one waits for Next.
     Waiting,
-    /// The run is the reader's, and she has a task.
+    /// The reader controls the run, and has a task.
     Turn,
     /// A part without a task is over. The run is the reader's.
     End,
@@ -69,7 +69,7 @@ pub enum SceneStep {
     Next,
     /// Goes back to the first part.
     Back,
-    /// Restarts the part. A task keeps the reader's settings, and a listing her code.
+    /// Restarts the part. A task keeps the reader's settings, and a listing keeps the typed code.
     Again,
     /// Plays the author's solution of the task.
     ShowMe,
@@ -237,7 +237,7 @@ impl Scene {
         is_of_author && is_solved && self.game.is_none() && !self.asks_later()
     }
 
-    /// Whether the reader has yet to draw a partition: the solution of her task has one, and no link is cut.
+    /// Whether the reader has yet to draw a partition: the solution of the task has one, and no link is cut.
     pub fn awaits_stroke(&self, player: &Player) -> bool {
         if self.phase != Phase::Turn || self.success.is_some() || player.world().cuts().next().is_some() {
             return false;
@@ -438,7 +438,7 @@ impl Scene {
             return Ok(Changes::PLAYBACK);
         }
         let changes = self.restart(0, self.script.parts[0].passages.len() - 1, player)?.and(self.end_passage(player)?);
-        // The author's notes are about her own store.
+        // The author's notes are about the store with its original options.
         self.has_acted = store != *player.architecture();
         let repeated = player.apply(Command::Compose(Box::new(store)))?;
         player.finish_seek();

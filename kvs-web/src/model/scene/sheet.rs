@@ -18,7 +18,7 @@ const INSTRUCTION_ON_DISK: &str = "Time stands still. Tap a button below the dis
 /// A run as a space-time diagram, with the step that the reader looks at.
 #[derive(Clone)]
 pub enum Sheet {
-    /// A run that is made of moves, to which she can add her own.
+    /// A run that is made of moves, to which the reader can add more.
     Moves(Box<Attempt>),
     /// A failure in which durations matter.
     Steps {
@@ -62,7 +62,7 @@ impl Sheet {
         }
     }
 
-    /// Takes a turn of the reader. In real time, she can only go to another step.
+    /// Takes a turn of the reader. In real time, a turn can only go to another step.
     pub fn take(&mut self, turn: Turn) {
         match (self, turn) {
             (Self::Moves(attempt), turn) => attempt.take(turn),

@@ -1,5 +1,5 @@
-//! The reader's work on a listing: she switches rules or writes code, known attacks and the search try to break the
-//! store, and she gets the smallest run as a solved puzzle.
+//! The reader's work on a listing: switched rules, or typed code. Known attacks and the search try to break the
+//! store, and the smallest counterexample is shown as a solved puzzle.
 
 use std::rc::Rc;
 
@@ -65,17 +65,17 @@ pub struct Failure {
 /// The reader's work on a listing.
 pub struct Trial {
     script: Rc<Script>,
-    /// The store with her switches, and with the code of her last search.
+    /// The store with the reader's switches, and with the code of the last search.
     store: Architecture,
     draft: Option<Draft>,
-    /// The moves with which she has won the scene's puzzle.
+    /// The moves with which the reader has won the scene's puzzle.
     pub(super) attack: Vec<Move>,
     job: Option<Rc<Attacks>>,
     /// The state of the search; None before it has begun, and after a change.
     outcome: Option<Outcome>,
     /// The attacks that have failed in this search.
     repelled: Vec<Attacker>,
-    /// It stays while she edits, so that she can look at what she is mending.
+    /// It stays during edits, so that the reader can look at the failure while mending it.
     failure: Option<Failure>,
 }
 
@@ -94,17 +94,17 @@ impl Trial {
         })
     }
 
-    /// The store with the reader's switches, and with the code of her last search.
+    /// The store with the reader's switches, and with the code of the last search.
     pub fn store(&self) -> &Architecture {
         &self.store
     }
 
-    /// The file, if she can edit it.
+    /// The file, if it can be edited.
     pub fn draft(&self) -> Option<&Draft> {
         self.draft.as_ref()
     }
 
-    /// The part of the file that she is asked to write.
+    /// The part of the file that the reader is asked to write.
     pub fn hole(&self) -> Option<&Hole> {
         self.draft.as_ref()?;
         self.script.front.listing.as_ref()?.hole.as_ref()
@@ -121,7 +121,7 @@ impl Trial {
         self.hole()?.ideas.iter().position(|idea| idea.answer.is_right).map(Version::Idea)
     }
 
-    /// Returns the rules that she can switch, and whether each is on.
+    /// Returns the rules that the reader can switch, and whether each is on.
     pub fn switches(&self) -> Vec<(&'static OptionSpec, bool)> {
         let (of_hole, mut switches) = (self.rules_of_hole(), Vec::new());
         for (option, value) in self.store.options() {
@@ -142,7 +142,7 @@ impl Trial {
         }
     }
 
-    /// Returns the options with which her code runs, as far as they differ from the store's defaults.
+    /// Returns the options with which the reader's code runs, as far as they differ from the store's defaults.
     pub fn options(&self) -> Vec<(&'static str, OptionValue)> {
         let of_hole = self.rules_of_hole();
         let options = self.store.changes().map(|(option, value)| (option.name, value));
@@ -238,7 +238,7 @@ impl Trial {
             }
             let is_edited = draft.version() != Version::First;
             self.store.protocol.set_source(if is_edited { draft.text() } else { "" });
-            // Her code takes the place of these rules. While any rule is off, a search demands no progress.
+            // Typed code takes the place of these rules. While any rule is off, a search demands no progress.
             for rule in self.rules_of_hole() {
                 self.store = switched(&self.store, rule, is_edited)?;
             }
@@ -246,7 +246,7 @@ impl Trial {
         let search = Search {
             run: share::encode(&Recording::new(self.store.clone(), 1), Time::ZERO),
             seed: u32::try_from(self.script.first_run().0.seed).unwrap_or(u32::MAX),
-            worlds: RUNS,
+            runs: RUNS,
             goal: None,
             watches_inside: true,
             story: self.script.requests.clone(),
@@ -267,7 +267,7 @@ impl Trial {
                 Outcome::Shrinking(runs + 1)
             }
             Report::Nothing(runs) => Outcome::Nothing(runs, job.search.without_result(&self.store, runs)),
-            Report::Found(found) => self.show(&found, Outcome::Found(found.worlds)),
+            Report::Found(found) => self.show(&found, Outcome::Found(found.runs)),
             Report::Beaten(attacker, found) => self.show(&found, Outcome::Beaten(attacker)),
             Report::Refused(why) => Outcome::Refused(why),
             _ => return,

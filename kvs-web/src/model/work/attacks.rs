@@ -20,11 +20,11 @@ use crate::model::share;
 /// A job: the attacks on a reader's code, and the search after them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Attacks {
-    /// The search. Its store has her code.
+    /// The search. Its store has the reader's code.
     pub search: Search,
-    /// The schedule of her scene. None if the compiled store runs, which is only searched.
+    /// The schedule of the reader's scene. None if the compiled store runs, which is only searched.
     pub scene: Option<String>,
-    /// The moves with which she has won its puzzle, after those of the set-up. Empty if she hasn't.
+    /// The moves with which the reader has won its puzzle, after those of the set-up. Empty if it is unsolved.
     pub moves: Vec<Move>,
     /// The schedules of other scenes. Those of other stores are skipped.
     pub others: Vec<String>,
@@ -35,7 +35,7 @@ pub struct Attacks {
 pub enum Attacker {
     /// The reader's.
     Reader,
-    /// That of her scene.
+    /// That of the reader's scene.
     Scene,
     /// That of the scene with this title.
     Other(String),

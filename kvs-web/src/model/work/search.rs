@@ -27,7 +27,7 @@ pub struct Search {
     /// The first seed to try.
     pub seed: u32,
     /// The number of random runs to try.
-    pub worlds: u32,
+    pub runs: u32,
     /// The guarantee to break, whether or not the store claims it. None for any that it claims.
     pub goal: Option<Guarantee>,
     /// Whether internal invariants are checked, too, and not only the guarantees to clients. Has no effect with a
@@ -43,10 +43,10 @@ impl Search {
     }
 
     /// Says what a search without a result has looked for.
-    pub fn without_result(&self, architecture: &Architecture, worlds: u32) -> String {
+    pub fn without_result(&self, architecture: &Architecture, runs: u32) -> String {
         let hunt = self.hunt(architecture.clone());
         let (setting, target) = (hunt.setting(), hunt.target());
-        format!("{worlds} random runs ({setting}). None broke {target}.")
+        format!("{runs} random runs ({setting}). None broke {target}.")
     }
 }
 
@@ -60,7 +60,7 @@ pub struct FoundRun {
     /// The violation, in a sentence.
     pub what: String,
     /// The number of random runs tried.
-    pub worlds: u32,
+    pub runs: u32,
     /// The run in words.
     pub steps: Vec<FoundStep>,
     /// The step in which it goes wrong, if that is known.
@@ -122,14 +122,14 @@ impl From<Step> for FoundStep {
 const WATCHED: Span = Span::from_ms(150);
 
 impl FoundRun {
-    pub(super) fn new(finding: &Finding, attack: Option<&Attack>, worlds: u32) -> Self {
+    pub(super) fn new(finding: &Finding, attack: Option<&Attack>, runs: u32) -> Self {
         let Finding { breach, recording, at } = finding;
         let Story { steps, culprit, .. } = Story::new(finding);
         Self {
             run: share::encode(recording, *at),
             name: breach.name().into(),
             what: attack.map_or(finding, |attack| &attack.finding).outcome(),
-            worlds,
+            runs,
             steps: steps.into_iter().map(FoundStep::from).collect(),
             culprit,
             attack: attack.map(FoundAttack::new).map(Box::new),
@@ -163,7 +163,7 @@ pub fn search(order: &Search, report: &mut impl FnMut(Report)) {
         return report(Report::Refused(why));
     }
     let mut tally = Tally::default();
-    for tried in 0..order.worlds {
+    for tried in 0..order.runs {
         let seed = u64::from(order.seed) + u64::from(tried);
         if let Some(finding) = hunt.run_counted(seed, &mut tally) {
             let found = smallest(&finding, &order.story, tried + 1, report);
@@ -179,12 +179,12 @@ pub fn search(order: &Search, report: &mut impl FnMut(Report)) {
 pub(super) fn smallest(
     finding: &Finding,
     story: &[(NodeId, KVSOperation)],
-    worlds: u32,
+    runs: u32,
     report: &mut impl FnMut(Report),
 ) -> FoundRun {
-    // The reader gets only the line of an error in her code, and not its run.
+    // For an error in typed code, the reader gets only the line, and not the run.
     if finding.breach.name() == kvs_interpreter::ERROR {
-        return FoundRun::new(finding, None, worlds);
+        return FoundRun::new(finding, None, runs);
     }
     let mut tried = 0;
     let shrunk = shrink(finding, &mut |progress| {
@@ -196,5 +196,5 @@ pub(super) fn smallest(
     // After a panic, the run must not go on to a harm: the reader needs its line.
     let story = if best.breach.name() == kvs_interpreter::PANIC { &[] } else { story };
     let attack = reduce(best, None).map(|attack| in_story(attack, story));
-    FoundRun::new(best, attack.as_ref(), worlds)
+    FoundRun::new(best, attack.as_ref(), runs)
 }

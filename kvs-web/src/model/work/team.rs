@@ -6,8 +6,8 @@ use super::{FoundRun, Report, Search};
 impl Search {
     /// Divides the job into this many parts of about the same size.
     pub fn parts(&self, count: u32) -> impl Iterator<Item = Self> + '_ {
-        let worlds = self.worlds.div_ceil(count.max(1));
-        let part = move |number| Self { seed: self.seed.wrapping_add(number * worlds), worlds, ..self.clone() };
+        let runs = self.runs.div_ceil(count.max(1));
+        let part = move |number| Self { seed: self.seed.wrapping_add(number * runs), runs, ..self.clone() };
         (0..count.max(1)).map(part)
     }
 }
@@ -46,16 +46,16 @@ impl Merger {
                 self.done += 1;
             }
             Report::Found(found) => {
-                self.tried[worker] = found.worlds;
+                self.tried[worker] = found.runs;
                 self.chosen = Some(worker);
             }
             _ => self.chosen = Some(worker),
         }
-        let worlds = self.tried.iter().sum();
+        let runs = self.tried.iter().sum();
         Some(match report {
-            Report::Nothing(_) if self.done == self.tried.len() => Report::Nothing(worlds),
-            Report::Searching(_) | Report::Nothing(_) => Report::Searching(worlds),
-            Report::Found(found) => Report::Found(FoundRun { worlds, ..found }),
+            Report::Nothing(_) if self.done == self.tried.len() => Report::Nothing(runs),
+            Report::Searching(_) | Report::Nothing(_) => Report::Searching(runs),
+            Report::Found(found) => Report::Found(FoundRun { runs, ..found }),
             other => other,
         })
     }

@@ -92,7 +92,7 @@ struct Press {
 }
 
 impl StageState {
-    /// Whether time waits for the reader: she chooses from a menu, points at a message, or draws.
+    /// Whether time waits for the reader, who chooses from a menu, points at a message, or draws.
     pub(super) fn holds_time(&self) -> bool {
         self.has_menu || self.is_pointing_at_message || self.press.as_ref().is_some_and(|press| press.is_down)
     }

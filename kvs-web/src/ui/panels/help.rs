@@ -11,7 +11,7 @@ pub fn help(store: &Architecture, on_close: Callback<()>) -> Html {
         <Dialog title="Help" testid="help" {on_close}>
             <h3>{ "What you can click" }</h3>
             <ul>
-                <li><b>{ "A person" }</b>{ ": send another request than those of her buttons." }</li>
+                <li><b>{ "A person" }</b>{ ": send another request than those of the buttons." }</li>
                 <li><b>{ "A link" }</b>{ ": cut it, or heal it. A stroke across the cluster draws a partition." }</li>
                 <li>
                     <b>{ "A server" }</b>

@@ -36,8 +36,8 @@ pub fn frame(
         && verdict.is_none()
         && success == Some(Success::Reader)
     {
-        let (hers, mine) = (captions.len() - set_up, attempt.puzzle().solution.len());
-        status += &format!(" Your moves: {hers}. Mine: {mine}.");
+        let (yours, mine) = (captions.len() - set_up, attempt.puzzle().solution.len());
+        status += &format!(" Your moves: {yours}. Mine: {mine}.");
     }
     if has_won && !settings.is_empty() {
         status += " The switch below replays the moves with the rule.";
@@ -163,7 +163,7 @@ fn steps((shown, all): (usize, usize), attempt: Option<&Attempt>, on_turn: &Call
     </> }
 }
 
-/// Renders each person with the outcome of her last request and with her buttons, and then the other buttons.
+/// Renders each person with the outcome of their last request and with their buttons, and then the other buttons.
 fn people(attempt: &Attempt, offers: &[Offer], on_turn: &Callback<Turn>) -> Html {
     let runner = attempt.shown().runner();
     let (store, names) = (runner.architecture(), Names::new(runner.architecture()));

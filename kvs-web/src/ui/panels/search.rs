@@ -25,7 +25,7 @@ pub struct SearchProps {
 }
 
 /// Maximum number of runs in a search.
-const WORLDS_MAX: u32 = 50_000;
+const RUNS_MAX: u32 = 50_000;
 
 #[derive(Clone, PartialEq)]
 enum SearchStage {
@@ -64,13 +64,13 @@ pub fn SearchPanel(props: &SearchProps) -> Html {
             let run = share::encode(&Recording::new(architecture.clone(), 1), Time::ZERO);
             #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "any number will do")]
             let seed = (js_sys::Math::random() * 1e9) as u32;
-            let order = Search { run, seed, worlds: WORLDS_MAX, goal, watches_inside: inside, story: Vec::new() };
+            let order = Search { run, seed, runs: RUNS_MAX, goal, watches_inside: inside, story: Vec::new() };
             let on_report = {
                 let (stage, order, searched) = (stage.clone(), order.clone(), architecture.clone());
                 move |report| {
                     stage.set(match report {
                         Report::Found(found) => SearchStage::Found(found),
-                        Report::Nothing(worlds) => SearchStage::Nothing(order.without_result(&searched, worlds)),
+                        Report::Nothing(runs) => SearchStage::Nothing(order.without_result(&searched, runs)),
                         Report::Refused(why) => SearchStage::Failed(why),
                         running => SearchStage::Running(running),
                     });
@@ -181,25 +181,25 @@ fn running(report: &Report, since_ms: Option<f64>, cancel: Callback<MouseEvent>)
     let seconds = since_ms.map_or(0.0, |since_ms| (crate::ui::frame::elapsed_ms() - since_ms) / 1_000.0);
     let said = match report {
         Report::Searching(0) => "Starting…".into(),
-        Report::Searching(worlds) => format!("{worlds} runs, {:.0} per second", f64::from(*worlds) / seconds.max(0.1)),
+        Report::Searching(runs) => format!("{runs} runs, {:.0} per second", f64::from(*runs) / seconds.max(0.1)),
         Report::Shrinking { tried, inputs } => {
             format!("Found one. Shrinking it: {inputs} steps left, {tried} attempts")
         }
         _ => String::new(),
     };
     let share = match report {
-        Report::Searching(worlds) => Some(worlds.to_string()),
+        Report::Searching(runs) => Some(runs.to_string()),
         _ => None,
     };
     // Screen readers announce only every ten thousandth run.
     let announced = match report {
-        Report::Searching(worlds) if *worlds >= 10_000 => format!("{} runs", worlds / 10_000 * 10_000),
+        Report::Searching(runs) if *runs >= 10_000 => format!("{} runs", runs / 10_000 * 10_000),
         Report::Shrinking { .. } => "Found one. Shrinking it.".into(),
         _ => String::new(),
     };
     html! {
         <div class="running">
-            <progress aria-hidden="true" max={WORLDS_MAX.to_string()} value={share}></progress>
+            <progress aria-hidden="true" max={RUNS_MAX.to_string()} value={share}></progress>
             <span data-testid="search-progress">{ said }</span>
             <span class="sr-only" role="status">{ announced }</span>
             <button class="quiet" data-testid="search-cancel" onclick={cancel}>{ "Cancel" }</button>
@@ -222,7 +222,7 @@ fn show(found: &FoundRun, send: &Callback<Command>) -> Html {
             <div class="verbs">
                 <p role="status">
                     <b class="trouble">{ sentence(&format!("{}: broken", found.name)) }</b>
-                    { format!(" Run {} fails.", found.worlds) }
+                    { format!(" Run {} fails.", found.runs) }
                 </p>
                 <button class="primary" data-testid="watch" onclick={watch}>{ "Replay it" }</button>
             </div>

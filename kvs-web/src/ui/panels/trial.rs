@@ -16,7 +16,7 @@ use crate::model::work::{Attacker, Attacks, Job, Report};
 use crate::ui::fetch;
 use crate::ui::worker::Worker;
 
-/// Most mistakes show within this many runs. A whole search of her own code can take a minute, so she may read on.
+/// Most mistakes show within this many runs. A whole search of typed code can take a minute, so readers may read on.
 const RUNS_SO_FAR: u32 = 50;
 
 /// Renders the button that begins a search, and what that has found.
