@@ -48,8 +48,6 @@ pub(crate) const NARROW: Screen = Screen { width: 360, height: 740, is_still: fa
 /// A page in a browser.
 pub(crate) struct Page {
     client: Client,
-    /// The process ID of the WebDriver server that started the browser.
-    driver: u32,
 }
 
 pub(crate) type Story = Pin<Box<dyn Future<Output = ()> + Send>>;
@@ -81,7 +79,7 @@ pub(crate) async fn read_empty(screen: Screen, link: &'static str, story: impl F
 pub(crate) async fn browse(screen: Screen, story: impl FnOnce(Page) -> Story) {
     let (mut driver, port) = start_driver().await;
     let client = connect(port, screen).await;
-    let page = Page { client: client.clone(), driver: driver.id().unwrap_or_default() };
+    let page = Page { client: client.clone() };
     let outcome = tokio::spawn(story(page)).await;
     let _session_may_be_gone = client.close().await;
     let _driver_may_be_gone = driver.kill().await;
@@ -526,21 +524,6 @@ impl Page {
     pub(crate) async fn text(&self, selector: &str) -> String {
         let script = format!("return document.querySelector({})?.innerText ?? ''", json!(selector));
         self.script(&script).await.as_str().unwrap_or_default().to_owned()
-    }
-
-    /// The memory of the browser's largest renderer process, in MB: the page with its workers.
-    pub(crate) fn memory_mb(&self) -> u64 {
-        let system = sysinfo::System::new_all().expect("the system lists its processes");
-        let is_ours = |process: &&sysinfo::Process| {
-            let parent = |process: &&sysinfo::Process| system.process(process.parent()?);
-            std::iter::successors(Some(*process), parent).any(|process| process.pid().as_u32() == self.driver)
-        };
-        let shows_pages = |process: &&sysinfo::Process| {
-            process.cmd().iter().any(|words| words.to_string_lossy().contains("--type=renderer"))
-        };
-        let memory =
-            system.processes().values().filter(shows_pages).filter(is_ours).map(sysinfo::Process::memory).max();
-        memory.unwrap_or_default() / 1_000_000
     }
 
     /// The current address.

@@ -14,7 +14,6 @@ mod embed;
 mod front;
 mod harness;
 mod keyboard;
-mod load;
 mod puzzles;
 mod releases;
 mod scenes;
