@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { brotliCompressSync } from "node:zlib";
 
 const dist = process.argv[2];
-/** In KB, with the first worker. book/src/reference/benchmarks.md says what a reader downloads today. */
+/** In KB, with the first worker. */
 const MOST = 1550;
 
 const [checksum] = /-[0-9a-f]{16}/.exec(readdirSync(dist).join());

@@ -12,7 +12,7 @@ fn openraft_is_linearizable_and_makes_progress() {
 }
 
 #[test]
-#[ignore = "needs `cargo update openraft --precise 0.9.24`"]
+#[ignore = "needs openraft 0.9.24: `scripts/test libraries` runs it"]
 fn in_0_9_24_no_server_names_a_leader_that_does_not_vote() {
     let error = hunt(&openraft::store()).runs(20).check(Guarantee::Linearizability).unwrap_err();
     println!("{error}");

@@ -1,5 +1,6 @@
-//! Compares kvs-core with other implementations: model checkers, linearizability checkers, lattices, hash rings, a Raft
-//! library and embedded databases.
+//! Histories and checkers of linearizability, which the tests and the benchmark share.
 //!
-//! The tests compare results, and the benchmarks compare speed. They are in a separate crate because these
-//! implementations take minutes to compile.
+//! The tests compare our results with those of other implementations. The package in `bench` compares speed.
+
+pub mod checkers;
+pub mod histories;

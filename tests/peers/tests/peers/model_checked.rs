@@ -109,7 +109,6 @@ fn reduced_models_have_the_same_outcomes() {
 
 /// The reduction leaves 65,975 of 1,660,241 states.
 #[test]
-#[ignore = "takes a minute and 1 GB: cargo test --manifest-path tests/peers/Cargo.toml model_checked -- --ignored"]
 fn reduced_model_of_two_candidates_has_the_same_outcomes() {
     compare_with_reduced(
         "both elect, votes are lost",

@@ -1,26 +1,22 @@
-//! Compares the exhaustive search with `stateright` on a model of two-phase commit, and measures it on real stores.
+//! Compares the exhaustive search with `stateright` on a model of two-phase commit.
 //!
 //! The model follows the specification `TwoPhase` of Gray and Lamport, "Consensus on Transaction Commit" (2006),
 //! appendix A.2.
 
-#![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "a failed benchmark panics")]
-
-use criterion::{Criterion, Throughput, criterion_group, criterion_main};
-use kvs_core::catalog;
-use kvs_core::message::Call;
-use kvs_core::op::{KVSOperation, Key, Value};
-use kvs_core::process::NodeId;
-use kvs_sim::explore::exhaustive::{Bounds, SearchLimits, Space, explore, fingerprint_of, search};
-use mimalloc::MiMalloc;
+use kvs_sim::explore::exhaustive::{SearchLimits, Space, fingerprint_of, search};
 use serde::Serialize;
 use stateright::{Checker, Model, Property};
 
-/// The allocator of `kvs hunt`.
-#[global_allocator]
-static ALLOCATOR: MiMalloc = MiMalloc;
+use crate::table::Row;
+use crate::timing::{compare, processor_time};
 
 const MANAGERS: usize = 7;
 const ALL: SearchLimits = SearchLimits { states: u64::MAX, breadth: usize::MAX };
+
+pub fn rows() -> Vec<Row> {
+    let figures = compare(1, || processor_time(ours), || processor_time(theirs));
+    vec![Row::new(format!("all states of two-phase commit, {MANAGERS} participants"), "stateright", figures)]
+}
 
 /// The state of a resource manager.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
@@ -170,35 +166,3 @@ fn theirs() -> u64 {
     checker.assert_properties();
     checker.unique_state_count() as u64
 }
-
-fn two_phase_commit(c: &mut Criterion) {
-    let states = ours();
-    assert_eq!(states, theirs(), "both searches must see the same states");
-    let mut group = c.benchmark_group("two-phase commit");
-    group.throughput(Throughput::Elements(states)).sample_size(10);
-    group.bench_function("ours", |b| b.iter(ours));
-    group.bench_function("stateright", |b| b.iter(theirs));
-    group.finish();
-}
-
-fn stores(c: &mut Criterion) {
-    let key = Key::new("x").expect("short");
-    let put = KVSOperation::Put(key.clone(), Value::new("1").expect("short"));
-    let operations = [put, KVSOperation::Get(key)];
-    let bounds = Bounds { timers: 2, duplicates: 1, states: 100_000, ..Bounds::default() };
-    let mut group = c.benchmark_group("exhaustive search");
-    group.sample_size(10);
-    for store in ["raft", "vr", "linearizable", "smr", "abd"] {
-        let architecture = catalog::find(store).expect("it is in the catalog").architecture();
-        let clients = (architecture.servers..).map(NodeId);
-        let calls: Vec<_> =
-            clients.zip(&operations).map(|(client, op)| (client, Call { op: op.clone(), to: None })).collect();
-        let states = explore(&architecture, &calls, bounds, &mut |_| true).states;
-        group.throughput(Throughput::Elements(states));
-        group.bench_function(store, |b| b.iter(|| explore(&architecture, &calls, bounds, &mut |_| true)));
-    }
-    group.finish();
-}
-
-criterion_group!(benches, two_phase_commit, stores);
-criterion_main!(benches);

@@ -4,7 +4,6 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use kvs_core::machine::MachineState;
-use kvs_core::process::NodeId;
 use kvs_core::request::{Request, Response};
 use kvs_core::storage::{KVSCore, Machine};
 use raft::eraftpb::{ConfState, Entry, Message};
@@ -12,10 +11,7 @@ use raft::storage::MemStorage;
 use raft::{Config, RawNode};
 use slog::{Discard, Logger, o};
 
-use super::{Store, request};
-
-/// The log is compacted after this many entries, as often as our Raft makes a snapshot.
-const KEPT: u64 = 1_000;
+use super::{SERVERS, SNAPSHOT_EVERY, Store};
 
 struct Member {
     raft: RawNode<MemStorage>,
@@ -23,21 +19,19 @@ struct Member {
     cut: u64,
 }
 
-pub(crate) struct Cluster {
+pub struct Cluster {
     members: Vec<Member>,
     envelopes: VecDeque<Message>,
-    /// The sequence number of each client's last request.
-    asked: Vec<u32>,
-    waiting: Vec<u32>,
-    answered: u64,
-    messages: [u64; 2],
+    /// The requests that the leader proposes together, once no message is in flight.
+    requests: Vec<Request>,
+    responses: VecDeque<Arc<Response>>,
 }
 
 const LEADER: u64 = 1;
 
 impl Cluster {
-    pub(crate) fn new(servers: u32, clients: u32) -> Self {
-        let ids: Vec<u64> = (1..=u64::from(servers)).collect();
+    pub fn new(clients: u32) -> Self {
+        let ids: Vec<u64> = (1..=u64::from(SERVERS)).collect();
         let logger = Logger::root(Discard, o!());
         let member = |id: &u64| {
             let storage = MemStorage::new_with_conf_state(ConfState::from((ids.clone(), vec![])));
@@ -49,10 +43,8 @@ impl Cluster {
         let mut cluster = Self {
             members: ids.iter().map(member).collect(),
             envelopes: VecDeque::new(),
-            asked: vec![0; clients as usize],
-            waiting: (0..clients).collect(),
-            answered: 0,
-            messages: [0; 2],
+            requests: Vec::new(),
+            responses: VecDeque::new(),
         };
         cluster.members[0].raft.campaign().expect("there is no leader yet");
         cluster.ready(LEADER);
@@ -62,22 +54,17 @@ impl Cluster {
         cluster
     }
 
-    /// Sends the next request of each client that has a reply.
     fn propose(&mut self) {
-        for client in std::mem::take(&mut self.waiting) {
-            let sequence = &mut self.asked[client as usize];
-            *sequence += 1;
-            let request = request(NodeId(1_000 + client), *sequence);
-            let data = postcard::to_allocvec(&*request).expect("it is plain data");
+        assert!(!self.requests.is_empty(), "a request is lost");
+        for request in self.requests.drain(..) {
+            let data = postcard::to_allocvec(&request).expect("it is plain data");
             self.members[0].raft.propose(Vec::new(), data).expect("it leads");
-            self.messages[1] += 1;
         }
         self.ready(LEADER);
     }
 
     fn deliver(&mut self, message: Message) {
         let to = message.to;
-        self.messages[0] += 1;
         self.member(to).raft.step(message).expect("the message is from a member");
         self.ready(to);
     }
@@ -118,34 +105,32 @@ impl Cluster {
             let request: Request = postcard::from_bytes(&entry.data).expect("it was encoded");
             answers.extend(member.machine.execute(&request));
         }
-        if last.index > member.cut + KEPT {
+        if last.index > member.cut + SNAPSHOT_EVERY {
             member.cut = last.index - 1;
             // A real server would write the snapshot to disk. Here, it is only created.
             let _snapshot = member.machine.snapshot();
             member.raft.raft.raft_log.store.wl().compact(member.cut).expect("it is applied");
         }
         if id == LEADER {
-            for answer in answers {
-                self.messages[1] += 1;
-                self.answered += 1;
-                self.waiting.push(answer.id.client.node.0 - 1_000);
-            }
+            self.responses.extend(answers);
         }
     }
 }
 
 impl Store for Cluster {
-    fn commit(&mut self, operations: u64) {
-        let until = self.answered + operations;
-        while self.answered < until {
+    fn submit(&mut self, request: Request) {
+        self.requests.push(request);
+    }
+
+    fn next_response(&mut self) -> Arc<Response> {
+        loop {
+            if let Some(response) = self.responses.pop_front() {
+                return response;
+            }
             match self.envelopes.pop_front() {
                 Some(message) => self.deliver(message),
                 None => self.propose(),
             }
         }
-    }
-
-    fn messages(&self) -> [u64; 2] {
-        self.messages
     }
 }

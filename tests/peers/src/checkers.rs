@@ -6,21 +6,21 @@ use kvs_check::linearizable::Linearizability;
 use kvs_check::model::{StoreModel, StoreOp};
 use kvs_check::{Budget, Verdict};
 
-use super::histories::{Event, Op};
+use crate::histories::{Event, Op};
 
-/// Runs our checker, which supports any number of keys. Returns None if the history is undecided.
-pub(crate) fn ours(history: &[Event], budget: Budget) -> Option<bool> {
+/// Runs our checker. Returns None if the history is undecided.
+pub fn ours(history: &[Event], budget: Budget) -> Option<bool> {
     let mut check = Linearizability::new(StoreModel { has_one_key: true });
     // The initial value 0 stands for none.
     let value = |value: u32| (value != 0).then_some(value.into());
     let mut open = BTreeMap::new();
-    for Event { client, key, op, is_call } in history {
+    for Event { client, op, is_call } in history {
         let op = match *op {
             Op::Write(written) => StoreOp::write(0, value(written)),
             Op::Read(found) => StoreOp::read(0, value(found)),
         };
         if *is_call {
-            open.insert(*client, check.call(*key, op));
+            open.insert(*client, check.call(0, op));
         } else {
             check.returned(open[client], op);
         }
@@ -32,12 +32,12 @@ pub(crate) fn ours(history: &[Event], budget: Budget) -> Option<bool> {
     }
 }
 
-/// Runs the checker of `stateright`, which supports a single key.
-pub(crate) fn stateright(history: &[Event]) -> bool {
+/// Runs the checker of `stateright`.
+pub fn stateright(history: &[Event]) -> bool {
     use stateright::semantics::register::{Register, RegisterOp, RegisterRet};
     use stateright::semantics::{ConsistencyTester, LinearizabilityTester};
     let mut tester = LinearizabilityTester::new(Register(0_u32));
-    for Event { client, op, is_call, .. } in history {
+    for Event { client, op, is_call } in history {
         let done = match (*is_call, *op) {
             (true, Op::Write(value)) => tester.on_invoke(*client, RegisterOp::Write(value)),
             (true, Op::Read(_)) => tester.on_invoke(*client, RegisterOp::Read),
@@ -49,12 +49,12 @@ pub(crate) fn stateright(history: &[Event]) -> bool {
     tester.is_consistent()
 }
 
-/// Runs the checker of `todc-utils`, which supports a single key.
-pub(crate) fn todc(history: &[Event]) -> bool {
+/// Runs the checker of `todc-utils`.
+pub fn todc(history: &[Event]) -> bool {
     use todc_utils::linearizability::WGLChecker;
     use todc_utils::linearizability::history::{Action, History};
     use todc_utils::specifications::register::{RegisterOperation, RegisterSpecification};
-    let action = |Event { client, op, is_call, .. }: &Event| {
+    let action = |Event { client, op, is_call }: &Event| {
         let op = match *op {
             Op::Write(value) => RegisterOperation::Write(value),
             // The returned value is not known yet when the read is called.
