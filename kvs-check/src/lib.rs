@@ -14,6 +14,8 @@
 
 #![no_std]
 #![forbid(unsafe_code)]
+// `wasm-pack test` selects this crate, too, but its tests are native.
+#![cfg(not(all(any(test, doctest), target_arch = "wasm32")))]
 
 #[macro_use]
 extern crate alloc;

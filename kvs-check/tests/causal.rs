@@ -449,7 +449,7 @@ fn session_guarantees_agree_with_brute_force() {
         counts[guarantee as usize][usize::from(!holds)] += 1;
     }
     // About one history in 10,000 breaks the last guarantee.
-    assert!(counts.as_flattened().iter().all(|count| *count > crate::effort::effort(0, 10, 10)), "{counts:?}");
+    assert!(counts.as_flattened().iter().all(|count| *count > 10), "{counts:?}");
 }
 
 #[test]
@@ -521,7 +521,7 @@ fn chains_of_orders_agree_with_brute_force() {
 }
 
 proptest! {
-    #![proptest_config(fixed_cases(20_000))]
+    #![proptest_config(fixed_cases(40_000))]
 
     #[test]
     fn bad_patterns_match_the_definitions(sessions in sessions()) {

@@ -368,7 +368,7 @@ fn chunk_size_does_not_matter() {
 }
 
 proptest! {
-    #![proptest_config(fixed_cases(2_000))]
+    #![proptest_config(fixed_cases(4_000))]
 
     /// A damaged history gets a verdict or an error, never a panic.
     #[test]

@@ -309,7 +309,7 @@ fn single_store_op() -> impl Strategy<Value = StoreOp> {
 }
 
 proptest! {
-    #![proptest_config(fixed_cases(3_000))]
+    #![proptest_config(fixed_cases(6_000))]
 
     #[test]
     fn single_keys(history in history(access(1))) {

@@ -539,11 +539,8 @@ fn embedded_database_without_its_manifest_keeps_its_tables() {
 const PLACE: &str = "KVS_TO_BE_KILLED_IN";
 const ENGINE: &str = "KVS_TO_BE_KILLED_WITH";
 
-/// Not a test, but the process that the next test kills: it puts one key after another and reports each one once it is
-/// saved.
-#[test]
-fn child_process_that_gets_killed() {
-    let Ok(place) = std::env::var(PLACE) else { return };
+/// Puts one key after another, and reports each one once it is saved.
+fn write_until_killed(place: &str) {
     let number: usize = std::env::var(ENGINE).expect("it is set, too").parse().expect("a number");
     let mut database = Database::open(place, killable()[number]).expect("it is not locked");
     let mut out = std::io::stdout().lock();
@@ -562,12 +559,16 @@ fn killable() -> [EngineOptions; 3] {
 
 #[test]
 fn killed_process_loses_no_acknowledged_write() {
+    // The test starts itself as the process that it kills.
+    if let Ok(place) = std::env::var(PLACE) {
+        return write_until_killed(&place);
+    }
     for (number, options) in killable().into_iter().enumerate() {
         let place = tempfile::tempdir().expect("a directory");
         let mut answered = None;
         for stop_after in [1, 40, 173] {
             let mut child = Command::new(std::env::current_exe().expect("this test"))
-                .args(["--exact", "engines::child_process_that_gets_killed", "--nocapture"])
+                .args(["--exact", "engines::killed_process_loses_no_acknowledged_write", "--nocapture"])
                 .env(PLACE, place.path())
                 .env(ENGINE, number.to_string())
                 .stdout(Stdio::piped())

@@ -5,6 +5,9 @@
 //! so on. A [`scene`] is a schedule as an author directs it. A [`report`] shows a run that fails as one HTML page.
 //! A [`board`] is the picture of a puzzle or a failure, and [`order`] makes a game of a run's history.
 
+// `wasm-pack test` selects this crate, too, but its tests are native.
+#![cfg(not(all(any(test, doctest), target_arch = "wasm32")))]
+
 pub mod board;
 pub mod colors;
 pub mod command;

@@ -18,6 +18,8 @@
 //! - `store` converts states and messages into the compiled types. So statuses, labels and invariants exist once.
 
 #![no_std]
+// `wasm-pack test` selects this crate, too, but its tests are native.
+#![cfg(not(all(any(test, doctest), target_arch = "wasm32")))]
 
 #[macro_use]
 extern crate alloc;

@@ -15,7 +15,7 @@ fn hunt(store: &str) -> Hunt {
 #[test]
 fn claims_hold_in_random_runs() {
     use Guarantee::{Convergence, Durability, Linearizability, MonotonicReads, ReadYourWrites};
-    let runs = crate::effort::effort(40, 40, 2_000);
+    let runs = crate::effort::effort(40, 2_000);
     for (store, claimed) in [
         ("followers", &[Convergence, Durability, MonotonicReads][..]),
         ("followers wait-for=2 replicas=4 retries=3 crash-fate=torn", &[Convergence, Durability, MonotonicReads]),
@@ -28,7 +28,7 @@ fn claims_hold_in_random_runs() {
         let hunt = hunt(store);
         let claims = hunt.architecture.own_claims();
         assert!(claims.len() == claimed.len() && claims.iter().all(|it| claimed.contains(&it.guarantee)), "{store}");
-        if let Some((seed, found)) = (1..=runs).find_map(|seed| Some((seed, hunt.world(seed)?))) {
+        if let Some((seed, found)) = (1..=runs).find_map(|seed| Some((seed, hunt.run(seed)?))) {
             panic!("{store}, seed {seed}: {}", found.breach);
         }
     }
@@ -47,7 +47,7 @@ fn search_breaks_what_is_not_claimed() {
         let usual = hunt(store);
         // A wrong clock would break each of Dynamo's, whatever the quorums are.
         let hunt = Hunt { goal: Some(goal), faults: usual.faults.without(&[Fault::Skew, Fault::Drift]), ..usual };
-        assert!((1..=1_000).any(|seed| hunt.world(seed).is_some()), "{store} keeps {goal:?}");
+        assert!((1..=1_000).any(|seed| hunt.run(seed).is_some()), "{store} keeps {goal:?}");
     }
 }
 

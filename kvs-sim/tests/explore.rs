@@ -29,8 +29,8 @@ fn hunt(name: &str, options: &[(&str, &str)]) -> Hunt {
     Hunt { watches_inside: false, ..Hunt::new(architecture(name, options)) }
 }
 
-fn find(hunt: &Hunt, worlds: u64) -> Finding {
-    (1..=worlds).find_map(|seed| hunt.world(seed)).unwrap_or_else(|| panic!("nothing in {worlds} worlds: {hunt:?}"))
+fn find(hunt: &Hunt, runs: u64) -> Finding {
+    (1..=runs).find_map(|seed| hunt.run(seed)).unwrap_or_else(|| panic!("nothing in {runs} runs: {hunt:?}"))
 }
 
 /// A store, its changed options, and the number of random runs within which clients see a violation.
@@ -62,8 +62,8 @@ fn tiny_runs_have_only_the_faults_of_their_search() {
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn disabled_safety_options_are_detected_and_shrunk_runs_replay() {
-    for (name, options, worlds) in SEEN_BY_CLIENTS {
-        let found = find(&hunt(name, options), *worlds);
+    for (name, options, runs) in SEEN_BY_CLIENTS {
+        let found = find(&hunt(name, options), *runs);
         let small = shrink(&found, &mut |_| true);
         let inputs = |finding: &Finding| finding.recording.inputs().len();
         println!("{name} {options:?}: {} ({} inputs, then {})", small.breach, inputs(&found), inputs(&small));
@@ -312,7 +312,7 @@ fn a_shrunk_run_lists_calls_in_the_order_in_which_they_begin() {
     let gossip = architecture("gossip", &[]);
     let hunt = Hunt { goal: Some(Guarantee::Linearizability), ..Hunt::new(gossip) };
     let mut compared = 0;
-    for found in (1..=16).filter_map(|seed| hunt.world(seed)) {
+    for found in (1..=16).filter_map(|seed| hunt.run(seed)) {
         let small = shrink(&found, &mut |_| true);
         let listed = small.recording.inputs().iter().filter_map(|(_, input)| match input {
             Input::Call { client, call } => Some((*client, &call.op)),

@@ -107,7 +107,7 @@ impl Observer for Both {
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn finds_the_same_first_wrong_reply_as_a_full_search() {
-    const WORLDS: u64 = 300;
+    const RUNS: u64 = 300;
     let mut broken = 0;
     for (store, options) in [
         ("local", &[][..]),
@@ -120,9 +120,9 @@ fn finds_the_same_first_wrong_reply_as_a_full_search() {
             architecture.set(name, value).expect("an option");
         }
         let hunt = Hunt { watches_inside: false, ..Hunt::new(architecture.clone()) };
-        for seed in 1..=WORLDS {
+        for seed in 1..=RUNS {
             let mut both = Both::new(&architecture);
-            let _finding = hunt.world_seen_by(seed, &mut both);
+            let _finding = hunt.run_seen_by(seed, &mut both);
             assert_eq!(both.found_live, both.found_whole, "{store} {options:?}, seed {seed}");
             broken += usize::from(both.found_live.is_some());
         }

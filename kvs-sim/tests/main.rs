@@ -1,7 +1,8 @@
-//! The tests of stores in the simulator, except for the random runs and the mutants, which take long.
+//! The tests of stores in the simulator.
 //! `cargo test -p kvs-sim --test sim raft` runs the tests with `raft` in their names.
 
 #![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "a failed test panics")]
+#![cfg(not(target_arch = "wasm32"))]
 
 mod allocations;
 mod anomalies;
@@ -11,22 +12,29 @@ mod determinism;
 #[path = "../../tests/support/effort.rs"]
 mod effort;
 mod examples;
+mod explain;
 mod explore;
+mod exports;
 mod flipped_bits;
 mod gossip;
 mod invariants;
 mod isolation;
 mod known;
+#[path = "../../tests/support/known_seed.rs"]
+mod known_seed;
 mod laws;
 mod live_check;
 mod load;
 mod moves;
+mod mutants;
 mod paper;
 mod paxos;
 mod primary_backup;
 mod rabia;
 mod raft_growth;
+mod random_runs;
 mod reach;
+mod rig;
 mod scenario_run;
 mod schedule;
 mod sequential;

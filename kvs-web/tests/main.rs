@@ -1,19 +1,21 @@
 //! Tests of the page that run without a browser.
 
 #![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "tests may panic")]
+#![cfg(not(target_arch = "wasm32"))]
 
 mod arrows;
 mod clerks;
 mod code;
 mod compare;
-mod fuzz_seeds;
+mod damaged_input;
+#[path = "../../tests/support/effort.rs"]
+mod effort;
 mod links;
 mod load;
 mod long_runs;
 mod names;
 mod openings;
 mod options;
-mod own;
 mod reader;
 mod scenes;
 #[path = "../../tests/support/schedule.rs"]

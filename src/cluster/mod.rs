@@ -281,7 +281,8 @@ impl<V> Cluster<V> {
         self.runner.architecture().server_ids().map(|node| self.names.name(node).into()).collect()
     }
 
-    /// Returns the data of a server as text, such as `x = 1` for each key. Empty while the server is down.
+    /// Returns the data of a server as text: a line such as `x = 1` for each key, or for each field if the server is a
+    /// `Process` of your own. Empty while the server is down.
     ///
     /// # Errors
     ///

@@ -13,6 +13,7 @@ mod crash;
 mod embed;
 mod front;
 mod harness;
+mod hydro;
 mod keyboard;
 mod puzzles;
 mod releases;

@@ -1,4 +1,4 @@
-// Cargo compiles a crate again if it, or one of its dependencies, gets other features. See workspace-hack/Cargo.toml.
+// Cargo compiles a crate again if it, or one of its dependencies, gets other features. See scripts/workspace-hack.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { resolve } from "node:path";

@@ -40,13 +40,3 @@ pub fn stores() -> Vec<Store> {
     stores.push(editable(&two_phase::store().expect("its options fit together"), &listings::TWO_PHASE));
     stores
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_list_can_be_installed() {
-        assert_eq!(catalog::install(stores()), Ok(()));
-    }
-}

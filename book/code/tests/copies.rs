@@ -1,26 +1,7 @@
 //! The leader with followers is right if it waits for all of them, and then any crash stops it.
 
-#![allow(clippy::unwrap_used, reason = "a failed test panics")]
-
+use kvs_book::copies::{Copies, server};
 use kvs_zoo::prelude::*;
-
-use self::printed::copies::{Copies, server};
-
-/// The files that the chapter prints, compiled without the rest of their crate.
-#[path = "../src"]
-pub mod printed {
-    pub mod copies;
-}
-
-#[test]
-fn the_chapter_shows_every_anchor() {
-    let chapter = include_str!("../../src/copies.md");
-    for line in include_str!("../src/copies.rs").lines() {
-        if let Some(anchor) = line.trim().strip_prefix("// ANCHOR: ") {
-            assert!(chapter.contains(&format!("copies.rs:{anchor}}}}}")), "{anchor}");
-        }
-    }
-}
 
 #[test]
 fn it_is_linearizable_if_it_waits_for_all() {

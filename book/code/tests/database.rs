@@ -1,9 +1,6 @@
 //! Each rule of the database gives the isolation level that the chapter says, and no more. So do locks.
 
-#![allow(clippy::unwrap_used, reason = "a failed test panics")]
-
-use std::sync::Once;
-
+use kvs_book::database::{Database, Rule, server};
 use kvs_core::rules::SafetyRule;
 use kvs_draw::figure::{Figure, View, draw};
 use kvs_draw::player::Player;
@@ -14,14 +11,6 @@ use kvs_web::model::embed::Start;
 use kvs_web::model::guide::GuidedPlayer;
 use kvs_zoo::Guarantee::{ReadCommitted, SnapshotIsolation, StrictSerializability};
 use kvs_zoo::prelude::*;
-
-use self::printed::database::{Database, Rule, server};
-
-/// The files that the chapter prints, compiled without the rest of their crate.
-#[path = "../src"]
-pub mod printed {
-    pub mod database;
-}
 
 type Server = KVSServer<KeyValue, Servers<Database>, Sticky>;
 
@@ -41,14 +30,9 @@ fn holds(store: &Server, level: Guarantee) -> bool {
     }
 }
 
-fn install() {
-    static ONCE: Once = Once::new();
-    ONCE.call_once(|| kvs_zoo::catalog::install(kvs_book::stores()).unwrap());
-}
-
 /// Plays a schedule, with its expectations.
 fn play(text: &str) -> ScheduleOutcome {
-    install();
+    crate::install_stores();
     let outcome = explore::verify(&Schedule::parse(text).unwrap(), &mut ());
     assert_eq!(outcome.failure, None, "{text}");
     outcome
@@ -87,10 +71,10 @@ fn locks_make_it_serializable_without_snapshots_and_checks() {
 #[test]
 fn the_search_of_the_page_finds_each_missing_rule_but_the_check_of_writes() {
     for rule in Rule::OPTIONS {
-        let mut store = printed::database::store().unwrap().architecture();
+        let mut store = kvs_book::database::store().unwrap().architecture();
         store.set(rule.name, "off").unwrap();
         let search = explore::Hunt::new(store);
-        let found = (1..=150).find_map(|seed| Some((seed, search.world(seed)?.breach)));
+        let found = (1..=150).find_map(|seed| Some((seed, search.run(seed)?.breach)));
         println!("{}: {found:?}", rule.name);
         assert_eq!(found.is_some(), rule.name != "check-writes", "{}", rule.name);
     }
@@ -170,7 +154,7 @@ fn the_answer_to_the_exercise_on_paper() {
 
 #[test]
 fn its_page_opens_with_a_committed_value() {
-    install();
+    crate::install_stores();
     let mut run = GuidedPlayer::of(&Start::parse([("store", "database")]).unwrap());
     let _changes = run.warm_up().unwrap();
     run.player.finish_seek();

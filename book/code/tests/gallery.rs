@@ -1,6 +1,7 @@
 //! The gallery: each of its figures holds with any seed, shows all that its original shows, and is legible.
 
 #![allow(clippy::unwrap_used, reason = "a failed test panics")]
+#![cfg(not(target_arch = "wasm32"))]
 
 use std::fs;
 use std::sync::Once;

@@ -1,19 +1,10 @@
 //! The measurements of the chapter "Load". It prints the two snapshots.
 
-#![allow(clippy::unwrap_used, reason = "a failed test panics")]
-
+use kvs_book::load::{server, store};
 use kvs_sim::History;
 use kvs_sim::explore::load_curve::latencies;
 use kvs_sim::schedule::Schedule;
 use kvs_zoo::prelude::*;
-
-use self::printed::load::{server, store};
-
-/// The files that the chapter prints, compiled without the rest of their crate.
-#[path = "../src"]
-pub mod printed {
-    pub mod load;
-}
 
 fn run(options: &str, statements: &str) -> History {
     let mut shop = store().unwrap().architecture();
@@ -40,14 +31,6 @@ fn sale<const N: usize>(options: &str, periods: [(u64, u64); N]) -> [u64; N] {
 
 const CLIENTS_RETRY: &str = "retry-after=300ms retries=8";
 const WEB_RETRIES: &str = "replicas=2 retry-after=10s shed=off deadline=off";
-
-#[test]
-fn the_chapter_shows_each_part() {
-    let chapter = include_str!("../../src/load.md");
-    for anchor in include_str!("../src/load.rs").lines().filter_map(|line| line.trim().strip_prefix("// ANCHOR: ")) {
-        assert!(chapter.contains(&format!("load.rs:{anchor}}}}}")), "{anchor}");
-    }
-}
 
 #[test]
 fn it_is_linearizable() {

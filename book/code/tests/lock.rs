@@ -1,7 +1,5 @@
 //! The claims of "Consensus at work" about the lock.
 
-#![allow(clippy::unwrap_used, reason = "a failed test panics")]
-
 use kvs_book::lock::{Acquire, Lock, server};
 use kvs_zoo::prelude::*;
 

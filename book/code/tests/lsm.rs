@@ -1,9 +1,5 @@
 //! The LSM tree is right with all its rules and wrong without any one of them, and its pictures say what happens.
 
-#![allow(clippy::unwrap_used, reason = "a failed test panics")]
-
-use std::sync::Once;
-
 use kvs_book::lsm::{Rule, server};
 use kvs_core::rules::SafetyRule;
 use kvs_draw::scene::{Moments, Script, Still};
@@ -12,8 +8,7 @@ use kvs_sim::schedule::Schedule;
 use kvs_zoo::prelude::*;
 
 fn parse(text: &str) -> Schedule {
-    static ONCE: Once = Once::new();
-    ONCE.call_once(|| kvs_zoo::catalog::install(kvs_book::stores()).unwrap());
+    crate::install_stores();
     Schedule::parse(text).unwrap()
 }
 
@@ -26,16 +21,6 @@ fn picture(text: &str) -> String {
     let script = Script::new(&parse(text)).unwrap();
     let svg = Still::new(&[script.main_picture()]).of_script(&script, &script.parts[0], Moments::End);
     svg.split("aria-label=\"").nth(1).unwrap().split('"').next().unwrap().into()
-}
-
-#[test]
-fn the_chapter_shows_every_anchor() {
-    let chapter = include_str!("../../src/disk.md");
-    for line in include_str!("../src/lsm.rs").lines() {
-        if let Some(anchor) = line.trim().strip_prefix("// ANCHOR: ") {
-            assert!(chapter.contains(&format!("lsm.rs:{anchor}}}}}")), "{anchor}");
-        }
-    }
 }
 
 #[test]
@@ -52,7 +37,7 @@ fn the_search_finds_each_missing_rule() {
     for rule in Rule::OPTIONS {
         let text = format!("zoo small-lsm crash-fate=reordered sync-latency=200ms {}=off", rule.name);
         let search = explore::Hunt::new(parse(&text).architecture);
-        assert!((1..=1_000).any(|seed| search.world_seen_by(seed, &mut ()).is_some()), "{}", rule.name);
+        assert!((1..=1_000).any(|seed| search.run_seen_by(seed, &mut ()).is_some()), "{}", rule.name);
     }
 }
 

@@ -1,32 +1,9 @@
 //! The small gossip converges, its wrong merges break the laws that the chapter says, and its table is measured.
 
-#![allow(clippy::unwrap_used, reason = "a failed test panics")]
-
+use kvs_book::merge::server;
 use kvs_zoo::prelude::*;
 
-use self::printed::merge::server;
-
-/// The files that the chapter prints, compiled without the rest of their crate.
-#[path = "../src"]
-pub mod printed {
-    pub mod merge;
-}
-
 const CHAPTER: &str = include_str!("../../src/merge.md");
-
-#[test]
-fn the_chapter_shows_each_function_before_the_whole_program() {
-    let mut is_shown = false;
-    for line in include_str!("../src/merge.rs").lines().map(str::trim) {
-        if let Some(anchor) = line.strip_prefix("// ANCHOR: ") {
-            assert!(CHAPTER.contains(&format!("merge.rs:{anchor}}}}}")), "{anchor}");
-            is_shown = anchor != "all";
-        } else if line.starts_with("// ANCHOR_END: ") {
-            is_shown = false;
-        }
-        assert!(is_shown || !line.starts_with("fn "), "{line}");
-    }
-}
 
 #[test]
 fn it_converges() {

@@ -1,7 +1,5 @@
 //! The tests that the chapter "Bugs in real libraries" prints, and their outputs.
 
-#![allow(clippy::unwrap_used, reason = "a failed test panics")]
-
 use kvs_book::noraft::{stores, v0_4, v0_5};
 use kvs_sim::explore::{self, verify};
 use kvs_sim::schedule::Schedule;
@@ -56,7 +54,7 @@ fn invariants_see_more_than_clients() {
     let [store, _] = stores().unwrap();
     let [inside, outside] = [true, false].map(|watches_inside| {
         let search = explore::Hunt { watches_inside, ..explore::Hunt::new(store.architecture()) };
-        (1..=RUNS).filter_map(|seed| search.world_seen_by(seed, &mut ())).count()
+        (1..=RUNS).filter_map(|seed| search.run_seen_by(seed, &mut ())).count()
     });
     assert!(inside > 10 * outside && outside > 0, "{inside}, {outside}");
     let table = format!(
@@ -78,23 +76,15 @@ fn the_next_release_passes() {
 fn a_longer_search_breaks_the_next_release() {
     let [_, store] = stores().unwrap();
     let search = explore::Hunt::new(store.architecture());
-    let (breach, _) = (1_001..=4_000).find_map(|seed| search.tiny_runs(seed)).unwrap();
+    let (breach, _) =
+        crate::known_seed::find_from("noraft 0.5", 1_001, 1_001..=4_000, |seed| search.tiny_runs(seed)).unwrap();
     assert_eq!(breach.name(), "state machine safety");
-}
-
-#[test]
-fn the_chapter_shows_each_part_of_the_adapter() {
-    let chapter = include_str!("../../src/libraries.md");
-    let lines = include_str!("../src/noraft/adapter.rs").lines();
-    for anchor in lines.filter_map(|line| line.trim().strip_prefix("// ANCHOR: ")) {
-        assert!(chapter.contains(&format!("adapter.rs:{anchor}}}}}")), "{anchor}");
-    }
 }
 
 /// The exercise: if the leader has repaired the log of the server that was cut off, its crash does no harm.
 #[test]
 fn healing_first_saves_the_booking() {
-    kvs_zoo::catalog::install(kvs_book::stores()).unwrap();
+    crate::install_stores();
     let (set_up, _) = include_str!("../../src/scenes/libraries/lost_booking.kvs").split_once("\ntask").unwrap();
     let text =
         format!("{set_up}\nheal\nrun 3s\ncrash Tokyo\nrun 3s\nexpect Berlin seat = Bob\nexpect Lima seat = Bob\n");

@@ -1,28 +1,9 @@
 //! The single server is right with all its rules, and wrong without any one of them.
 
-#![allow(clippy::unwrap_used, reason = "a failed test panics")]
-
+use kvs_book::one_server::{OneServer, Rule, server, server_with_cas};
 use kvs_core::rules::SafetyRule;
 use kvs_sim::{History, Operation, explore};
 use kvs_zoo::prelude::*;
-
-use self::printed::one_server::{OneServer, Rule, server, server_with_cas};
-
-/// The files that the chapter prints, compiled without the rest of their crate.
-#[path = "../src"]
-pub mod printed {
-    pub mod one_server;
-}
-
-#[test]
-fn the_chapter_shows_every_anchor() {
-    let chapter = include_str!("../../src/one-server.md");
-    for line in include_str!("../src/one_server.rs").lines() {
-        if let Some(anchor) = line.trim().strip_prefix("// ANCHOR: ") {
-            assert!(chapter.contains(&format!("one_server.rs:{anchor}}}}}")), "{anchor}");
-        }
-    }
-}
 
 #[test]
 fn it_is_linearizable_whatever_a_crash_does_to_unsynced_writes() {
@@ -85,9 +66,9 @@ fn compare_and_set_is_linearizable_unless_a_retry_is_executed_again() {
 
 #[test]
 fn only_a_store_that_takes_compare_and_set_gets_it_from_the_search() {
-    for (store, takes_it) in [(printed::one_server::store(), false), (printed::one_server::store_with_cas(), true)] {
+    for (store, takes_it) in [(kvs_book::one_server::store(), false), (kvs_book::one_server::store_with_cas(), true)] {
         let (search, mut history) = (explore::Hunt::new(store.unwrap().architecture()), History::default());
-        assert!(search.world_seen_by(5, &mut history).is_none());
+        assert!(search.run_seen_by(5, &mut history).is_none());
         let is_cas = |operation: &Operation| matches!(operation.op(), KVSOperation::Cas(..)) && operation.is_answered();
         assert_eq!(history.operations().iter().any(is_cas), takes_it);
     }

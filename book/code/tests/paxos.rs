@@ -1,16 +1,7 @@
 //! The small Paxos is right with all its rules, and the chapter shows all of it.
 
-#![allow(clippy::unwrap_used, reason = "a failed test panics")]
-
-// The chapter's last listing is compiled here by itself, so it can use nothing else of this crate.
-#[path = "../src"]
-mod listing {
-    #[allow(dead_code, unused_imports, unreachable_pub, reason = "the page uses the rest")]
-    pub mod paxos;
-}
-
+use kvs_book::paxos::server;
 use kvs_zoo::prelude::*;
-use listing::paxos::server;
 
 #[test]
 fn it_is_linearizable() {
@@ -42,20 +33,11 @@ fn the_most_frequent_value_passes_with_three_servers() {
 #[ignore = "slow: the second tier runs it"]
 fn tiny_runs_find_an_acceptor_that_goes_back_to_a_lower_ballot() {
     use kvs_sim::explore::{Hunt, first_breach};
-    let mut store = listing::paxos::store().unwrap().architecture();
+    let mut store = kvs_book::paxos::store().unwrap().architecture();
     store.set("accepting-promises", "off").unwrap();
     let search = Hunt::new(store);
-    let (breach, run) = (1..=1_000).find_map(|seed| search.tiny_runs(seed)).unwrap();
+    let (breach, run) =
+        crate::known_seed::find_from("accepting-promises", 1, 1..=1_000, |seed| search.tiny_runs(seed)).unwrap();
     // The run may have gone on from the states of others, but its recording is complete.
     assert_eq!(first_breach(run.recording(), run.now(), true).unwrap().breach, breach);
-}
-
-#[test]
-fn the_chapter_shows_every_anchor() {
-    let chapter = include_str!("../../src/paxos.md");
-    for line in include_str!("../src/paxos.rs").lines() {
-        if let Some(anchor) = line.trim().strip_prefix("// ANCHOR: ") {
-            assert!(chapter.contains(&format!("paxos.rs:{anchor}}}}}")), "{anchor}");
-        }
-    }
 }

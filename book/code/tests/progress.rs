@@ -1,7 +1,5 @@
 //! Each store that says what it survives keeps its word.
 
-#![allow(clippy::unwrap_used, reason = "a failed test panics")]
-
 use kvs_sim::explore::{Hunt, RandomRun, Tally};
 
 /// Stores with their options, and how many servers they can lose.
@@ -32,12 +30,12 @@ const STORES: &[(&str, usize)] = &[
     ("noraft-0-5", 1),
 ];
 
-/// `KVS_WORLDS` sets the number of runs of each store.
+/// `KVS_RUNS` sets the number of runs of each store.
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn no_correct_store_stalls() {
-    kvs_zoo::catalog::install(kvs_book::stores()).unwrap();
-    let runs = std::env::var("KVS_WORLDS").map_or(40, |runs| runs.parse().unwrap());
+    crate::install_stores();
+    let runs = std::env::var("KVS_RUNS").map_or(40, |runs| runs.parse().unwrap());
     let mut failures = Vec::new();
     for &(store, losses) in STORES {
         let hunt = Hunt::new(kvs_sim::schedule::Schedule::parse(&format!("zoo {store}")).unwrap().architecture);

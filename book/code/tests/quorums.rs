@@ -1,27 +1,10 @@
 //! The store of "Quorums" is linearizable with all its rules, and not without one of them.
 
-#![allow(clippy::unwrap_used, reason = "a failed test panics")]
-
+use kvs_book::quorums::{SmallQuorums, server};
 use kvs_zoo::prelude::*;
-
-use self::printed::quorums::{SmallQuorums, server};
-
-/// The files that the chapter prints, compiled without the rest of their crate.
-#[path = "../src"]
-pub mod printed {
-    pub mod quorums;
-}
 
 fn is_broken(store: &KVSServer<KeyValue, Servers<SmallQuorums>, RoundRobin>) -> bool {
     matches!(hunt(store).runs(2_000).check(Guarantee::Linearizability), Err(Error::Failed(_)))
-}
-
-#[test]
-fn the_chapter_shows_each_part() {
-    let chapter = include_str!("../../src/quorums.md");
-    for anchor in include_str!("../src/quorums.rs").lines().filter_map(|line| line.trim().strip_prefix("// ANCHOR: ")) {
-        assert!(chapter.contains(&format!("quorums.rs:{anchor}}}}}")), "{anchor}");
-    }
 }
 
 #[test]
@@ -45,10 +28,10 @@ fn the_search_finds_each_missing_rule() {
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn the_search_of_the_page_is_slow_to_find_a_missing_write_back_among_majorities() {
-    let mut store = printed::quorums::store().unwrap().architecture();
+    let mut store = kvs_book::quorums::store().unwrap().architecture();
     store.set("write-back-reads", "off").unwrap();
     let search = kvs_sim::explore::Hunt::new(store);
-    let first = (1..=1_000).find(|seed| search.world(*seed).is_some());
+    let first = (1..=1_000).find(|seed| search.run(*seed).is_some());
     assert!(matches!(first, Some(200..)), "{first:?}");
 }
 
@@ -61,10 +44,10 @@ fn reading_from_all_replicas_replaces_only_the_write_back() {
 
 #[test]
 fn the_search_of_the_page_finds_a_slow_clock() {
-    let mut store = printed::quorums::store().unwrap().architecture();
+    let mut store = kvs_book::quorums::store().unwrap().architecture();
     store.set("count-versions", "off").unwrap();
     let search = kvs_sim::explore::Hunt::new(store);
-    assert!((1..=300).any(|seed| search.world(seed).is_some()));
+    assert!((1..=300).any(|seed| search.run(seed).is_some()));
 }
 
 #[test]

@@ -1,33 +1,9 @@
 //! The small Raft is right with all its rules, and wrong without any one of them.
 
-#![allow(clippy::unwrap_used, reason = "a failed test panics")]
-
+use kvs_book::raft::{Rule, server, store};
 use kvs_core::rules::SafetyRule;
 use kvs_sim::explore;
 use kvs_zoo::prelude::*;
-
-use self::printed::raft::{Rule, server, store};
-
-/// The files that the chapter prints, compiled without the rest of their crate.
-#[path = "../src"]
-pub mod printed {
-    pub mod raft;
-}
-
-#[test]
-fn the_chapter_shows_each_function_before_the_whole_program() {
-    let chapter = include_str!("../../src/raft.md");
-    let mut is_shown = false;
-    for line in include_str!("../src/raft.rs").lines().map(str::trim) {
-        if let Some(anchor) = line.strip_prefix("// ANCHOR: ") {
-            assert!(chapter.contains(&format!("raft.rs:{anchor}}}}}")), "{anchor}");
-            is_shown = anchor != "all";
-        } else if line.starts_with("// ANCHOR_END: ") {
-            is_shown = false;
-        }
-        assert!(is_shown || !line.starts_with("fn "), "{line}");
-    }
-}
 
 #[test]
 fn it_is_linearizable() {
@@ -59,11 +35,11 @@ fn the_search_of_the_page_finds_each_missing_rule() {
         let mut store = store().unwrap().architecture();
         store.set(rule.name, "off").unwrap();
         let search = explore::Hunt::new(store);
-        let found = (1..=500).find_map(|seed| search.world(seed)).map(|found| found.breach.name());
+        let found = (1..=500).find_map(|seed| search.run(seed)).map(|found| found.breach.name());
         assert!(found.is_some_and(|name| CHECKS.contains(&name)), "{}: {found:?}", rule.name);
     }
     let search = explore::Hunt::new(store().unwrap().architecture());
-    assert_eq!((1..=200).find_map(|seed| search.world(seed)).map(|found| found.breach), None);
+    assert_eq!((1..=200).find_map(|seed| search.run(seed)).map(|found| found.breach), None);
 }
 
 #[test]

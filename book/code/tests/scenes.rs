@@ -7,28 +7,27 @@
 //! - `# breaks: election safety` names the invariant or guarantee that the search finds broken in that store.
 //!
 //! `KVS_SCENES=raft/,ballot` selects scenes by their paths. With `--nocapture`, the tests print each failure's story.
-//! `KVS_WORLDS=1000` gives right ideas the whole search.
-
-#![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "tests may panic")]
+//! `KVS_RUNS=1000` gives right ideas the whole search.
 
 #[path = "../../../kvs-web/tests/reader.rs"]
 mod reader;
 
 use std::fs;
 use std::path::Path;
-use std::sync::Once;
 
 use kvs_draw::scene::{Moments, Picture, Script, Still};
 use kvs_sim::explore::{Hunt, RandomRun, STALL};
 use kvs_sim::puzzle::Turn;
 use kvs_sim::schedule::Schedule;
 use kvs_sim::{Recording, Runner};
+use kvs_web::model::compare::ComparisonLink;
 use kvs_web::model::embed::Start;
 use kvs_web::model::guide::GuideStep;
 use kvs_web::model::route::Route;
 use kvs_web::model::scene::{Outcome, RUNS, SceneStep, Trial, TrialStep, Version};
-use kvs_web::model::share::encode_answer;
+use kvs_web::model::share::{self, encode_answer};
 use kvs_web::model::work::{Attacker, Attacks};
+use kvs_zoo::prelude::Time;
 
 use self::reader::{Checked, Reader, check_all, check_scene, scenes_in};
 
@@ -38,13 +37,8 @@ const RUNS_TO_FAIL: u32 = 150;
 /// Code that should pass gets this many runs. The compiled store with the same rule gets the whole search.
 const RUNS_TO_PASS: u32 = 10;
 
-fn install() {
-    static ONCE: Once = Once::new();
-    ONCE.call_once(|| kvs_zoo::catalog::install(kvs_book::stores()).unwrap());
-}
-
 fn scenes() -> Vec<(String, String)> {
-    install();
+    crate::install_stores();
     let paths = fs::read_dir(Path::new(ROOT).join("book/src/scenes")).unwrap().map(|entry| entry.unwrap().path());
     paths.filter(|path| path.is_dir()).flat_map(|folder| scenes_in(&folder)).collect()
 }
@@ -55,7 +49,7 @@ fn comment<'a>(text: &'a str, start: &str) -> Option<&'a str> {
 }
 
 fn open(text: &str) -> Reader {
-    install();
+    crate::install_stores();
     Reader::new(&Start::parse([("schedule", text)]).unwrap())
 }
 
@@ -65,7 +59,7 @@ fn text_of(name: &str) -> String {
 
 #[test]
 fn the_last_picture_of_a_scene_has_the_state_that_it_is_about() {
-    install();
+    crate::install_stores();
     for (name, words, servers) in [
         // Alice writes after 6 s, and Bob 250 ms later, by a clock that is 2 s slow.
         ("time/slow_clock", "draft 6.06 s, final 4.31 s", 2),
@@ -110,7 +104,7 @@ impl Reader {
             let mut paths: Vec<_> = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()).collect();
             paths.sort();
             job.others = paths.iter().map(|path| fs::read_to_string(path).unwrap()).collect();
-            job.search.worlds = runs;
+            job.search.runs = runs;
             job.execute(&mut |report| _ = self.run.step(GuideStep::Searched(report)).unwrap());
         }
         self.trial().outcome().expect("a search").clone()
@@ -227,7 +221,7 @@ fn each_hole_begins_with_what_its_compiled_store_does() {
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn each_idea_gets_its_verdict() {
-    let runs_to_pass = std::env::var("KVS_WORLDS").map_or(RUNS_TO_PASS, |runs| runs.parse().unwrap());
+    let runs_to_pass = std::env::var("KVS_RUNS").map_or(RUNS_TO_PASS, |runs| runs.parse().unwrap());
     check_all(&scenes_with("hole"), &|name, text| {
         let mut reader = open(text);
         reader.trial().solution().ok_or("no idea is right")?;
@@ -308,6 +302,22 @@ fn a_link_carries_the_code_and_the_readers_attack_on_it() {
 }
 
 #[test]
+fn links_to_a_run_and_to_a_comparison_carry_the_code() {
+    let mut reader = open(&text_of("raft/two_votes"));
+    let mut store = reader.trial().store().with_page_options();
+    let compiled = ComparisonLink::with(&store);
+    assert!(!compiled.encode().contains("code="));
+
+    reader.write("// é %");
+    store.protocol.set_source(reader.trial().draft().unwrap().text());
+    let comparison = ComparisonLink::with(&store);
+    assert_ne!(comparison, compiled);
+    assert_eq!(ComparisonLink::decode(&comparison.encode()), Ok(comparison));
+    let run = Recording::new(store, 1);
+    assert_eq!(share::decode(&share::encode(&run, Time::ZERO)), Ok((run, Time::ZERO)));
+}
+
+#[test]
 fn a_mistake_and_a_panic_are_shown_at_their_line() {
     let name = "raft/two_votes";
     let mut reader = open(&text_of(name));
@@ -354,7 +364,7 @@ fn the_vote_that_elects_the_old_log_is_blamed_and_no_vote_of_the_set_up() {
 
 #[test]
 fn each_server_shows_both_siblings() {
-    install();
+    crate::install_stores();
     let script = Script::new(&Schedule::parse(include_str!("../../src/scenes/time/dots.kvs")).unwrap()).unwrap();
     let stage = Still::new(&[Picture::Stage]).of_script(&script, &script.parts[0], Moments::End);
     for cart in [">tea+milk<", ">tea+eggs<"] {
@@ -364,7 +374,7 @@ fn each_server_shows_both_siblings() {
 
 #[test]
 fn only_the_second_value_that_is_chosen_in_a_slot_is_red() {
-    install();
+    crate::install_stores();
     let text = "zoo small-paxos ask-first=off clients=2\nfigure votes\nC1: put seat=Alice -> S1 expect ok\ncrash S1\n\
                 C2: put seat=Bob -> S2 expect ok";
     let script = Script::new(&Schedule::parse(text).unwrap()).unwrap();

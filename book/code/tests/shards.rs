@@ -1,21 +1,12 @@
 //! The small sharded store is right with all its rules, and its ring has the properties that the chapter claims.
 
-#![allow(clippy::unwrap_used, reason = "a failed test panics")]
-
+use kvs_book::shards::{Ring, Rule, server, store};
 use kvs_core::routing::hash::{HashOf, position_of};
 use kvs_core::routing::ring::{RingOptions, RingRouter};
 use kvs_core::rules::SafetyRule;
 use kvs_sim::explore;
 use kvs_sim::schedule::Schedule;
 use kvs_zoo::prelude::*;
-
-use self::printed::shards::{Ring, Rule, server, store};
-
-/// The files that the chapter prints, compiled without the rest of their crate.
-#[path = "../src"]
-pub mod printed {
-    pub mod shards;
-}
 
 const KEYS: usize = 10_000;
 
@@ -25,21 +16,6 @@ fn keys() -> impl Iterator<Item = String> {
 
 fn ring(servers: u32, places: u32) -> Ring {
     Ring::new(&(0..servers).map(NodeId).collect::<Vec<_>>(), places)
-}
-
-#[test]
-fn the_chapter_shows_each_function_before_the_whole_program() {
-    let chapter = include_str!("../../src/shards.md");
-    let mut is_shown = false;
-    for line in include_str!("../src/shards.rs").lines().map(str::trim) {
-        if let Some(anchor) = line.strip_prefix("// ANCHOR: ") {
-            assert!(chapter.contains(&format!("shards.rs:{anchor}}}}}")), "{anchor}");
-            is_shown = anchor != "all";
-        } else if line.starts_with("// ANCHOR_END: ") {
-            is_shown = false;
-        }
-        assert!(is_shown || !line.starts_with("fn "), "{line}");
-    }
 }
 
 #[test]
@@ -55,7 +31,7 @@ fn is_found(rule: &str, runs: u64) -> bool {
     let mut store = store().unwrap().architecture();
     store.set(rule, "off").unwrap();
     let search = explore::Hunt::new(store);
-    (1..=runs).any(|seed| search.world(seed).is_some())
+    (1..=runs).any(|seed| search.run(seed).is_some())
 }
 
 /// Epochs make `install-once` unnecessary.
@@ -87,7 +63,7 @@ fn an_old_receipt_deletes_no_shard() {
         run 1s
         expect S2 cart = none
         get cart  expect milk";
-    kvs_zoo::catalog::install(kvs_book::stores()).unwrap();
+    crate::install_stores();
     assert_eq!(explore::verify(&Schedule::parse(text).unwrap(), &mut ()).failure, None);
 }
 

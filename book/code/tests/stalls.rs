@@ -1,7 +1,5 @@
 //! The search finds the mistakes that stall a Raft without ever making it wrong.
 
-#![allow(clippy::unwrap_used, clippy::panic, reason = "a failed test panics")]
-
 use std::cell::Cell;
 use std::collections::BTreeSet;
 
@@ -197,7 +195,7 @@ fn store() -> KVSServer<KeyValue, Servers<Server>, Leader> {
 fn search(mistake: Option<Mistake>) -> Option<Finding> {
     PLANTED.set(mistake);
     let hunt = explore::Hunt::new(store().into_store(StoreInfo::named("stalling")).unwrap().architecture());
-    (1..=500).find_map(|seed| hunt.world(seed))
+    (1..=500).find_map(|seed| hunt.run(seed))
 }
 
 #[test]

@@ -1,35 +1,11 @@
 //! The leaderless store loses no write and keeps causes first, and it fails without its rules.
 
-#![allow(clippy::unwrap_used, reason = "a failed test panics")]
-
 use std::collections::BTreeSet;
 
+use kvs_book::time::{server, store};
 use kvs_sim::explore;
 use kvs_sim::schedule::Schedule;
 use kvs_zoo::prelude::*;
-
-use self::printed::time::{server, store};
-
-/// The files that the chapter prints, compiled without the rest of their crate.
-#[path = "../src"]
-pub mod printed {
-    pub mod time;
-}
-
-#[test]
-fn the_chapter_shows_each_function_before_the_whole_program() {
-    let chapter = include_str!("../../src/time.md");
-    let mut is_shown = false;
-    for line in include_str!("../src/time.rs").lines().map(str::trim) {
-        if let Some(anchor) = line.strip_prefix("// ANCHOR: ") {
-            assert!(chapter.contains(&format!("time.rs:{anchor}}}}}")), "{anchor}");
-            is_shown = anchor != "all";
-        } else if line.starts_with("// ANCHOR_END: ") {
-            is_shown = false;
-        }
-        assert!(is_shown || !line.starts_with("fn "), "{line}");
-    }
-}
 
 #[test]
 fn it_keeps_its_invariants_and_converges() {
@@ -52,7 +28,7 @@ fn the_search_of_the_page_finds_each_missing_rule() {
             store.set(rule, "off").unwrap();
         }
         let search = explore::Hunt::new(store);
-        let found = (1..=50).find_map(|seed| search.world(seed)).map(|found| found.what());
+        let found = (1..=50).find_map(|seed| search.run(seed)).map(|found| found.what());
         assert!(found.as_ref().is_some_and(|what| what.contains(words)), "{rules:?}: {found:?}");
     }
 }
@@ -63,7 +39,7 @@ fn exactly_the_writes_stay_that_no_later_writer_had_seen() {
     use kvs_core::choice::{Choose, Purpose, Stream};
     use kvs_core::op::Outcome;
 
-    kvs_zoo::catalog::install(vec![store().unwrap()]).unwrap();
+    crate::install_stores();
     for seed in 1..=20 {
         let mut random = Stream::new(seed, Purpose::Workload);
         let mut text = format!("zoo leaderless clients=3\nseed {seed}\n");
@@ -104,6 +80,6 @@ fn with_causal_delivery_clients_that_stay_see_causes_first() {
     store.set("vector-clocks", "off").unwrap();
     let roaming = explore::Hunt { goal: Some(Guarantee::CausalConsistency), ..explore::Hunt::new(store) };
     let staying = explore::Hunt { faults: roaming.faults.without(&[Fault::Roaming]), ..roaming.clone() };
-    assert_eq!((1..=30).find_map(|seed| staying.world(seed)).map(|found| found.what()), None);
-    assert!((1..=30).any(|seed| roaming.world(seed).is_some()));
+    assert_eq!((1..=30).find_map(|seed| staying.run(seed)).map(|found| found.what()), None);
+    assert!((1..=30).any(|seed| roaming.run(seed).is_some()));
 }

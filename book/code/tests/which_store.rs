@@ -1,7 +1,5 @@
 //! The listings, the table and the links of the chapter "Which store when?".
 
-#![allow(clippy::unwrap_used, reason = "a failed test panics")]
-
 use kvs_core::zoo::Architecture;
 use kvs_web::model::route::Route;
 use kvs_zoo::prelude::*;

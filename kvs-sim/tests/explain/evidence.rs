@@ -5,7 +5,7 @@ use kvs_sim::check::AnomalyKind;
 use kvs_sim::check::explain::{Change, Contradiction, Ending, Experiment, Explanation, HopRole, Remedy, is_small};
 use kvs_sim::{Operation, Runner, Trace, TraceEvent};
 
-use crate::runs::{Found, first_anomaly};
+use super::runs::{Found, first_anomaly};
 
 /// Panics if an arrow or the remedy is false.
 pub(crate) fn check(found: &Found, explanation: &Explanation, name: &str) {

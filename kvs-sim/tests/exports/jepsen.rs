@@ -18,8 +18,8 @@ use kvs_sim::explore::{Hunt, RandomRun};
 use kvs_sim::world::{Moment, Observer, World, WorldEvent};
 use kvs_sim::{History, Input, Operation, Replay, check, export};
 
+use super::{lines, runs, written};
 use crate::support::parse_schedule;
-use crate::{lines, runs, written};
 
 /// The subset of EDN that histories need.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -324,7 +324,7 @@ fn check_jepsen(name: &str, architecture: &Architecture, history: &History) {
 }
 
 /// A transaction is exported as one operation. The tests of isolation cover that.
-fn runs_of_gets_and_puts() -> Vec<crate::Run> {
+fn runs_of_gets_and_puts() -> Vec<super::Run> {
     let is_plain = |store: &Architecture| store.transactions().is_none() && store.workload().has_keys();
     runs().into_iter().filter(|run| is_plain(&run.recording.architecture)).collect()
 }

@@ -1,6 +1,6 @@
 //! ABD registers.
 
-use crate::Mutant;
+use super::Mutant;
 use crate::rig::Mix;
 
 pub(crate) const MUTANTS: &[Mutant] = &[
@@ -19,6 +19,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("read-writes-back", "off"),
         seen_by: &["write quorum", "Linearizable"],
         budget: 150,
+        seeds: &[1],
     },
     Mutant {
         id: "ABD: a write doesn't ask for the newest tag",
@@ -28,6 +29,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("write-asks-first", "off"),
         seen_by: &["Linearizable", "Durable"],
         budget: 60,
+        seeds: &[1],
     },
     Mutant {
         id: "ABD: a replica replies alone",
@@ -37,6 +39,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("ask-majority", "off"),
         seen_by: &["write quorum", "Linearizable", "Durable"],
         budget: 20,
+        seeds: &[1],
     },
     Mutant {
         id: "ABD: two replicas execute one write",
@@ -46,6 +49,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("one-coordinator", "off"),
         seen_by: &["one tag per write", "Linearizable"],
         budget: 20,
+        seeds: &[1],
     },
     Mutant {
         id: "M24, ABD: a repeated write gets a new tag",
@@ -55,6 +59,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("dedupe", "off"),
         seen_by: &["one tag per write", "Linearizable"],
         budget: 30,
+        seeds: &[1],
     },
 ];
 

@@ -1,6 +1,6 @@
 //! Multi-Paxos.
 
-use crate::Mutant;
+use super::Mutant;
 use crate::rig::Mix;
 
 pub(crate) const MUTANTS: &[Mutant] = &[
@@ -14,6 +14,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("acceptor-journal", "off"),
         seen_by: &["monotonic promises", "chosen values stay", "learned values are chosen", "equal states"],
         budget: 50,
+        seeds: &[1, 1],
     },
     Mutant {
         id: "M16: the disks of acceptors ignore fsync",
@@ -29,6 +30,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
             "equal states",
         ],
         budget: 100,
+        seeds: &[1, 1],
     },
     Mutant {
         id: "M18: duplicate votes count twice",
@@ -38,6 +40,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("votes-counted", "messages"),
         seen_by: &["chosen values stay", "learned values are chosen"],
         budget: 50,
+        seeds: &[1, 1],
     },
     Mutant {
         id: "M20: gaps are not filled",
@@ -58,6 +61,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("fill-holes", "off"),
         seen_by: &["liveness"],
         budget: 150,
+        seeds: &[1, 1],
     },
     Mutant {
         id: "M21: a new leader skips slots that look chosen",
@@ -67,6 +71,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("proposed-again", "what-looks-open"),
         seen_by: &["liveness", "replicas catch up"],
         budget: 100,
+        seeds: &[1, 1],
     },
     Mutant {
         id: "M22: replicas execute slots in order of arrival",
@@ -76,6 +81,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("gap-buffer", "none"),
         seen_by: &["equal states", "exactly-once execution"],
         budget: 50,
+        seeds: &[1, 1],
     },
     Mutant {
         id: "M23: the gap buffer restarts at slot 0",
@@ -85,6 +91,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("gap-buffer", "restarts"),
         seen_by: &["equal states", "exactly-once execution", "slots execute once", "liveness"],
         budget: 50,
+        seeds: &[1, 1],
     },
     Mutant {
         id: "M24: replicas don't deduplicate requests",
@@ -94,6 +101,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("dedupe", "off"),
         seen_by: &["exactly-once execution"],
         budget: 50,
+        seeds: &[1, 1],
     },
     Mutant {
         id: "M24: snapshots omit the client table",
@@ -103,6 +111,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("table-in-snapshot", "off"),
         seen_by: &["equal states", "exactly-once execution", "client table"],
         budget: 100,
+        seeds: &[1, 1],
     },
     Mutant {
         id: "M27: acceptors truncate after a single snapshot",
@@ -112,5 +121,6 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("truncated-at", "one"),
         seen_by: &["safe truncation"],
         budget: 50,
+        seeds: &[1, 1],
     },
 ];

@@ -1,6 +1,6 @@
 //! The single server.
 
-use crate::Mutant;
+use super::Mutant;
 use crate::rig::Mix;
 
 pub(crate) const MUTANTS: &[Mutant] = &[
@@ -12,6 +12,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("pipeline", "split"),
         seen_by: &["reference map"],
         budget: 20,
+        seeds: &[1],
     },
     Mutant {
         id: "M2: requests are not deduplicated",
@@ -21,6 +22,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("dedupe", "off"),
         seen_by: &["reference map"],
         budget: 20,
+        seeds: &[1],
     },
     Mutant {
         id: "M3: the reply is sent before the sync",
@@ -30,6 +32,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("sync-before-reply", "off"),
         seen_by: &["durable prefix"],
         budget: 50,
+        seeds: &[1],
     },
     Mutant {
         id: "M3: the disk ignores fsync",
@@ -39,5 +42,6 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("disk", "lying"),
         seen_by: &["durable prefix"],
         budget: 50,
+        seeds: &[1],
     },
 ];

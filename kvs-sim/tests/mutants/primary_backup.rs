@@ -1,6 +1,6 @@
 //! Primary-backup replication and chain replication.
 
-use crate::Mutant;
+use super::Mutant;
 use crate::rig::Mix;
 
 pub(crate) const MUTANTS: &[Mutant] = &[
@@ -12,6 +12,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("primary-reads", "local"),
         seen_by: &["one primary per view", "Linearizable"],
         budget: 1000,
+        seeds: &[1],
     },
     Mutant {
         id: "M40: forwarded requests have no view number",
@@ -29,6 +30,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
             "Linearizable",
         ],
         budget: 2_000,
+        seeds: &[1],
     },
     Mutant {
         id: "M40: a new primary starts without the state",
@@ -38,6 +40,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("state-transfer", "off"),
         seen_by: &["equal backups", "primary completeness", "Linearizable"],
         budget: 100,
+        seeds: &[1],
     },
     Mutant {
         id: "M40: gaps in the sequence numbers",
@@ -47,6 +50,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("resend", "once"),
         seen_by: &["equal backups", "operations in order", "liveness"],
         budget: 100,
+        seeds: &[1],
     },
     Mutant {
         id: "primary-backup: requests are not deduplicated",
@@ -56,6 +60,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("dedupe", "off"),
         seen_by: &["Linearizable"],
         budget: 300,
+        seeds: &[1],
     },
     Mutant {
         id: "primary-backup: the disks ignore fsync",
@@ -65,6 +70,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("disk", "lying"),
         seen_by: &["one primary per view", "equal backups", "primary completeness", "Linearizable", "Durable"],
         budget: 500,
+        seeds: &[1],
     },
     Mutant {
         id: "chain: the head acknowledges writes",
@@ -74,6 +80,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("answered-by", "head"),
         seen_by: &["one primary per view", "primary completeness", "equal replies", "Linearizable", "Durable"],
         budget: 200,
+        seeds: &[1],
     },
     Mutant {
         id: "chain: every server answers reads",
@@ -83,6 +90,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("primary-reads", "anywhere"),
         seen_by: &["Linearizable"],
         budget: 200,
+        seeds: &[1],
     },
     Mutant {
         id: "primary-backup: the view service ignores leases",
@@ -92,6 +100,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("leases-bind", "off"),
         seen_by: &["primary lease", "Linearizable"],
         budget: 100,
+        seeds: &[1],
     },
     Mutant {
         id: "chain: the view service ignores leases",
@@ -101,6 +110,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("leases-bind", "off"),
         seen_by: &["primary lease", "Linearizable"],
         budget: 100,
+        seeds: &[1],
     },
 ];
 

@@ -1,6 +1,6 @@
 //! Raft.
 
-use crate::Mutant;
+use super::Mutant;
 use crate::rig::Mix;
 
 pub(crate) const MUTANTS: &[Mutant] = &[
@@ -12,6 +12,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("vote-once", "off"),
         seen_by: &["one vote per term", "election safety"],
         budget: 20,
+        seeds: &[1],
     },
     Mutant {
         id: "Raft: a vote is lost in a crash",
@@ -21,6 +22,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("keep-vote", "off"),
         seen_by: &["one vote per term", "election safety"],
         budget: 500,
+        seeds: &[1],
     },
     Mutant {
         id: "Raft: outdated candidates get votes",
@@ -30,6 +32,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("vote-for-whole-logs", "off"),
         seen_by: LOST_ENTRIES,
         budget: 50,
+        seeds: &[1],
     },
     Mutant {
         id: "Raft: a late message deletes newer entries",
@@ -39,6 +42,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("truncate-on-conflict", "off"),
         seen_by: LOST_ENTRIES,
         budget: 6_000,
+        seeds: &[1],
     },
     Mutant {
         id: "M25, Raft: followers ignore leases",
@@ -55,6 +59,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("heed-leader", "off"),
         seen_by: &["leader lease", "Linearizable"],
         budget: 100,
+        seeds: &[1],
     },
     Mutant {
         id: "M24, Raft: requests are not deduplicated",
@@ -64,6 +69,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("dedupe", "off"),
         seen_by: &["exactly-once execution", "Linearizable"],
         budget: 20,
+        seeds: &[1],
     },
     Mutant {
         id: "M3, Raft: the disk ignores fsync",
@@ -73,6 +79,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("disk", "lying"),
         seen_by: FORGOTTEN_PROMISES,
         budget: 50,
+        seeds: &[1],
     },
     Mutant {
         id: "Raft: a damaged log is taken for a short one",
@@ -82,6 +89,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("find-damage", "off"),
         seen_by: FORGOTTEN_PROMISES,
         budget: 200,
+        seeds: &[1],
     },
     Mutant {
         id: "Raft: several members change at once",
@@ -91,6 +99,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("one-change-at-a-time", "off"),
         seen_by: &["election safety", "leader completeness", "state machine safety", "overlapping majorities"],
         budget: 50,
+        seeds: &[1],
     },
     Mutant {
         id: "Raft: a lease counts from the reply",
@@ -108,6 +117,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("lease-from-request", "off"),
         seen_by: &["leader lease", "Linearizable"],
         budget: 500,
+        seeds: &[1],
     },
 ];
 

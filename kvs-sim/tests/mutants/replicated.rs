@@ -1,6 +1,6 @@
 //! Gossip replication.
 
-use crate::Mutant;
+use super::Mutant;
 use crate::rig::Mix;
 
 pub(crate) const MUTANTS: &[Mutant] = &[
@@ -12,6 +12,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("values", "lww-wrapper"),
         seen_by: &["lattice laws", "monotonic state", "replica convergence", "replaced versions stay gone"],
         budget: 20,
+        seeds: &[1],
     },
     Mutant {
         id: "M5: a broken merge function",
@@ -21,6 +22,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("values", "dom-pair"),
         seen_by: &["lattice laws", "replaced versions stay gone"],
         budget: 50,
+        seeds: &[1],
     },
     Mutant {
         id: "M6: new rumors about a cold key are not spread",
@@ -30,6 +32,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("rumor-identity", "key"),
         seen_by: &["replica convergence", "Eventually consistent", "Durable"],
         budget: 50,
+        seeds: &[1],
     },
     Mutant {
         id: "M7: no anti-entropy",
@@ -39,6 +42,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("anti-entropy", "off"),
         seen_by: &["replica convergence", "Eventually consistent", "Durable"],
         budget: 50,
+        seeds: &[1],
     },
     Mutant {
         id: "M8: no replica keeps dormant death certificates",
@@ -60,6 +64,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("retention-sites", "0"),
         seen_by: &["no resurrection"],
         budget: 600,
+        seeds: &[1],
     },
     Mutant {
         id: "M9: IDs of writes are reused after a crash",
@@ -69,6 +74,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("new-incarnation", "off"),
         seen_by: &["unique versions"],
         budget: 100,
+        seeds: &[1],
     },
     Mutant {
         id: "a write doesn't replace earlier writes of its client",
@@ -78,6 +84,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("own-writes", "off"),
         seen_by: &["Read your writes", "Monotonic reads", "Eventually consistent", "Durable"],
         budget: 50,
+        seeds: &[1],
     },
     Mutant {
         id: "M10: updates are applied before their dependencies",
@@ -87,6 +94,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("heed-causes", "off"),
         seen_by: &["causal delivery"],
         budget: 50,
+        seeds: &[1],
     },
     Mutant {
         id: "M11: gossip goes into a second store",
@@ -96,6 +104,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("replicated-into", "second-store"),
         seen_by: &["replica convergence", "Eventually consistent", "Durable"],
         budget: 20,
+        seeds: &[1],
     },
 ];
 

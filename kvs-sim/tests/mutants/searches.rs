@@ -59,7 +59,7 @@ fn search_finds_what_the_list_says() {
         for search in searches.iter_mut().filter(|search| search.store.contains(&named)) {
             let found = |watches_inside| {
                 let hunt = search.hunt(watches_inside);
-                (1..=RUNS).filter(|seed| hunt.world_seen_by(*seed, &mut ()).is_some()).count() as u64
+                (1..=RUNS).filter(|seed| hunt.run_seen_by(*seed, &mut ()).is_some()).count() as u64
             };
             search.found = [found(false), found(true)];
         }
@@ -71,7 +71,7 @@ fn search_finds_what_the_list_says() {
     for search in &searches {
         for (count, watches_inside) in search.found.into_iter().zip([false, true]) {
             let hunt = search.hunt(watches_inside);
-            let is_found = count < OFTEN || (1..=RUNS).any(|seed| hunt.world(seed).is_some());
+            let is_found = count < OFTEN || (1..=RUNS).any(|seed| hunt.run(seed).is_some());
             assert!(is_found, "{}: {count} of {RUNS} runs found it when the list was made", search.store);
         }
     }
@@ -113,8 +113,8 @@ fn every_safety_option_is_caught_by_a_test() {
     let (_, searches) = list();
     let found = searches.iter().filter(|search| search.found[1] >= OFTEN);
     let mut caught: BTreeSet<String> = found.filter_map(|search| search.store.rsplit(' ').next()).map(name).collect();
-    caught.extend(crate::MUTANTS.into_iter().flatten().map(|mutant| mutant.off.0.to_owned()));
-    caught.extend(crate::rules::RULES.into_iter().filter_map(|(_, off)| off).map(name));
+    caught.extend(super::MUTANTS.into_iter().flatten().map(|mutant| mutant.off.0.to_owned()));
+    caught.extend(super::rules::RULES.into_iter().filter_map(|(_, off)| off).map(name));
     // These tests run a schedule twice: after `{head}` alone, and with an option.
     caught.extend(include_str!("../paxos.rs").split("{head} ").skip(1).map(name));
     // A known run expects what breaks before its fix, and tests play all of them.

@@ -1,6 +1,6 @@
 //! Shards with one server each.
 
-use crate::Mutant;
+use super::Mutant;
 use crate::rig::Mix;
 
 pub(crate) const MUTANTS: &[Mutant] = &[
@@ -12,6 +12,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("client-hash", "text"),
         seen_by: &["shard map agreement"],
         budget: 10,
+        seeds: &[1],
     },
     Mutant {
         id: "M13: old shard maps are not fenced off",
@@ -21,6 +22,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("fencing", "off"),
         seen_by: &["one owner per key"],
         budget: 20,
+        seeds: &[1],
     },
     Mutant {
         id: "M13: old shard maps are not fenced off, in a large store",
@@ -30,6 +32,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("fencing", "off"),
         seen_by: &["one owner per key"],
         budget: 20,
+        seeds: &[1],
     },
     Mutant {
         id: "M15: shards are placed on the ring by index",
@@ -39,6 +42,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("placed-by", "ordinal"),
         seen_by: &["minimal movement"],
         budget: 100,
+        seeds: &[1],
     },
     Mutant {
         id: "M44: keys are dropped before their handoff is acknowledged",
@@ -48,5 +52,6 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("handoff", "a-few-tries"),
         seen_by: &["handoff before deletion", "Durable", "Linearizable"],
         budget: 500,
+        seeds: &[1],
     },
 ];

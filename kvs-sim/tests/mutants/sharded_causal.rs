@@ -1,6 +1,6 @@
 //! Replicated shards with causal consistency.
 
-use crate::Mutant;
+use super::Mutant;
 use crate::rig::Mix;
 
 pub(crate) const MUTANTS: &[Mutant] = &[
@@ -18,6 +18,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
             "Eventually consistent",
         ],
         budget: 200,
+        seeds: &[1],
     },
     Mutant {
         id: "M42: the nearest dependencies are not enough",
@@ -27,6 +28,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("read-context", "nearest"),
         seen_by: CAUSAL,
         budget: 200,
+        seeds: &[1],
     },
     Mutant {
         id: "reads don't wait for their client's dependencies",
@@ -36,6 +38,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("wait-for-causes", "off"),
         seen_by: CAUSAL,
         budget: 200,
+        seeds: &[1],
     },
     Mutant {
         id: "M43: a read of all keys misses dependencies",
@@ -56,6 +59,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("closed-get-all", "off"),
         seen_by: CAUSAL,
         budget: 1_500,
+        seeds: &[1],
     },
     Mutant {
         id: "M3, causal: the reply is sent before the sync",
@@ -65,6 +69,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("sync-before-reply", "off"),
         seen_by: &["Durable", "Causally convergent", "Read your writes", "Monotonic reads"],
         budget: 300,
+        seeds: &[1],
     },
     Mutant {
         id: "M45: a deletion without its version",
@@ -74,6 +79,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("name-deletions", "off"),
         seen_by: CAUSAL,
         budget: 6_000,
+        seeds: &[1],
     },
 ];
 

@@ -1,7 +1,7 @@
 //! Shards whose servers agree on an order. The schedule `responses_move_with_keys` shows that keys must move with the
 //! last responses.
 
-use crate::Mutant;
+use super::Mutant;
 use crate::rig::Mix;
 
 /// Elections take little of the time, and keys move often.
@@ -17,6 +17,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("fencing", "off"),
         seen_by: &["one group per key", "one group per write", "Linearizable", "Durable"],
         budget: 200,
+        seeds: &[1],
     },
     Mutant {
         id: "Groups: each server enters the shard map when it hears of it",
@@ -33,5 +34,6 @@ pub(crate) const MUTANTS: &[Mutant] = &[
             "Durable",
         ],
         budget: 50,
+        seeds: &[1],
     },
 ];

@@ -1,6 +1,6 @@
 //! The replicated state machine on Rabia.
 
-use crate::Mutant;
+use super::Mutant;
 use crate::rig::Mix;
 
 pub(crate) const MUTANTS: &[Mutant] = &[
@@ -12,6 +12,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("coin", "private"),
         seen_by: &["common coin"],
         budget: 30,
+        seeds: &[1],
     },
     Mutant {
         id: "M29: votes without a majority are random",
@@ -21,6 +22,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("without-majority", "random"),
         seen_by: &["votes agree", "votes need a majority"],
         budget: 20,
+        seeds: &[1],
     },
     Mutant {
         id: "M30: a vote changes with later messages",
@@ -30,6 +32,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("frozen-votes", "off"),
         seen_by: &["no equivocation"],
         budget: 20,
+        seeds: &[1],
     },
     Mutant {
         id: "M31: replicas agree on a bit instead of a request",
@@ -39,6 +42,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("agree-on", "bit"),
         seen_by: &["slot agreement", "equal states"],
         budget: 60,
+        seeds: &[1],
     },
     Mutant {
         id: "M32: votes are not persisted",
@@ -48,6 +52,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("persist-votes", "off"),
         seen_by: &["no equivocation", "slot agreement"],
         budget: 40,
+        seeds: &[1],
     },
     Mutant {
         id: "M34: values expire by the local clock",
@@ -57,6 +62,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("expiry", "local"),
         seen_by: &["equal states", "ordered notifications"],
         budget: 100,
+        seeds: &[1],
     },
     Mutant {
         id: "M34: the wall clock in the state",
@@ -66,6 +72,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("dates", "local"),
         seen_by: &["equal states"],
         budget: 20,
+        seeds: &[1],
     },
     Mutant {
         id: "M34: local reads count as uses",
@@ -75,6 +82,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("touches", "local"),
         seen_by: &["equal states"],
         budget: 20,
+        seeds: &[1],
     },
     Mutant {
         id: "M35: a batch stops at its first error",
@@ -84,6 +92,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("batches", "stop-at-error"),
         seen_by: &["atomic batches", "Linearizable"],
         budget: 20,
+        seeds: &[1],
     },
     Mutant {
         id: "M33: stragglers don't learn decisions",
@@ -93,5 +102,6 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("answer-stragglers", "off"),
         seen_by: &["liveness", "replicas catch up"],
         budget: 20,
+        seeds: &[1],
     },
 ];

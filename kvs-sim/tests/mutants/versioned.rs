@@ -1,6 +1,6 @@
 //! The server of versioned values.
 
-use crate::Mutant;
+use super::Mutant;
 use crate::rig::Mix;
 
 pub(crate) const MUTANTS: &[Mutant] = &[
@@ -12,6 +12,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("recovery", "false-recovery"),
         seen_by: &["one put per version", "versions count puts", "Linearizable"],
         budget: 50,
+        seeds: &[1],
     },
     Mutant {
         id: "M37: creating a key overwrites an existing one",
@@ -21,6 +22,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("create", "overwrites"),
         seen_by: &["one put per version", "versions count puts", "Linearizable"],
         budget: 50,
+        seeds: &[1],
     },
     Mutant {
         id: "M37: a retry puts the same value again",
@@ -30,6 +32,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("retry", "blind"),
         seen_by: &["one put per version", "versions count puts", "Linearizable"],
         budget: 50,
+        seeds: &[1],
     },
     Mutant {
         id: "M38: check and insert are separate steps",
@@ -39,6 +42,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("insert", "after-check"),
         seen_by: &["one put per version"],
         budget: 100,
+        seeds: &[1],
     },
     Mutant {
         id: "the server executes duplicates that clients rule out",
@@ -48,6 +52,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("drop-copies", "off"),
         seen_by: &["versions count puts", "Linearizable"],
         budget: 50,
+        seeds: &[1],
     },
     Mutant {
         id: "clients wrongly rule out duplicates",
@@ -57,6 +62,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("assume-no-dup", "on"),
         seen_by: &["versions count puts", "Linearizable"],
         budget: 50,
+        seeds: &[1],
     },
     Mutant {
         id: "M39: the file is rewritten in place",
@@ -66,6 +72,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("flat-file", "rewrite-in-place"),
         seen_by: &["confirmed puts on disk", "durable versions", "Linearizable", "Durable"],
         budget: 50,
+        seeds: &[1],
     },
     Mutant {
         id: "M3, versioned: the log is not synced before the reply",
@@ -75,6 +82,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("log-sync", "off"),
         seen_by: &["confirmed puts on disk", "durable versions"],
         budget: 50,
+        seeds: &[1],
     },
     Mutant {
         id: "M3, versioned: the disk ignores fsync",
@@ -84,5 +92,6 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("disk", "lying"),
         seen_by: &["confirmed puts on disk", "durable versions"],
         budget: 50,
+        seeds: &[1],
     },
 ];

@@ -1,6 +1,6 @@
 //! Viewstamped Replication.
 
-use crate::Mutant;
+use super::Mutant;
 use crate::rig::Mix;
 
 pub(crate) const MUTANTS: &[Mutant] = &[
@@ -12,6 +12,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("longest-log", "off"),
         seen_by: &["leader completeness", "state machine safety", "equal states", "Linearizable", "Durable"],
         budget: 300,
+        seeds: &[1],
     },
     Mutant {
         id: "VR: a restarted replica skips recovery",
@@ -28,6 +29,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
             "Durable",
         ],
         budget: 200,
+        seeds: &[1],
     },
     Mutant {
         id: "M24, VR: requests are not deduplicated",
@@ -37,5 +39,6 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("dedupe", "off"),
         seen_by: &["exactly-once execution", "Linearizable"],
         budget: 50,
+        seeds: &[1],
     },
 ];

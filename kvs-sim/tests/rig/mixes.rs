@@ -1,7 +1,5 @@
 //! The mixes of random runs: their faults, workloads and unusual options.
 
-use std::fmt;
-
 use kvs_core::fault::{Fault, Faults};
 use kvs_core::zoo::Architecture;
 use kvs_sim::explore::{Hunt, RequestMix, Style};
@@ -66,18 +64,6 @@ impl Mix {
             Self::Races => (LATE, races(kind)),
         };
         for_all.iter().chain(for_store).collect()
-    }
-}
-
-impl fmt::Display for Mix {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Everything => "every fault",
-            Self::NoCrashes => "no crashes",
-            Self::Large => "large",
-            Self::Races => "races",
-            Self::Styles => "styles",
-        })
     }
 }
 

@@ -4,7 +4,7 @@
 pub(crate) mod declared;
 mod mixes;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use kvs_check::Budget;
 use kvs_core::catalog;
@@ -27,14 +27,12 @@ const FINAL_BUDGET: Budget = Budget { steps: 20_000_000, configurations: 2_000_0
 
 /// The events that occurred in a series of runs. Tests use them to check that the runs exercised what they should.
 #[derive(Default)]
-pub(crate) struct Sights {
+pub(crate) struct Coverage {
     pub(crate) marks: BTreeSet<&'static str>,
     pub(crate) losses: BTreeSet<String>,
     pub(crate) siblings: bool,
     /// The seeds of runs with a guarantee that could not be decided within the budget.
     pub(crate) undecided: Vec<u64>,
-    /// The number of runs of each mix.
-    pub(crate) worlds: BTreeMap<Mix, u64>,
     /// The roles of the servers, and the faults that have hit a server of each role.
     pub(crate) roles: BTreeSet<Role>,
     pub(crate) faults: BTreeSet<(Role, Fault)>,
@@ -45,7 +43,7 @@ pub(crate) struct Sights {
     pub(crate) settings: BTreeSet<(&'static str, String)>,
 }
 
-impl Sights {
+impl Coverage {
     /// Adds the options and faults of a run that has ended.
     fn count(&mut self, runner: &Runner) {
         let store = runner.architecture();
@@ -78,7 +76,7 @@ impl Sights {
     }
 }
 
-impl Observer for Sights {
+impl Observer for Coverage {
     fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
         use kvs_core::message::Message;
         use kvs_core::op::{KVSResponse, Outcome};
@@ -337,7 +335,7 @@ pub(crate) fn simulate(
     fixed: &[(&str, &str)],
     (mix, variety): (Mix, Variety),
     requests: fn(RequestMix) -> RequestMix,
-    sights: &mut Sights,
+    coverage: &mut Coverage,
 ) -> Result<(), Box<Finding>> {
     // Use another random stream than the faults. Otherwise, options and faults would be correlated: for example, links
     // would be cut only in runs without message loss.
@@ -352,12 +350,12 @@ pub(crate) fn simulate(
     if variety == Variety::All {
         declared::vary(&mut architecture, &mut luck, fixed, &chosen);
     }
-    simulate_hunt(&Hunt { workload, ..mix.hunt(architecture) }, seed, mix, sights)
+    simulate_hunt(&Hunt { workload, ..mix.hunt(architecture) }, seed, coverage)
 }
 
 /// Simulates the run of this seed.
-pub(crate) fn simulate_hunt(hunt: &Hunt, seed: u64, mix: Mix, sights: &mut Sights) -> Result<(), Box<Finding>> {
-    let mut run = RandomRun::new(hunt, seed, sights);
+pub(crate) fn simulate_hunt(hunt: &Hunt, seed: u64, coverage: &mut Coverage) -> Result<(), Box<Finding>> {
+    let mut run = RandomRun::new(hunt, seed, coverage);
     let mut outcome = run.faults().and_then(|()| run.recover());
     if hunt.judges_liveness {
         outcome = outcome.and_then(|()| check_after_recovery(&run));
@@ -372,9 +370,8 @@ pub(crate) fn simulate_hunt(hunt: &Hunt, seed: u64, mix: Mix, sights: &mut Sight
     }
     let result = outcome.map_err(|breach| Box::new(Finding::new(breach, run.runner())));
     let runner = run.runner().clone();
-    sights.count(&runner);
-    sights.undecided.extend(is_undecided.then_some(seed));
-    *sights.worlds.entry(mix).or_default() += 1;
+    coverage.count(&runner);
+    coverage.undecided.extend(is_undecided.then_some(seed));
     result
 }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use kvs_exercises::Verdict;
 use kvs_zoo::prelude::*;
 
-use crate::solutions;
+use super::solutions;
 
 /// The judge's verdicts on several mistakes, so that one run of a test names all that get through.
 #[derive(Default)]

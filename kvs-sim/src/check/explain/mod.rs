@@ -6,6 +6,8 @@
 //! - `words` makes the sentences. Nothing else does, and no decision depends on them.
 //!
 //! No part knows a protocol. It reads the status and the values of servers, and the claims of the store.
+//!
+//! Only a run that [`is_small`] gets steps: shrink a longer one first.
 
 mod contradiction;
 mod experiments;

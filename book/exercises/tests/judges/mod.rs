@@ -1,7 +1,5 @@
 //! Each starter fails, each solution passes, and each mistake or cheat fails.
 
-#![allow(clippy::panic, clippy::unwrap_used, reason = "a failed test panics")]
-
 mod mistakes;
 
 #[path = "../../solutions"]

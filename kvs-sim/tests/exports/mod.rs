@@ -1,23 +1,13 @@
-//! Reads every export with a small parser of its own and compares it with the original run.
-
-#![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "a failed test panics")]
+//! Reads the export with a small parser of its own and compares it with the original run.
 
 mod jepsen;
-mod json_lines;
-#[path = "../known.rs"]
-mod known;
-mod mermaid;
-#[path = "../../../tests/support/schedule.rs"]
-mod support;
 
-use kvs_core::message::Message;
 use kvs_core::time::Time;
-use kvs_core::zoo::Names;
-use kvs_sim::{History, Recording, Trace, TraceEvent, export};
+use kvs_sim::{History, Recording};
 
 use crate::support::parse_schedule;
 
-/// Keys and values with a special meaning in one of the formats, as written in a schedule.
+/// Keys and values with a special meaning in EDN or in other formats, as written in a schedule.
 const AWKWARD: [&str; 16] = [
     r#""say \"hi\"""#,
     r#""a\nb""#,
@@ -92,7 +82,6 @@ run 1s
 struct Run {
     name: String,
     recording: Recording,
-    trace: Trace,
     history: History,
     end: Time,
 }
@@ -100,36 +89,17 @@ struct Run {
 impl Run {
     fn new(name: &str, text: &str) -> Self {
         let schedule = parse_schedule(text).unwrap_or_else(|error| panic!("{name}: {error}\n{text}"));
-        let mut seen = Trace::default();
-        let outcome = schedule.run(&mut seen);
+        let outcome = schedule.run(&mut ());
         assert_eq!(outcome.failure, None, "{name}");
-        let trace = export::trace_of(&outcome.recording, outcome.end);
-        let inputs: Vec<_> = (trace.entries().iter())
-            .filter_map(|entry| match &entry.what {
-                TraceEvent::Did(input) => Some((entry.time, input.clone())),
-                _ => None,
-            })
-            .collect();
-        let recorded: Vec<_> = outcome.recording.inputs().iter().map(|(at, input)| (at.time, input.clone())).collect();
-        assert_eq!(inputs, recorded, "{name}");
-        let happened: Vec<_> =
-            trace.entries().iter().filter(|entry| !matches!(entry.what, TraceEvent::Did(_))).cloned().collect();
-        // A schedule may end in the middle of an instant. The trace continues to the end of that instant.
-        assert_eq!(happened.get(..seen.entries().len()), Some(seen.entries()), "{name}");
-        assert!(happened[seen.entries().len()..].iter().all(|entry| entry.time == outcome.end), "{name}");
-        Self { name: name.to_owned(), recording: outcome.recording, trace, history: outcome.history, end: outcome.end }
-    }
-
-    fn names(&self) -> Names {
-        Names::new(&self.recording.architecture)
+        Self { name: name.to_owned(), recording: outcome.recording, history: outcome.history, end: outcome.end }
     }
 }
 
 /// Returns all known runs, and some that are harder to export.
 fn runs() -> Vec<Run> {
-    // The tests parse each diagram several times. With a thousand replicas, that would take a minute.
+    // A run with a thousand replicas is slow, and its history is like any other.
     let mut texts: Vec<_> =
-        known::schedules().into_iter().filter(|(_, text)| !text.contains("replicas=1000")).collect();
+        crate::known::schedules().into_iter().filter(|(_, text)| !text.contains("replicas=1000")).collect();
     for zoo in ["local", "replicated replicas=2"] {
         let mut text = format!("zoo {zoo}\n");
         for (place, word) in AWKWARD.iter().enumerate() {
@@ -155,16 +125,4 @@ fn written(write: impl FnOnce(&mut String) -> std::fmt::Result) -> String {
 fn lines(text: &str) -> Vec<&str> {
     let text = text.strip_suffix('\n').expect("it ends with the end of a line");
     text.split('\n').collect()
-}
-
-/// Returns the message of an entry.
-fn said(what: &TraceEvent) -> Option<&Message> {
-    match what {
-        TraceEvent::Sent { message, .. }
-        | TraceEvent::Lost { message, .. }
-        | TraceEvent::Delivered { message, .. }
-        | TraceEvent::Asked { message, .. }
-        | TraceEvent::Told { message, .. } => Some(message),
-        _ => None,
-    }
 }

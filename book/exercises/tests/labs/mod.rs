@@ -1,7 +1,5 @@
 //! Correct servers pass the labs, and each mistake fails the test that is made for it, without any random search.
 
-#![allow(clippy::panic, clippy::unwrap_used, reason = "a failed test panics")]
-
 mod independent;
 mod planted;
 
@@ -11,6 +9,7 @@ use std::process::Command;
 use kvs_exercises::labs::{Lab, Submission, Test, paxos, raft};
 
 use self::planted::{Change, PLANTED};
+use crate::effort::effort;
 
 const SEEDS: RangeInclusive<u32> = 1..=10;
 
@@ -82,11 +81,10 @@ fn a_stage_needs_nothing_of_later_ones() {
     assert_passes(&tests(&raft::LAB, 5, false), &raft_with(&[NoSnapshots]), 1..=1);
 }
 
-/// The hunts get all seeds only in the nightly step `long`.
+/// The hunts get all seeds only in the slow step `long-checks`.
 fn assert_passes_all(lab: &Lab, store: &dyn Submission) {
-    let is_long = std::env::var("KVS_EFFORT").is_ok_and(|effort| effort == "long");
     assert_passes(&tests(lab, lab.stages.len(), false), store, SEEDS);
-    assert_passes(&tests(lab, lab.stages.len(), true), store, if is_long { SEEDS } else { 1..=1 });
+    assert_passes(&tests(lab, lab.stages.len(), true), store, effort(1..=1, SEEDS));
 }
 
 #[test]

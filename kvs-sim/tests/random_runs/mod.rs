@@ -1,31 +1,18 @@
 //! Runs thousands of random clusters with every safety option on: no guarantee and no invariant may break.
 //!
-//! `KVS_EFFORT` says how many runs take place. `KVS_WORLDS=100000 cargo test --release -p kvs-sim --test worlds` does
-//! more, and `KVS_SEED=…` does others. Each test prints its number of runs, and `CONTRIBUTING.md` has a
-//! table of them.
+//! `KVS_EFFORT=long` makes ten times as many runs. `KVS_SEED=4711 KVS_RUNS=100` adds 100 runs from that seed on, before
+//! the usual ones. Those always take place, because the tests also check what they cover.
 
-#![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "a failed test panics")]
+mod coverage;
 
-#[path = "../../../tests/support/effort.rs"]
-mod effort;
-mod reach;
-#[expect(dead_code, reason = "only the mutants keep to the usual options")]
-#[path = "../rig/mod.rs"]
-mod rig;
-#[path = "../../../tests/support/schedule.rs"]
-mod support;
-
-use std::fmt::Write as _;
-use std::io::Write as _;
-use std::path::Path;
 use std::sync::OnceLock;
 
-use effort::effort;
 use kvs_core::fault::Fault;
 use kvs_core::process::Mark;
 use kvs_sim::explore::{Hunt, RequestMix};
-use rig::{Mix, Sights, Variety, report, simulate, simulate_hunt};
 
+use crate::effort::effort;
+use crate::rig::{Coverage, Mix, Variety, report, simulate, simulate_hunt};
 use crate::support::parse_schedule;
 
 /// The random runs of one store.
@@ -37,17 +24,18 @@ struct Run {
     options: &'static [(&'static str, &'static [&'static str])],
     /// Changes the requests of the mix.
     requests: fn(RequestMix) -> RequestMix,
-    worlds: u64,
+    /// The usual number of runs.
+    count: u64,
 }
 
 impl Run {
     const fn of(name: &'static str, kind: &'static str) -> Self {
-        Self { name, kind, options: &[], requests: |usual| usual, worlds: 1_600 }
+        Self { name, kind, options: &[], requests: |usual| usual, count: 160 }
     }
 
     /// A combination of options that the random ones rarely have, but that some rules need. All clients use one key.
     const fn rare(name: &'static str, kind: &'static str) -> Self {
-        Self { requests: |usual| RequestMix { keys: 1, ..usual }, worlds: 1_000, ..Self::of(name, kind) }
+        Self { requests: |usual| RequestMix { keys: 1, ..usual }, count: 100, ..Self::of(name, kind) }
     }
 }
 
@@ -131,10 +119,10 @@ const RUNS: [Run; 50] = [
     },
     Run { options: WITH_PRIMARIES, ..Run::rare("Transactions over primary-backup and chain", "transactions") },
     // A crash keeps any subset of the unsynced writes.
-    Run { options: &[("crash-fate", &["reordered"])], worlds: 400, ..Run::of("Raft, disks that reorder", "raft") },
+    Run { options: &[("crash-fate", &["reordered"])], count: 40, ..Run::of("Raft, disks that reorder", "raft") },
     Run {
         options: &[("crash-fate", &["reordered"])],
-        worlds: 400,
+        count: 40,
         ..Run::of("Multi-Paxos, disks that reorder", "linearizable")
     },
     Run {
@@ -143,19 +131,19 @@ const RUNS: [Run; 50] = [
             ("flat-file", &["atomic-replace", "append"]),
             ("crash-fate", &["reordered"]),
         ],
-        worlds: 400,
+        count: 40,
         ..Run::of("Versioned in a flat file, disks that reorder", "versioned")
     },
     Run {
         options: &[("engine", &["embedded"]), ("log-sync", &["on"]), ("crash-fate", &["reordered"])],
-        worlds: 400,
+        count: 40,
         ..Run::of("Versioned in an embedded database, disks that reorder", "versioned")
     },
     // Rare combinations.
-    Run { options: &[("values", &["counter", "set"])], worlds: 400, ..Run::of("Counters and sets", "replicated") },
+    Run { options: &[("values", &["counter", "set"])], count: 40, ..Run::of("Counters and sets", "replicated") },
     Run {
         options: &[("request-time", &["20ms"]), ("queue-limit", &["1", "3"])],
-        worlds: 400,
+        count: 40,
         ..Run::of("Raft, full queues", "raft")
     },
     Run {
@@ -300,8 +288,6 @@ const RUNS: [Run; 50] = [
     },
 ];
 
-const MIXES: [Mix; 4] = [Mix::Everything, Mix::NoCrashes, Mix::Large, Mix::Races];
-
 /// Returns the mix of a run. Three quarters are `Races`, which take a tenth of the time of the others, because they
 /// have no final phase without faults.
 fn mix_of(seed: u64) -> Mix {
@@ -314,22 +300,20 @@ fn mix_of(seed: u64) -> Mix {
 }
 
 fn number(name: &str) -> Option<u64> {
-    std::env::var(name).ok().and_then(|value| value.parse().ok())
+    let value = std::env::var(name).ok()?;
+    Some(value.parse().unwrap_or_else(|_| panic!("{name} must be a number, not `{value}`")))
 }
 
-/// Returns how many runs to do, given the number in the long tests.
-fn share_of(worlds: u64) -> u64 {
-    number("KVS_WORLDS").unwrap_or(worlds / effort(10, 10, 1))
-}
-
-/// Whether other runs than the usual ones are requested, which need not reach everything.
-fn is_reduced() -> bool {
-    number("KVS_WORLDS").is_some() || number("KVS_SEED").is_some()
+/// Returns the seeds that the environment asks for, and then the usual ones.
+fn seeds(usual: u64) -> impl Iterator<Item = u64> {
+    let (seed, runs) = (number("KVS_SEED"), number("KVS_RUNS"));
+    let first = seed.unwrap_or(usual + 1);
+    (first..first + runs.unwrap_or(seed.is_some().into())).chain(1..=effort(usual, 10 * usual))
 }
 
 /// Returns what the runs with this name have reached. They take place once, however many tests ask.
-fn run(name: &str) -> &'static Sights {
-    static DONE: [OnceLock<Result<Sights, String>>; RUNS.len()] = [const { OnceLock::new() }; RUNS.len()];
+fn run(name: &str) -> &'static Coverage {
+    static DONE: [OnceLock<Result<Coverage, String>>; RUNS.len()] = [const { OnceLock::new() }; RUNS.len()];
     let index = RUNS.iter().position(|run| run.name == name).expect("it is in the list");
     DONE[index].get_or_init(|| simulate_all(&RUNS[index])).as_ref().unwrap_or_else(|failure| panic!("{failure}"))
 }
@@ -345,81 +329,40 @@ fn in_turn(options: &[(&'static str, &[&'static str])], mut place: u64) -> Vec<(
     fixed
 }
 
-/// Runs a store with random faults and reports the number of runs.
-fn simulate_all(Run { name, kind, options, requests, worlds }: &Run) -> Result<Sights, String> {
-    let (worlds, first) = (share_of(*worlds), number("KVS_SEED").unwrap_or(1));
-    let mut sights = Sights::default();
-    for seed in first..first + worlds {
+/// Runs a store with random faults.
+fn simulate_all(Run { name, kind, options, requests, count }: &Run) -> Result<Coverage, String> {
+    let mut coverage = Coverage::default();
+    for seed in seeds(*count) {
         let fixed = in_turn(options, seed / 16);
-        if let Err(broken) = simulate(kind, seed, &fixed, (mix_of(seed), Variety::All), *requests, &mut sights) {
-            return Err(format!("{name}, KVS_SEED={seed} KVS_WORLDS=1: {}", report(&broken)));
+        if let Err(broken) = simulate(kind, seed, &fixed, (mix_of(seed), Variety::All), *requests, &mut coverage) {
+            return Err(format!("{name}, KVS_SEED={seed}: {}", report(&broken)));
         }
     }
-    let mixes = sights.worlds.iter().map(|(mix, count)| format!("{count} {mix}"));
-    // Written directly to stderr, because the test harness hides the output of passing tests.
-    let _ignored =
-        writeln!(std::io::stderr(), "{name}: {worlds} random worlds ({})", mixes.collect::<Vec<_>>().join(", "));
     // A search for an order of many concurrent operations can take too long, rarely.
-    if sights.undecided.len() as u64 * 200 > worlds {
-        return Err(format!("{name}: with these seeds, a check ran out of its budget: {:?}", sights.undecided));
+    if coverage.undecided.len() * 200 > seeds(*count).count() {
+        return Err(format!("{name}: with these seeds, a check ran out of its budget: {:?}", coverage.undecided));
     }
-    Ok(sights)
+    Ok(coverage)
 }
 
-/// Checks that the interesting events occurred. Skipped if fewer runs than usual are requested.
-fn assert_seen(sights: &Sights, marks: &[Mark]) {
-    if share_of(1_600) < 1_600 {
-        return;
-    }
-    for mark in marks {
-        assert!(sights.marks.contains(mark.0), "no run had the event: {}", mark.0);
-    }
-    for loss in ["Random", "Cut", "Down", "Dropped"] {
-        assert!(sights.losses.contains(loss), "no message was lost by: {loss}");
-    }
-}
-
-/// Returns a Markdown table with the number of runs per store and mix.
-fn table() -> String {
-    let mut table = String::from("| store |");
-    MIXES.iter().for_each(|mix| write!(table, " {mix} |").expect("a string"));
-    table += "\n|---|";
-    table += &"--:|".repeat(MIXES.len());
-    for Run { name, worlds, .. } in &RUNS {
-        write!(table, "\n| {name} |").expect("a string");
-        for mix in MIXES {
-            let count = (1..=*worlds).filter(|seed| mix_of(*seed) == mix).count();
-            write!(table, " {count} |").expect("a string");
-        }
-    }
-    table
-}
-
-/// `KVS_BLESS=1 cargo test -p kvs-sim --test worlds docs` updates the table.
-#[test]
-fn docs_list_the_number_of_runs() {
-    const MARKS: [&str; 2] = ["<!-- worlds: written by kvs-sim/tests/worlds -->\n", "\n<!-- end of worlds -->"];
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../CONTRIBUTING.md");
-    let text = std::fs::read_to_string(&path).expect("the document");
-    let (before, rest) = text.split_once(MARKS[0]).expect("where the table begins");
-    let (found, after) = rest.split_once(MARKS[1]).expect("where it ends");
-    if std::env::var_os("KVS_BLESS").is_some() {
-        std::fs::write(&path, [before, MARKS[0], &table(), MARKS[1], after].concat()).expect("it can be written");
-        return;
-    }
-    assert_eq!(found, table(), "run this test with KVS_BLESS=1 and check the diff");
+/// Checks that the runs had these events, and lost messages in each way.
+#[track_caller]
+fn assert_seen(coverage: &Coverage, marks: &[Mark]) {
+    let marks = marks.iter().map(|mark| mark.0).filter(|mark| !coverage.marks.contains(mark));
+    let losses = ["Random", "Cut", "Down", "Dropped"].into_iter().filter(|loss| !coverage.losses.contains(*loss));
+    let missing: Vec<_> = marks.chain(losses).collect();
+    assert!(missing.is_empty(), "no run had: {missing:#?}");
 }
 
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn every_store_passes_the_other_styles_of_run() {
-    let first = number("KVS_SEED").unwrap_or(1);
     let mut failures = Vec::new();
     for Run { name, kind, options, requests, .. } in &RUNS {
-        for turn in first..first + share_of(120) {
+        for turn in seeds(12) {
             let (fixed, mix) = (in_turn(options, turn), (Mix::Styles, Variety::All));
-            if let Err(broken) = simulate(kind, 2 * turn, &fixed, mix, *requests, &mut Sights::default()) {
-                failures.push(format!("{name}, KVS_SEED={turn} KVS_WORLDS=1: {}", report(&broken)));
+            if let Err(broken) = simulate(kind, 2 * turn, &fixed, mix, *requests, &mut Coverage::default()) {
+                failures.push(format!("{name}, KVS_SEED={turn}: {}", report(&broken)));
                 break;
             }
         }
@@ -439,9 +382,9 @@ fn replicated_keeps_its_invariants() {
     use kvs_core::client::{GAVE_UP, RETRIED};
     use kvs_core::gossip::{AWAKENED, COOLED, DIFFERENCE_FOUND, DROPPED};
     use kvs_core::server::REPEATED;
-    let sights = run("Gossip replication");
-    assert_seen(sights, &[AWAKENED, COOLED, DIFFERENCE_FOUND, DROPPED, REPEATED, RETRIED, GAVE_UP]);
-    assert!(sights.siblings || share_of(1_600) < 1_600, "no read returned siblings");
+    let coverage = run("Gossip replication");
+    assert_seen(coverage, &[AWAKENED, COOLED, DIFFERENCE_FOUND, DROPPED, REPEATED, RETRIED, GAVE_UP]);
+    assert!(coverage.siblings, "no read returned siblings");
 }
 
 #[test]
@@ -591,9 +534,9 @@ fn linearizable_keeps_its_invariants() {
         ASKED, BEHIND, CAUGHT_UP, CHECKPOINT, FILLED, LEADS, LEASED, NO_LEASE, QUEUED, STALE_BALLOT, STALE_VOTE,
         STEPPED_DOWN,
     };
-    let sights = run("Multi-Paxos");
-    assert_seen(sights, &[ASKED, BEHIND, CAUGHT_UP, CHECKPOINT, FILLED, LEADS]);
-    assert_seen(sights, &[LEASED, NO_LEASE, QUEUED, STALE_BALLOT, STALE_VOTE, STEPPED_DOWN]);
+    let coverage = run("Multi-Paxos");
+    assert_seen(coverage, &[ASKED, BEHIND, CAUGHT_UP, CHECKPOINT, FILLED, LEADS]);
+    assert_seen(coverage, &[LEASED, NO_LEASE, QUEUED, STALE_BALLOT, STALE_VOTE, STEPPED_DOWN]);
     let together = run("Multi-Paxos, roles together");
     assert_seen(together, &[BEHIND, CAUGHT_UP, CHECKPOINT, FILLED, LEADS, LEASED, STALE_BALLOT, STEPPED_DOWN]);
 }
@@ -644,6 +587,7 @@ fn majorities_agree_on_one_key() {
     run("Multi-Paxos, read index");
     run("Multi-Paxos, roles together, one key");
     assert_seen(run("ABD registers, one key"), &[kvs_core::stores::abd::HAS_NEWER, kvs_core::stores::abd::WRITES_BACK]);
+    run("ABD registers, quorums of other sizes");
     run("Viewstamped Replication, many clients");
 }
 
@@ -667,7 +611,7 @@ fn members_and_shard_maps_change_one_server_at_a_time() {
 #[test]
 fn counters_sets_and_full_queues_break_no_invariant() {
     run("Counters and sets");
-    assert!(run("Raft, full queues").losses.contains("Overload") || is_reduced(), "no queue was full");
+    assert!(run("Raft, full queues").losses.contains("Overload"), "no queue was full");
 }
 
 /// Regression tests: random runs that once broke something, with their options.
@@ -731,7 +675,7 @@ fn past_failures_stay_fixed() {
         let usual = mix.hunt(parse_schedule(&format!("zoo {zoo}")).expect("a store").architecture);
         // These runs are older than these kinds of fault.
         let hunt = Hunt { faults: usual.faults.without(&[Fault::PartialView, Fault::Overload]), ..usual };
-        if let Err(broken) = simulate_hunt(&hunt, seed, mix, &mut Sights::default()) {
+        if let Err(broken) = simulate_hunt(&hunt, seed, &mut Coverage::default()) {
             panic!("{zoo}, seed {seed}: {}", report(&broken));
         }
     }

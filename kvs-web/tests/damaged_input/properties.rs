@@ -1,7 +1,4 @@
-//! What must hold of anything that comes from outside, whatever it is: nobody panics, and what was understood can be
-//! said again.
-
-#![allow(clippy::panic, reason = "a panic is how a finding is reported")]
+//! Properties of any input from outside: it causes no panic, and if it parses, it survives a round trip.
 
 use kvs_check::Budget;
 use kvs_check::foreign::{CheckOptions, Reader};
@@ -22,7 +19,7 @@ const NODES_MAX: u32 = 20;
 const PERIOD_MIN: Span = Span::from_ms(10);
 
 /// A schedule is understood the same after it was printed, and runs.
-pub fn schedule(data: &[u8]) {
+pub(super) fn schedule(data: &[u8]) {
     catalog::default_to_built_in();
     let Ok(text) = std::str::from_utf8(data) else { return };
     let Ok(schedule) = Schedule::parse(text) else { return };
@@ -59,7 +56,7 @@ fn is_slow(input: &Input) -> bool {
 }
 
 /// A history reads the same in one piece and in many, and is judged. Its first byte says how long the pieces are.
-pub fn foreign(data: &[u8]) {
+pub(super) fn foreign(data: &[u8]) {
     let Some((piece, text)) = data.split_first() else { return };
     let mut whole = Reader::default();
     let whole = whole.read(text).and_then(|()| whole.finish());
@@ -78,7 +75,7 @@ pub fn foreign(data: &[u8]) {
 }
 
 /// A link that is understood leads to the same run when it is made again, and the run can be looked at.
-pub fn link(data: &[u8]) {
+pub(super) fn link(data: &[u8]) {
     catalog::default_to_built_in();
     let Ok(text) = std::str::from_utf8(data) else { return };
     let Ok((recording, at)) = share::decode(text) else { return };
@@ -95,7 +92,7 @@ pub fn link(data: &[u8]) {
 }
 
 /// Options, `name=value` a line after the name of a store, give a cluster that can be built, or a sentence.
-pub fn options(data: &[u8]) {
+pub(super) fn options(data: &[u8]) {
     let Ok(text) = std::str::from_utf8(data) else { return };
     let mut lines = text.lines();
     let Some(store) = lines.next().and_then(catalog::find) else { return };

@@ -3,14 +3,8 @@
 //! `KVS_EFFORT` says how many runs, and `KVS_SEED` is their first seed. `KVS_WRITE=folder` saves them as schedules,
 //! so that a person can read what `kvs run` says about them.
 
-#![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "a failed test panics")]
-
-#[path = "../../../tests/support/effort.rs"]
-mod effort;
 mod evidence;
 mod runs;
-#[path = "../../../tests/support/schedule.rs"]
-mod support;
 
 use std::fmt::Write;
 use std::sync::Arc;
@@ -70,7 +64,7 @@ fn small(found: Found) -> Option<Found> {
 /// Returns random runs that have an anomaly, with their seeds: of each store in turn.
 fn random_runs(count: usize) -> impl Iterator<Item = (u64, Found)> {
     let first: u64 = std::env::var("KVS_SEED").map_or(1, |seed| seed.parse().expect("a number"));
-    let count = effort::effort(count / 6, count, count * 20);
+    let count = crate::effort::effort(count, count * 20);
     let mut seeds = first..;
     let next_of = move |store| seeds.find_map(|seed| Some((seed, runs::run(store, seed)?))).expect("seeds don't end");
     Vec::from_iter(catalog::stores().iter()).into_iter().cycle().take(count).map(next_of)

@@ -1,37 +1,29 @@
 //! Tests each safety option: if it is off, a check fails; with the same faults and the option on, nothing breaks.
 
-#![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "a failed test panics")]
-
 mod abd;
-#[path = "../../../tests/support/effort.rs"]
-mod effort;
-#[path = "../known.rs"]
-mod known;
 mod linearizable;
 mod local;
 mod primary_backup;
 mod raft;
 mod replicated;
-#[path = "../rig/mod.rs"]
-mod rig;
 mod rules;
 mod searches;
 mod sharded;
 mod sharded_causal;
 mod sharded_raft;
 mod smr;
-#[path = "../../../tests/support/schedule.rs"]
-mod support;
 mod transactions;
 mod versioned;
 mod vr;
 
 use kvs_core::fault::{Fault, Faults};
 use kvs_sim::check::play;
-use kvs_sim::explore::{Hunt, first_breach};
+use kvs_sim::explore::{Finding, Hunt, first_breach};
 use kvs_sim::schedule::Schedule;
-use rig::{Mix, Sights, Variety, report, simulate};
 
+use crate::effort::effort;
+use crate::known_seed::find_from;
+use crate::rig::{Coverage, Mix, Variety, report, simulate};
 use crate::support::parse_schedule;
 
 /// A safety option that is switched off.
@@ -48,6 +40,8 @@ struct Mutant {
     seen_by: &'static [&'static str],
     /// The number of runs within which it must be detected.
     budget: u64,
+    /// The seed of a run that detects it, for each of its [`cases`].
+    seeds: &'static [u64],
 }
 
 /// The mutants, one file per kind of store.
@@ -73,56 +67,42 @@ fn mutants() -> impl Iterator<Item = &'static Mutant> {
     MUTANTS.into_iter().flatten().filter(move |mutant| named.as_ref().is_none_or(|name| mutant.id.contains(name)))
 }
 
-/// Returns each mutant with the options of its runs. Multi-Paxos has them twice: with separate roles, and without.
-fn cases() -> Vec<(&'static Mutant, Vec<(&'static str, &'static str)>)> {
-    let mut cases = Vec::new();
-    for mutant in mutants() {
-        cases.push((mutant, mutant.under.to_vec()));
-        if mutant.kind == "linearizable" {
-            cases.push((mutant, [mutant.under, &[("roles", "together")]].concat()));
-        }
+/// Returns the options of a mutant's runs. Multi-Paxos has two cases: with separate roles, and without.
+fn cases(mutant: &Mutant) -> Vec<Vec<(&'static str, &'static str)>> {
+    let mut cases = vec![mutant.under.to_vec()];
+    if mutant.kind == "linearizable" {
+        cases.push([mutant.under, &[("roles", "together")]].concat());
     }
     cases
 }
 
+fn run(mutant: &Mutant, options: &[(&str, &str)], seed: u64) -> Option<Box<Finding>> {
+    simulate(mutant.kind, seed, options, (mutant.mix, Variety::Usual), |usual| usual, &mut Coverage::default()).err()
+}
+
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn every_disabled_safety_option_is_detected() {
-    for (mutant, mut options) in cases() {
-        options.push(mutant.off);
-        let detected = (1..=mutant.budget).find_map(|seed| {
-            let broken = simulate(
-                mutant.kind,
-                seed,
-                &options,
-                (mutant.mix, Variety::Usual),
-                |usual| usual,
-                &mut Sights::default(),
-            )
-            .err()?;
-            mutant.seen_by.contains(&broken.breach.name()).then_some((seed, broken.breach))
-        });
-        let (runs, breach) = detected
-            .unwrap_or_else(|| panic!("{}: not detected in {} runs with {options:?}", mutant.id, mutant.budget));
-        println!("{}: detected after {runs} runs: {breach}", mutant.id);
+    for mutant in mutants() {
+        for (case, mut options) in cases(mutant).into_iter().enumerate() {
+            options.push(mutant.off);
+            let name = format!("{}, case {case}", mutant.id);
+            let detected = find_from(&name, mutant.seeds[case], 1..=mutant.budget, |seed| {
+                run(mutant, &options, seed).filter(|found| mutant.seen_by.contains(&found.breach.name()))
+            });
+            assert!(detected.is_some(), "{name}: not detected in {} runs with {options:?}", mutant.budget);
+        }
     }
 }
 
 #[test]
 fn enabled_safety_options_prevent_all_violations() {
-    // Rare faults need more runs to be detected. Here, fewer are enough: `worlds` runs many with all options on.
-    let runs_max = effort::effort(1, 5, 100);
-    for (mutant, options) in cases() {
-        for seed in 1..=mutant.budget.min(runs_max) {
-            if let Err(broken) = simulate(
-                mutant.kind,
-                seed,
-                &options,
-                (mutant.mix, Variety::Usual),
-                |usual| usual,
-                &mut Sights::default(),
-            ) {
-                panic!("{}, switched on, seed {seed}: {}", mutant.id, report(&broken));
+    for mutant in mutants() {
+        for (options, known) in cases(mutant).iter().zip(mutant.seeds) {
+            // A few runs are enough: `random_runs` has many with all options on.
+            for seed in (1..=mutant.budget.min(effort(5, 100))).chain([*known]) {
+                if let Some(found) = run(mutant, options, seed) {
+                    panic!("{}, switched on, seed {seed}: {}", mutant.id, report(&found));
+                }
             }
         }
     }
@@ -136,7 +116,7 @@ fn overload_alone_detects_a_lease_that_lasts_too_long() {
         let store = parse_schedule(&format!("zoo raft reads=lease {options}")).expect("a store").architecture;
         let faults = Faults::of(if overload { &[Fault::Roaming, Fault::Overload] } else { &[Fault::Roaming] });
         let hunt = Hunt { faults, ..Hunt::new(store) };
-        (1..=60).any(|seed| hunt.world(seed).is_some())
+        (1..=60).any(|seed| hunt.run(seed).is_some())
     };
     let found =
         [is_found("lease-from-request=off", true), is_found("lease-from-request=off", false), is_found("", true)];
@@ -147,7 +127,7 @@ fn overload_alone_detects_a_lease_that_lasts_too_long() {
 /// before a crash, a chain's tail that answers alone, and clock drift.
 #[test]
 fn schedules_detect_what_random_runs_miss() {
-    let texts = known::schedules();
+    let texts = crate::known::schedules();
     let parse = |text: &str| parse_schedule(text).expect("a valid schedule");
     let scenario = |name: &str| parse(&texts[name]);
     let breach = |schedule: &Schedule| {
@@ -178,7 +158,7 @@ fn schedules_detect_what_random_runs_miss() {
 /// own (`change-after-own-entry`).
 #[test]
 fn schedules_break_leader_completeness_without_the_rule() {
-    let texts = known::schedules();
+    let texts = crate::known::schedules();
     for name in ["raft_figure_8", "raft_two_majorities"] {
         let schedule = parse_schedule(&texts[name]).expect("a valid schedule");
         let breaches = schedule.halves().map(|half| {

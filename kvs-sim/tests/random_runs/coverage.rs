@@ -10,9 +10,9 @@ use kvs_core::catalog::options;
 use kvs_core::fault::Fault;
 use kvs_core::zoo::{Architecture, Kind, Role};
 
-use crate::rig::Sights;
+use super::{RUNS, run};
+use crate::rig::Coverage;
 use crate::rig::declared::is_safe;
-use crate::{RUNS, is_reduced, run};
 
 /// The marks that occur only if a safety option is off.
 const UNSAFE_MARKS: [&str; 6] = [
@@ -25,22 +25,21 @@ const UNSAFE_MARKS: [&str; 6] = [
 ];
 
 /// Returns what all runs have reached, or those of one kind of store.
-fn sights(kind: Option<&'static str>) -> Vec<&'static Sights> {
+fn coverage(kind: Option<&'static str>) -> Vec<&'static Coverage> {
     // From the end, while the other tests work from the beginning.
     RUNS.iter().rev().filter(|row| kind.is_none_or(|kind| row.kind == kind)).map(|row| run(row.name)).collect()
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn each_fault_hits_each_role_of_each_store() {
     use Fault::{Crash, CutLink, DamagedFile, Delay, Drift, EarlyTimer, FlippedBit, Overload, Pause, Skew, Wipe};
     let mut missing = Vec::new();
     for store in catalog::composed() {
-        let all = sights(Some(store.name));
-        let roles: BTreeSet<Role> = all.iter().flat_map(|sights| &sights.roles).copied().collect();
+        let all = coverage(Some(store.name));
+        let roles: BTreeSet<Role> = all.iter().flat_map(|coverage| &coverage.roles).copied().collect();
         assert!(!roles.is_empty(), "{} has no random runs", store.name);
         for role in roles {
-            let has_disk = all.iter().any(|sights| sights.with_disk.contains(&role));
+            let has_disk = all.iter().any(|coverage| coverage.with_disk.contains(&role));
             let applies = |fault: &Fault| match fault {
                 FlippedBit | DamagedFile => has_disk,
                 Wipe => store.properties().gossip_round.is_some(),
@@ -56,22 +55,21 @@ fn each_fault_hits_each_role_of_each_store() {
             let faults =
                 [Crash, Wipe, FlippedBit, DamagedFile, Pause, Overload, Skew, Drift, EarlyTimer, CutLink, Delay];
             for fault in faults.into_iter().filter(applies) {
-                if !all.iter().any(|sights| sights.faults.contains(&(role, fault))) {
+                if !all.iter().any(|coverage| coverage.faults.contains(&(role, fault))) {
                     missing.push(format!("{}, {}: {fault}", store.name, role.title()));
                 }
             }
-            if has_disk && !all.iter().any(|sights| sights.damaged_starts.contains(&role)) {
+            if has_disk && !all.iter().any(|coverage| coverage.damaged_starts.contains(&role)) {
                 missing.push(format!("{}, {}: a start from a damaged disk", store.name, role.title()));
             }
         }
     }
-    assert!(missing.is_empty() || is_reduced(), "no run had: {missing:#?}");
+    assert!(missing.is_empty(), "no run had: {missing:#?}");
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn each_option_and_each_choice_is_used() {
-    let used: BTreeSet<&(&str, String)> = sights(None).into_iter().flat_map(|sights| &sights.settings).collect();
+    let used: BTreeSet<&(&str, String)> = coverage(None).into_iter().flat_map(|coverage| &coverage.settings).collect();
     // The examples have tests of their own.
     let others: Vec<_> = ["followers", "dynamo"].into_iter().map(|name| catalog::get(name).architecture()).collect();
     let of_examples: Vec<_> = others.iter().flat_map(Architecture::options).map(|(option, _)| option.help).collect();
@@ -89,7 +87,7 @@ fn each_option_and_each_choice_is_used() {
             _ => {}
         }
     }
-    assert!(missing.is_empty() || is_reduced(), "no run had: {missing:?}");
+    assert!(missing.is_empty(), "no run had: {missing:?}");
 }
 
 /// Adds the texts of the marks that the source files in a folder declare.
@@ -106,7 +104,6 @@ fn find_marks(folder: &Path, marks: &mut BTreeSet<String>) {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn each_mark_is_reached() {
     let mut missing = BTreeSet::new();
     for folder in ["../kvs-process/src", "../kvs-core/src"] {
@@ -120,7 +117,7 @@ fn each_mark_is_reached() {
     assert!(missing.remove(kvs_core::consensus::FOREIGN_SNAPSHOT.0));
     // The tests of explanations reach the marks of rules that are switched off.
     missing.retain(|mark| options().all(|option| option.mark.is_none_or(|rule| rule.0 != mark)));
-    let all = sights(None);
-    missing.retain(|mark| all.iter().all(|sights| !sights.marks.contains(mark.as_str())));
-    assert!(missing.is_empty() || is_reduced(), "no run had: {missing:#?}");
+    let all = coverage(None);
+    missing.retain(|mark| all.iter().all(|coverage| !coverage.marks.contains(mark.as_str())));
+    assert!(missing.is_empty(), "no run had: {missing:#?}");
 }

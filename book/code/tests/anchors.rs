@@ -1,0 +1,60 @@
+//! Each chapter prints its whole listing, piece by piece, and a reader can compile it without the rest of this crate.
+
+use std::fs;
+
+/// Each listing with its chapter.
+const LISTINGS: [(&str, &str); 13] = [
+    ("copies.rs", "copies.md"),
+    ("database.rs", "transactions.md"),
+    ("load.rs", "load.md"),
+    ("lsm.rs", "disk.md"),
+    ("merge.rs", "merge.md"),
+    ("noraft/adapter.rs", "libraries.md"),
+    ("one_server.rs", "one-server.md"),
+    ("paxos.rs", "paxos.md"),
+    ("quorums.rs", "quorums.md"),
+    ("raft.rs", "raft.md"),
+    ("shards.rs", "shards.md"),
+    ("time.rs", "time.md"),
+    ("two_phase.rs", "transactions.md"),
+];
+
+fn read(folder: &str, file: &str) -> String {
+    fs::read_to_string(format!("{}/{folder}/{file}", env!("CARGO_MANIFEST_DIR"))).unwrap()
+}
+
+#[test]
+fn each_chapter_shows_each_anchor_of_its_listing() {
+    for (listing, chapter) in LISTINGS {
+        let text = read("../src", chapter);
+        for anchor in read("src", listing).lines().filter_map(|line| line.trim().strip_prefix("// ANCHOR: ")) {
+            assert!(text.contains(&format!("{listing}:{anchor}}}}}")), "{chapter} lacks {listing}:{anchor}");
+        }
+    }
+}
+
+#[test]
+fn these_chapters_show_each_function_before_the_whole_program() {
+    for listing in ["database.rs", "merge.rs", "raft.rs", "shards.rs", "time.rs", "two_phase.rs"] {
+        let mut is_shown = false;
+        for line in read("src", listing).lines().map(str::trim) {
+            if let Some(anchor) = line.strip_prefix("// ANCHOR: ") {
+                is_shown = anchor != "all";
+            } else if line.starts_with("// ANCHOR_END: ") {
+                is_shown = false;
+            }
+            assert!(is_shown || !line.starts_with("fn "), "{listing}: {line}");
+        }
+    }
+}
+
+#[test]
+fn no_listing_uses_the_rest_of_this_crate() {
+    for (listing, _) in LISTINGS {
+        let show = listing.replace(".rs", "/show.rs");
+        let files = if read("src", listing).contains("mod show;") { vec![listing, &show] } else { vec![listing] };
+        for file in files {
+            assert!(!read("src", file).contains("crate::"), "{file}");
+        }
+    }
+}

@@ -1,0 +1,34 @@
+//! Tests what the chapters say about their stores. `cargo test -p kvs-book raft::` runs the tests of one chapter.
+
+#![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "a failed test panics")]
+#![cfg(not(target_arch = "wasm32"))]
+
+mod anchors;
+mod copies;
+mod database;
+#[path = "../../../tests/support/known_seed.rs"]
+mod known_seed;
+mod load;
+mod lock;
+mod lsm;
+mod merge;
+mod noraft;
+mod one_server;
+mod paxos;
+mod progress;
+mod quorums;
+mod raft;
+mod scenes;
+mod shards;
+mod stalls;
+mod time;
+mod transactions;
+mod which_store;
+
+use std::sync::Once;
+
+/// Lets schedules name the book's stores.
+fn install_stores() {
+    static ONCE: Once = Once::new();
+    ONCE.call_once(|| kvs_zoo::catalog::install(kvs_book::stores()).unwrap());
+}
