@@ -16,9 +16,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        step: [long, peers, libraries, node, firefox, docusaurus, languages, go, hydro]
+        step: [long-stores, long-checks, peers, libraries, hydro, node, firefox, docusaurus, deny, publish]
     steps:
       - uses: actions/checkout@v4
-      - uses: mamba-org/setup-micromamba@v2
-        if: matrix.step == 'go' || matrix.step == 'languages'
       - run: scripts/test ${{ matrix.step }}

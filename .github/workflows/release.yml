@@ -1,6 +1,6 @@
 name: Release
 
-# RELEASING.md says what the owner of the repository must set.
+# ../RELEASING.md says what the owner of the repository must set.
 on:
   push:
     tags: ["v*"]

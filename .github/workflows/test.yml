@@ -56,12 +56,14 @@ jobs:
           name: package
           path: target/package
 
-  # Licenses, sources and known vulnerabilities of all dependencies: see `deny.toml`.
+  # Licenses, sources and known vulnerabilities of all dependencies: see `../deny.toml`.
   dependencies:
     runs-on: ubuntu-latest
     steps:
       - uses: actions/checkout@v4
       - uses: EmbarkStudios/cargo-deny-action@v2
+        with:
+          command-arguments: --config .github/deny.toml
 
   # The page of `main` or of a release, after all tests have passed.
   publish:
