@@ -9,7 +9,7 @@ use rustix::time::{ClockId, clock_gettime};
 use crate::table::Figures;
 
 /// How often each side is measured.
-const ROUNDS: usize = 5;
+const ROUNDS: usize = 3;
 
 /// Returns the processor time that all threads take for some work, and its result.
 pub fn processor_time<T>(work: impl FnOnce() -> T) -> (f64, T) {
