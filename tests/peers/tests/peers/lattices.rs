@@ -155,7 +155,10 @@ proptest! {
         };
         let theirs = |map: &BTreeMap<u8, BTreeSet<u8>>, gone: &BTreeSet<u8>| {
             let map =
-                map.iter().filter(|(key, _)| !gone.contains(key)).map(|(key, set)| (*key, TheirSet::new(set.clone()))).collect();
+                map.iter()
+                    .filter(|(key, _)| !gone.contains(key))
+                    .map(|(key, set)| (*key, TheirSet::new(set.clone())))
+                    .collect();
             Theirs::new(map, gone.iter().copied().collect())
         };
         let (mut mine, mut other) = (ours(&a, &gone_a), theirs(&a, &gone_a));
@@ -184,7 +187,8 @@ proptest! {
         }
         let (clock, value) = theirs.into_reveal();
         prop_assert!(ours.value.0.iter().eq(value.as_reveal_ref()));
-        let told: Vec<(u32, u64)> = clock.into_reveal().into_iter().map(|(node, max)| (node, max.into_reveal())).collect();
+        let told: Vec<(u32, u64)> =
+            clock.into_reveal().into_iter().map(|(node, max)| (node, max.into_reveal())).collect();
         prop_assert_eq!(ours.clock.iter().map(|(replica, count)| (replica.node.0, count)).collect::<Vec<_>>(), told);
     }
 }
