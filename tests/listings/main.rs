@@ -2,10 +2,6 @@
 
 #![expect(clippy::unwrap_used, reason = "the helpers of tests")]
 
-#[path = "../support/known_seed.rs"]
-mod known_seed;
-mod planted;
-
 use std::cell::Cell;
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
