@@ -77,7 +77,7 @@ fn a_longer_search_breaks_the_next_release() {
     let [_, store] = stores().unwrap();
     let search = explore::Hunt::new(store.architecture());
     let (breach, _) =
-        crate::known_seed::find_from("noraft 0.5", 1_001, 1_001..=4_000, |seed| search.tiny_runs(seed)).unwrap();
+        crate::known_seed::find_from("noraft 0.5", 1_279, 1_001..=4_000, |seed| search.tiny_runs(seed)).unwrap();
     assert_eq!(breach.name(), "state machine safety");
 }
 

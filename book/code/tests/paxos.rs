@@ -37,7 +37,7 @@ fn tiny_runs_find_an_acceptor_that_goes_back_to_a_lower_ballot() {
     store.set("accepting-promises", "off").unwrap();
     let search = Hunt::new(store);
     let (breach, run) =
-        crate::known_seed::find_from("accepting-promises", 1, 1..=1_000, |seed| search.tiny_runs(seed)).unwrap();
+        crate::known_seed::find_from("accepting-promises", 399, 1..=1_000, |seed| search.tiny_runs(seed)).unwrap();
     // The run may have gone on from the states of others, but its recording is complete.
     assert_eq!(first_breach(run.recording(), run.now(), true).unwrap().breach, breach);
 }

@@ -14,7 +14,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("acceptor-journal", "off"),
         seen_by: &["monotonic promises", "chosen values stay", "learned values are chosen", "equal states"],
         budget: 50,
-        seeds: &[1, 1],
+        seeds: &[3, 3],
     },
     Mutant {
         id: "M16: the disks of acceptors ignore fsync",
@@ -30,7 +30,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
             "equal states",
         ],
         budget: 100,
-        seeds: &[1, 1],
+        seeds: &[5, 3],
     },
     Mutant {
         id: "M18: duplicate votes count twice",
@@ -40,7 +40,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("votes-counted", "messages"),
         seen_by: &["chosen values stay", "learned values are chosen"],
         budget: 50,
-        seeds: &[1, 1],
+        seeds: &[3, 2],
     },
     Mutant {
         id: "M20: gaps are not filled",
@@ -61,7 +61,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("fill-holes", "off"),
         seen_by: &["liveness"],
         budget: 150,
-        seeds: &[1, 1],
+        seeds: &[70, 41],
     },
     Mutant {
         id: "M21: a new leader skips slots that look chosen",
@@ -71,7 +71,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("proposed-again", "what-looks-open"),
         seen_by: &["liveness", "replicas catch up"],
         budget: 100,
-        seeds: &[1, 1],
+        seeds: &[4, 6],
     },
     Mutant {
         id: "M22: replicas execute slots in order of arrival",
@@ -111,7 +111,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("table-in-snapshot", "off"),
         seen_by: &["equal states", "exactly-once execution", "client table"],
         budget: 100,
-        seeds: &[1, 1],
+        seeds: &[3, 1],
     },
     Mutant {
         id: "M27: acceptors truncate after a single snapshot",

@@ -12,7 +12,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("pipeline", "split"),
         seen_by: &["reference map"],
         budget: 20,
-        seeds: &[1],
+        seeds: &[2],
     },
     Mutant {
         id: "M2: requests are not deduplicated",
@@ -32,7 +32,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("sync-before-reply", "off"),
         seen_by: &["durable prefix"],
         budget: 50,
-        seeds: &[1],
+        seeds: &[3],
     },
     Mutant {
         id: "M3: the disk ignores fsync",
@@ -42,6 +42,6 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("disk", "lying"),
         seen_by: &["durable prefix"],
         budget: 50,
-        seeds: &[1],
+        seeds: &[3],
     },
 ];

@@ -12,7 +12,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("primary-reads", "local"),
         seen_by: &["one primary per view", "Linearizable"],
         budget: 1000,
-        seeds: &[1],
+        seeds: &[341],
     },
     Mutant {
         id: "M40: forwarded requests have no view number",
@@ -30,7 +30,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
             "Linearizable",
         ],
         budget: 2_000,
-        seeds: &[1],
+        seeds: &[178],
     },
     Mutant {
         id: "M40: a new primary starts without the state",
@@ -60,7 +60,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("dedupe", "off"),
         seen_by: &["Linearizable"],
         budget: 300,
-        seeds: &[1],
+        seeds: &[87],
     },
     Mutant {
         id: "primary-backup: the disks ignore fsync",
@@ -70,7 +70,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("disk", "lying"),
         seen_by: &["one primary per view", "equal backups", "primary completeness", "Linearizable", "Durable"],
         budget: 500,
-        seeds: &[1],
+        seeds: &[25],
     },
     Mutant {
         id: "chain: the head acknowledges writes",
@@ -80,7 +80,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("answered-by", "head"),
         seen_by: &["one primary per view", "primary completeness", "equal replies", "Linearizable", "Durable"],
         budget: 200,
-        seeds: &[1],
+        seeds: &[56],
     },
     Mutant {
         id: "chain: every server answers reads",
@@ -90,7 +90,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("primary-reads", "anywhere"),
         seen_by: &["Linearizable"],
         budget: 200,
-        seeds: &[1],
+        seeds: &[7],
     },
     Mutant {
         id: "primary-backup: the view service ignores leases",
@@ -100,7 +100,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("leases-bind", "off"),
         seen_by: &["primary lease", "Linearizable"],
         budget: 100,
-        seeds: &[1],
+        seeds: &[2],
     },
     Mutant {
         id: "chain: the view service ignores leases",

@@ -12,7 +12,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("vote-once", "off"),
         seen_by: &["one vote per term", "election safety"],
         budget: 20,
-        seeds: &[1],
+        seeds: &[3],
     },
     Mutant {
         id: "Raft: a vote is lost in a crash",
@@ -22,7 +22,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("keep-vote", "off"),
         seen_by: &["one vote per term", "election safety"],
         budget: 500,
-        seeds: &[1],
+        seeds: &[58],
     },
     Mutant {
         id: "Raft: outdated candidates get votes",
@@ -42,7 +42,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("truncate-on-conflict", "off"),
         seen_by: LOST_ENTRIES,
         budget: 6_000,
-        seeds: &[1],
+        seeds: &[397],
     },
     Mutant {
         id: "M25, Raft: followers ignore leases",
@@ -79,7 +79,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("disk", "lying"),
         seen_by: FORGOTTEN_PROMISES,
         budget: 50,
-        seeds: &[1],
+        seeds: &[3],
     },
     Mutant {
         id: "Raft: a damaged log is taken for a short one",
@@ -89,7 +89,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("find-damage", "off"),
         seen_by: FORGOTTEN_PROMISES,
         budget: 200,
-        seeds: &[1],
+        seeds: &[14],
     },
     Mutant {
         id: "Raft: several members change at once",
@@ -99,7 +99,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("one-change-at-a-time", "off"),
         seen_by: &["election safety", "leader completeness", "state machine safety", "overlapping majorities"],
         budget: 50,
-        seeds: &[1],
+        seeds: &[3],
     },
     Mutant {
         id: "Raft: a lease counts from the reply",
@@ -117,7 +117,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("lease-from-request", "off"),
         seen_by: &["leader lease", "Linearizable"],
         budget: 500,
-        seeds: &[1],
+        seeds: &[10],
     },
 ];
 

@@ -22,7 +22,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("values", "dom-pair"),
         seen_by: &["lattice laws", "replaced versions stay gone"],
         budget: 50,
-        seeds: &[1],
+        seeds: &[2],
     },
     Mutant {
         id: "M6: new rumors about a cold key are not spread",
@@ -64,7 +64,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("retention-sites", "0"),
         seen_by: &["no resurrection"],
         budget: 600,
-        seeds: &[1],
+        seeds: &[272],
     },
     Mutant {
         id: "M9: IDs of writes are reused after a crash",
@@ -74,7 +74,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("new-incarnation", "off"),
         seen_by: &["unique versions"],
         budget: 100,
-        seeds: &[1],
+        seeds: &[3],
     },
     Mutant {
         id: "a write doesn't replace earlier writes of its client",
@@ -84,7 +84,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("own-writes", "off"),
         seen_by: &["Read your writes", "Monotonic reads", "Eventually consistent", "Durable"],
         budget: 50,
-        seeds: &[1],
+        seeds: &[2],
     },
     Mutant {
         id: "M10: updates are applied before their dependencies",

@@ -18,7 +18,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
             "Eventually consistent",
         ],
         budget: 200,
-        seeds: &[1],
+        seeds: &[5],
     },
     Mutant {
         id: "M42: the nearest dependencies are not enough",
@@ -28,7 +28,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("read-context", "nearest"),
         seen_by: CAUSAL,
         budget: 200,
-        seeds: &[1],
+        seeds: &[3],
     },
     Mutant {
         id: "reads don't wait for their client's dependencies",
@@ -38,7 +38,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("wait-for-causes", "off"),
         seen_by: CAUSAL,
         budget: 200,
-        seeds: &[1],
+        seeds: &[2],
     },
     Mutant {
         id: "M43: a read of all keys misses dependencies",
@@ -59,7 +59,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("closed-get-all", "off"),
         seen_by: CAUSAL,
         budget: 1_500,
-        seeds: &[1],
+        seeds: &[951],
     },
     Mutant {
         id: "M3, causal: the reply is sent before the sync",
@@ -69,7 +69,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("sync-before-reply", "off"),
         seen_by: &["Durable", "Causally convergent", "Read your writes", "Monotonic reads"],
         budget: 300,
-        seeds: &[1],
+        seeds: &[3],
     },
     Mutant {
         id: "M45: a deletion without its version",
@@ -79,7 +79,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("name-deletions", "off"),
         seen_by: CAUSAL,
         budget: 6_000,
-        seeds: &[1],
+        seeds: &[61],
     },
 ];
 

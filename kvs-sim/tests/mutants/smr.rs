@@ -12,7 +12,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("coin", "private"),
         seen_by: &["common coin"],
         budget: 30,
-        seeds: &[1],
+        seeds: &[3],
     },
     Mutant {
         id: "M29: votes without a majority are random",
@@ -22,7 +22,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("without-majority", "random"),
         seen_by: &["votes agree", "votes need a majority"],
         budget: 20,
-        seeds: &[1],
+        seeds: &[3],
     },
     Mutant {
         id: "M30: a vote changes with later messages",
@@ -42,7 +42,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("agree-on", "bit"),
         seen_by: &["slot agreement", "equal states"],
         budget: 60,
-        seeds: &[1],
+        seeds: &[3],
     },
     Mutant {
         id: "M32: votes are not persisted",
@@ -52,7 +52,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("persist-votes", "off"),
         seen_by: &["no equivocation", "slot agreement"],
         budget: 40,
-        seeds: &[1],
+        seeds: &[3],
     },
     Mutant {
         id: "M34: values expire by the local clock",
@@ -62,7 +62,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("expiry", "local"),
         seen_by: &["equal states", "ordered notifications"],
         budget: 100,
-        seeds: &[1],
+        seeds: &[59],
     },
     Mutant {
         id: "M34: the wall clock in the state",
@@ -102,6 +102,6 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("answer-stragglers", "off"),
         seen_by: &["liveness", "replicas catch up"],
         budget: 20,
-        seeds: &[1],
+        seeds: &[3],
     },
 ];

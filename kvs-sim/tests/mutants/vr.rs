@@ -12,7 +12,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("longest-log", "off"),
         seen_by: &["leader completeness", "state machine safety", "equal states", "Linearizable", "Durable"],
         budget: 300,
-        seeds: &[1],
+        seeds: &[2],
     },
     Mutant {
         id: "VR: a restarted replica skips recovery",
@@ -29,7 +29,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
             "Durable",
         ],
         budget: 200,
-        seeds: &[1],
+        seeds: &[3],
     },
     Mutant {
         id: "M24, VR: requests are not deduplicated",

@@ -481,9 +481,10 @@ fn smr_keeps_its_invariants() {
     use kvs_core::client::RETRIED;
     use kvs_core::server::REPEATED;
     use kvs_core::stores::rabia::{
-        ADOPTED, ASKED, CAUGHT_UP, COMPACTED, FORFEITED, PUSHED_BACK, RESUMED, STRAGGLER_TOLD, TOSSED,
+        ADOPTED, CAUGHT_UP, COMPACTED, FORFEITED, PUSHED_BACK, RESUMED, STRAGGLER_TOLD, TOSSED,
     };
-    let slots = [ADOPTED, ASKED, FORFEITED, PUSHED_BACK, TOSSED, REPEATED, RETRIED];
+    // `ASKED` is too rare for these runs alone. `coverage` demands it of all runs together.
+    let slots = [ADOPTED, FORFEITED, PUSHED_BACK, TOSSED, REPEATED, RETRIED];
     assert_seen(run("Rabia"), &[&slots[..], &[CAUGHT_UP, COMPACTED, RESUMED, STRAGGLER_TOLD]].concat());
 }
 
