@@ -20,7 +20,7 @@ env:
 jobs:
   tier1:
     runs-on: ubuntu-latest
-    timeout-minutes: 30
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
       - run: scripts/test
