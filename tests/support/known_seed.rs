@@ -16,7 +16,7 @@ pub(crate) fn find_from<T>(
     assert!(seeds.contains(&known), "{name}: a search through {seeds:?} doesn't reach the seed {known}");
     run(known).or_else(|| {
         let (seed, found) = seeds.find_map(|seed| Some((seed, run(seed)?)))?;
-        // Not `eprintln!`, whose output a passing test hides.
+        #[expect(clippy::explicit_write, reason = "a passing test hides the output of `eprintln!`")]
         writeln!(std::io::stderr(), "{name}: replace the known seed {known} with {seed}").unwrap();
         Some(found)
     })
