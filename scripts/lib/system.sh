@@ -67,6 +67,12 @@ need_browser() {
     fi
 }
 
+# The tests of layouts need one of the page's fonts. The fallback on Linux, DejaVu Sans, is much wider.
+need_font() {
+    [ "$(uname)" != Linux ] || [ -n "$(fc-list 'Liberation Sans' 2>/dev/null)" ] ||
+        need "the font Liberation Sans" fontconfig fonts-liberation
+}
+
 need_firefox() {
     have firefox || have firefox-esr || [ -e /Applications/Firefox.app ] || need "Firefox" firefox-esr
 }
