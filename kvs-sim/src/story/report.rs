@@ -55,11 +55,6 @@ impl Report {
         Self::new(finding.clone(), finding.explanation(), Story::if_short(finding))
     }
 
-    /// Tells a run without its steps.
-    pub fn brief(finding: &Finding) -> Self {
-        Self::new(finding.clone(), finding.explanation(), None)
-    }
-
     /// Like [`Self::of_run`], for an anomaly that the store may allow.
     pub fn of_anomaly(recording: &Recording, anomaly: &Anomaly) -> Self {
         let finding = Finding::of_anomaly(recording, anomaly);
