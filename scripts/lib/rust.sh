@@ -29,10 +29,12 @@ rust_is_complete() {
 
 # Compiles an empty program, because the standard library for wasm may be installed, but for another release of Rust.
 # `--test` also needs the library `test`, as the tests in the browser do.
-builds_for_wasm() {
-    mkdir -p "$logs"
-    echo | "$1" - --test --crate-name probe --target "$wasm" -o "$logs/probe.wasm" >/dev/null 2>&1
-}
+builds_for_wasm() (
+    # A folder of its own, because `scripts/serve` and `scripts/test` may start at the same time.
+    folder=$(mktemp -d)
+    trap 'rm -rf "$folder"' EXIT
+    echo | "$1" - --test --crate-name probe --target "$wasm" --out-dir "$folder" >/dev/null 2>&1
+)
 
 bring_rust() {
     if bring_rustup_target "$@" || bring_conda_rust; then return 0; fi
