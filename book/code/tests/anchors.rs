@@ -52,6 +52,7 @@ fn these_chapters_show_each_function_before_the_whole_program() {
 fn no_listing_uses_the_rest_of_this_crate() {
     // The adapter is no whole program: two releases of noraft share it.
     for (listing, _) in LISTINGS.into_iter().filter(|(listing, _)| *listing != "noraft/adapter.rs") {
+        assert!(!read("src", listing).contains("super::"), "{listing}");
         let show = listing.replace(".rs", "/show.rs");
         let files = if read("src", listing).contains("mod show;") { vec![listing, &show] } else { vec![listing] };
         for file in files {

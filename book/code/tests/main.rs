@@ -6,6 +6,8 @@
 mod anchors;
 mod copies;
 mod database;
+#[path = "../../../tests/support/effort.rs"]
+mod effort;
 #[path = "../../../tests/support/known_seed.rs"]
 mod known_seed;
 mod load;

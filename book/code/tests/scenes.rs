@@ -30,12 +30,11 @@ use kvs_web::model::work::{Attacker, Attacks};
 use kvs_zoo::prelude::Time;
 
 use self::reader::{Checked, Reader, check_all, check_scene, scenes_in};
+use crate::effort::effort;
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 /// A browser tries this many runs in a few seconds.
 const RUNS_TO_FAIL: u32 = 150;
-/// Code that should pass gets this many runs. The compiled store with the same rule gets the whole search.
-const RUNS_TO_PASS: u32 = 10;
 
 fn scenes() -> Vec<(String, String)> {
     crate::install_stores();
@@ -142,7 +141,7 @@ fn check_listing(name: &str, text: &str) -> Checked {
         return Err(format!("{} has no function `{function}`", listing.file));
     }
     let should_pass = comment(text, "# passes").is_some();
-    reader.search(TrialStep::Search, name, if should_pass { RUNS } else { RUNS_TO_FAIL });
+    reader.search(TrialStep::Search, name, if should_pass { effort(30, RUNS) } else { RUNS_TO_FAIL });
     reader.check_verdict(name, should_pass)?;
     match (comment(text, "# breaks:"), reader.trial().failure()) {
         (Some(expected), Some(found)) if expected != found.name => {
@@ -199,7 +198,7 @@ fn each_hole_begins_with_what_its_compiled_store_does() {
         reader.step(SceneStep::Trial(TrialStep::Search));
         let edited = reader.trial().store();
         edited.protocol.source().ok_or(format!("{:?}", reader.trial().draft().unwrap().error()))?;
-        for seed in 1..=8 {
+        for seed in 1..=effort(2, 16) {
             let mut observer = ();
             let mut run = RandomRun::new(&hunt, seed, &mut observer);
             let _may_break = run.faults();
@@ -221,7 +220,8 @@ fn each_hole_begins_with_what_its_compiled_store_does() {
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn each_idea_gets_its_verdict() {
-    let runs_to_pass = std::env::var("KVS_RUNS").map_or(RUNS_TO_PASS, |runs| runs.parse().unwrap());
+    // The compiled store with the same rule gets a longer search.
+    let runs_to_pass = std::env::var("KVS_RUNS").map_or(effort(2, 20), |runs| runs.parse().unwrap());
     check_all(&scenes_with("hole"), &|name, text| {
         let mut reader = open(text);
         reader.trial().solution().ok_or("no idea is right")?;

@@ -6,3 +6,16 @@
 mod effort;
 mod judges;
 mod labs;
+
+use std::process::Command;
+
+/// Runs the command. Returns its exit code, its output, and what it has written to stderr.
+fn exercise(arguments: &[&str]) -> (i32, String, String) {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_exercise"));
+    let output = command.args(arguments).current_dir(env!("CARGO_TARGET_TMPDIR")).output().unwrap();
+    (
+        output.status.code().unwrap(),
+        String::from_utf8(output.stdout).unwrap(),
+        String::from_utf8(output.stderr).unwrap(),
+    )
+}

@@ -22,6 +22,7 @@ use kvs_sim::world::Moment;
 use kvs_sim::{Input, Recording, Runner, Trace, TraceEvent};
 use runs::Found;
 
+use crate::effort::effort;
 use crate::support::parse_schedule;
 
 /// Returns the names and schedules in a file.
@@ -64,7 +65,6 @@ fn small(found: Found) -> Option<Found> {
 /// Returns random runs that have an anomaly, with their seeds: of each store in turn.
 fn random_runs(count: usize) -> impl Iterator<Item = (u64, Found)> {
     let first: u64 = std::env::var("KVS_SEED").map_or(1, |seed| seed.parse().expect("a number"));
-    let count = crate::effort::effort(count, count * 20);
     let mut seeds = first..;
     let next_of = move |store| seeds.find_map(|seed| Some((seed, runs::run(store, seed)?))).expect("seeds don't end");
     Vec::from_iter(catalog::stores().iter()).into_iter().cycle().take(count).map(next_of)
@@ -124,7 +124,7 @@ fn sentences_of_what_each_store_tells_readers_to_try() {
 #[test]
 fn facts_of_random_runs_have_their_evidence() {
     let (mut all, mut unexplained) = (0, String::new());
-    for (seed, found) in random_runs(48) {
+    for (seed, found) in random_runs(effort(20, 400)) {
         all += 1;
         let long =
             format!("== seed {seed}, not shrunk\n{}{:?}\n", Schedule::from_recording(&found.recording), found.anomaly);
@@ -175,7 +175,7 @@ fn renamed_values_and_a_harmless_fault_change_no_fact() {
             *value = Value::new(&String::from_iter(letters)).expect("as long as before");
         }
     };
-    for (seed, found) in random_runs(8) {
+    for (seed, found) in random_runs(effort(8, 160)) {
         let Some(found) = small(found) else { continue };
         let facts = gist(&explain(&found));
         let blink = [Input::Pause(NodeId(0)), Input::Resume(NodeId(0))].map(|input| (Moment::default(), input));

@@ -17,16 +17,9 @@ mod solutions {
     pub mod write_skew;
 }
 
-use std::process::Command;
-
 use kvs_exercises::exercises;
 
-/// Returns the exit code and the output of the command.
-fn exercise(arguments: &[&str]) -> (i32, String) {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_exercise"));
-    let output = command.args(arguments).current_dir(env!("CARGO_TARGET_TMPDIR")).output().unwrap();
-    (output.status.code().unwrap(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
-}
+use crate::exercise;
 
 #[test]
 fn each_solution_passes() {
@@ -52,7 +45,7 @@ fn each_starter_fails_for_the_reason_that_its_text_gives() {
         ("write_skew", "no doctor is on call"),
         ("overload", "doesn't recover"),
     ];
-    let (code, list) = exercise(&[]);
+    let (code, list, _) = exercise(&[]);
     assert_eq!((code, list.lines().nth(reasons.len())), (1, Some("0 of 10 pass")), "{list}");
     for ((name, reason), line) in reasons.into_iter().zip(list.lines()) {
         assert!(line.starts_with(&format!("FAIL  {name} ")) && line.contains(reason), "{list}");
@@ -61,10 +54,10 @@ fn each_starter_fails_for_the_reason_that_its_text_gives() {
 
 #[test]
 fn the_command_prints_the_smallest_run_and_the_file_to_edit() {
-    let (code, report) = exercise(&["retries"]);
+    let (code, report, _) = exercise(&["retries"]);
     assert_eq!(code, 1);
     assert!(report.contains("The smallest run") && report.contains("book/exercises/tasks/retries.rs"), "{report}");
 
-    let (code, error) = exercise(&["retires"]);
+    let (code, _, error) = exercise(&["retires"]);
     assert!(code == 2 && error.contains("only retries, group_commit"), "{error}");
 }

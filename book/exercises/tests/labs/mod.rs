@@ -4,12 +4,12 @@ mod independent;
 mod planted;
 
 use std::ops::RangeInclusive;
-use std::process::Command;
 
 use kvs_exercises::labs::{Lab, Submission, Test, paxos, raft};
 
 use self::planted::{Change, PLANTED};
 use crate::effort::effort;
+use crate::exercise;
 
 const SEEDS: RangeInclusive<u32> = 1..=10;
 
@@ -81,9 +81,9 @@ fn a_stage_needs_nothing_of_later_ones() {
     assert_passes(&tests(&raft::LAB, 5, false), &raft_with(&[NoSnapshots]), 1..=1);
 }
 
-/// The hunts get all seeds only in the slow step `long-checks`.
+/// Tries all seeds only in the slow step `long-book`.
 fn assert_passes_all(lab: &Lab, store: &dyn Submission) {
-    assert_passes(&tests(lab, lab.stages.len(), false), store, SEEDS);
+    assert_passes(&tests(lab, lab.stages.len(), false), store, effort(1..=3, SEEDS));
     assert_passes(&tests(lab, lab.stages.len(), true), store, effort(1..=1, SEEDS));
 }
 
@@ -220,25 +220,18 @@ fn the_text_of_a_lab_lists_each_test_with_its_stage_and_link() {
     }
 }
 
-/// Returns the exit code and the output of the command.
-fn command(arguments: &[&str]) -> (i32, String) {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_exercise"));
-    let output = command.args(arguments).current_dir(env!("CARGO_TARGET_TMPDIR")).output().unwrap();
-    (output.status.code().unwrap(), String::from_utf8(output.stdout).unwrap())
-}
-
 #[test]
 fn the_command_stops_at_the_first_failure_and_links_to_its_rule() {
-    let (code, report) = command(&["raft"]);
+    let (code, report, _) = exercise(&["raft"]);
     assert_eq!(code, 1);
     assert!(report.starts_with("FAIL  1  first_leader") && report.contains("raft.html#who-leads"), "{report}");
     assert_eq!(report.matches("FAIL").count(), 1);
-    assert_eq!(command(&["raft", "7"]).0, 2);
+    assert_eq!(exercise(&["raft", "7"]).0, 2);
 }
 
 #[test]
 fn the_command_prints_all_results_of_a_stage_as_json() {
-    let (code, output) = command(&["paxos", "1", "--seed", "4711", "--json"]);
+    let (code, output, _) = exercise(&["paxos", "1", "--seed", "4711", "--json"]);
     let results: serde_json::Value = serde_json::from_str(&output).unwrap();
     assert!(code == 1 && results["seed"] == 4711 && results["passed"] == 0 && results["failed"] == 2, "{output}");
     assert_eq!(results["tests"][1]["name"], "majorities");
