@@ -163,7 +163,7 @@ async fn a_still_picture_is_shown_until_the_program_replaces_it_in_place() {
 }
 
 #[tokio::test]
-async fn a_scene_reserves_about_its_height_before_it_is_loaded() {
+async fn a_scene_reserves_about_its_height_before_it_is_loaded_in_chromium() {
     browse(WIDE, |page| {
         Box::pin(async move {
             chapter(&page).await;
@@ -181,6 +181,33 @@ async fn a_scene_reserves_about_its_height_before_it_is_loaded() {
                     let needed = look(&page, id, "it.offsetHeight").await.as_f64().expect("a height");
                     assert!((reserved - needed).abs() < 60.0, "{id} reserves {reserved} pixels and needs {needed}");
                 }
+            }
+        })
+    })
+    .await;
+}
+
+/// Yew handles the events of a script only when that has ended, as it handles a reader's while it is busy.
+#[tokio::test]
+async fn clicks_and_keys_work_while_the_page_is_busy() {
+    let send = |selector: &str, kind: &str, name: &str, key: &str| {
+        let options = json!({ "bubbles": true, "composed": true, "cancelable": true, "key": key });
+        format!("find('{selector}').dispatchEvent(new {kind}('{name}', {options}))")
+    };
+    browse(WIDE, |page| {
+        Box::pin(async move {
+            chapter(&page).await;
+            let arrow = send("[data-testid=step]", "KeyboardEvent", "keydown", "ArrowRight");
+            assert_eq!(look(&page, "first", &arrow).await, false, "the browser doesn't act on the key");
+            assert_eq!(page.script("return window.turned").await, 0, "nor does the book");
+
+            let tag = "<kvs-zoo id=puzzle src=/book/scenes/raft/late_append.kvs></kvs-zoo>";
+            look(&page, "first", &format!("it.outerHTML = '{tag}'")).await;
+            let read_on = "(find('[data-testid=scene-next]')?.click(), find('[data-offer]') !== null)";
+            until(&page, "puzzle", "it takes moves", read_on).await;
+            for (moves, kind, name) in [(1, "MouseEvent", "click"), (2, "KeyboardEvent", "keydown")] {
+                look(&page, "puzzle", &send("[data-offer]", kind, name, "Enter")).await;
+                until(&page, "puzzle", name, &format!("find('.board-moves ol').children.length === {moves}")).await;
             }
         })
     })

@@ -3,6 +3,9 @@
 //!
 //! `app` shows one run, on its page or in a chapter, and `panels` has a file for each of its panels. `painter` puts a
 //! picture into the page, and changes only what differs. `worker` starts web workers, and `js` is the API for scripts.
+//!
+//! **A component's message never contains a DOM event.** While Yew is busy, it handles messages later. By then, an
+//! event can't be stopped, and has lost a target that was in a shadow root. So the listener itself reads and stops it.
 
 pub mod app;
 mod canvas;

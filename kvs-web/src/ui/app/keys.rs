@@ -6,7 +6,6 @@ use web_sys::Element;
 use yew::prelude::*;
 
 use super::{App, Drawer};
-use crate::model::keymap;
 use crate::model::keymap::KeyAction;
 use crate::ui::focus::focus_on;
 use crate::ui::panels::popover;
@@ -14,8 +13,8 @@ use kvs_draw::Selection;
 use kvs_draw::command::Command;
 
 impl App {
-    pub(super) fn key(&mut self, ctx: &Context<Self>, event: &KeyboardEvent) -> bool {
-        let Some(action) = keymap::lookup(&event.key()) else { return false };
+    /// Whether the run handles the key of an action now.
+    pub(super) fn takes(&self, action: KeyAction) -> bool {
         // A scene has no time bar and no drawers.
         let is_for_scene = matches!(
             action,
@@ -26,11 +25,10 @@ impl App {
         }
         // While a comparison is open, keys belong to it. The browser closes it, and menus, with Escape.
         let is_menu_open = || self.find("[popover]:popover-open").is_some();
-        if self.find("dialog.twin").is_some() || (action == KeyAction::Escape && is_menu_open()) {
-            return false;
-        }
-        event.prevent_default();
-        event.stop_propagation();
+        self.find("dialog.twin").is_none() && !(action == KeyAction::Escape && is_menu_open())
+    }
+
+    pub(super) fn key(&mut self, ctx: &Context<Self>, action: KeyAction) -> bool {
         if let Some(command) = action.command() {
             return self.command(ctx, command);
         }

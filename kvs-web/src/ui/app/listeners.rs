@@ -7,6 +7,7 @@ use yew::Context;
 
 use super::keys::is_free;
 use super::{App, Msg, Place};
+use crate::model::keymap;
 use crate::ui::frame::reduced_motion_query;
 
 pub(super) fn listeners(ctx: &Context<App>) -> Vec<EventListener> {
@@ -15,8 +16,12 @@ pub(super) fn listeners(ctx: &Context<App>) -> Vec<EventListener> {
     let on_key = move |event: &Event| {
         if let Some(event) = event.dyn_ref::<KeyboardEvent>()
             && is_free(event)
+            && let Some(action) = keymap::lookup(&event.key())
+            && link.get_component().is_some_and(|app| app.takes(action))
         {
-            link.send_message(Msg::Key(event.clone()));
+            event.prevent_default();
+            event.stop_propagation();
+            link.send_message(Msg::Key(action));
         }
     };
     // Not passive: keys that have a function here must not scroll the page.

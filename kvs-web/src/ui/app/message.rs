@@ -3,12 +3,12 @@
 use kvs_core::process::NodeId;
 use std::rc::Rc;
 
-use web_sys::KeyboardEvent;
 use yew::AttrValue;
 
 use super::{Drawer, Gesture};
 use crate::model::anomaly::Evidence;
 use crate::model::guide::GuideStep;
+use crate::model::keymap::KeyAction;
 use crate::model::work::Verdicts;
 use kvs_draw::Selection;
 use kvs_draw::command::Command;
@@ -43,7 +43,7 @@ pub enum Msg {
     /// Mark the evidence of a step in the figures.
     Mark(Evidence),
     /// A key was pressed.
-    Key(KeyboardEvent),
+    Key(KeyAction),
     /// Open a drawer, or close it if it is open.
     Toggle(Drawer),
     /// Show this figure beside the network.

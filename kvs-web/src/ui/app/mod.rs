@@ -284,7 +284,7 @@ impl App {
                 self.pointed = evidence;
                 true
             }
-            Msg::Key(event) => self.key(ctx, &event),
+            Msg::Key(action) => self.key(ctx, action),
             Msg::Toggle(drawer) => {
                 self.toggle(drawer);
                 // The moment that is shared must not move on.

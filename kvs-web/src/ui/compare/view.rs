@@ -89,8 +89,6 @@ pub enum Msg {
     Speed(Speed),
     /// Highlight an interval in the charts, or none.
     Point(Option<usize>),
-    /// A key was pressed.
-    Key(KeyboardEvent),
     /// Open a lane's run on its own page.
     Open(usize),
     /// The window was resized.
@@ -158,7 +156,6 @@ impl Component for Compare {
                 self.pointed = pointed;
                 return is_new;
             }
-            Msg::Key(event) => return self.key(ctx, &event),
             Msg::Open(lane) => open(comparison, lane),
             Msg::Resized => {}
         }
@@ -167,7 +164,7 @@ impl Component for Compare {
 
     fn view(&self, ctx: &Context<Self>) -> Html {
         let props = ctx.props();
-        let onkeydown = ctx.link().callback(Msg::Key);
+        let onkeydown = on_key(ctx);
         props.comparison.read(|comparison| {
             let chart = Chart {
                 comparison,
@@ -238,29 +235,6 @@ impl Compare {
         is_time
     }
 
-    fn key(&mut self, ctx: &Context<Self>, event: &KeyboardEvent) -> bool {
-        let target = event.target().and_then(|target| target.dyn_into::<Element>().ok());
-        let is_in = |what: &str| target.as_ref().is_some_and(|target| target.closest(what).ok().flatten().is_some());
-        let wants_it = is_in("input, select, a") || (event.key() == " " && is_in("button"));
-        if wants_it || event.ctrl_key() || event.meta_key() || event.alt_key() {
-            return false;
-        }
-        let (horizon, speed) = ctx.props().comparison.read(|comparison| (comparison.horizon(), comparison.speed()));
-        let msg = match keymap::lookup(&event.key()) {
-            Some(KeyAction::TogglePlay) => Msg::Toggle,
-            Some(KeyAction::StepForward) => Msg::Step(true),
-            Some(KeyAction::StepBack) => Msg::Step(false),
-            Some(KeyAction::ToStart) => Msg::Seek(Time::ZERO),
-            Some(KeyAction::ToHorizon) => Msg::Seek(horizon),
-            Some(KeyAction::Faster) => Msg::Speed(speed.faster()),
-            Some(KeyAction::Slower) => Msg::Speed(speed.slower()),
-            _ => return false,
-        };
-        event.prevent_default();
-        event.stop_propagation();
-        Component::update(self, ctx, msg)
-    }
-
     fn paint(&mut self, ctx: &Context<Self>) {
         let painted = ctx.props().comparison.read(|comparison| {
             let mut lanes = comparison.lanes().iter().zip(&mut self.pictures);
@@ -272,15 +246,41 @@ impl Compare {
     }
 }
 
+fn on_key(ctx: &Context<Compare>) -> Callback<KeyboardEvent> {
+    let comparison = ctx.props().comparison.clone();
+    ctx.link().batch_callback(move |event: KeyboardEvent| {
+        let target = event.target().and_then(|target| target.dyn_into::<Element>().ok());
+        let is_in = |what: &str| target.as_ref().is_some_and(|target| target.closest(what).ok().flatten().is_some());
+        let wants_it = is_in("input, select, a") || (event.key() == " " && is_in("button"));
+        if wants_it || event.ctrl_key() || event.meta_key() || event.alt_key() {
+            return None;
+        }
+        let (horizon, speed) = comparison.read(|comparison| (comparison.horizon(), comparison.speed()));
+        let msg = match keymap::lookup(&event.key())? {
+            KeyAction::TogglePlay => Msg::Toggle,
+            KeyAction::StepForward => Msg::Step(true),
+            KeyAction::StepBack => Msg::Step(false),
+            KeyAction::ToStart => Msg::Seek(Time::ZERO),
+            KeyAction::ToHorizon => Msg::Seek(horizon),
+            KeyAction::Faster => Msg::Speed(speed.faster()),
+            KeyAction::Slower => Msg::Speed(speed.slower()),
+            _ => return None,
+        };
+        event.prevent_default();
+        event.stop_propagation();
+        Some(msg)
+    })
+}
+
 /// Listens for resizes, and for keys while no element has the focus. Keys inside the component have their own handler.
 fn listeners(ctx: &Context<Compare>, window: &web_sys::Window) -> Vec<EventListener> {
-    let (resized, pressed) = (ctx.link().clone(), ctx.link().clone());
+    let (resized, pressed) = (ctx.link().clone(), on_key(ctx));
     let on_key = move |event: &Event| {
         let target = event.target().and_then(|target| target.dyn_into::<Element>().ok());
         if let Some(event) = event.dyn_ref::<KeyboardEvent>()
             && target.is_some_and(|target| target.tag_name() == "BODY")
         {
-            pressed.send_message(Msg::Key(event.clone()));
+            pressed.emit(event.clone());
         }
     };
     // Not passive: keys that have a function here must not scroll the page.

@@ -27,9 +27,18 @@ pub struct BoardProps {
 }
 
 pub enum BoardEvent {
-    Click(MouseEvent),
-    Key(KeyboardEvent),
-    Pointer(PointerEvent),
+    Click(Element),
+    Key(Element, String),
+    /// A pointer is pressed on the handle of “now”.
+    Grab {
+        pointer: i32,
+    },
+    /// A pointer has moved to a point of the window.
+    Drag {
+        x: f64,
+        y: f64,
+    },
+    Release,
 }
 
 pub struct BoardView {
@@ -62,34 +71,48 @@ impl Component for BoardView {
 
     fn update(&mut self, ctx: &Context<Self>, event: BoardEvent) -> bool {
         let turn = match event {
-            BoardEvent::Click(event) => target(&event).and_then(|target| self.press(&target)),
-            BoardEvent::Key(event) => self.key(&event),
-            BoardEvent::Pointer(event) => {
-                let was_dragging = self.is_dragging;
-                if let Some(turn) = self.drag(&event) {
+            BoardEvent::Click(target) => self.press(&target),
+            BoardEvent::Key(target, key) => self.key(&target, &key),
+            BoardEvent::Grab { pointer } => {
+                // This fails only if the pointer is up again.
+                let board = self.canvas.node.cast::<Element>();
+                self.is_dragging = board.is_some_and(|board| board.set_pointer_capture(pointer).is_ok());
+                return false;
+            }
+            BoardEvent::Drag { x, y } => {
+                if let Some(turn) = self.drag(x, y) {
                     ctx.props().on_turn.emit(turn);
                 }
-                return was_dragging && !self.is_dragging;
+                return false;
             }
+            BoardEvent::Release => return core::mem::take(&mut self.is_dragging),
         };
         turn.map(|turn| ctx.props().on_turn.emit(turn)).is_none()
     }
 
     fn view(&self, ctx: &Context<Self>) -> Html {
-        let pointer = ctx.link().callback(BoardEvent::Pointer);
-        let onkeydown = ctx.link().batch_callback(|event: KeyboardEvent| {
-            let is_own =
-                matches!(event.key().as_str(), "Enter" | " " | "Home" | "End") || event.key().starts_with("Arrow");
+        let link = ctx.link();
+        let onclick = link.batch_callback(|event: MouseEvent| target(&event).map(BoardEvent::Click));
+        let onkeydown = link.batch_callback(|event: KeyboardEvent| {
+            let (target, key) = (target(&event)?, event.key());
+            let is_own = matches!(key.as_str(), "Enter" | " " | "Home" | "End") || key.starts_with("Arrow");
             is_own.then(|| {
                 event.prevent_default();
                 event.stop_propagation();
-                BoardEvent::Key(event)
+                BoardEvent::Key(target, key)
             })
         });
+        let onpointerdown = link.batch_callback(|event: PointerEvent| {
+            is_on_handle(&event).then(|| BoardEvent::Grab { pointer: event.pointer_id() })
+        });
+        let onpointermove = link.callback(|event: PointerEvent| BoardEvent::Drag {
+            x: event.client_x().into(),
+            y: event.client_y().into(),
+        });
+        let release = link.callback(|_| BoardEvent::Release);
         html! {
-            <div class="board" data-testid="board" ref={self.canvas.node.clone()} {onkeydown}
-                onclick={ctx.link().callback(BoardEvent::Click)} onpointerdown={pointer.clone()}
-                onpointermove={pointer.clone()} onpointerup={pointer.clone()} onpointercancel={pointer}></div>
+            <div class="board" data-testid="board" ref={self.canvas.node.clone()} {onclick} {onkeydown}
+                {onpointerdown} {onpointermove} onpointerup={release.clone()} onpointercancel={release}></div>
         }
     }
 
@@ -133,12 +156,12 @@ impl BoardView {
         delivery.or(offer).map(Turn::Move).or_else(|| message("data-exchange").map(Turn::Exchange))
     }
 
-    fn key(&mut self, event: &KeyboardEvent) -> Option<Turn> {
-        let (target, (shown, all)) = (target(event)?, self.board.progress());
-        match event.key().as_str() {
+    fn key(&mut self, target: &Element, key: &str) -> Option<Turn> {
+        let (shown, all) = self.board.progress();
+        match key {
             "Enter" | " " => {
                 self.needs_focus = true;
-                self.press(&target)
+                self.press(target)
             }
             "ArrowLeft" | "ArrowUp" => Some(Turn::Show(shown.saturating_sub(1))),
             "ArrowRight" | "ArrowDown" => Some(Turn::Show(shown + 1)),
@@ -147,27 +170,12 @@ impl BoardView {
         }
     }
 
-    fn drag(&mut self, event: &PointerEvent) -> Option<Turn> {
-        let board = self.canvas.node.cast::<Element>()?;
-        match event.type_().as_str() {
-            "pointerdown" if is_on_handle(event) => {
-                // This fails only if the pointer is up again.
-                self.is_dragging = board.set_pointer_capture(event.pointer_id()).is_ok();
-            }
-            "pointermove" if self.is_dragging => {
-                let (axis, bounds) = (self.axis.as_ref()?, board.get_bounding_client_rect());
-                let position = if axis.runs_down {
-                    f64::from(event.client_y()) - bounds.top()
-                } else {
-                    f64::from(event.client_x()) - bounds.left()
-                };
-                let steps = self.board.steps_by(axis.nearest(position));
-                return (steps != self.board.progress().0).then_some(Turn::Show(steps));
-            }
-            "pointermove" => {}
-            _ => self.is_dragging = false,
-        }
-        None
+    fn drag(&self, x: f64, y: f64) -> Option<Turn> {
+        let axis = self.axis.as_ref().filter(|_| self.is_dragging)?;
+        let bounds = self.canvas.node.cast::<Element>()?.get_bounding_client_rect();
+        let position = if axis.runs_down { y - bounds.top() } else { x - bounds.left() };
+        let steps = self.board.steps_by(axis.nearest(position));
+        (steps != self.board.progress().0).then_some(Turn::Show(steps))
     }
 }
 
