@@ -302,11 +302,12 @@ impl Page {
 
     /// Gives all frames the same time until [`Self::resume_time`]. A run that plays then moves only by steps and seeks.
     pub(crate) async fn stop_time(&self) {
+        // In Firefox, a script of the driver has globals of its own, so it must name `window`.
         let stop = "window.isTimeStopped = true;
-            window.realFrame ??= requestAnimationFrame;
+            window.realFrame ??= window.requestAnimationFrame;
             let last, lost = 0;
-            requestAnimationFrame = (draw) => realFrame.call(window, (now) => {
-                if (isTimeStopped) lost += now - (last ?? now);
+            window.requestAnimationFrame = (draw) => window.realFrame((now) => {
+                if (window.isTimeStopped) lost += now - (last ?? now);
                 last = now;
                 draw(now - lost);
             })";
