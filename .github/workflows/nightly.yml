@@ -16,7 +16,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        step: [long-stores, long-checks, long-book, peers, libraries, hydro, node, firefox, docusaurus, deny, publish]
+        step:
+          [long-stores, long-checks, long-book, tasks, peers, libraries, hydro, node, firefox, docusaurus, deny, publish]
     steps:
       - uses: actions/checkout@v4
       - run: scripts/test ${{ matrix.step }}

@@ -148,16 +148,19 @@ async fn prepare_reader(page: &Page, (width, height): (u32, u32)) {
     page.resize(width, height).await;
 }
 
-/// Runs a check of `reader.js` on the scenes of all pages, and moves the mouse for it. `KVS_SCENES=two_quorums,raft`
-/// selects those whose names contain one of these words.
-async fn check_scenes(check: &'static str, size: (u32, u32)) {
-    let selection = std::env::var("KVS_SCENES").unwrap_or_default();
+const ALL_SCENES: &str = ".kvs";
+
+/// Runs a check of `reader.js` on scenes, and moves the mouse for it. A selection such as `two_quorums,raft` has those
+/// whose paths contain one of its words. `KVS_SCENES` replaces it.
+async fn check_scenes(check: &'static str, selection: &str, size: (u32, u32)) {
+    let selection = std::env::var("KVS_SCENES").unwrap_or_else(|_| selection.into());
     browse(LAPTOP, |page| {
         Box::pin(async move {
             prepare_reader(&page, size).await;
             let words: Vec<&str> = selection.split(',').collect();
             let (mut checked, mut findings) = (0, Vec::new());
-            for file in pages().iter().filter(|file| html(file).contains("<kvs-zoo")) {
+            let is_selected = |html: &str| html.contains("<kvs-zoo") && words.iter().any(|word| html.contains(word));
+            for file in pages().iter().filter(|file| is_selected(&html(file))) {
                 open(&page, file).await;
                 page.script(&format!("window.check = reader.{check}({})", json!(words))).await;
                 let (count, found): (usize, Vec<String>) = loop {
@@ -181,18 +184,24 @@ async fn check_scenes(check: &'static str, size: (u32, u32)) {
 }
 
 #[tokio::test]
+async fn the_tasks_of_one_chapter_are_won_by_clicks() {
+    check_scenes("solve", "scenes/quorums/", SCREENS[0]).await;
+}
+
+#[tokio::test]
+#[ignore = "slow: `scripts/test tasks` runs it"]
 async fn every_task_is_won_by_clicks_that_are_two_seconds_apart_and_not_by_doing_nothing() {
-    check_scenes("solve", SCREENS[0]).await;
+    check_scenes("solve", ALL_SCENES, SCREENS[0]).await;
 }
 
 #[tokio::test]
 async fn every_stop_of_every_scene_fits_a_laptop_with_all_its_labels() {
-    check_scenes("look", SCREENS[0]).await;
+    check_scenes("look", ALL_SCENES, SCREENS[0]).await;
 }
 
 #[tokio::test]
 async fn every_stop_of_every_scene_fits_a_phone_with_all_its_labels() {
-    check_scenes("look", SCREENS[1]).await;
+    check_scenes("look", ALL_SCENES, SCREENS[1]).await;
 }
 
 #[tokio::test]
