@@ -499,7 +499,7 @@ fn chains_of_orders_agree_with_brute_force() {
     }
     // How often a variant was broken, and how often it held.
     let mut counts = [0; 2];
-    for seed in 0..seeds().end / 30 {
+    for seed in 0..seeds().end / 100 {
         let random = &mut Random::new(seed);
         let mut sessions = chain(2 + random.below(3));
         if random.one_in(2) {

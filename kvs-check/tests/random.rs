@@ -29,7 +29,7 @@ impl Random {
 
 /// Returns the seeds of a comparison.
 pub(crate) fn seeds() -> std::ops::Range<u64> {
-    0..crate::effort::effort(30_000, 2_000_000)
+    0..crate::effort::effort(100_000, 2_000_000)
 }
 
 /// Returns the settings of a property test that tries the same cases in each run, and more with more effort.
