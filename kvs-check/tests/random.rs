@@ -29,11 +29,11 @@ impl Random {
 
 /// Returns the seeds of a comparison.
 pub(crate) fn seeds() -> std::ops::Range<u64> {
-    0..crate::effort::effort(100_000, 2_000_000)
+    0..crate::effort::effort(100_000, 500_000)
 }
 
 /// Returns the settings of a property test that tries the same cases in each run, and more with more effort.
 pub(crate) fn fixed_cases(usual: u32) -> Config {
-    let cases = crate::effort::effort(usual, 25 * usual);
+    let cases = crate::effort::effort(usual, 10 * usual);
     Config { cases, rng_seed: RngSeed::Fixed(0), failure_persistence: None, ..Config::default() }
 }

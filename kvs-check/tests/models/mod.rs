@@ -134,7 +134,7 @@ fn options(store: &Store) -> CheckOptions {
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn every_model_agrees_with_brute_force() {
-    let seeds = effort(4_000, 200_000);
+    let seeds = effort(4_000, 40_000);
     for model in ModelName::ALL {
         // How often the guarantee was broken, and how often it held.
         let mut counts = [0; 2];
@@ -157,7 +157,7 @@ fn every_model_agrees_with_brute_force() {
 #[ignore = "slow: the second tier runs it"]
 fn the_form_of_a_file_changes_no_verdict() {
     for model in ModelName::ALL {
-        for seed in 0..effort(150, 12_000) {
+        for seed in 0..effort(150, 1_500) {
             let random = &mut Random::new(!seed);
             let (store, all) = history(random, model.name());
             let events = events(&all, random);

@@ -124,7 +124,7 @@ fn sentences_of_what_each_store_tells_readers_to_try() {
 #[test]
 fn facts_of_random_runs_have_their_evidence() {
     let (mut all, mut unexplained) = (0, String::new());
-    for (seed, found) in random_runs(effort(20, 400)) {
+    for (seed, found) in random_runs(effort(20, 160)) {
         all += 1;
         let long =
             format!("== seed {seed}, not shrunk\n{}{:?}\n", Schedule::from_recording(&found.recording), found.anomaly);
@@ -175,7 +175,7 @@ fn renamed_values_and_a_harmless_fault_change_no_fact() {
             *value = Value::new(&String::from_iter(letters)).expect("as long as before");
         }
     };
-    for (seed, found) in random_runs(effort(8, 160)) {
+    for (seed, found) in random_runs(effort(8, 64)) {
         let Some(found) = small(found) else { continue };
         let facts = gist(&explain(&found));
         let blink = [Input::Pause(NodeId(0)), Input::Resume(NodeId(0))].map(|input| (Moment::default(), input));

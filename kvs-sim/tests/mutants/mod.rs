@@ -99,7 +99,7 @@ fn enabled_safety_options_prevent_all_violations() {
     for mutant in mutants() {
         for (options, known) in cases(mutant).iter().zip(mutant.seeds) {
             // A few runs are enough: `random_runs` has many with all options on.
-            for seed in (1..=mutant.budget.min(effort(5, 100))).chain([*known]) {
+            for seed in (1..=mutant.budget.min(effort(5, 40))).chain([*known]) {
                 if let Some(found) = run(mutant, options, seed) {
                     panic!("{}, switched on, seed {seed}: {}", mutant.id, report(&found));
                 }

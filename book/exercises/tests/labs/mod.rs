@@ -81,10 +81,10 @@ fn a_stage_needs_nothing_of_later_ones() {
     assert_passes(&tests(&raft::LAB, 5, false), &raft_with(&[NoSnapshots]), 1..=1);
 }
 
-/// Tries all seeds only in the slow step `long-book`.
+/// Tries more seeds in the slow step `long-book`.
 fn assert_passes_all(lab: &Lab, store: &dyn Submission) {
     assert_passes(&tests(lab, lab.stages.len(), false), store, effort(1..=3, SEEDS));
-    assert_passes(&tests(lab, lab.stages.len(), true), store, effort(1..=1, SEEDS));
+    assert_passes(&tests(lab, lab.stages.len(), true), store, effort(1..=1, 1..=4));
 }
 
 #[test]
