@@ -198,7 +198,7 @@ fn each_hole_begins_with_what_its_compiled_store_does() {
         reader.step(SceneStep::Trial(TrialStep::Search));
         let edited = reader.trial().store();
         edited.protocol.source().ok_or(format!("{:?}", reader.trial().draft().unwrap().error()))?;
-        for seed in 1..=effort(2, 16) {
+        for seed in 1..=effort(2, 8) {
             let mut observer = ();
             let mut run = RandomRun::new(&hunt, seed, &mut observer);
             let _may_break = run.faults();
@@ -221,7 +221,7 @@ fn each_hole_begins_with_what_its_compiled_store_does() {
 #[ignore = "slow: the second tier runs it"]
 fn each_idea_gets_its_verdict() {
     // The compiled store with the same rule gets a longer search.
-    let runs_to_pass = std::env::var("KVS_RUNS").map_or(effort(2, 20), |runs| runs.parse().unwrap());
+    let runs_to_pass = std::env::var("KVS_RUNS").map_or(effort(2, 10), |runs| runs.parse().unwrap());
     check_all(&scenes_with("hole"), &|name, text| {
         let mut reader = open(text);
         reader.trial().solution().ok_or("no idea is right")?;

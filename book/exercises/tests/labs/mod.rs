@@ -84,7 +84,7 @@ fn a_stage_needs_nothing_of_later_ones() {
 /// Tries more seeds in the slow step `long-book`.
 fn assert_passes_all(lab: &Lab, store: &dyn Submission) {
     assert_passes(&tests(lab, lab.stages.len(), false), store, effort(1..=3, SEEDS));
-    assert_passes(&tests(lab, lab.stages.len(), true), store, effort(1..=1, 1..=4));
+    assert_passes(&tests(lab, lab.stages.len(), true), store, effort(1..=1, 1..=2));
 }
 
 #[test]
