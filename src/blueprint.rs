@@ -1,14 +1,10 @@
 //! Collects the parts and options of a user's store, and turns them into a store of the simulator.
 
 use kvs_core::catalog;
-use kvs_core::op::KVSOperation as Op;
-use kvs_core::zoo::{Architecture, CustomParts, DistinctOptions, Guarantee, OptionError, Store, StoreInfo};
-use kvs_sim::explore::CustomCheck;
+use kvs_core::zoo::{Architecture, DistinctOptions, OptionError, Store, StoreInfo};
 
+use crate::Error;
 use crate::guard::protect;
-use crate::{Error, Random};
-
-pub(crate) type NewCheck = fn() -> Box<dyn CustomCheck>;
 
 /// The name of a composed store that is not in the catalog.
 pub(crate) const UNNAMED: &str = "composed";
@@ -21,42 +17,19 @@ pub struct Blueprint {
     pub(crate) store: Architecture,
     /// The options that the user has set.
     pub(crate) options: Vec<(String, String)>,
-    /// Draws a request for a user's type.
-    pub(crate) request: Option<fn(&mut Random<'_>) -> Op>,
-    /// The check of a user's laws and invariants.
-    pub(crate) invariants: Option<NewCheck>,
-    /// Whether the servers run a user's process that has no invariant of its own.
-    pub(crate) lacks_invariant: bool,
-    /// The only guarantee that a user's type can be checked for, with its check unless the built-in judge has one.
-    pub(crate) guarantee: Option<(Guarantee, Option<NewCheck>)>,
 }
 
 impl Blueprint {
     pub(crate) fn of(store: Architecture) -> Self {
-        Self {
-            name: String::new(),
-            store,
-            options: Vec::new(),
-            request: None,
-            invariants: None,
-            lacks_invariant: false,
-            guarantee: None,
-        }
-    }
-
-    /// Whether all parts are built in, so that the page can run the store.
-    pub(crate) fn is_built_in(&self) -> bool {
-        self.store.custom == CustomParts::default() && !self.store.runs_process()
+        Self { name: String::new(), store, options: Vec::new() }
     }
 
     /// Returns the store for the simulator, with this number of clients. One that the catalog has gets its name.
     pub(crate) fn architecture(&self, clients: u32) -> Result<Architecture, Error> {
         // Reports name a built-in store that would prevent a failure.
         catalog::default_to_built_in();
-        let mut store = self.with_options(clients)?;
-        if self.is_built_in() {
-            return Ok(catalog::identify(&store).unwrap_or(store));
-        }
+        let composed = self.with_options(clients)?;
+        let mut store = catalog::identify(&composed).unwrap_or(composed);
         protect(&mut store);
         Ok(store)
     }

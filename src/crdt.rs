@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::marker::PhantomData;
 
-use kvs_check::Verdict;
 /// Your own type of values for [`Gossip`](crate::Gossip): a state-based CRDT.
 ///
 /// Each key has one value, which starts as `Default`. A client sends an [`Update`](Crdt::Update) to one replica, which
@@ -60,14 +59,12 @@ use kvs_core::lattice::check_laws;
 use kvs_core::op::{KVSOperation as Op, Key};
 use kvs_core::status::StorageRef;
 use kvs_core::zoo::StorageOptions;
-use kvs_sim::check::invariants::Violation;
-use kvs_sim::check::{Run, have_caught_up};
-use kvs_sim::explore::CustomCheck;
+use kvs_sim::check::{Run, Violation, have_caught_up};
+use kvs_sim::explore::{CustomCheck, specification};
 use kvs_sim::{Input, Runner};
 
 use crate::blueprint::Blueprint;
 use crate::data::decode;
-use crate::violation::violation;
 use crate::{Guarantee, NodeId, Random};
 
 /// Makes a store that gossips keep values of this type.
@@ -78,16 +75,14 @@ pub(crate) fn add_to<V: Crdt>(mut blueprint: Blueprint) -> Blueprint {
         return blueprint;
     }
     blueprint.store.custom.values = Some(Stored::new(V::default()));
-    blueprint.request = Some(random_request::<V>);
-    blueprint.invariants = Some(|| {
+    blueprint.store.custom.specification = Some(specification(random_request::<V>, Guarantee::Convergence, || {
         Box::new(Laws::<V> {
             checked: BTreeMap::new(),
             seen: BTreeSet::new(),
             recent: BTreeMap::new(),
             values: PhantomData,
         })
-    });
-    blueprint.guarantee = Some((Guarantee::Convergence, None));
+    }));
     blueprint
 }
 
@@ -147,18 +142,18 @@ impl<V: Crdt> CustomCheck for Laws<V> {
             }
             let Some(value) = stored.get::<V>() else { continue };
             let broken = |why| format!("the invariant is broken: {why}\n  {node:?} has {key} = {value:?}");
-            value.invariant().map_err(|why| violation("Invariant", broken(why), runner))?;
+            value.invariant().map_err(|why| Violation::of_invariant("Invariant", broken(why)))?;
             let recent = self.recent.entry(key.clone()).or_default();
             recent.insert(0, Compared(stored.clone()));
             recent.truncate(STATES_MAX);
-            check_laws(recent).map_err(|law| violation("Laws", law.explain(), runner))?;
+            check_laws(recent).map_err(|law| Violation::of_invariant("Laws", law.explain()))?;
         }
         Ok(())
     }
 
-    fn judge(&mut self, runner: &Runner) -> Verdict<Violation> {
+    fn after_return(&mut self, runner: &Runner) -> Result<(), Violation> {
         if !is_each_update_applied_once(runner) || !have_caught_up(&Run::so_far(runner)) {
-            return Verdict::Holds;
+            return Ok(());
         }
         let agreed: BTreeMap<&Key, &Stored> = values(runner).map(|(_, key, value)| (key, value)).collect();
         let wrong = agreed.into_iter().find_map(|(key, value)| {
@@ -166,6 +161,6 @@ impl<V: Crdt> CustomCheck for Laws<V> {
             let why = value.get::<V>()?.check_updates(&updates).err()?;
             Some(format!("replicas agree on a wrong value: {why}\n  {key} = {value:?}\n  updates: {updates:?}"))
         });
-        wrong.map_or(Verdict::Holds, |why| Verdict::Broken(violation("Updates", why, runner)))
+        wrong.map_or(Ok(()), |why| Err(Violation::of_invariant("Updates", why)))
     }
 }

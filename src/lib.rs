@@ -142,7 +142,6 @@ mod routing;
 mod server;
 pub mod smr;
 mod values;
-mod violation;
 
 pub use kvs_core::catalog;
 pub use kvs_core::command::KVStoreError;
@@ -153,6 +152,7 @@ pub use kvs_core::process::NodeId;
 pub use kvs_core::version::{Version, Versioned};
 pub use kvs_core::zoo::{Claim, Figure, Guarantee, Store, StoreInfo, Survives};
 pub use kvs_sim::explore::Coverage;
+pub use kvs_sim::search::{Replayed, Summary, Untested};
 
 #[cfg(feature = "tokio")]
 pub use crate::asynchronous::{AsyncContext, AsyncProcess, Tokio};
@@ -165,7 +165,7 @@ pub use crate::crdt::*;
 pub use crate::data::{Data, Random, Seed};
 pub use crate::error::Error;
 pub use crate::failure::Failure;
-pub use crate::hunt::{Hunt, Replayed, Summary, hunt};
+pub use crate::hunt::{Hunt, hunt};
 // Only a glob keeps the docs that these modules add to traits of `kvs-core`.
 pub use crate::machine::*;
 #[doc(hidden)]

@@ -11,15 +11,14 @@ use kvs_core::machine::{MachineState, takes_operations};
 pub(crate) use kvs_core::machine::{from_answer, to_op};
 use kvs_core::op::{KVSOperation as Op, KVSResponse as Answer, Key, Outcome, Value};
 use kvs_core::zoo::StorageOptions;
-use kvs_sim::check::invariants::Violation;
-use kvs_sim::explore::CustomCheck;
+use kvs_sim::check::Proof;
+use kvs_sim::explore::{CustomCheck, specification};
 use kvs_sim::{HistoryEvent, Runner};
 use serde::{Deserialize, Serialize};
 
 use crate::blueprint::Blueprint;
 use crate::data::{decode, encode, to_bytes};
 use crate::guard::{catch, fail};
-use crate::violation::{operations_text, violation};
 use crate::{Guarantee, KVStoreSMR, KeyValue, Random};
 
 /// Your own state machine, for [`Raft`](crate::Raft), [`MultiPaxos`](crate::MultiPaxos), [`Rabia`](crate::Rabia) and
@@ -95,8 +94,8 @@ pub(crate) fn add_to<M: StateMachine>(mut blueprint: Blueprint) -> Blueprint {
 /// Makes clients send the commands of this machine, and makes it the model for their responses.
 pub(crate) fn specify<M: StateMachine>(mut blueprint: Blueprint) -> Blueprint {
     if !takes_operations::<M>() {
-        blueprint.request = Some(random_request::<M>);
-        blueprint.guarantee = Some((Guarantee::Linearizability, Some(|| Box::new(OneCopy::<M>::new()))));
+        blueprint.store.custom.specification =
+            Some(specification(random_request::<M>, Guarantee::Linearizability, || Box::new(OneCopy::<M>::new())));
     }
     blueprint
 }
@@ -269,11 +268,11 @@ impl<M: StateMachine> OneCopy<M> {
 }
 
 impl<M: StateMachine> CustomCheck for OneCopy<M> {
-    fn judge(&mut self, runner: &Runner) -> Verdict<Violation> {
+    fn judge(&mut self, runner: &Runner) -> Option<Verdict<Proof>> {
         /// Less than usual, because each step decodes and encodes a user's state.
         const BUDGET: Budget = Budget { steps: 10_000, ..Budget::LIVE };
         if let Some(why) = self.undecided {
-            return Verdict::Undecided(why);
+            return Some(Verdict::Undecided(why));
         }
         let events = runner.history().events();
         events[self.fed..].iter().for_each(|event| self.feed(*event, runner));
@@ -282,10 +281,9 @@ impl<M: StateMachine> CustomCheck for OneCopy<M> {
         if let Verdict::Undecided(why) = verdict {
             self.undecided = Some(why);
         }
-        verdict.map(|proof| {
-            let operations = operations_text(proof.operations.iter().map(|index| *index as usize), runner);
-            let why = format!("not linearizable: one copy of the machine can't give these responses{operations}");
-            violation("Linearizable", why, runner)
-        })
+        Some(verdict.map(|proof| Proof {
+            operations: proof.operations.iter().map(|index| *index as usize).collect(),
+            what: "one copy of the machine can't give these responses".into(),
+        }))
     }
 }

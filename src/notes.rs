@@ -6,7 +6,7 @@ use std::fmt;
 use kvs_core::time::Time;
 use kvs_core::zoo::Names;
 use kvs_sim::Runner;
-use kvs_sim::explore::Finding;
+use kvs_sim::explore::Counterexample;
 use kvs_sim::world::{Observer, WorldEvent};
 
 /// Like `println!`, but only the [`Failure`](crate::Failure) shows the line, with the name of its server.
@@ -48,13 +48,13 @@ pub fn write_note(text: fmt::Arguments<'_>) {
 }
 
 /// Replays a run up to its failure, and returns its notes in order.
-pub(crate) fn of(finding: &Finding) -> Vec<String> {
+pub(crate) fn of(counterexample: &Counterexample) -> Vec<String> {
     // A run that has failed because it never ends must not hang here.
     const EVENTS_MAX: u64 = 50_000;
     NOTES.set(Some(Notes::default()));
-    let mut authors = Authors(Names::new(&finding.recording.architecture));
-    let mut runner = Runner::new(finding.recording.clone(), &mut authors);
-    while runner.world().events() < EVENTS_MAX && runner.has_step_by(finding.at) {
+    let mut authors = Authors(Names::new(&counterexample.recording.architecture));
+    let mut runner = Runner::new(counterexample.recording.clone(), &mut authors);
+    while runner.world().events() < EVENTS_MAX && runner.has_step_by(counterexample.at) {
         runner.step(&mut authors);
     }
     NOTES.take().unwrap_or_default().lines

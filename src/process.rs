@@ -92,7 +92,6 @@ pub use kvs_core::zoo::Servers;
 
 impl<M: StateMachine, P: Process<M, Options: ProcessOptions>> Backend<M> for Servers<P, M> {
     fn blueprint(&self) -> Blueprint {
-        let blueprint = Blueprint::of(Architecture::without_retries(self.clone()));
-        machine::specify::<M>(Blueprint { lacks_invariant: self.invariant().is_none(), ..blueprint })
+        machine::specify::<M>(Blueprint::of(Architecture::without_retries(self.clone())))
     }
 }

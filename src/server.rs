@@ -120,7 +120,9 @@ impl<V, S: Backend<V>, R: Routing> KVSServer<V, S, R> {
             return Err(Error::Invalid(format!("`{name}` can't name a store: use small letters, digits and hyphens")));
         }
         let blueprint = self.blueprint();
-        Ok(Store::new(info, blueprint.with_options(blueprint.store.clients)?))
+        let mut defaults = blueprint.with_options(blueprint.store.clients)?;
+        defaults.custom.fixed_options = blueprint.options.into_iter().map(|(name, _)| name).collect();
+        Ok(Store::new(info, defaults))
     }
 }
 

@@ -44,7 +44,7 @@ fn stress_run_with_false_recovery_is_not_linearizable() {
     let text = CONFIG.replace("\"server_packet_loss_rate\": 2.0", "\"server_packet_loss_rate\": 20.0");
     let config = StressConfig::parse(&text).expect("it is right");
     let report = ServerRunner::new(&config, "memory", 1).expect("an engine").with("recovery", "false-recovery");
-    let found = report.expect("an option").run(|_| {}).finding().expect("it is broken");
+    let found = report.expect("an option").run(|_| {}).counterexample().expect("it is broken");
     // The shrunk run is a schedule that anybody can open.
     let schedule = shrink(&found, &mut |_| true).schedule();
     let requests = schedule.lines.iter().filter(|line| matches!(line.statement, Statement::Call { .. })).count();

@@ -79,7 +79,7 @@ impl Board {
 
     /// Returns the board of a report after `shown` of its steps. None if it has no steps.
     pub fn of_report(report: &Report, shown: usize) -> Option<Self> {
-        let (recording, story) = (&report.finding.recording, report.story.as_ref()?);
+        let (recording, story) = (&report.counterexample.recording, report.story.as_ref()?);
         let instants: Vec<Time> = story.steps.iter().map(|step| step.at.time).collect();
         let moves = report.play.as_ref().map(|play| Moves {
             instants: instants.clone(),

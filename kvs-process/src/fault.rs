@@ -52,7 +52,7 @@ pub enum Fault {
     BadLinks,
     /// A server stops for a while, as in a long garbage collection.
     Pause,
-    /// A server becomes slow. Unless a search has requests of its own, clients also send requests at a fixed rate.
+    /// A server becomes slow. If the store takes concurrent requests, clients also send them at a fixed rate.
     Overload,
     /// A timer fires early, so that an election or a resend races with messages.
     EarlyTimer,
@@ -132,7 +132,7 @@ impl fmt::Display for Fault {
 }
 
 /// A set of kinds of fault.
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Faults(u32);
 
 impl Faults {

@@ -22,10 +22,10 @@
 //! follows a recording, and a [`Runner`] also keeps its [`History`]. A [`Trace`] has all events. [`first_difference`]
 //! compares two traces.
 //!
-//! A [`schedule`] is a run as text. [`check`] judges runs and explains what broke, and [`explore`] searches for such
-//! runs. [`edit`] changes a run so that it keeps its meaning, and [`shrink`] makes one smaller while it still fails.
-//! [`moves`] reduces it to single deliveries and timeouts, and a [`story`] tells it in a few steps. In a [`puzzle`], a
-//! reader makes such moves by hand.
+//! A [`schedule`] is a run as text. [`check`] judges runs and explains what broke. [`explore`] makes random runs, and a
+//! [`search`] tries them until one fails. [`edit`] changes a run so that it keeps its meaning, and [`shrink`] makes one
+//! smaller while it still fails. [`moves`] reduces it to single deliveries and timeouts, and a [`story`] tells it in a
+//! few steps. In a [`puzzle`], a reader makes such moves by hand.
 
 #![no_std]
 #![forbid(unsafe_code)]
@@ -34,7 +34,7 @@
 
 #[macro_use]
 extern crate alloc;
-#[cfg(test)]
+#[cfg(any(test, feature = "std"))]
 extern crate std;
 
 pub mod check;
@@ -51,6 +51,7 @@ pub mod puzzle;
 mod recording;
 mod runner;
 pub mod schedule;
+pub mod search;
 pub mod shrink;
 mod sim;
 pub mod story;

@@ -29,7 +29,7 @@ fn claims_hold_in_random_runs() {
         let claims = hunt.architecture.own_claims();
         assert!(claims.len() == claimed.len() && claims.iter().all(|it| claimed.contains(&it.guarantee)), "{store}");
         if let Some((seed, found)) = (1..=runs).find_map(|seed| Some((seed, hunt.run(seed)?))) {
-            panic!("{store}, seed {seed}: {}", found.breach);
+            panic!("{store}, seed {seed}: {}", found.violation);
         }
     }
 }
@@ -46,7 +46,8 @@ fn search_breaks_what_is_not_claimed() {
     ] {
         let usual = hunt(store);
         // A wrong clock would break each of Dynamo's, whatever the quorums are.
-        let hunt = Hunt { goal: Some(goal), faults: usual.faults.without(&[Fault::Skew, Fault::Drift]), ..usual };
+        let hunt =
+            Hunt { target: Some(goal).into(), faults: usual.faults.without(&[Fault::Skew, Fault::Drift]), ..usual };
         assert!((1..=1_000).any(|seed| hunt.run(seed).is_some()), "{store} keeps {goal:?}");
     }
 }

@@ -1,4 +1,4 @@
-//! Tests the searches: a finding must replay, and a shrunk one must be minimal.
+//! Tests the searches: a counterexample must replay, and a shrunk one must be minimal.
 
 use kvs_check::{Budget, Verdict};
 use kvs_core::catalog;
@@ -10,7 +10,7 @@ use kvs_core::time::Time;
 use kvs_core::zoo::{Architecture, Guarantee};
 use kvs_sim::check::{Judge, Run};
 use kvs_sim::explore::exhaustive::{Bounds, SearchLimits, Space, State, Transition, explore, search, standing_still};
-use kvs_sim::explore::{Finding, Hunt, first_breach, shrink};
+use kvs_sim::explore::{Counterexample, Hunt, first_violation, shrink};
 use kvs_sim::schedule::Schedule;
 use kvs_sim::{Input, Recording, Runner};
 
@@ -29,7 +29,7 @@ fn hunt(name: &str, options: &[(&str, &str)]) -> Hunt {
     Hunt { watches_inside: false, ..Hunt::new(architecture(name, options)) }
 }
 
-fn find(hunt: &Hunt, runs: u64) -> Finding {
+fn find(hunt: &Hunt, runs: u64) -> Counterexample {
     (1..=runs).find_map(|seed| hunt.run(seed)).unwrap_or_else(|| panic!("nothing in {runs} runs: {hunt:?}"))
 }
 
@@ -54,7 +54,8 @@ fn tiny_runs_have_only_the_faults_of_their_search() {
     let with = |faults| Hunt { faults: Faults::of(faults), ..hunt("abd", &[("ask-majority", "off")]) };
     let (delays, crashes) = (with(&[Fault::Delay]), with(&[Fault::Crash]));
     let runs: Vec<_> = (1..=400).filter_map(|seed| delays.tiny_runs(seed)).collect();
-    let faults: Faults = runs.iter().flat_map(|(_, run)| run.inputs()).filter_map(|(_, input)| input.fault()).collect();
+    let faults: Faults =
+        runs.iter().flat_map(|run| run.recording.inputs()).filter_map(|(_, input)| input.fault()).collect();
     assert_eq!(faults, delays.faults);
     assert!((1..=400).all(|seed| crashes.tiny_runs(seed).is_none()));
 }
@@ -65,9 +66,9 @@ fn disabled_safety_options_are_detected_and_shrunk_runs_replay() {
     for (name, options, runs) in SEEN_BY_CLIENTS {
         let found = find(&hunt(name, options), *runs);
         let small = shrink(&found, &mut |_| true);
-        let inputs = |finding: &Finding| finding.recording.inputs().len();
-        println!("{name} {options:?}: {} ({} inputs, then {})", small.breach, inputs(&found), inputs(&small));
-        assert_eq!(small.breach.name(), found.breach.name());
+        let inputs = |counterexample: &Counterexample| counterexample.recording.inputs().len();
+        println!("{name} {options:?}: {} ({} inputs, then {})", small.violation, inputs(&found), inputs(&small));
+        assert_eq!(small.violation.name(), found.violation.name());
         let whole = Schedule::from_recording(&found.recording).to_string();
         assert_eq!(parse_schedule(&whole).err(), None, "{whole}");
         assert!(inputs(&small) <= 12, "{}", Schedule::from_recording(&small.recording));
@@ -76,8 +77,8 @@ fn disabled_safety_options_are_detected_and_shrunk_runs_replay() {
         let text = Schedule::from_recording(&small.recording).to_string();
         let again = parse_schedule(&text).unwrap_or_else(|error| panic!("{error}\n{text}")).run(&mut ());
         assert_eq!(again.failure, None, "{text}");
-        let again = first_breach(&again.recording, small.at, false).expect("it breaks again");
-        assert_eq!(again.breach, small.breach, "{text}");
+        let again = first_violation(&again.recording, small.at, false).expect("it breaks again");
+        assert_eq!(again.violation, small.violation, "{text}");
 
         // Each input is necessary.
         for left_out in 0..inputs(&small) {
@@ -85,8 +86,8 @@ fn disabled_safety_options_are_detected_and_shrunk_runs_replay() {
             rest.remove(left_out);
             let mut recording = Recording::new(small.recording.architecture.clone(), small.recording.seed);
             recording.swap_tail(0, rest);
-            let breach = first_breach(&recording, small.at, false).map(|found| found.breach.name());
-            assert_ne!(breach, Some(small.breach.name()), "{left_out} of\n{text}");
+            let violation = first_violation(&recording, small.at, false).map(|found| found.violation.name());
+            assert_ne!(violation, Some(small.violation.name()), "{left_out} of\n{text}");
         }
     }
 }
@@ -150,7 +151,7 @@ fn an_unknown_outcome_is_not_a_failure() {
     for seed in 0..60 {
         let mut observer = ();
         let mut run = kvs_sim::explore::RandomRun::new(&hunt, seed, &mut observer);
-        assert_eq!(run.faults().map_err(|breach| breach.to_string()), Ok(()), "seed {seed}");
+        assert_eq!(run.faults().map_err(|violation| violation.to_string()), Ok(()), "seed {seed}");
         let history = run.runner().history();
         let mut mistaken = Linearizability::new(StoreModel { has_one_key: true });
         let mut numbers = vec![None; history.operations().len()];
@@ -254,10 +255,10 @@ fn without_dedupe_one_duplicate_breaks_linearizability() {
     let without_dedupe = architecture("local", &[("dedupe", "off")]);
     let found = explore(&without_dedupe, &calls, Bounds { duplicates: 1, ..Bounds::default() }, &mut |_| true);
     let found = found.found.expect("it is there");
-    assert_eq!(found.breach.name(), "reference map");
+    assert_eq!(found.violation.name(), "reference map");
     let text = Schedule::from_recording(&found.recording).to_string();
     let again = parse_schedule(&text).unwrap_or_else(|error| panic!("{error}\n{text}")).run(&mut ());
-    assert!(first_breach(&again.recording, found.at, true).is_some(), "{text}");
+    assert!(first_violation(&again.recording, found.at, true).is_some(), "{text}");
     let without = explore(&without_dedupe, &calls, Bounds::default(), &mut |_| true);
     assert!(without.is_complete && without.found.is_none());
 }
@@ -282,7 +283,7 @@ fn late_duplicate_after_a_crash_is_no_violation() {
         expect S1 k = old";
     let outcome = parse_schedule(text).unwrap_or_else(|error| panic!("{error}")).run(&mut ());
     assert_eq!(outcome.failure, None);
-    let found = first_breach(&outcome.recording, outcome.end, true);
+    let found = first_violation(&outcome.recording, outcome.end, true);
     assert!(found.is_none(), "{found:?}");
 }
 
@@ -293,15 +294,15 @@ fn missing_dependency_breaks_causal_consistency() {
     let schedule = parse_schedule(include_str!("scenarios/effect_without_cause.kvs")).expect("a valid schedule");
     let broken = schedule.halves().map(|half| {
         let outcome = half.run(&mut ());
-        first_breach(&outcome.recording, outcome.end, false).map(|found| found.breach)
+        first_violation(&outcome.recording, outcome.end, false).map(|found| found.violation)
     });
-    let [Some(breach), None] = &broken.collect::<Vec<_>>()[..] else {
+    let [Some(violation), None] = &broken.collect::<Vec<_>>()[..] else {
         panic!("must break without causal delivery, and only then")
     };
     assert!(
-        matches!(breach.name(), "Causal, converging" | "Causal")
-            || breach.to_string().contains("had seen something that depends on"),
-        "{breach}"
+        matches!(violation.name(), "Causal, converging" | "Causal")
+            || violation.to_string().contains("had seen something that depends on"),
+        "{violation}"
     );
 }
 
@@ -310,7 +311,7 @@ fn missing_dependency_breaks_causal_consistency() {
 #[ignore = "slow: the second tier runs it"]
 fn a_shrunk_run_lists_calls_in_the_order_in_which_they_begin() {
     let gossip = architecture("gossip", &[]);
-    let hunt = Hunt { goal: Some(Guarantee::Linearizability), ..Hunt::new(gossip) };
+    let hunt = Hunt { target: Some(Guarantee::Linearizability).into(), ..Hunt::new(gossip) };
     let mut compared = 0;
     for found in (1..=16).filter_map(|seed| hunt.run(seed)) {
         let small = shrink(&found, &mut |_| true);

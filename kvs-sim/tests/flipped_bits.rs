@@ -12,7 +12,7 @@ use kvs_core::stores::raft::LOST_ENTRIES;
 use kvs_core::time::Time;
 use kvs_core::zoo::Guarantee;
 use kvs_sim::check::play;
-use kvs_sim::explore::{Hunt, first_breach, verify};
+use kvs_sim::explore::{Hunt, first_violation, verify};
 use kvs_sim::schedule::Schedule;
 use kvs_sim::world::{Observer, WorldEvent};
 use kvs_sim::{Input, Runner};
@@ -66,8 +66,8 @@ fn servers_notice_damage_and_keep_their_promises() {
                 );
                 let run = parse(&text).run(&mut marks);
                 assert_eq!(run.failure, None, "{text}");
-                let breach = first_breach(&run.recording, run.end, true).map(|found| found.breach);
-                assert_eq!(breach, None, "{text}");
+                let violation = first_violation(&run.recording, run.end, true).map(|found| found.violation);
+                assert_eq!(violation, None, "{text}");
             }
             assert!(marks.0.contains(&expected), "{store}, {damage} {server}: {:?}", marks.0);
         }
@@ -92,8 +92,8 @@ fn a_damaged_raft_server_votes_for_no_log_that_lacks_confirmed_writes() {
     for (damage, byte) in DAMAGES.into_iter().zip([7, 29, 29, 211]).flat_map(bytes) {
         let run = play(&raft(damage, byte), &mut ());
         assert_eq!(run.failure, None, "{damage}, byte {byte}");
-        let breach = first_breach(&run.recording, run.end, true).map(|found| found.breach);
-        assert_eq!(breach, None, "{damage}, byte {byte}");
+        let violation = first_violation(&run.recording, run.end, true).map(|found| found.violation);
+        assert_eq!(violation, None, "{damage}, byte {byte}");
     }
 }
 
@@ -138,12 +138,12 @@ fn a_raft_server_that_ignores_damage_forgets_confirmed_writes() {
 fn random_runs_catch_a_server_that_ignores_each_kind_of_lost_file() {
     let hunt = Hunt {
         faults: Faults::of(&[Fault::DamagedFile, Fault::Roaming]),
-        goal: Some(Guarantee::Linearizability),
+        target: Some(Guarantee::Linearizability).into(),
         ..Hunt::new(parse("zoo local journal=on find-damage=off").architecture)
     };
     let mut missing = BTreeSet::from(["zero-file", "cut-file", "remove-file"]);
-    for finding in (0..3_000).filter_map(|seed| hunt.run(seed)) {
-        for (_, input) in finding.recording.inputs() {
+    for counterexample in (0..3_000).filter_map(|seed| hunt.run(seed)) {
+        for (_, input) in counterexample.recording.inputs() {
             if let Input::DamageFile { how, .. } = input {
                 missing.remove(how.name());
             }

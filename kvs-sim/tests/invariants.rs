@@ -51,7 +51,7 @@ fn violations(text: &str, expected: &str, misses_commits: bool) -> Vec<&'static 
     let mut violated = Vec::new();
     while runner.has_step_by(end) {
         runner.step(&mut watch);
-        violated.extend(watch.invariants.after_step(runner.world()).err().map(|violation| violation.id));
+        violated.extend(watch.invariants.after_step(runner.world()).err().map(|violation| violation.name()));
     }
     violated
 }
@@ -87,7 +87,7 @@ fn a_key_that_forgets_a_rollback_is_caught() {
                 // From the last put on, the invariants see the servers of the twin.
                 let is_late = runner.history().operations().iter().any(|it| it.op().to_string().starts_with("put c"));
                 if let Err(violation) = invariants.after_step(if is_late { twin.world() } else { runner.world() }) {
-                    return Some(violation.id);
+                    return Some(violation.name());
                 }
             }
             None

@@ -2,7 +2,8 @@
 
 use kvs_core::message::Message;
 use kvs_core::zoo::{Guarantee, Names};
-use kvs_sim::explore::{Breach, Finding, Hunt, first_breach, first_breach_of, shrink};
+use kvs_sim::check::Property;
+use kvs_sim::explore::{Counterexample, Hunt, first_violation, first_violation_of, shrink};
 use kvs_sim::moves::Play;
 use kvs_sim::story::Report;
 use kvs_sim::{Recording, Runner, Trace, TraceEvent};
@@ -15,25 +16,25 @@ const STALE_READ: &str = "zoo replicated\nput y=1 expect ok\ncrash R2\ncut R1 | 
 const LOST_WRITE: &str = "zoo local journal=on sync-before-reply=off\nget x expect none\nput x=1 expect ok\n\
                           crash S1\nrestart S1\nget x expect none";
 
-fn finding(schedule: &str) -> Finding {
+fn counterexample(schedule: &str) -> Counterexample {
     let outcome = parse_schedule(schedule).expect("a schedule").run(&mut ());
     assert_eq!(outcome.failure, None);
-    let wrong_answer = first_breach_of(Guarantee::Linearizability, &outcome.recording, outcome.end);
-    wrong_answer.or_else(|| first_breach(&outcome.recording, outcome.end, true)).expect("it fails")
+    let wrong_answer = first_violation_of(Guarantee::Linearizability, &outcome.recording, outcome.end);
+    wrong_answer.or_else(|| first_violation(&outcome.recording, outcome.end, true)).expect("it fails")
 }
 
-fn fails_like(original: &Finding, play: &Play) -> bool {
+fn fails_like(original: &Counterexample, play: &Play) -> bool {
     let (recording, end) = (play.runner().recording(), play.runner().now());
-    let found = match original.breach {
-        Breach::Goal(goal, _) => first_breach_of(goal, recording, end),
-        Breach::Claim(..) => first_breach(recording, end, false),
-        Breach::Invariant(_) => first_breach(recording, end, true),
+    let found = match original.violation.property {
+        Property::Goal(goal) => first_violation_of(goal, recording, end),
+        Property::Claim(_) => first_violation(recording, end, false),
+        Property::Invariant(_) | Property::Progress => first_violation(recording, end, true),
     };
-    found.is_some_and(|found| found.breach.name() == original.breach.name())
+    found.is_some_and(|found| found.violation.name() == original.violation.name())
 }
 
 /// Checks that the moves of a report fail as the original does, and not without any one of them.
-fn check_moves(original: &Finding, report: &Report) {
+fn check_moves(original: &Counterexample, report: &Report) {
     let play = report.play.as_ref().unwrap_or_else(|| panic!("no moves: {report}"));
     assert!(fails_like(original, play), "{report}");
     for left_out in play.moves() {
@@ -44,7 +45,7 @@ fn check_moves(original: &Finding, report: &Report) {
 
 /// Checks that each caption tells the requests, deliveries, reboots and elections of its step, and no others.
 fn check_captions(report: &Report) {
-    let (recording, story) = (&report.finding.recording, report.story.as_ref().expect("steps"));
+    let (recording, story) = (&report.counterexample.recording, report.story.as_ref().expect("steps"));
     let Recording { architecture: store, .. } = recording;
     let (names, mut runner) = (Names::new(store), Runner::new(recording.clone(), &mut ()));
     for step in &story.steps {
@@ -83,8 +84,8 @@ fn check_captions(report: &Report) {
 #[test]
 fn a_failure_keeps_only_the_moves_that_it_needs() {
     for (schedule, moves, culprit) in [(TWO_VOTES, 4, 4), (STALE_READ, 2, 2), (LOST_WRITE, 3, 1)] {
-        let found = finding(schedule);
-        let report = Report::reduced(&found, None);
+        let found = counterexample(schedule);
+        let report = Report::reduced(&found);
         check_moves(&found, &report);
         check_captions(&report);
         let story = report.story.as_ref().expect("steps");
@@ -95,16 +96,19 @@ fn a_failure_keeps_only_the_moves_that_it_needs() {
 
 #[test]
 fn a_run_that_is_made_by_hand_is_told_as_it_is() {
-    let found = finding(STALE_READ);
+    let found = counterexample(STALE_READ);
     let report = Report::of_run(&found);
-    assert!(report.to_string().contains("R2 crashes") && report.finding.recording == found.recording, "{report}");
+    assert!(
+        report.to_string().contains("R2 crashes") && report.counterexample.recording == found.recording,
+        "{report}"
+    );
 }
 
 #[test]
 fn a_store_with_leases_is_told_in_real_time() {
     let outcome = parse_schedule(include_str!("scenarios/lease_and_clocks.kvs")).expect("a schedule").run(&mut ());
-    let found = first_breach_of(Guarantee::Linearizability, &outcome.recording, outcome.end).expect("a stale read");
-    let report = Report::reduced(&found, None);
+    let found = first_violation_of(Guarantee::Linearizability, &outcome.recording, outcome.end).expect("a stale read");
+    let report = Report::reduced(&found);
     assert!(report.play.is_none() && report.to_string().contains("The clock of"), "{report}");
 }
 
@@ -119,7 +123,7 @@ fn failures_of_the_search_are_told_in_moves() {
     ] {
         let hunt = Hunt::new(parse_schedule(&format!("zoo {store}")).expect("a store").architecture);
         let found = shrink(&(1..2_000).find_map(|seed| hunt.run(seed)).expect(store), &mut |_| true);
-        let report = Report::reduced(&found, None);
+        let report = Report::reduced(&found);
         check_moves(&found, &report);
         check_captions(&report);
     }

@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 
 use kvs_core::time::Time;
 use kvs_sim::Replay;
-use kvs_sim::check::invariants::{Invariants, Violation};
-use kvs_sim::explore::first_breach;
+use kvs_sim::check::Violation;
+use kvs_sim::check::invariants::Invariants;
+use kvs_sim::explore;
 use kvs_sim::schedule::Schedule;
 use kvs_sim::world::{Observer, WorldEvent};
 
@@ -177,7 +178,7 @@ fn votes_count_only_in_their_own_ballot() {
                 i-am-leader-check=60s";
     assert_eq!(first_violation(&format!("{head}\n{VOTES_ACROSS_BALLOTS}")), None);
     let violation = first_violation(&format!("{head} votes-by-ballot=off\n{VOTES_ACROSS_BALLOTS}"));
-    assert_eq!(violation.map(|violation| violation.id), Some("learned values are chosen"));
+    assert_eq!(violation.map(|violation| violation.name()), Some("learned values are chosen"));
 }
 
 /// A2 accepts L1's proposal and then loses its disk, so L2 doesn't learn of the proposal.
@@ -191,7 +192,7 @@ fn acceptor_that_loses_its_disk_breaks_its_promise() {
         )
     };
     assert_eq!(first_violation(&text("crash A2")), None);
-    let violation = first_violation(&text("wipe A2")).map(|violation| violation.id);
+    let violation = first_violation(&text("wipe A2")).map(|violation| violation.name());
     assert!(matches!(violation, Some("monotonic promises" | "chosen values stay")), "{violation:?}");
 }
 
@@ -204,7 +205,7 @@ fn reused_ballot_proposes_two_commands() {
     let head = "zoo linearizable latency-min=10ms latency-max=10ms i-am-leader-check=20s";
     assert_eq!(first_violation(&format!("{head}\n{rest}")), None);
     let violation = first_violation(&format!("{head} ballot-journal=off\n{rest}"));
-    assert_eq!(violation.map(|violation| violation.id), Some("one proposal per ballot"));
+    assert_eq!(violation.map(|violation| violation.name()), Some("one proposal per ballot"));
 }
 
 /// A1 has accepted v in slot 1 at L1's ballot. At L2's higher ballot, A2 and A3 have chosen w. L3 then learns of both,
@@ -218,7 +219,7 @@ fn new_leader_adopts_the_command_with_the_highest_ballot() {
     let head = "zoo linearizable latency-min=10ms latency-max=10ms batch=1 i-am-leader-check=20s";
     assert_eq!(first_violation(&format!("{head}\n{rest}")), None);
     let violation = first_violation(&format!("{head} adopts=any\n{rest}"));
-    assert_eq!(violation.map(|violation| violation.id), Some("chosen values stay"));
+    assert_eq!(violation.map(|violation| violation.name()), Some("chosen values stay"));
 }
 
 /// L1, L2 and L3 know nothing of each other, so their ballots are 1.1, 1.2 and 1.3. One acceptor has accepted v at 1.1.
@@ -249,7 +250,7 @@ fn deposed_leader_answers_if_acceptors_ignore_leases() {
         let schedule = parse_schedule(&format!("{head}\n{rest}")).unwrap_or_else(|error| panic!("{error}"));
         let run = schedule.run(&mut ());
         assert_eq!(run.failure, None);
-        first_breach(&run.recording, run.end, true).map(|found| found.breach.name())
+        explore::first_violation(&run.recording, run.end, true).map(|found| found.violation.name())
     };
     assert_eq!(broken_in(head), None);
     assert_eq!(broken_in(&format!("{head} leases-bind=off")), Some("ballot lease"));

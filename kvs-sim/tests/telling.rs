@@ -4,23 +4,25 @@ use kvs_core::process::NodeId;
 use kvs_core::time::Span;
 use kvs_core::zoo::Guarantee;
 use kvs_sim::Runner;
-use kvs_sim::explore::{Finding, Hunt, first_breach, first_breach_of, shrink, with_plain_data};
+use kvs_sim::explore::{Counterexample, Hunt, first_violation, first_violation_of, shrink, with_plain_data};
 use kvs_sim::schedule::Schedule;
 use kvs_sim::story::Story;
 
 use crate::support::parse_schedule;
 
-fn finding(schedule: &str) -> Finding {
+fn counterexample(schedule: &str) -> Counterexample {
     let outcome = parse_schedule(schedule).expect("a schedule").run(&mut ());
     assert_eq!(outcome.failure, None);
-    let broken = first_breach(&outcome.recording, outcome.end, true);
-    broken.or_else(|| first_breach_of(Guarantee::Linearizability, &outcome.recording, outcome.end)).expect("it fails")
+    let broken = first_violation(&outcome.recording, outcome.end, true);
+    broken
+        .or_else(|| first_violation_of(Guarantee::Linearizability, &outcome.recording, outcome.end))
+        .expect("it fails")
 }
 
 /// The invariant notices the second vote. The run goes on until both candidates lead.
-fn two_leaders() -> Finding {
-    let found = finding(TWO_VOTES);
-    Finding { at: found.at + Span::from_ms(70), ..found }
+fn two_leaders() -> Counterexample {
+    let found = counterexample(TWO_VOTES);
+    Counterexample { at: found.at + Span::from_ms(70), ..found }
 }
 
 const TWO_VOTES: &str = "zoo raft vote-once=off pre-vote=off\ncut S1 | S2\nfire Election S1\nfire Election S2\nrun 1s";
@@ -38,14 +40,14 @@ fn a_story_tells_elections_and_the_rule_that_is_missing() {
 
 #[test]
 fn a_story_ends_with_the_step_that_breaks_an_invariant() {
-    let story = Story::new(&finding(TWO_VOTES));
+    let story = Story::new(&counterexample(TWO_VOTES));
     assert!(story.steps.last().is_some_and(|step| step.text.contains("S3 sends ")), "{story}");
 }
 
 #[test]
 fn a_story_without_logs_tells_values_and_answers() {
     let story =
-        Story::new(&finding("zoo replicated\ncut R1 | R2 R3\nput x=1 -> R1 expect ok\nC2: get x -> R3\nrun 1s"));
+        Story::new(&counterexample("zoo replicated\ncut R1 | R2 R3\nput x=1 -> R1 expect ok\nC2: get x -> R3\nrun 1s"));
     let texts: Vec<&str> = story.steps.iter().map(|step| &*step.text).collect();
     let write = "R1 is cut off. C1 sends `put x=1` to R1. R1 now has x = 1. R1 answers `put x=1`, and C1 gets ok.";
     assert_eq!(texts, [write, "C2 sends `get x` to R3. R3 answers `get x`, and C2 gets none."]);
@@ -54,7 +56,7 @@ fn a_story_without_logs_tells_values_and_answers() {
 #[test]
 fn random_keys_and_values_get_plain_names_only_where_the_run_still_fails() {
     let ops = |schedule: &str| {
-        let text = Schedule::from_recording(&with_plain_data(&finding(schedule)).recording).to_string();
+        let text = Schedule::from_recording(&with_plain_data(&counterexample(schedule)).recording).to_string();
         let words = text.split_whitespace().collect::<Vec<_>>();
         words.windows(2).filter(|it| matches!(it[0], "put" | "get")).map(|it| it.join(" ")).collect::<Vec<_>>()
     };
@@ -90,7 +92,7 @@ fn steps_end_where_a_replay_shows_them() {
 fn shrinking_removes_time_in_which_nothing_happens() {
     let mut store = kvs_core::catalog::find("raft").expect("a store").architecture();
     store.set("reads", "local").expect("an option");
-    let hunt = Hunt { goal: Some(Guarantee::Linearizability), ..Hunt::new(store) };
+    let hunt = Hunt { target: Some(Guarantee::Linearizability).into(), ..Hunt::new(store) };
     for found in (1..50).filter_map(|seed| hunt.run(seed)).take(3) {
         let small = shrink(&found, &mut |_| true);
         let (story, events) = (Story::new(&small), Runner::until(small.recording.clone(), small.at).world().events());

@@ -1,7 +1,7 @@
 //! A verdict is about the present, even if nothing has happened for a long time.
 
 use kvs_sim::check::play;
-use kvs_sim::explore::first_breach;
+use kvs_sim::explore::first_violation;
 
 use crate::support::parse_schedule;
 
@@ -39,7 +39,7 @@ fn a_schedule_and_a_replay_of_its_run_find_the_same_breach() {
     let schedule = parse_schedule(&format!("{APART}run 1000s\nexpect convergent holds")).expect("a schedule");
     let outcome = play(&schedule, &mut ());
     let said = outcome.failure.expect("it is broken").to_string();
-    let found = first_breach(&outcome.recording, outcome.end, false).expect("it is broken");
-    assert_eq!((found.breach.name(), found.at), ("Eventually consistent", outcome.end));
+    let found = first_violation(&outcome.recording, outcome.end, false).expect("it is broken");
+    assert_eq!((found.violation.name(), found.at), ("Eventually consistent", outcome.end));
     assert!(said.ends_with(&found.what()), "{said}");
 }

@@ -7,9 +7,8 @@ use kvs_draw::command::Command;
 use kvs_draw::player::Player;
 use kvs_sim::Recording;
 use kvs_sim::check::{Judge, play};
-use kvs_sim::explore::first_breach_of;
+use kvs_sim::explore::first_violation_of;
 use kvs_web::model::share;
-use kvs_web::model::work::search::search;
 use kvs_web::model::work::{Check, Checked, Checker, Report, Search};
 
 use crate::support::parse_schedule;
@@ -50,21 +49,19 @@ fn page_and_schedule_give_the_same_verdict_for_a_quiet_store() {
 fn a_search_can_break_a_guarantee_that_the_store_does_not_give() {
     let mut architecture = catalog::find("raft").expect("a store").architecture();
     architecture.set("reads", "local").expect("an option");
-    let run = share::encode(&Recording::new(architecture.clone(), 1), Time::ZERO);
+    let run = share::encode(&Recording::new(architecture, 1), Time::ZERO);
     let order = |goal, runs| Search { run: run.clone(), seed: 1, runs, goal, watches_inside: false, story: Vec::new() };
     let last = |order: &Search| {
         let mut last = None;
-        search(order, &mut |report| last = Some(report));
+        order.execute(&mut |report| last = Some(report));
         last.expect("a report")
     };
-    assert_eq!(last(&order(None, 20)), Report::Nothing(20));
-    let said = order(None, 20).without_result(&architecture, 20);
-    assert!(said.contains("that this store gives (") && !said.contains("Linearizable"), "{said}");
+    let Report::Nothing(20, said) = last(&order(None, 20)) else { panic!("it keeps what it claims") };
+    assert!(said.contains("Checked: Durable") && !said.contains("Linearizable"), "{said}");
 
     let goal = Guarantee::Linearizability;
     let Report::Found(found) = last(&order(Some(goal), 200)) else { panic!("local reads can be stale") };
     assert_eq!(found.name, "Linearizable");
     let (recording, at) = share::decode(&found.run).expect("it is one of ours");
-    assert!(first_breach_of(goal, &recording, at).is_some(), "{found:?}");
-    assert!(order(Some(goal), 5).without_result(&architecture, 5).contains("Linearizable"));
+    assert!(first_violation_of(goal, &recording, at).is_some(), "{found:?}");
 }

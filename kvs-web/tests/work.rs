@@ -7,12 +7,10 @@ use kvs_draw::command::Command;
 use kvs_draw::player::Player;
 use kvs_sim::Recording;
 use kvs_sim::check::Judgement;
-use kvs_sim::explore::{FaultScenario, first_breach};
+use kvs_sim::explore::{FaultScenario, first_violation};
 use kvs_web::model::share;
-use kvs_web::model::work::search::search;
 use kvs_web::model::work::survey::{NoField, survey};
-use kvs_web::model::work::team::Merger;
-use kvs_web::model::work::{FoundRun, Measured, Report, Search};
+use kvs_web::model::work::{Measured, Report, Search};
 
 fn run(name: &str, options: &[(&str, &str)]) -> String {
     let mut architecture = catalog::find(name).expect("it is in the catalog").architecture();
@@ -24,7 +22,7 @@ fn run(name: &str, options: &[(&str, &str)]) -> String {
 
 fn reports(order: &Search) -> Vec<Report> {
     let mut reports = Vec::new();
-    search(order, &mut |report| reports.push(report));
+    order.execute(&mut |report| reports.push(report));
     reports
 }
 
@@ -36,50 +34,23 @@ fn a_search_reports_its_progress_and_the_smallest_run_it_found() {
             reports(&Search { run: run.clone(), seed: 1, runs: 500, goal: None, watches_inside, story: Vec::new() });
         let Some(Report::Found(found)) = reports.pop() else { panic!("nothing was found") };
         let searching = reports.iter().filter(|report| matches!(report, Report::Searching(_))).count();
-        assert_eq!(searching + 1, found.runs as usize);
+        assert_eq!(searching, found.runs as usize);
         let Report::Shrinking { inputs: before, .. } = reports[searching] else { panic!("it isn't shrunk") };
-        assert!(found.replay().expect("it is one of ours").0.inputs().len() < before as usize, "{found:?}");
+        assert!(found.replay().expect("it is one of ours").0.inputs().len() < before, "{found:?}");
 
         // The found run breaks the guarantee exactly at its moment.
         let (recording, at) = share::decode(&found.run).expect("it is one of ours");
-        let again = first_breach(&recording, at, watches_inside).expect("it breaks");
-        assert_eq!((again.breach.name(), again.outcome()), (found.name.as_str(), found.what));
+        let again = first_violation(&recording, at, watches_inside).expect("it breaks");
+        assert_eq!((again.violation.name(), again.outcome()), (found.name.as_str(), found.what));
     }
-}
-
-#[test]
-fn workers_that_share_a_search_report_as_one() {
-    let whole =
-        Search { run: run("local", &[]), seed: 7, runs: 10, goal: None, watches_inside: false, story: Vec::new() };
-    let parts: Vec<_> = whole.parts(3).map(|part| (part.seed, part.runs)).collect();
-    assert_eq!(parts, [(7, 4), (11, 4), (15, 4)]);
-
-    let mut merger = Merger::new(3);
-    assert_eq!(merger.merge(0, Report::Searching(2)), Some(Report::Searching(2)));
-    assert_eq!(merger.merge(1, Report::Searching(3)), Some(Report::Searching(5)));
-    assert_eq!(merger.merge(0, Report::Nothing(4)), Some(Report::Searching(7)));
-    let mut finds = merger.clone();
-    assert_eq!(merger.merge(2, Report::Nothing(4)), Some(Report::Searching(11)));
-    assert_eq!(merger.merge(1, Report::Nothing(4)), Some(Report::Nothing(12)));
-
-    // Once a worker has found something, the others no longer matter.
-    let shrinking = Report::Shrinking { tried: 1, inputs: 9 };
-    assert_eq!(finds.merge(2, shrinking.clone()), Some(shrinking));
-    assert_eq!(finds.chosen(), Some(2));
-    assert_eq!(finds.merge(1, Report::Nothing(4)), None);
-    let (run, name, what) = Default::default();
-    let found = FoundRun { run, name, what, runs: 2, steps: Vec::new(), culprit: None, attack: None };
-    let Some(Report::Found(merged)) = finds.merge(2, Report::Found(found)) else { panic!("nothing was found") };
-    assert_eq!(merged.runs, 4 + 3 + 2);
 }
 
 #[test]
 fn the_replay_of_a_found_run_pauses_where_it_breaks_the_guarantee() {
     let run = run("replicated", &[("values", "lww-wrapper")]);
-    // In the first two, a client gets a stale answer shortly before. In the third, a wiped disk loses a write that the
-    // store need not keep.
-    for seed in [502_741, 502_781, 502_475] {
-        let order = Search { run: run.clone(), seed, runs: 1, goal: None, watches_inside: false, story: Vec::new() };
+    // A client can get a stale answer shortly before, and a wiped disk can lose a write that need not be kept.
+    for seed in (0..10).map(|nth| nth * 1_000) {
+        let order = Search { run: run.clone(), seed, runs: 100, goal: None, watches_inside: false, story: Vec::new() };
         let Some(Report::Found(found)) = reports(&order).pop() else { panic!("nothing was found") };
         let (recording, before) = found.replay().expect("it is one of ours");
         let mut player = Player::new(Recording::new(recording.architecture.clone(), 1));
@@ -100,10 +71,9 @@ fn the_replay_of_a_found_run_pauses_where_it_breaks_the_guarantee() {
 fn a_search_without_a_result_reports_the_number_of_runs() {
     let order =
         Search { run: run("replicated", &[]), seed: 7, runs: 5, goal: None, watches_inside: true, story: Vec::new() };
-    assert_eq!(
-        reports(&order),
-        [1, 2, 3, 4, 5].map(Report::Searching).into_iter().chain([Report::Nothing(5)]).collect::<Vec<_>>()
-    );
+    let mut reports = reports(&order);
+    assert!(matches!(reports.pop(), Some(Report::Nothing(5, _))));
+    assert_eq!(reports, [1, 2, 3, 4, 5].map(Report::Searching));
 }
 
 #[test]

@@ -4,15 +4,15 @@ mod client;
 mod messages;
 
 use std::marker::PhantomData;
-use std::sync::Arc;
 use std::time::Duration;
 
 use kvs_core::message::{Call, Message};
 use kvs_core::op::{KVSResponse as Answer, Outcome};
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::Names;
-use kvs_sim::check::{Run, catching_up_time, have_caught_up, states};
-use kvs_sim::explore::{Breach, CustomSearch, Finding, RunCheck, first_found};
+use kvs_sim::check::{RECOVERY, Run, Violation, catching_up_time, have_caught_up, states};
+use kvs_sim::explore::{Counterexample, RunCheck, Target, first_found};
+use kvs_sim::search::{Search, check_determinism};
 use kvs_sim::story::contents;
 use kvs_sim::world::{Observer, WorldEvent};
 use kvs_sim::{Input, Links, Recording, Runner};
@@ -20,10 +20,7 @@ use kvs_sim::{Input, Links, Recording, Runner};
 pub use self::client::Client;
 pub use self::messages::Messages;
 use crate::blueprint::Blueprint;
-use crate::hunt::calm::RECOVERY;
-use crate::hunt::{Search, determinism};
 use crate::smr::{Metrics, Notice};
-use crate::violation::violation;
 use crate::{Backend, Error, Failure, Guarantee, KVSServer, KVStoreSMR, NodeId, Routing, Seed, ServerStatus};
 
 const CLIENTS_MAX: u32 = 8;
@@ -73,8 +70,7 @@ impl<V> Cluster<V> {
     pub fn new<S: Backend<V>, R: Routing>(store: &KVSServer<V, S, R>, seed: Seed) -> Result<Self, Error> {
         let blueprint = store.blueprint();
         let store = blueprint.architecture(CLIENTS_MAX)?;
-        let search: Arc<dyn CustomSearch> = Arc::new(Search::new(&blueprint, &store, None)?);
-        let (mut checks, names) = (RunCheck::custom(&store, &search), Names::new(&store));
+        let (mut checks, names) = (RunCheck::for_invariants(&store), Names::new(&store));
         let (runner, notices) = (Runner::new(Recording::new(store, seed.0), &mut checks), Notices::default());
         let mut cluster = Self { blueprint, runner, checks, names, clients: Vec::new(), notices, values: PhantomData };
         cluster.check_step()?;
@@ -217,7 +213,7 @@ impl<V> Cluster<V> {
 
     /// Lets time pass until all replicas that are up have equal data.
     ///
-    /// The states of a [`Process`](crate::Process) can't be compared, so it gets five seconds.
+    /// If the servers' states need not become equal, as with a [`Process`](crate::Process), five seconds pass.
     ///
     /// # Errors
     ///
@@ -225,7 +221,8 @@ impl<V> Cluster<V> {
     /// [`Error::Failed`] if your code panics or breaks its laws or invariants.
     pub fn settle(&mut self) -> Result<(), Error> {
         const PAUSE: Span = Span::from_ms(500);
-        if self.blueprint.store.runs_process() {
+        let store = self.runner.architecture();
+        if !store.has_comparable_replicas() && !store.is_one_copy() && !store.has_views() {
             return self.run_until(self.runner.now() + RECOVERY);
         }
         let deadline = self.runner.now() + catching_up_time(self.runner.architecture());
@@ -235,7 +232,7 @@ impl<V> Cluster<V> {
                 break;
             }
         }
-        self.checks.judge(&self.runner).map_err(|breach| self.failure(breach))?;
+        self.checks.judge(&self.runner).map_err(|violation| self.failure(violation))?;
         if states(self.runner.world()) <= 1 { Ok(()) } else { Err(Error::Diverged) }
     }
 
@@ -247,14 +244,19 @@ impl<V> Cluster<V> {
     /// - [`Error::Invalid`] says that the guarantee doesn't apply to the store or can't be decided, or that no request
     ///   was answered.
     pub fn check(&self, guarantee: Guarantee) -> Result<(), Error> {
-        determinism::check(&self.runner)?;
-        let store = self.runner.architecture();
-        let search: Arc<dyn CustomSearch> = Arc::new(Search::new(&self.blueprint, store, Some(guarantee))?);
-        let mut checks = RunCheck::custom(store, &search);
+        let search = Search::new(self.runner.architecture().clone(), Target::Goal(guarantee), &["clients"]);
+        search.start().map_err(Error::Invalid)?;
+        let mut checks = RunCheck::of(Target::Goal(guarantee), self.runner.architecture(), false);
+        if let Err(why) = check_determinism(self.runner.recording(), self.runner.now()) {
+            // Only the run itself can be judged then, and no replay of it.
+            return Err(checks
+                .judge(&self.runner)
+                .map_or_else(|violation| self.failure(violation), |()| Error::Invalid(why)));
+        }
         match first_found(&mut checks, self.runner.recording(), self.runner.now()) {
-            Some(mut finding) => {
-                finding.recording.truncate(finding.at.into());
-                Err(Failure::happened(&finding, &self.blueprint))
+            Some(mut counterexample) => {
+                counterexample.recording.truncate(counterexample.at.into());
+                Err(Failure::happened(&counterexample, &self.blueprint))
             }
             None if !self.runner.history().operations().iter().any(kvs_sim::Operation::is_answered) => {
                 Err(Error::invalid("no request was answered, so there is nothing to check: send some first"))
@@ -268,7 +270,7 @@ impl<V> Cluster<V> {
 
     /// Returns an [`Error::Failed`] that tells the run so far, for a check of your own that has failed.
     pub fn fail(&self, reason: impl Into<String>) -> Error {
-        self.failure(Breach::Invariant(violation("expectation", reason.into(), &self.runner)))
+        self.failure(Violation::of_invariant("expectation", reason.into()))
     }
 
     /// Returns the simulated time since the start.
@@ -339,14 +341,15 @@ impl<V> Cluster<V> {
     }
 
     fn check_step(&mut self) -> Result<(), Error> {
-        self.checks.after_step(&self.runner).map_err(|breach| self.failure(breach))
+        self.checks.after_step(&self.runner).map_err(|violation| self.failure(violation))
     }
 
-    fn failure(&self, breach: Breach) -> Error {
-        if let Err(error) = determinism::check(&self.runner) {
-            return error;
+    fn failure(&self, violation: Violation) -> Error {
+        let found = Counterexample::new(violation, &self.runner);
+        match check_determinism(&found.recording, found.at) {
+            Ok(()) => Failure::happened(&found, &self.blueprint),
+            Err(why) => Failure::unrepeatable(&found, Seed(found.recording.seed), &why),
         }
-        Failure::happened(&Finding::new(breach, &self.runner), &self.blueprint)
     }
 }
 

@@ -5,19 +5,19 @@
 //! JSON.
 
 use std::fmt::Display;
-use std::sync::Arc;
 
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::Architecture;
 use kvs_sim::edit::PacedScript;
-use kvs_sim::explore::{Coverage, CustomSearch, Finding, RunCheck, Tally, first_found, stall_after};
+use kvs_sim::explore::{Counterexample, Tally, first_found, stall_after};
+use kvs_sim::search::Search;
 use kvs_sim::world::Moment;
 use kvs_sim::{Input, Recording, Runner, TraceHash};
 use serde::{Deserialize, Serialize};
 
-use super::{CLIENTS, Hunt};
+use crate::blueprint::Blueprint;
 use crate::guard::catch;
-use crate::{Error, Failure, Guarantee, Summary};
+use crate::{Error, Failure, Replayed, Summary};
 
 #[derive(Serialize, Deserialize)]
 struct Head {
@@ -40,20 +40,11 @@ struct SavedRun {
     tail: Tail,
 }
 
-/// Whether a run that passes has happened as it was saved; see [`Hunt::replay`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Replayed {
-    /// Each event was the same as when the run was saved.
-    AsSaved,
-    /// The run no longer happens as it was saved, so runs near it were checked, too.
-    Nearby,
-}
-
 /// How many runs are tried near one that no longer happens as it was saved.
 const NEARBY_RUNS: u64 = 300;
 
-pub(super) fn to_text(finding: &Finding, store: &Architecture) -> serde_json::Result<String> {
-    let Finding { recording, at, .. } = finding;
+pub(super) fn to_text(counterexample: &Counterexample, store: &Architecture) -> serde_json::Result<String> {
+    let Counterexample { recording, at, .. } = counterexample;
     let changes = recording.architecture.changes_since(store);
     let options = changes.map(|(option, value)| (option.name.into(), value.to_string())).collect();
     let mut text = serde_json::to_string(&Head { seed: recording.seed, until: *at, options })? + "\n";
@@ -92,41 +83,25 @@ fn trace_hash(recording: &Recording, until: Time) -> u64 {
     hash.digest()
 }
 
-pub(super) fn check(
-    text: &str,
-    hunt: &Hunt,
-    search: &Arc<dyn CustomSearch>,
-    guarantee: Option<Guarantee>,
-    checks_progress: bool,
-) -> Result<Summary, Error> {
+pub(super) fn check(text: &str, search: &Search, store: &Blueprint) -> Result<Summary, Error> {
     let invalid = |why: &dyn Display| Error::Invalid(format!("this is no saved run of this store: {why}"));
     let SavedRun { recording, until, tail } =
-        parse(text, hunt.store.architecture(CLIENTS)?).map_err(|why| invalid(&why))?;
-    let store = &recording.architecture;
-    let mut summary = Summary {
-        guarantee,
-        servers: store.servers,
-        faults: Vec::new(),
-        runs: 0,
-        undecided: 0,
-        requests: 0,
-        answered: 0,
-        served_without: None,
-        coverage: Coverage::default(),
-        replayed: Some(Replayed::AsSaved),
-    };
-    check_run(&recording, until, hunt, search, checks_progress, &mut summary)?;
-    if trace_hash(&recording, until) == tail.trace {
-        return Ok(summary);
+        parse(text, search.hunt.architecture.clone()).map_err(|why| invalid(&why))?;
+    let mut search = search.clone();
+    search.hunt.architecture = recording.architecture.clone();
+    let mut tally = Tally::default();
+    check_run(&recording, until, &search, store, &mut tally)?;
+    let is_as_saved = trace_hash(&recording, until) == tail.trace;
+    if !is_as_saved {
+        // With other latencies and timeouts, the same steps can take longer.
+        let until = until + until.since(Time::ZERO).max(Span::from_secs(1));
+        for offset in 0..NEARBY_RUNS {
+            let play = || tail.script.play(&recording.architecture, recording.seed.wrapping_add(offset), until);
+            check_run(&catch(play).map_err(|why| invalid(&why))?, until, &search, store, &mut tally)?;
+        }
     }
-
-    summary.replayed = Some(Replayed::Nearby);
-    // With other latencies and timeouts, the same steps can take longer.
-    let until = until + until.since(Time::ZERO).max(Span::from_secs(1));
-    for offset in 0..NEARBY_RUNS {
-        let play = || tail.script.play(store, recording.seed.wrapping_add(offset), until);
-        check_run(&catch(play).map_err(|why| invalid(&why))?, until, hunt, search, checks_progress, &mut summary)?;
-    }
+    let mut summary = Summary::new(&search.hunt, &tally);
+    summary.replayed = Some(if is_as_saved { Replayed::AsSaved } else { Replayed::Nearby });
     Ok(summary)
 }
 
@@ -134,31 +109,20 @@ pub(super) fn check(
 fn check_run(
     recording: &Recording,
     until: Time,
-    hunt: &Hunt,
-    search: &Arc<dyn CustomSearch>,
-    checks_progress: bool,
-    summary: &mut Summary,
+    search: &Search,
+    store: &Blueprint,
+    tally: &mut Tally,
 ) -> Result<(), Error> {
-    let mut checks = RunCheck::custom(&recording.architecture, search);
-    if let Some(mut finding) = first_found(&mut checks, recording, until) {
-        finding.recording.truncate(finding.at.into());
-        return Err(Failure::told(&finding, hunt.report(&finding, search), &hunt.store));
+    let mut checks = search.hunt.checks();
+    if let Some(mut found) = first_found(&mut checks, recording, until) {
+        found.recording.truncate(found.at.into());
+        return Err(Failure::told(&found, search.allows_moves(), store));
     }
-    let mut tally = Tally::default();
-    if checks_progress && let Some(stall) = stall_after(recording, Some(search), &mut tally) {
-        return Err(Failure::happened(&stall, &hunt.store));
+    if search.hunt.checks_progress
+        && let Some(stall) = stall_after(recording, tally)
+    {
+        return Err(Failure::happened(&stall, store));
     }
-    summary.served_without = summary.served_without.max(tally.served_without);
-    summary.runs += 1;
-    summary.undecided += u32::from(checks.is_undecided());
-    summary.faults.extend(recording.inputs().iter().filter_map(|(_, input)| input.fault()));
-    summary.faults.sort_unstable();
-    summary.faults.dedup();
-    let runner = Runner::until(recording.clone(), until);
-    summary.coverage.add(&runner, &checks);
-    for operation in runner.history().operations() {
-        summary.requests += 1;
-        summary.answered += u64::from(operation.is_answered());
-    }
+    tally.add(&Runner::until(recording.clone(), until), &checks);
     Ok(())
 }

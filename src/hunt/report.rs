@@ -3,51 +3,85 @@
 use std::path::{Path, PathBuf};
 use std::{fs, io, thread};
 
-use crate::guard::catch;
 use kvs_draw::report::to_html;
-use kvs_sim::Runner;
-use kvs_sim::explore::{Breach, Finding};
+use kvs_sim::explore::Counterexample;
+use kvs_sim::search::Search;
 use kvs_sim::story::{Report, Story};
 
-use super::{CLIENTS, replay};
+use super::replay;
 use crate::blueprint::{Blueprint, UNNAMED};
-use crate::violation::operations_text;
-use crate::{Error, Failure, NodeId, Seed, notes};
+use crate::guard::catch;
+use crate::{Error, Failure, Seed, notes};
 
 const FOLDER: &str = "target/kvs-zoo";
 
 impl Failure {
     /// Reports a run that a search has found with this seed. Its files keep it in real time, even if the report tells
     /// moves: faults at their moments still mean something when the code has changed, and single deliveries don't.
-    pub(super) fn found(
-        finding: &Finding,
-        report: Report,
-        seed: Seed,
-        varied: Option<String>,
-        store: &Blueprint,
-    ) -> Error {
-        let saved = store.architecture(CLIENTS).ok().and_then(|store| replay::to_text(finding, &store).ok());
-        Error::Failed(Box::new(Self { is_shrunk: true, varied, ..Self::new(finding, report, seed, store, saved) }))
+    pub(super) fn found(found: &Counterexample, seed: Seed, search: &Search, store: &Blueprint) -> Error {
+        let saved = replay::to_text(found, &search.hunt.architecture).ok();
+        let told = Self::new(found, search.allows_moves(), seed, store, saved);
+        Error::Failed(Box::new(Self { is_shrunk: true, varied: search.hunt.varied_in(found), ..told }))
     }
 
     /// Reports a run that no search has just found.
-    pub(super) fn told(finding: &Finding, report: Report, store: &Blueprint) -> Error {
-        Error::Failed(Box::new(Self::new(finding, report, Seed(finding.recording.seed), store, None)))
+    pub(super) fn told(found: &Counterexample, as_moves: bool, store: &Blueprint) -> Error {
+        Error::Failed(Box::new(Self::new(found, as_moves, Seed(found.recording.seed), store, None)))
     }
 
     /// Reports a run that was made by hand, as it is.
-    pub(crate) fn happened(finding: &Finding, store: &Blueprint) -> Error {
-        Self::told(finding, Report::in_full(finding), store)
+    pub(crate) fn happened(found: &Counterexample, store: &Blueprint) -> Error {
+        Self::told(found, false, store)
     }
 
-    fn new(finding: &Finding, mut report: Report, seed: Seed, store: &Blueprint, saved: Option<String>) -> Self {
-        if !store.is_built_in() || matches!(finding.breach, Breach::Invariant(_)) {
-            let reason = reason(&report.finding);
-            report.verdict = report.story.as_ref().map(|story| story.with_names(&reason)).unwrap_or(reason);
-            report.conclusion.clear();
+    /// Reports what was seen of a run that no replay can tell.
+    pub(crate) fn unrepeatable(found: &Counterexample, seed: Seed, why: &str) -> Error {
+        Error::Failed(Box::new(Self::without_steps(found, seed, why)))
+    }
+
+    fn without_steps(found: &Counterexample, seed: Seed, why: &str) -> Self {
+        Self {
+            reason: reason(found),
+            seed,
+            inputs: found.recording.inputs().len(),
+            is_shrunk: false,
+            story: format!("It comes from {seed:?}. Its steps can't be told, because {why}."),
+            varied: None,
+            saved: None,
+            notes: Vec::new(),
+            files: Ok(Vec::new()),
         }
-        let is_listed = store.is_built_in() && finding.recording.architecture.name() != UNNAMED;
-        let schedule = is_listed.then(|| finding.schedule().to_string());
+    }
+
+    fn new(
+        counterexample: &Counterexample,
+        as_moves: bool,
+        seed: Seed,
+        store: &Blueprint,
+        saved: Option<String>,
+    ) -> Self {
+        // Only a store of the catalog has a schedule, and options or relatives that the explanation can recommend.
+        let is_listed = counterexample.recording.architecture.name() != UNNAMED;
+        let is_explained = is_listed && counterexample.violation.property.guarantee().is_some();
+        let tell = |as_moves| {
+            catch(|| match (is_explained, as_moves) {
+                (true, true) => Report::reduced(counterexample),
+                (true, false) => Report::in_full(counterexample),
+                (false, _) => Report::unexplained(counterexample, as_moves),
+            })
+        };
+        // Moves lead to new states, in which a user's code may panic outside of a step.
+        let mut report = match tell(as_moves).or_else(|_| tell(false)) {
+            Ok(report) => report,
+            Err(why) => {
+                return Self::without_steps(counterexample, seed, &format!("the code that describes them {why}"));
+            }
+        };
+        if !is_explained {
+            let reason = reason(&report.counterexample);
+            report.verdict = report.story.as_ref().map(|story| story.with_names(&reason)).unwrap_or(reason);
+        }
+        let schedule = is_listed.then(|| counterexample.schedule().to_string());
         let name = format!("{}{}-{}", test_name().unwrap_or_default(), store.name, seed.0);
         let files = [("html", page(&report)), ("run", saved.clone()), ("kvs", schedule)].into_iter();
         let files = files.filter_map(|(ending, text)| Some(write(&name, ending, &text?)));
@@ -55,12 +89,12 @@ impl Failure {
             files: files.collect::<Result<_, _>>().map_err(|why| format!("can't write to {FOLDER}: {why}")),
             reason: report.verdict,
             seed,
-            inputs: finding.recording.inputs().len(),
+            inputs: counterexample.recording.inputs().len(),
             is_shrunk: false,
             varied: None,
             story: report.story.iter().map(Story::to_string).chain(report.conclusion).collect::<Vec<_>>().join("\n"),
             saved,
-            notes: notes::of(&report.finding),
+            notes: notes::of(&report.counterexample),
         }
     }
 }
@@ -78,16 +112,11 @@ fn page(report: &Report) -> Option<String> {
 }
 
 /// Says what is wrong, without knowing what the store's requests mean.
-fn reason(finding: &Finding) -> String {
-    match &finding.breach {
-        Breach::Invariant(violation) if violation.node == NodeId::OUTSIDE => violation.what.clone(),
-        Breach::Invariant(violation) => format!("{:?}: {}", violation.node, violation.what),
-        // The commands of a user's type need not be reads and writes, so the report lists those of the proof.
-        Breach::Claim(guarantee, proof) | Breach::Goal(guarantee, proof) => {
-            let runner = Runner::until(finding.recording.clone(), finding.at);
-            let operations = operations_text(proof.operations.iter().copied(), &runner);
-            format!("not {}: {}{operations}", guarantee.title().to_lowercase(), proof.what)
-        }
+fn reason(counterexample: &Counterexample) -> String {
+    if counterexample.violation.property.guarantee().is_some() {
+        counterexample.describe()
+    } else {
+        counterexample.what()
     }
 }
 

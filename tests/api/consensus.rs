@@ -107,7 +107,7 @@ impl<const BUG: u8> Process for Scripted<BUG> {
 fn violation<const BUG: u8>() -> String {
     let store = kvs_core::zoo::Architecture::without_retries(Servers::<Scripted<BUG>>::new());
     let hunt = kvs_sim::explore::Hunt { faults: kvs_core::fault::Faults::NONE, ..kvs_sim::explore::Hunt::new(store) };
-    hunt.run(1).map(|found| format!("{}: {}", found.breach.name(), found.what())).unwrap_or_default()
+    hunt.run(1).map(|found| format!("{}: {}", found.violation.name(), found.what())).unwrap_or_default()
 }
 
 #[test]

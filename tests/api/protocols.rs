@@ -145,20 +145,20 @@ fn the_search_of_the_command_and_the_page_finds_a_stall_that_is_no_list_of_moves
     let servers = Servers::<Central<KeyValue, RIGHT>>::new().surviving(Survives::AnyMinority);
     let hunt = explore::Hunt::new(kvs_core::zoo::Architecture::without_retries(servers));
     let stall = explore::shrink(&(1..=20).find_map(|seed| hunt.run(seed)).unwrap(), &mut |_| true);
-    assert_eq!((stall.breach.name(), stall.recording.inputs().len()), (explore::STALL, 2));
-    assert!(kvs_sim::moves::reduce(&stall, None).is_none());
+    assert_eq!((stall.violation.name(), stall.recording.inputs().len()), ("Progress", 2));
+    assert!(kvs_sim::moves::reduce(&stall).is_none());
 }
 
 #[test]
 fn the_search_of_the_command_and_the_page_checks_the_invariant_of_a_process() {
-    fn breach<const BUG: u8>() -> Option<&'static str> {
+    fn violation<const BUG: u8>() -> Option<&'static str> {
         let servers = Servers::<Central<KeyValue, BUG>>::new().with_invariant(Central::invariant);
         let store = kvs_core::zoo::Architecture::without_retries(servers);
         let hunt = explore::Hunt::new(store);
-        (1..=5).find_map(|seed| hunt.run(seed)).map(|finding| finding.breach.name())
+        (1..=5).find_map(|seed| hunt.run(seed)).map(|counterexample| counterexample.violation.name())
     }
-    assert_eq!(breach::<TWO_LEADERS>(), Some("process"));
-    assert_ne!(breach::<RIGHT>(), Some("process"));
+    assert_eq!(violation::<TWO_LEADERS>(), Some("process"));
+    assert_ne!(violation::<RIGHT>(), Some("process"));
 }
 
 #[test]

@@ -8,7 +8,8 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use kvs_core::zoo::Architecture;
 use kvs_interpreter::{PANIC, line_in, listing};
-use kvs_sim::explore::{Breach, Hunt, RandomRun, first_breach};
+use kvs_sim::check::Violation;
+use kvs_sim::explore::{Hunt, RandomRun, first_violation};
 use kvs_sim::{Recording, TraceHash};
 use kvs_zoo::{Store, Time};
 
@@ -20,13 +21,13 @@ thread_local!(static MUTANT: Cell<Option<usize>> = const { Cell::new(None) });
 include!(concat!(env!("OUT_DIR"), "/schemata.rs"));
 
 /// Returns the hash of all events of a random run, and what it breaks.
-fn run(store: &Architecture, seed: u64) -> (u64, Option<Breach>) {
+fn run(store: &Architecture, seed: u64) -> (u64, Option<Violation>) {
     let (hunt, mut hash) = (Hunt { watches_inside: true, ..Hunt::new(store.clone()) }, TraceHash::default());
-    let breach = RandomRun::new(&hunt, seed, &mut hash).faults().err();
-    (hash.digest(), breach)
+    let violation = RandomRun::new(&hunt, seed, &mut hash).faults().err();
+    (hash.digest(), violation)
 }
 
-fn assert_same(one: &(u64, Option<Breach>), other: &(u64, Option<Breach>), case: &str) {
+fn assert_same(one: &(u64, Option<Violation>), other: &(u64, Option<Violation>), case: &str) {
     assert_eq!(format!("{one:?}"), format!("{other:?}"), "{case}");
 }
 
@@ -39,11 +40,8 @@ fn edited(name: &str, edit: impl FnOnce(&mut String)) -> Architecture {
 }
 
 /// Returns the sentence about a panic of a text.
-fn panic_of(breach: Option<&Breach>) -> Option<&str> {
-    match breach? {
-        Breach::Invariant(violation) if violation.id == PANIC => Some(&violation.what),
-        _ => None,
-    }
+fn panic_of(violation: Option<&Violation>) -> Option<&str> {
+    Some(&violation.filter(|violation| violation.name() == PANIC)?.what)
 }
 
 #[test]
@@ -115,8 +113,8 @@ fn a_step_that_would_panic_or_hang_fails_the_run_at_its_line() {
         ("let _: Option<bool> = cx.load();", "saved with another type"),
         ("loop { cx.cancel_timer(Timer::Election) }", "floods"),
     ] {
-        let (_, breach) = run(&raft_with(&[(LINE, code)]), 1);
-        let sentence = panic_of(breach.as_ref()).unwrap();
+        let (_, violation) = run(&raft_with(&[(LINE, code)]), 1);
+        let sentence = panic_of(violation.as_ref()).unwrap();
         assert!(sentence.contains(words), "{sentence}");
         assert_eq!(line_in(sentence), u32::try_from(line).ok(), "{sentence}");
     }
@@ -124,8 +122,9 @@ fn a_step_that_would_panic_or_hang_fails_the_run_at_its_line() {
     for change in
         [(LINE, "cx.set_timer(Timer::Heartbeat, Span::ZERO);"), ("self.try_commit(length, cx);", "self.replicate(cx);")]
     {
-        let finding = first_breach(&Recording::new(raft_with(&[change]), 1), Time::from_us(10_000_000), true).unwrap();
-        assert!(panic_of(Some(&finding.breach)).unwrap().contains("floods"));
+        let counterexample =
+            first_violation(&Recording::new(raft_with(&[change]), 1), Time::from_us(10_000_000), true).unwrap();
+        assert!(panic_of(Some(&counterexample.violation)).unwrap().contains("floods"));
     }
 }
 
@@ -139,7 +138,7 @@ fn new_fields_and_messages_leave_the_checks_in_force() {
     ]);
     assert!((0..5).all(|seed| run(&store, seed).1.is_none()));
     store.set("majority-elects", "off").unwrap();
-    assert!((0..100).any(|seed| run(&store, seed).1.is_some_and(|breach| breach.name() == "election safety")));
+    assert!((0..100).any(|seed| run(&store, seed).1.is_some_and(|violation| violation.name() == "election safety")));
 }
 
 #[test]

@@ -68,7 +68,7 @@ fn invariants_see_more_than_clients() {
 #[ignore = "slow: the second tier runs it"]
 fn the_next_release_passes() {
     let summary = hunt(&v0_5::server()).runs(100).check(Guarantee::Linearizability).unwrap();
-    insta::assert_snapshot!(summary.to_string().replace(" (", "\n(").replace("); ", ");\n"));
+    insta::assert_snapshot!(summary);
 }
 
 #[test]
@@ -76,9 +76,9 @@ fn the_next_release_passes() {
 fn a_longer_search_breaks_the_next_release() {
     let [_, store] = stores().unwrap();
     let search = explore::Hunt::new(store.architecture());
-    let (breach, _) =
+    let found =
         crate::known_seed::find_from("noraft 0.5", 1_279, 1_001..=4_000, |seed| search.tiny_runs(seed)).unwrap();
-    assert_eq!(breach.name(), "state machine safety");
+    assert_eq!(found.violation.name(), "state machine safety");
 }
 
 /// The exercise: if the leader has repaired the log of the server that was cut off, its crash does no harm.

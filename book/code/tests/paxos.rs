@@ -32,12 +32,12 @@ fn the_most_frequent_value_passes_with_three_servers() {
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn tiny_runs_find_an_acceptor_that_goes_back_to_a_lower_ballot() {
-    use kvs_sim::explore::{Hunt, first_breach};
+    use kvs_sim::explore::{Hunt, first_violation};
     let mut store = kvs_book::paxos::store().unwrap().architecture();
     store.set("accepting-promises", "off").unwrap();
     let search = Hunt::new(store);
-    let (breach, run) =
+    let found =
         crate::known_seed::find_from("accepting-promises", 399, 1..=1_000, |seed| search.tiny_runs(seed)).unwrap();
     // The run may have gone on from the states of others, but its recording is complete.
-    assert_eq!(first_breach(run.recording(), run.now(), true).unwrap().breach, breach);
+    assert_eq!(first_violation(&found.recording, found.at, true).unwrap().violation, found.violation);
 }

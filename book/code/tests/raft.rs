@@ -35,11 +35,11 @@ fn the_search_of_the_page_finds_each_missing_rule() {
         let mut store = store().unwrap().architecture();
         store.set(rule.name, "off").unwrap();
         let search = explore::Hunt::new(store);
-        let found = (1..=500).find_map(|seed| search.run(seed)).map(|found| found.breach.name());
+        let found = (1..=500).find_map(|seed| search.run(seed)).map(|found| found.violation.name());
         assert!(found.is_some_and(|name| CHECKS.contains(&name)), "{}: {found:?}", rule.name);
     }
     let search = explore::Hunt::new(store().unwrap().architecture());
-    assert_eq!((1..=200).find_map(|seed| search.run(seed)).map(|found| found.breach), None);
+    assert_eq!((1..=200).find_map(|seed| search.run(seed)).map(|found| found.violation), None);
 }
 
 #[test]

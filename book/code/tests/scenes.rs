@@ -16,7 +16,7 @@ use std::fs;
 use std::path::Path;
 
 use kvs_draw::scene::{Moments, Picture, Script, Still};
-use kvs_sim::explore::{Hunt, RandomRun, STALL};
+use kvs_sim::explore::{Hunt, RandomRun};
 use kvs_sim::puzzle::Turn;
 use kvs_sim::schedule::Schedule;
 use kvs_sim::{Recording, Runner};
@@ -114,11 +114,11 @@ impl Reader {
         let trial = self.trial();
         match (trial.outcome(), trial.failure()) {
             (Some(Outcome::Nothing(..)), None) if should_pass => Ok(()),
-            (outcome, Some(failure)) if should_pass => Err(format!("{what} fails, {outcome:?}: {}", failure.what)),
-            (outcome, Some(failure)) => {
+            (outcome, Some((failure, _))) if should_pass => Err(format!("{what} fails, {outcome:?}: {}", failure.what)),
+            (outcome, Some((failure, sheet))) => {
                 println!("{what}: {outcome:?} breaks {}: {}", failure.name, failure.what);
-                failure.sheet.captions().0.iter().for_each(|caption| println!("    {caption}"));
-                if failure.sheet.attempt().is_some_and(|attempt| !attempt.is_won()) {
+                sheet.captions().0.iter().for_each(|caption| println!("    {caption}"));
+                if sheet.attempt().is_some_and(|attempt| !attempt.is_won()) {
                     return Err(format!("the moves of the failure of {what} break nothing"));
                 }
                 Ok(())
@@ -144,7 +144,7 @@ fn check_listing(name: &str, text: &str) -> Checked {
     reader.search(TrialStep::Search, name, if should_pass { effort(30, RUNS) } else { RUNS_TO_FAIL });
     reader.check_verdict(name, should_pass)?;
     match (comment(text, "# breaks:"), reader.trial().failure()) {
-        (Some(expected), Some(found)) if expected != found.name => {
+        (Some(expected), Some((found, _))) if expected != found.name => {
             Err(format!("the search breaks something else: {}", found.name))
         }
         _ => Ok(()),
@@ -262,7 +262,7 @@ fn code_that_refuses_too_much_stalls() {
         reader.search(TrialStep::Search, name, RUNS);
         reader.check_verdict(name, false).unwrap();
         // A shard that no server takes is also lost.
-        assert!(reader.trial().failure().unwrap().name == STALL || name == "shards/twice", "{name}");
+        assert!(reader.trial().failure().unwrap().0.name == "Progress" || name == "shards/twice", "{name}");
     }
 }
 
@@ -338,7 +338,7 @@ fn a_failure_is_a_solved_puzzle_and_a_switch_reaches_the_scenes_own() {
     let name = "raft/who_may_lead";
     let mut reader = open(&text_of(name));
     reader.search(TrialStep::Search, name, RUNS_TO_FAIL);
-    let failure = &reader.trial().failure().expect("a failure").sheet;
+    let (_, failure) = reader.trial().failure().expect("a failure");
     let (captions, _) = failure.captions();
     assert!((8..=16).contains(&captions.len()), "{captions:#?}");
     assert!(captions.iter().all(|caption| !caption.contains("x=")), "it is in the chapter's words: {captions:#?}");

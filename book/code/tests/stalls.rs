@@ -3,7 +3,7 @@
 use std::cell::Cell;
 use std::collections::BTreeSet;
 
-use kvs_sim::explore::{self, Finding, STALL};
+use kvs_sim::explore::{self, Counterexample};
 use kvs_zoo::prelude::*;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -192,7 +192,7 @@ fn store() -> KVSServer<KeyValue, Servers<Server>, Leader> {
 }
 
 /// Returns the first failure in as many runs as a hunt has by default.
-fn search(mistake: Option<Mistake>) -> Option<Finding> {
+fn search(mistake: Option<Mistake>) -> Option<Counterexample> {
     PLANTED.set(mistake);
     let hunt = explore::Hunt::new(store().into_store(StoreInfo::named("stalling")).unwrap().architecture());
     (1..=500).find_map(|seed| hunt.run(seed))
@@ -210,7 +210,7 @@ fn each_mistake_is_found_as_a_stall() {
         (Mistake::NeverSendsEarlierEntries, "× `Mismatch`"),
     ] {
         let found = search(Some(mistake)).unwrap_or_else(|| panic!("{mistake:?} passes"));
-        assert!(found.breach.name() == STALL && found.what().contains(words), "{mistake:?}: {}", found.what());
+        assert!(found.violation.name() == "Progress" && found.what().contains(words), "{mistake:?}: {}", found.what());
     }
     assert_eq!(search(None).map(|found| found.what()), None);
 }
@@ -219,7 +219,7 @@ fn each_mistake_is_found_as_a_stall() {
 #[ignore = "slow: the second tier runs it"]
 fn the_report_of_a_stall_is_short_and_shows_what_repeats() {
     PLANTED.set(Some(Mistake::RefusesAnyShorterLog));
-    let error = hunt(&store()).runs(50).check(Guarantee::Linearizability).unwrap_err();
+    let error = hunt(&store()).threads(1).runs(50).check(Guarantee::Linearizability).unwrap_err();
     assert!(error.failure().unwrap().inputs() <= 8, "{error}");
     insta::assert_snapshot!(error.failure().unwrap().reason());
 }

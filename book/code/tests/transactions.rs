@@ -20,7 +20,7 @@ fn the_search_of_the_page_finds_each_missing_rule() {
         let mut store = store().unwrap().architecture();
         store.set(rule.name, "off").unwrap();
         let search = explore::Hunt::new(store);
-        let found = (1..=1_000).find_map(|seed| Some((seed, search.run(seed)?.breach)));
+        let found = (1..=1_000).find_map(|seed| Some((seed, search.run(seed)?.violation)));
         println!("{}: {found:?}", rule.name);
         assert!(found.is_some(), "{}", rule.name);
     }

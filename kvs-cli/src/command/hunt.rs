@@ -1,23 +1,19 @@
 //! `kvs hunt`: searches for a run that breaks a guarantee.
-//!
-//! The result does not depend on the number of threads: it is always the violation with the lowest seed.
 
 use std::io::{IsTerminal, stdout};
 use std::num::NonZeroUsize;
-use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, PoisonError};
-use std::thread;
+use std::time::Duration;
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::value_parser;
 use kvs_core::fault::{Fault, Faults};
-use kvs_core::guard;
 use kvs_core::message::{Call, Traffic};
 use kvs_core::process::NodeId;
-use kvs_core::zoo::{Architecture, Guarantee};
+use kvs_core::zoo::{Architecture, Claim, Guarantee};
 use kvs_sim::explore::exhaustive::{Bounds, explore};
-use kvs_sim::explore::{Finding, Hunt, RequestMix, Tally, setting, shrink};
+use kvs_sim::explore::{Counterexample, RequestMix, Target, shrink};
 use kvs_sim::schedule::{Line, Schedule, Statement};
+use kvs_sim::search::{Limits, Progress, Search, Summary, Verdict, parse_time, setting};
 use kvs_sim::story::Report;
 use serde_json::{Value, json};
 
@@ -34,7 +30,10 @@ Examples:
   kvs hunt local dedupe=off > found.kvs               what breaks without this rule?
   kvs hunt found.kvs --exhaustive --duplicates 1      try every order of the messages
 
-Exits with 1 if it finds a violation.";
+KVS_HUNT_RUNS, KVS_HUNT_TIME, KVS_HUNT_SEED and KVS_HUNT_THREADS replace the defaults of their options.
+The result is the same with any number of threads. Exits with 1 if it finds a violation.";
+
+const DEFAULT_RUNS: u32 = 10_000;
 
 /// Search random runs for one that breaks a guarantee, and shrink it
 #[derive(clap::Args)]
@@ -57,17 +56,19 @@ pub(super) struct Arguments {
 #[derive(clap::Args)]
 #[group(conflicts_with = "exhaustive")]
 struct RandomRuns {
-    /// Check only this guarantee, such as linearizable or durable, whether or not the store gives it [default: all that
-    /// it gives, and its invariants]
+    /// Check this guarantee, such as linearizable or durable, whether or not the store gives it [default: all that
+    /// it gives]
     #[arg(long, value_name = "NAME", value_parser = parse_guarantee)]
     guarantee: Option<Guarantee>,
-    /// The number of runs
-    #[arg(long, value_name = "N", default_value_t = 10_000)]
-    #[arg(value_parser = value_parser!(u64).range(1..))]
-    runs: u64,
-    /// The seed of the first run; each further one adds 1
-    #[arg(long, value_name = "N", default_value_t = 1)]
-    seed: u64,
+    /// The number of runs [default: 10000, unless --time is given]
+    #[arg(long, value_name = "N", value_parser = value_parser!(u32).range(1..))]
+    runs: Option<u32>,
+    /// How long to search, such as 30s, 10min or 8h
+    #[arg(long, value_parser = |text: &str| parse_time(text).ok_or("expected a time such as 30s, 10min or 8h"))]
+    time: Option<Duration>,
+    /// The seed of the first run; each further one adds 1 [default: 1]
+    #[arg(long, value_name = "N")]
+    seed: Option<u64>,
     /// The number of threads [default: one for each core]
     #[arg(long, value_name = "N", value_parser = value_parser!(u16).range(1..=1_024).map(usize::from))]
     threads: Option<usize>,
@@ -86,11 +87,10 @@ struct RandomRuns {
     /// The percentage of reads among the operations
     #[arg(long, value_name = "N%", default_value_t = RequestMix::default().reads_percent, value_parser = parse_percent)]
     reads: u32,
-    /// The percentage of deletes among the writes
-    #[arg(long, value_name = "N%", default_value_t = RequestMix::default().deletes_percent)]
-    #[arg(value_parser = parse_percent)]
-    deletes: u32,
-    /// Don't check that the store recovers after the faults. Use it if timeouts are shorter than the latency
+    /// The percentage of deletes among the writes [default: 25% if the store takes them]
+    #[arg(long, value_name = "N%", value_parser = parse_percent)]
+    deletes: Option<u32>,
+    /// Don't check that the store makes progress after the faults. Use it if timeouts are shorter than the latency
     #[arg(long)]
     safety_only: bool,
     /// Check only the guarantees to clients, not the internal invariants
@@ -124,46 +124,70 @@ struct EveryOrder {
 impl Arguments {
     pub(super) fn execute(self, format: Format) -> Result<Status> {
         let (architecture, calls) = self.target()?;
-        let hunt = self.with_varied_options(self.random.hunt(architecture.clone()));
-        let (found, mut summary) = match self.exhaustive.exhaustive {
-            true => self.exhaustive.search(&architecture, &calls)?,
-            false => self.random.search(&hunt)?,
+        let (verdict, search, mut summary) = if self.exhaustive.exhaustive {
+            let search = Search::new(architecture.clone(), Target::Claims, &[]);
+            search.start().map_err(|why| error(format!("{why} (--guarantee NAME, without --exhaustive)")))?;
+            let (found, summary) = self.exhaustive.search(&architecture, &calls)?;
+            (found.map(|found| (if self.keep { found } else { shrink(&found, &mut |_| true) }, None)), search, summary)
+        } else {
+            let search = self.search(architecture);
+            let (found, summary) = self.random.run(&search)?;
+            (found, search, summary)
         };
-        let found = found.map(|found| if self.keep { found } else { shrink_finding(&found) });
-        let tell = |found| {
-            let mut report = if self.keep { Report::of_run(found) } else { Report::reduced(found, None) };
-            report.conclusion.extend(hunt.varied_in(found));
-            report
-        };
-        match (format, &found) {
-            (Format::Json, _) => {
-                summary["violation"] = json!(found.as_ref().map(|found| {
-                    let (explanation, schedule) = (tell(found).to_string(), found.schedule().to_string());
-                    json!({ "name": found.breach.name(), "explanation": explanation, "schedule": schedule })
-                }));
+        let Some((found, nondeterminism)) = verdict else {
+            if format == Format::Json {
+                summary["violation"] = Value::Null;
                 say!("{summary}")?;
             }
-            (Format::Text, Some(found)) => {
-                let report = tell(found);
-                let told = Report { verdict: paint(BAD, &report.verdict), ..report }.to_string().replace('\n', "\n# ");
-                print(format_args!("# {told}\n#\n# In real time, it fails at {}:\n{}", found.at, found.schedule()))?;
-                if stdout().is_terminal() {
-                    log("To watch this run, add `> found.kvs` to the command, and then run `kvs run found.kvs`.");
-                }
+            return Ok(Status::Success);
+        };
+        let told = match nondeterminism {
+            Some(why) => format!("{}\nThe run may not repeat, because {why}.", found.describe()),
+            None => self.report(&found, &search).to_string(),
+        };
+        if format == Format::Json {
+            let (name, inputs) = (found.violation.name(), found.recording.inputs().len());
+            let schedule = found.schedule().to_string();
+            summary["violation"] = json!({ "name": name, "inputs": inputs, "explanation": told, "schedule": schedule });
+            say!("{summary}")?;
+        } else {
+            let (headline, rest) = told.split_at(told.find('\n').unwrap_or(told.len()));
+            let told = paint(BAD, headline) + &rest.replace('\n', "\n# ");
+            print(format_args!("# {told}\n#\n# In real time, it fails at {}:\n{}", found.at, found.schedule()))?;
+            if stdout().is_terminal() {
+                log("To watch this run, add `> found.kvs` to the command, and then run `kvs run found.kvs`.");
             }
-            (Format::Text, None) => {}
         }
-        Ok(Status::success_if(found.is_none()))
+        Ok(Status::Failure)
+    }
+
+    fn report(&self, found: &Counterexample, search: &Search) -> Report {
+        let mut report = match (self.keep, search.allows_moves()) {
+            (true, _) => Report::of_run(found),
+            (false, true) => Report::reduced(found),
+            (false, false) => Report::in_full(found),
+        };
+        report.conclusion.extend(search.hunt.varied_in(found));
+        report
     }
 
     fn names_schedule(&self) -> bool {
         self.store == "-" || self.store.contains(['.', '/'])
     }
 
-    /// Lets a search vary the options that the command doesn't set. A schedule fixes all of them.
-    fn with_varied_options(&self, hunt: Hunt) -> Hunt {
+    fn search(&self, store: Architecture) -> Search {
+        let RandomRuns { guarantee, moves, keys, reads, deletes, .. } = self.random;
         let set_by_user: Vec<&str> = self.options.iter().filter_map(|option| option.split('=').next()).collect();
-        if self.names_schedule() { hunt } else { hunt.varying_all_but(&set_by_user) }
+        let mut search = Search::new(store, guarantee.into(), &set_by_user);
+        let hunt = &mut search.hunt;
+        if let Some(names) = &self.random.faults {
+            hunt.faults =
+                Faults::INJECTABLE.iter().filter(|fault| names.iter().any(|name| name == fault.name())).collect();
+        }
+        let deletes_percent = deletes.unwrap_or(hunt.workload.deletes_percent);
+        hunt.workload = RequestMix { moves, keys, reads_percent: reads, deletes_percent };
+        (hunt.watches_inside, hunt.checks_progress) = (!self.random.claims_only, !self.random.safety_only);
+        Search { runs: DEFAULT_RUNS, shrinks: !self.keep, ..search }
     }
 
     /// Returns the store, and the requests of its schedule if it has one.
@@ -176,91 +200,70 @@ impl Arguments {
     }
 }
 
+/// A run that fails, with the reason if it doesn't repeat.
+type Found = (Counterexample, Option<String>);
+
 impl RandomRuns {
     /// Returns the violation with the lowest seed, and a summary for `--json`.
-    fn search(&self, hunt: &Hunt) -> Result<(Option<Finding>, Value)> {
-        hunt.check_target().map_err(|why| error(format!("{why} (--guarantee NAME)")))?;
-        let too_high = || error(format!("--seed plus --runs must be at most {}: choose a lower seed", u64::MAX));
-        let lowest_seed = AtomicU64::new(self.seed.checked_add(self.runs).ok_or_else(too_high)?);
-        let bar = progress(self.runs, "{wide_bar} {human_pos} of {human_len} runs, {eta} left");
-        let (next, lowest) = (AtomicU64::new(0), Mutex::new(None::<(u64, Finding)>));
-        let work = || {
-            let mut tally = Tally::default();
-            loop {
-                let seed = self.seed.saturating_add(next.fetch_add(1, Ordering::Relaxed));
-                // Later seeds no longer matter after a finding, but all earlier ones must finish.
-                if seed >= lowest_seed.load(Ordering::Relaxed) {
-                    return tally;
-                }
-                guard::SEED.set(Some(seed));
-                let Some(finding) = hunt.run_counted(seed, &mut tally) else {
-                    bar.inc(1);
-                    continue;
-                };
-                let mut lowest = lowest.lock().unwrap_or_else(PoisonError::into_inner);
-                if lowest.as_ref().is_none_or(|(known, _)| seed < *known) {
-                    *lowest = Some((seed, finding));
-                    lowest_seed.fetch_min(seed, Ordering::Relaxed);
-                }
+    fn run(&self, search: &Search) -> Result<(Option<Found>, Value)> {
+        search.start().map_err(|why| error(format!("{why} (--guarantee NAME)")))?;
+        let Self { seed, runs, time, .. } = *self;
+        let given = Limits { seed, runs, time, threads: self.threads.and_then(NonZeroUsize::new) };
+        let limits = given.or(Limits::from_environment().map_err(error)?);
+        let bar = match limits.time {
+            Some(_) => progress(0, "{spinner} {human_pos} runs in {elapsed} {msg}"),
+            None => {
+                progress(limits.runs.unwrap_or(search.runs).into(), "{wide_bar} {human_pos} of {human_len} runs {msg}")
             }
         };
-        let threads = self.threads.unwrap_or_else(|| thread::available_parallelism().map_or(1, NonZeroUsize::get));
-        let all = Mutex::new(Tally::default());
-        let count = || {
-            let tally = work();
-            all.lock().unwrap_or_else(PoisonError::into_inner).merge(&tally);
-        };
-        thread::scope(|scope| (0..threads).for_each(|_| drop(scope.spawn(count))));
-        let tally = all.into_inner().unwrap_or_else(PoisonError::into_inner);
+        let verdict = search.run_on_threads(limits, &mut |progress| match progress {
+            Progress::Searching(runs) => bar.set_position(runs.into()),
+            Progress::Shrinking(.., shrinking) => {
+                bar.set_message(format!("shrinking: {} inputs left", shrinking.inputs))
+            }
+        });
         let took = bar.elapsed();
         drop(bar);
-        let (seed, found) = lowest.into_inner().unwrap_or_else(PoisonError::into_inner).unzip();
-        let (done, verdict) = match seed {
-            Some(seed) => (seed - self.seed + 1, format!("violation found with seed {seed}")),
-            None => {
-                let hint = "look at --reads, --safety-only and the options of the store";
-                tally.check().map_err(|why| error(format!("{why}: {hint}")))?;
-                if self.faults.is_some() {
-                    tally.check_faults(hunt.faults).map_err(|why| error(format!("--faults: {why}")))?;
-                }
-                let Tally { answered, requests, undecided, .. } = tally;
-                let undecided = if undecided > 0 { format!("; {undecided} runs undecided") } else { String::new() };
-                let tested = format!("{}; {answered} of {requests} requests answered{undecided}", hunt.setting());
-                let lines = [vec![format!("none broke {}", hunt.target()), tested], tally.coverage.clauses()].concat();
-                (self.runs, lines.join("\n"))
+        match verdict {
+            Verdict::Invalid(why) => Err(error(why)),
+            Verdict::Failed { counterexample, seed, runs, nondeterminism } => {
+                log(format_args!("run {runs} fails; after {took:.1?}, the smallest violation comes from seed {seed}"));
+                Ok((Some((*counterexample, nondeterminism)), json!({ "runs": runs, "seed": seed })))
             }
-        };
-        let per_second = done as f64 / took.as_secs_f64().max(1e-3);
-        let s = if done == 1 { "" } else { "s" };
-        log(format_args!("{done} run{s} in {took:.1?}, {per_second:.0} a second: {verdict}"));
-        let summary = json!({
-            "runs": done, "undecided": tally.undecided, "seed": seed, "setting": hunt.setting(),
-            "target": hunt.target(),
-        });
-        Ok((found, summary))
-    }
-
-    fn hunt(&self, mut architecture: Architecture) -> Hunt {
-        guard::protect(&mut architecture);
-        let mut hunt = Hunt::new(architecture);
-        if let Some(names) = &self.faults {
-            hunt.faults =
-                Faults::INJECTABLE.iter().filter(|fault| names.iter().any(|name| name == fault.name())).collect();
-        }
-        let Self { moves, keys, reads: reads_percent, deletes: deletes_percent, .. } = *self;
-        Hunt {
-            workload: RequestMix { moves, keys, reads_percent, deletes_percent },
-            goal: self.guarantee,
-            watches_inside: !self.claims_only,
-            judges_liveness: !self.safety_only,
-            ..hunt
+            Verdict::Passed(summary) => {
+                if self.faults.is_some() {
+                    check_faults(&summary, search.hunt.faults)?;
+                }
+                let per_second = f64::from(summary.runs) / took.as_secs_f64().max(1e-3);
+                log(format_args!("{summary}\n  that took {took:.1?}: {per_second:.0} runs a second"));
+                let untested: Vec<&str> = summary.untested.iter().map(|untested| untested.what).collect();
+                let json = json!({
+                    "runs": summary.runs, "undecided": summary.undecided, "seed": null, "setting": summary.setting(),
+                    "checked": summary.checked(), "untested": untested,
+                });
+                Ok((None, json))
+            }
         }
     }
 }
 
+/// Checks that the runs had the faults that a user has asked for by name. Some can't hit every store.
+fn check_faults(summary: &Summary, faults: Faults) -> Result<()> {
+    let Some(missing) = faults.iter().find(|fault| !summary.faults.contains(fault)) else { return Ok(()) };
+    let need = match missing {
+        Fault::FlippedBit | Fault::DamagedFile => "a store that writes to its disk, and ",
+        Fault::EarlyTimer => "a store that has timers, and ",
+        Fault::Resharding => "a store whose servers can join and leave, and ",
+        Fault::PartialView => "resharding, and ",
+        Fault::Partition => "several servers, and ",
+        _ => "",
+    };
+    Err(error(format!("--faults: no run had {missing}, so that was not tested: it needs {need}enough runs")))
+}
+
 impl EveryOrder {
     /// Returns the first violation, and a summary for `--json`.
-    fn search(&self, architecture: &Architecture, calls: &[(NodeId, Call)]) -> Result<(Option<Finding>, Value)> {
+    fn search(&self, architecture: &Architecture, calls: &[(NodeId, Call)]) -> Result<(Option<Counterexample>, Value)> {
         if architecture.properties().lacks_clone {
             return Err(error("--exhaustive must clone the process: use `Servers::new` or `Servers::with_clone`"));
         }
@@ -268,8 +271,6 @@ impl EveryOrder {
         if writes == 0 {
             return Err(error("--exhaustive needs a schedule FILE.kvs with at least one write, such as `put x=1`"));
         }
-        let hunt = Hunt::new(architecture.clone());
-        hunt.check_target().map_err(|why| error(format!("{why} (--guarantee NAME, without --exhaustive)")))?;
         let Self { drops, duplicates, crashes, timers, states, .. } = *self;
         let bounds = Bounds { drops, duplicates, crashes, timers, states };
         let bar = progress(states, "{spinner} {human_pos} states");
@@ -286,7 +287,9 @@ impl EveryOrder {
         let faults = [("drops", drops), ("duplicates", duplicates), ("crashes", crashes), ("timers", timers)];
         let faults =
             faults.into_iter().filter(|(_, most)| *most > 0).map(|(name, most)| format!("{name} up to {most}"));
-        let (setting, target) = (setting(architecture.servers, &faults.collect::<Vec<_>>()), hunt.target());
+        let setting = setting(architecture.servers, &faults.collect::<Vec<_>>());
+        let claims: Vec<String> = architecture.own_claims().iter().map(Claim::title).collect();
+        let checked = [claims, vec!["invariants".into()]].concat().join(", ");
         let result = match (&explored.found, explored.is_complete) {
             (Some(_), _) if explored.is_nearest => "found a violation on one of the shortest paths",
             (Some(_), _) => "found a violation",
@@ -296,14 +299,14 @@ impl EveryOrder {
         let (states, steps, deepest) = (explored.states, explored.steps, explored.deepest);
         log(format_args!("{states} distinct states, {steps} transitions, at most {deepest} steps deep: {result}"));
         if explored.found.is_none() {
-            log(format_args!("{setting}; none of the states broke {target}"));
+            log(format_args!("{setting}; checked: {checked}"));
             if writes == calls.len() {
                 log("The schedule has no read, so no wrong read could be found: add one, such as `get x`.");
             }
         }
         let summary = json!({
             "states": states, "transitions": steps, "is_complete": explored.is_complete, "setting": setting,
-            "target": target,
+            "checked": checked,
         });
         Ok((explored.found, summary))
     }
@@ -331,17 +334,4 @@ fn calls(schedule: &Schedule) -> Vec<(NodeId, Call)> {
         _ => None,
     };
     schedule.lines.iter().filter_map(call).collect()
-}
-
-fn shrink_finding(found: &Finding) -> Finding {
-    let bar = progress(0, "{spinner} shrinking: {pos} attempts, {msg}");
-    let small = shrink(found, &mut |progress| {
-        bar.set_position(progress.tried);
-        bar.set_message(format!("{} inputs left", progress.inputs));
-        true
-    });
-    drop(bar);
-    let inputs = |finding: &Finding| finding.recording.inputs().len();
-    log(format_args!("shrunk the run from {} requests and faults to {}", inputs(found), inputs(&small)));
-    small
 }

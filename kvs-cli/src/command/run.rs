@@ -8,7 +8,7 @@ use kvs_core::time::Time;
 use kvs_core::zoo::Architecture;
 use kvs_sim::check::explain::Experiment;
 use kvs_sim::check::{Anomaly, LiveCheck, play};
-use kvs_sim::explore::{Finding, RunCheck, first_found, shrink_anomaly, verify};
+use kvs_sim::explore::{Counterexample, RunCheck, first_found, shrink_anomaly, verify};
 use kvs_sim::schedule::{Schedule, ScheduleOutcome, Words};
 use kvs_sim::story::Report;
 use kvs_sim::{Runner, Trace, describe, export};
@@ -124,7 +124,7 @@ impl Arguments {
                 false => say!("{}  {text}", paint(DIM, format_args!("{:>12}", Time::from_us(at_us).to_string())))?,
             }
         }
-        findings(&outcome).iter().try_for_each(|finding| finding.print(name))?;
+        findings(&outcome).iter().try_for_each(|counterexample| counterexample.print(name))?;
         match &outcome.failure {
             None => say!("{name}: {}; ended at {}", paint(GOOD, "all expectations hold"), outcome.end)?,
             Some(failure) => say!("{name}: {}", paint(BAD, failure))?,
@@ -186,13 +186,13 @@ impl Explained {
     fn new(kind: &'static str, report: &Report) -> Self {
         let lines = |report: &Report| report.to_string().lines().map(String::from).collect();
         let fixed = report.remedy.as_ref().map(|remedy| &remedy.experiment);
-        let small = match (&report.story, report.finding.anomaly()) {
-            (None, Some(anomaly)) => shrink_anomaly(&report.finding.recording, &anomaly),
+        let small = match (&report.story, report.counterexample.anomaly()) {
+            (None, Some(anomaly)) => shrink_anomaly(&report.counterexample.recording, &anomaly),
             _ => None,
         };
         Self {
             kind,
-            at_us: report.finding.at.as_us(),
+            at_us: report.counterexample.at.as_us(),
             sentences: lines(report),
             prevented_by: fixed.map(|fixed| store_words(&fixed.recording.architecture)),
             replay: fixed
@@ -232,7 +232,7 @@ fn findings(outcome: &ScheduleOutcome) -> Vec<Explained> {
     let _spinner = progress(0, "{spinner} checking the guarantees, {elapsed}");
     let mut check = RunCheck::new(&outcome.recording.architecture, true);
     let violation = first_found(&mut check, &outcome.recording, outcome.end);
-    let explained = violation.as_ref().and_then(Finding::anomaly).map(|anomaly| anomaly.subject);
+    let explained = violation.as_ref().and_then(Counterexample::anomaly).map(|anomaly| anomaly.subject);
     let mut findings = Vec::from_iter(violation.iter().map(|found| Explained::new(VIOLATION, &Report::of_run(found))));
     if let Some(anomaly) = first_anomaly(outcome).filter(|anomaly| Some(anomaly.subject) != explained) {
         findings.push(Explained::new(ANOMALY, &Report::of_anomaly(&outcome.recording, &anomaly)));
@@ -242,7 +242,7 @@ fn findings(outcome: &ScheduleOutcome) -> Vec<Explained> {
         let sentence = format!("No violation was found, but the search ran out of steps for: {}.", open.join(", "));
         findings.push(Explained::undecided(outcome.end, sentence));
     }
-    findings.sort_by_key(|finding| finding.at_us);
+    findings.sort_by_key(|counterexample| counterexample.at_us);
     findings
 }
 

@@ -10,7 +10,8 @@ use kvs_core::options::OptionSpec;
 use kvs_core::stores::versioned;
 use kvs_core::time::Span;
 use kvs_core::zoo::Kind;
-use kvs_sim::explore::{setting, shrink};
+use kvs_sim::explore::shrink;
+use kvs_sim::search::setting;
 use serde_json::json;
 
 use super::output::{self, BAD, BOLD, DIM, Format, GOOD, Status, UNSURE, paint, progress, report, say};
@@ -70,7 +71,7 @@ impl Arguments {
                 return Err(error("no put was confirmed, so nothing was tested: lower the loss, or run for longer"));
             }
             let setting = describe(&config, &report);
-            let smallest = report.finding().map(|found| shrink(&found, &mut |_| true).schedule().to_string());
+            let smallest = report.counterexample().map(|found| shrink(&found, &mut |_| true).schedule().to_string());
             match format {
                 Format::Text => print_text(engine, &setting, &report, smallest.as_deref())?,
                 Format::Json => print_json(engine, &setting, &report, smallest.as_deref())?,

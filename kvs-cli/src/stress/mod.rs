@@ -16,7 +16,7 @@ use kvs_core::stores::versioned;
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::{Architecture, Guarantee, OptionError, StorageOptions};
 use kvs_sim::check::{Judge, Proof, Run};
-use kvs_sim::explore::{Finding, first_breach_of};
+use kvs_sim::explore::{Counterexample, first_violation_of};
 use kvs_sim::{HistoryEvent, Input, Operation, Recording, Runner};
 
 /// The time after which a client counts a reply as lost. Requests and replies take at most 5 ms each.
@@ -83,11 +83,11 @@ pub struct StressReport {
 
 impl StressReport {
     /// Returns the run up to the first reply that contradicts the others. None if the history is linearizable.
-    pub fn finding(&self) -> Option<Finding> {
+    pub fn counterexample(&self) -> Option<Counterexample> {
         if !self.linearizable.is_broken() {
             return None;
         }
-        first_breach_of(Guarantee::Linearizability, &self.recording, self.end)
+        first_violation_of(Guarantee::Linearizability, &self.recording, self.end)
     }
 }
 

@@ -107,7 +107,7 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
     let answered = curve(&|sample| sample.requests.answered);
     let request_us = run.store.load.request_time.as_us();
     // Servers that also work for each other have no limit that is this simple.
-    let has_peers = run.store.is_one_copy() || run.store.properties().gossips() || run.store.runs_process();
+    let has_peers = run.store.shard_size().unwrap_or(run.store.servers) > 1;
     let shares = if run.store.is_ordered() || has_peers { 0 } else { run.store.asked_ids().count() as u64 };
     let capacity = (shares * 1_000_000).checked_div(request_us).filter(|capacity| *capacity > 0);
     let top = sent.iter().chain(&answered).map(|point| point.1).fold(capacity.unwrap_or(0).max(10) as f64, f64::max);
@@ -178,7 +178,7 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
             floor,
         );
         // The stage has this number, too. That of the last sample would differ from it.
-        let waiting = queue_length(run.store, run.world, *node);
+        let waiting = queue_length(run.world, *node);
         let peak = samples.iter().max_by_key(|sample| of(sample).queue).unwrap_or(last);
         if of(peak).queue > 2 {
             let place = if canvas.is_narrow() { (end, floor - 8.0, END) } else { (end + 6.0, floor - 8.0, START) };

@@ -10,7 +10,6 @@ use kvs_process::node::Node;
 use kvs_process::process::NodeId;
 use kvs_process::status::{Field, StatusSnapshot, StorageRef};
 use kvs_process::time::{Span, Time};
-use kvs_process::zoo::Architecture;
 use kvs_sim::check::Anomaly;
 use kvs_sim::world::{Observer, World, WorldEvent};
 use kvs_sim::{Recording, Replay};
@@ -136,7 +135,7 @@ impl Observer for Stepping {
 
 impl Past {
     /// Notes a step, unless it has been noted before.
-    pub(super) fn note(&mut self, store: &Architecture, present: &Present, anomaly: Option<&Anomaly>) {
+    pub(super) fn note(&mut self, present: &Present, anomaly: Option<&Anomaly>) {
         let (step, world) = (present.progress(), present.replay.sim().world());
         if let Some(anomaly) = anomaly
             && self.anomalies.last().is_none_or(|(last, _)| *last < step)
@@ -147,7 +146,7 @@ impl Past {
         if self.samples.last().is_none_or(|last| period(last.time) < period(world.now())) {
             let servers = world.node_ids().take(SERVERS_MAX).take_while(|node| world.node(*node).as_client().is_none());
             let servers = servers.map(|node| ServerLoad {
-                queue: queue_length(store, world, node),
+                queue: queue_length(world, node),
                 worked: world.time_worked(node),
                 leads: world.is_up(node) && world.node(node).status().leads,
             });
@@ -212,9 +211,9 @@ impl Past {
 }
 
 /// Returns the number of messages that wait for a server, without the one that it works on.
-pub(crate) fn queue_length(store: &Architecture, world: &World, node: NodeId) -> usize {
-    // A user's server can keep requests in a queue of its own.
-    let own = if store.runs_process() && world.is_up(node) { world.node(node).status().waiting } else { 0 };
+pub(crate) fn queue_length(world: &World, node: NodeId) -> usize {
+    // A server can keep requests in a queue of its own.
+    let own = if world.is_up(node) { world.node(node).status().waiting } else { 0 };
     world.queue_length(node).saturating_sub(1) + own
 }
 

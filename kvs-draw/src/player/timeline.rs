@@ -183,7 +183,7 @@ impl Timeline {
     fn note_step(&mut self) {
         self.broken = self.present.seen.check.take();
         self.horizon = self.horizon.max(self.present.moment().time);
-        self.past.note(&self.recording.architecture, &self.present, self.broken.as_ref());
+        self.past.note(&self.present, self.broken.as_ref());
         self.keyframes.note(&self.present);
     }
 

@@ -11,7 +11,7 @@ use kvs_process::time::Time;
 use kvs_process::zoo::Architecture;
 use kvs_sim::check::play_lines;
 use kvs_sim::puzzle::{Puzzle, requests_of};
-use kvs_sim::schedule::{Control, Failure, Front, Problem, QuizAnswer, RunLimits, Schedule, Statement, Task};
+use kvs_sim::schedule::{Control, Front, LineError, Problem, QuizAnswer, RunLimits, Schedule, Statement, Task};
 use kvs_sim::{Input, Recording, Runner};
 pub use pace::Pace;
 pub use still::{Moments, Picture, Still};
@@ -121,7 +121,7 @@ pub enum Effect {
 
 impl Script {
     /// Runs the parts of a schedule. Returns the first line that fails, if any.
-    pub fn new(schedule: &Schedule) -> Result<Self, Failure> {
+    pub fn new(schedule: &Schedule) -> Result<Self, LineError> {
         let mut parts = Vec::new();
         for part in schedule.halves() {
             parts.push(Part::new(part, &schedule.front)?);
@@ -212,7 +212,7 @@ impl Script {
 }
 
 impl Part {
-    fn new(schedule: &Schedule, front: &Front) -> Result<Self, Failure> {
+    fn new(schedule: &Schedule, front: &Front) -> Result<Self, LineError> {
         let empty = Recording::new(schedule.architecture.clone(), schedule.seed);
         let (mut passages, mut last_question) = (vec![Passage::new(Text::None, Time::ZERO, &empty)], None);
         let mut after_line = |statement: &Statement, runner: &Runner| {
@@ -292,7 +292,7 @@ impl Passage {
 }
 
 /// Makes a game for each `order` line, of the history at the end of a passage.
-fn games(schedule: &Schedule, passage: &Passage) -> Result<Vec<Game>, Failure> {
+fn games(schedule: &Schedule, passage: &Passage) -> Result<Vec<Game>, LineError> {
     let mut games = Vec::new();
     for order in &schedule.front.orders {
         let mut player = Player::at(passage.recording.clone(), passage.to);
@@ -300,7 +300,7 @@ fn games(schedule: &Schedule, passage: &Passage) -> Result<Vec<Game>, Failure> {
         let Some(puzzle) = order::Puzzle::new(order, &player) else {
             let expected = "2 to 8 puts of different values and gets of one value, for `order`".into();
             let problem = Problem::Expected { expected, found: "another history".into() };
-            return Err(Failure { line: schedule.lines.last().map_or(1, |line| line.number), problem });
+            return Err(LineError { line: schedule.lines.last().map_or(1, |line| line.number), problem });
         };
         games.push(Game::new(puzzle));
     }

@@ -118,7 +118,7 @@ impl Stage<'_> {
         let mut parts = Parts { origin: at, taken, elements: vec![circle("body", radius)] };
         let mut tokens = if is_up { self.tokens(server, status.as_ref(), latest_key) } else { Vec::new() };
         let mut activity = words::activity(self.world, server);
-        let waiting = queue_length(self.store, self.world, server);
+        let waiting = queue_length(self.world, server);
         if waiting >= QUEUE_MIN {
             parts.elements.push(pile(waiting, radius));
             activity = format!("{waiting} waiting");

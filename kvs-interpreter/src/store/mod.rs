@@ -92,7 +92,7 @@ impl StoreProtocol for Editable {
 
     fn properties(&self) -> Properties {
         let compiled = self.compiled.properties();
-        Properties { lacks_serde: compiled.lacks_serde || self.source.is_some(), ..compiled }
+        if self.source.is_some() { Properties { lacks_serde: true, slowdown: Some(20), ..compiled } } else { compiled }
     }
 
     fn validate(&self, store: &Architecture) -> core::result::Result<(), OptionError> {

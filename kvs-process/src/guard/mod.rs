@@ -14,7 +14,7 @@ use std::sync::Once;
 use crate::custom::Part;
 use crate::data::BROKEN_CONTRACT;
 use crate::process::{Event, NodeId};
-use crate::zoo::{Architecture, CustomParts, Guard, Names};
+use crate::zoo::{Architecture, Guard, Names};
 
 std::thread_local! {
     /// Whether this thread is inside [`catch`].
@@ -89,11 +89,9 @@ pub fn warn(line: &str) {
     let _unreported = writeln!(io::stderr(), "{line}");
 }
 
-/// Gives a store a guard, if a user may have written a part of it.
+/// Gives a store a guard, so that a panic in a step fails the run.
 pub fn protect(store: &mut Architecture) {
-    if store.runs_process() || store.custom != CustomParts::default() {
-        store.custom.guard = Some(Part(Arc::new(CatchUnwind(Names::new(store).into()))));
-    }
+    store.custom.guard = Some(Part(Arc::new(CatchUnwind(Names::new(store).into()))));
 }
 
 struct CatchUnwind(Arc<Names>);

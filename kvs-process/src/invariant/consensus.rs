@@ -33,7 +33,7 @@ pub struct ConsensusInvariants {
 }
 
 /// How often the events have happened that put a consensus protocol to the test.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct ConsensusCounts {
     /// The number of terms that have got a leader. None if no server has led a term.
     pub elections: Option<u64>,

@@ -49,8 +49,11 @@ pub trait Process<M: StateMachine = KeyValue>: Sized + Debug + Send + Sync + 'st
     /// Starts the server, for the first time or after a crash.
     fn boot(cx: &mut Context<'_, Self, M>) -> Self;
 
-    /// Handles a client's request. [Reply](Context::reply) now, in a later step, or never.
-    fn on_request(&mut self, request: Request<M::Command>, cx: &mut Context<'_, Self, M>);
+    /// Handles a client's request. [Reply](Context::reply) now, in a later step, or never. Only a protocol
+    /// [without clients](crate::zoo::Servers::without_clients) can leave this out.
+    fn on_request(&mut self, request: Request<M::Command>, cx: &mut Context<'_, Self, M>) {
+        cx.refuse(request.id);
+    }
 
     /// Handles a message from a server.
     fn on_message(&mut self, from: NodeId, message: Self::Message, cx: &mut Context<'_, Self, M>);

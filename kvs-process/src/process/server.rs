@@ -91,6 +91,11 @@ impl Server {
         Self { requests: Some(SortedSet::new()), ..self }
     }
 
+    /// Whether the process gets each request [at most once](Self::dropping_duplicates).
+    pub fn drops_duplicates(&self) -> bool {
+        self.requests.is_some()
+    }
+
     /// Switches off these [safety rules](Context::rule).
     pub(crate) fn without_rules(self, rules_off: Vec<&'static OptionSpec>) -> Self {
         Self { rules_off, ..self }

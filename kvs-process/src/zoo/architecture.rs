@@ -160,10 +160,9 @@ impl Architecture {
         }
     }
 
-    /// Whether the servers bring their own storage and client table, as a user's [`Process`](crate::process::Process)
-    /// does.
-    pub fn runs_process(&self) -> bool {
-        !self.properties().has_server_options
+    /// Whether several servers keep copies that may lag behind, in states that can be compared.
+    pub fn has_comparable_replicas(&self) -> bool {
+        self.servers > 1 && (matches!(self.storage, StorageOptions::Lattice(_)) || self.properties().ships_log)
     }
 
     /// Whether servers agree on an order of requests before they execute them.

@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Architecture, Names, StorageOptions};
+use super::{Architecture, Names};
 use crate::component::reads::ReadMode;
 use crate::component::smr::Eviction;
 use crate::component::transactions::Isolation;
@@ -118,10 +118,8 @@ impl Guarantee {
             // take effect.
             Self::StrictSerializability | Self::SnapshotIsolation | Self::ReadCommitted => has_transactions,
             _ if has_transactions => false,
-            // A single copy can't diverge.
             Self::Convergence => {
-                store.servers > 1
-                    && (matches!(store.storage, StorageOptions::Lattice(_)) || store.properties().ships_log)
+                store.has_comparable_replicas() || store.stated_claims().iter().any(|claim| claim.guarantee == self)
             }
             _ => true,
         }
@@ -238,7 +236,11 @@ impl Architecture {
     ///
     /// Switching off a safety option does not remove a guarantee, so that a run can show how it breaks.
     pub fn claims(&self) -> Vec<Claim> {
-        with_implied(self.stated_claims())
+        let mut claims = with_implied(self.stated_claims());
+        if let Some(specification) = &self.custom.specification {
+            claims.retain(|claim| claim.guarantee == specification.guarantee);
+        }
+        claims
     }
 
     /// Returns the guarantees without those that follow from them.

@@ -1,11 +1,16 @@
 //! The places in a store where a user's parts can go.
 
+use alloc::boxed::Box;
 use alloc::string::String;
+use alloc::vec::Vec;
 use core::any::Any;
 
+use super::Guarantee;
 use crate::crdt::Stored;
 use crate::custom::Part;
+use crate::data::Random;
 use crate::machine::MachineState;
+use crate::op::KVSOperation;
 use crate::process::{Event, NodeId};
 use crate::routing::CustomRouter;
 
@@ -20,8 +25,22 @@ pub struct CustomParts {
     pub engine: Option<Part<dyn Any + Send + Sync>>,
     /// How clients choose a server.
     pub router: Option<Part<dyn CustomRouter>>,
-    /// Catches the panics of these parts.
+    /// The requests and checks of these values or of this machine.
+    pub specification: Option<Part<Specification>>,
+    /// The options that the store's author has set. A search doesn't vary them.
+    pub fixed_options: Vec<String>,
+    /// Catches panics.
     pub guard: Option<Part<dyn Guard>>,
+}
+
+/// How to test a store whose requests are not puts and gets.
+pub struct Specification {
+    /// Draws a request.
+    pub request: fn(&mut Random<'_>) -> KVSOperation,
+    /// The only guarantee that means something for these requests.
+    pub guarantee: Guarantee,
+    /// Creates the checks of a run. Only the simulator knows their type.
+    pub checks: Box<dyn Any + Send + Sync>,
 }
 
 /// Catches panics, which needs `std`.

@@ -22,7 +22,7 @@ mod validate;
 
 pub use architecture::{Architecture, StorageOptions};
 pub use claims::{Claim, Guarantee};
-pub use custom::{CustomParts, Guard};
+pub use custom::{CustomParts, Guard, Specification};
 pub use difference::ClaimChange;
 pub use error::{OptionError, check};
 pub use figure::Figure;

@@ -186,7 +186,7 @@ impl Architecture {
 
     /// Whether the store has what an option needs.
     fn has(&self, needs: Needs) -> bool {
-        if self.runs_process() {
+        if !self.properties().has_server_options {
             return matches!(needs, Needs::Component | Needs::SeveralCopies | Needs::Disk);
         }
         let is_single = self.storage == StorageOptions::Core && !self.is_one_copy();

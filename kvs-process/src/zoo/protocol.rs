@@ -41,6 +41,13 @@ pub trait StoreProtocol: Options + ErasedOptions {
         let _ = (store, list);
     }
 
+    /// Checks the protocol's own conditions of liveness on those servers of an instance that are up and connected.
+    /// The error says what doesn't hold yet. None if it has no such condition.
+    fn eventually(&self, servers: &[NodeId], cluster: &dyn ClusterView) -> Option<Result<(), String>> {
+        let _ = (servers, cluster);
+        None
+    }
+
     /// Whether the instance with these servers has stopped by design, because crashes have erased the state on all
     /// servers that may lead. It then need not reply.
     fn is_stuck(&self, store: &Architecture, servers: &Range<u32>, cluster: &dyn ClusterView) -> bool {
@@ -101,7 +108,7 @@ impl StoreProtocol for () {
 }
 
 /// The properties of a protocol with its present options. The default has none of them.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Properties {
     /// Whether servers agree on an order of requests before they execute them.
     pub is_ordered: bool,
@@ -122,8 +129,18 @@ pub struct Properties {
     pub lacks_serde: bool,
     /// Whether servers take compare-and-set, besides puts and gets.
     pub takes_cas: bool,
-    /// Whether searches send deletes, although the servers run a user's process.
+    /// Whether servers take deletes.
     pub takes_deletes: bool,
+    /// Whether a client may have several open requests, each in a session of its own.
+    pub takes_concurrent_requests: bool,
+    /// Whether the protocol has no clients, as an election.
+    pub lacks_clients: bool,
+    /// Whether only the standard invariants check the servers' states.
+    pub lacks_invariants: bool,
+    /// Whether the guarantees hold if a timer fires before it is due. A lease that a timer ends rules that out.
+    pub tolerates_early_timers: bool,
+    /// How many times longer than usual a step takes, if it is much slower. Shrinking then makes fewer attempts.
+    pub slowdown: Option<u32>,
     /// Whether clients send begin, commit and abort to the servers, which run the transactions.
     pub takes_transactions: bool,
     /// The longest time until servers react to the failure of one of them. None if they don't have to.
@@ -174,6 +191,23 @@ impl Properties {
         self.gossip_round.is_some()
     }
 
+    /// Returns how many of a budget's steps one step of the protocol uses up. Budgets count steps, so that results
+    /// are the same on each machine, but they stand for time.
+    pub fn step_cost(&self) -> u64 {
+        self.slowdown.map_or(1, |factor| factor.max(1).into())
+    }
+
+    /// Returns the properties of all protocols whose servers have the shared storage and client table.
+    pub fn of_shared_server() -> Self {
+        Self {
+            has_server_options: true,
+            takes_deletes: true,
+            takes_concurrent_requests: true,
+            tolerates_early_timers: true,
+            ..Self::default()
+        }
+    }
+
     /// Returns the properties that the protocols with a replicated log share.
     pub fn of_log(reacts_within: Span) -> Self {
         Self {
@@ -181,12 +215,11 @@ impl Properties {
             may_have_leader: true,
             is_one_copy: true,
             has_own_journal: true,
-            has_server_options: true,
             moves_keys: true,
             reacts_within: Some(reacts_within),
             retries: Retries::Anywhere,
             figure: Figure::Logs,
-            ..Self::default()
+            ..Self::of_shared_server()
         }
     }
 }

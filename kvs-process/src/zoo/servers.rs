@@ -30,10 +30,9 @@ pub struct Servers<P: Process<M>, M: StateMachine = KeyValue> {
     claims: Vec<Claim>,
     survives: Arc<SurvivesWith<P::Options>>,
     invariant: Option<CheckServers<P>>,
+    eventually: Vec<CheckServers<P>>,
     can: Capabilities<P>,
-    takes_cas: bool,
-    takes_deletes: bool,
-    takes_transactions: bool,
+    stated: Properties,
     types: PhantomData<fn() -> (P, M)>,
 }
 
@@ -59,9 +58,8 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
             survives,
             invariant: None,
             can,
-            takes_cas: false,
-            takes_deletes: false,
-            takes_transactions: false,
+            eventually: Vec::new(),
+            stated: Properties::default(),
             types: PhantomData,
         }
     }
@@ -89,14 +87,14 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
     /// Lets clients send [compare-and-set](crate::op::OperationOf::Cas), in schedules, on the page and in searches.
     #[must_use]
     pub fn with_compare_and_set(mut self) -> Self {
-        self.takes_cas = true;
+        self.stated.takes_cas = true;
         self
     }
 
-    /// Lets searches send deletes, too.
+    /// Lets clients send deletes, on the page and in searches.
     #[must_use]
     pub fn with_deletes(mut self) -> Self {
-        self.takes_deletes = true;
+        self.stated.takes_deletes = true;
         self
     }
 
@@ -108,7 +106,48 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
     /// transaction: it may be the rest of one that a timeout or a crash has ended.
     #[must_use]
     pub fn with_transactions(mut self) -> Self {
-        self.takes_transactions = true;
+        self.stated.takes_transactions = true;
+        self
+    }
+
+    /// Lets a client have many open requests while a search [overloads](crate::fault::Fault::Overload) the store. Each
+    /// has another [`sender`](crate::op::ClientId::sender).
+    #[must_use]
+    pub fn with_concurrent_requests(mut self) -> Self {
+        self.stated.takes_concurrent_requests = true;
+        self
+    }
+
+    /// Lets searches fire timers before they are due. Use it unless safety depends on a timer, as with a lease.
+    #[must_use]
+    pub fn with_early_timers(mut self) -> Self {
+        self.stated.tolerates_early_timers = true;
+        self
+    }
+
+    /// Says that a step takes about this many times the usual few microseconds. Shrinking then makes fewer attempts.
+    #[must_use]
+    pub fn with_slowdown(mut self, factor: u32) -> Self {
+        self.stated.slowdown = Some(factor);
+        self
+    }
+
+    /// Says that the protocol has no clients, as an election. Searches then send no requests, and check only its
+    /// [invariant](Self::with_invariant) and what must [eventually](Self::eventually) hold.
+    #[must_use]
+    pub fn without_clients(mut self) -> Self {
+        self.stated.lacks_clients = true;
+        self
+    }
+
+    /// Adds a condition of liveness, such as "exactly one server leads". The error says what doesn't hold yet.
+    ///
+    /// After the faults of a run, the condition must become true within a minute, and then stay true for five seconds.
+    /// As many servers as the protocol [survives](Self::surviving) stay down or cut off meanwhile, by default none.
+    /// The function gets the others.
+    #[must_use]
+    pub fn eventually(mut self, condition: fn(&[&P]) -> Result<(), String>) -> Self {
+        self.eventually.push(condition);
         self
     }
 
@@ -124,7 +163,7 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
         self.invariant
     }
 
-    /// Adds a guarantee, which the page and `kvs` then check.
+    /// Adds a guarantee, which a search checks unless another one is named.
     #[must_use]
     pub fn claiming(mut self, claim: Claim) -> Self {
         self.claims.push(claim);
@@ -132,7 +171,8 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
     }
 
     /// Says how many servers the store can lose. Searches then check its progress, too: after their random faults, they
-    /// keep that many servers down or cut off, and the others must serve a client.
+    /// keep that many servers down or cut off, and the others must serve a client. If clients retry, a
+    /// request must also succeed when its first reply is lost.
     #[must_use]
     pub fn surviving(self, survives: Survives) -> Self {
         self.surviving_with(move |_| Some(survives))
@@ -162,7 +202,12 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> StoreProtocol for 
     }
 
     fn survives(&self, _store: &Architecture) -> Option<Survives> {
-        (self.survives)(&self.options)
+        (self.survives)(&self.options).or((!self.eventually.is_empty()).then_some(Survives::TransientFaults))
+    }
+
+    fn eventually(&self, servers: &[NodeId], cluster: &dyn ClusterView) -> Option<Result<(), String>> {
+        let states: Vec<&P> = servers.iter().filter_map(|server| cluster.node(*server).get()).collect();
+        self.eventually.iter().map(|condition| condition(&states)).reduce(Result::and)
     }
 
     fn invariants(&self, store: &Architecture, list: &mut InvariantList) {
@@ -180,10 +225,8 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> StoreProtocol for 
             may_have_leader: true,
             lacks_clone: self.can.clone.is_none(),
             lacks_serde: self.can.codec.is_none(),
-            takes_cas: self.takes_cas,
-            takes_deletes: self.takes_deletes,
-            takes_transactions: self.takes_transactions,
-            ..Properties::default()
+            lacks_invariants: self.invariant.is_none() && self.eventually.is_empty(),
+            ..self.stated
         }
     }
 
@@ -218,17 +261,20 @@ impl<P: Process<M, Options: ProcessOptions, Message: Data> + Clone, M: StateMach
 
 impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Clone for Servers<P, M> {
     fn clone(&self) -> Self {
-        Self { options: self.options.clone(), claims: self.claims.clone(), survives: self.survives.clone(), ..*self }
+        Self {
+            options: self.options.clone(),
+            claims: self.claims.clone(),
+            survives: self.survives.clone(),
+            eventually: self.eventually.clone(),
+            ..*self
+        }
     }
 }
 
 impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> PartialEq for Servers<P, M> {
     fn eq(&self, other: &Self) -> bool {
-        let takes_same = self.takes_cas == other.takes_cas
-            && self.takes_deletes == other.takes_deletes
-            && self.takes_transactions == other.takes_transactions;
         let survives_same = (self.survives)(&self.options) == (other.survives)(&other.options);
-        self.options == other.options && self.claims == other.claims && survives_same && takes_same
+        self.options == other.options && self.claims == other.claims && survives_same && self.stated == other.stated
     }
 }
 

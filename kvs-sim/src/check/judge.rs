@@ -23,7 +23,7 @@ use super::proof::Proof;
 use super::replies::is_excused;
 use super::run::Run;
 use super::sessions::SessionChecks;
-use super::{isolation, replicas};
+use super::{Property, Violation, isolation, reads, replicas};
 use crate::{HistoryEvent, Input};
 
 /// The verdict on a guarantee, next to the store's claim.
@@ -96,10 +96,16 @@ impl Judge {
         Some((claim.clone(), claim.ended_by.intersection(&run.faults(&self.first)).copied().collect()))
     }
 
+    /// Whether the store claims a guarantee, and no fault of this run has ended that.
+    pub(crate) fn is_claimed(&self, guarantee: Guarantee, run: &Run<'_>) -> bool {
+        self.claim(run, guarantee).is_some_and(|(_, ended_by)| ended_by.is_empty())
+    }
+
     /// Judges every guarantee that applies to this run, in the order of [`Guarantee::ALL`].
     pub fn judge(&mut self, run: &Run<'_>, budget: Budget) -> Vec<Judgement> {
         self.follow(run);
-        Guarantee::ALL.into_iter().filter_map(|guarantee| self.judgement(guarantee, run, budget)).collect()
+        let guarantees = Guarantee::ALL.into_iter().filter(|guarantee| guarantee.applies_to(run.architecture));
+        guarantees.filter_map(|guarantee| self.judgement(guarantee, run, budget)).collect()
     }
 
     /// Judges one guarantee, whether or not the store claims it. None if it doesn't apply to this run.
@@ -110,7 +116,7 @@ impl Judge {
 
     fn judgement(&mut self, guarantee: Guarantee, run: &Run<'_>, budget: Budget) -> Option<Judgement> {
         let needs_read_of_several = guarantee == Guarantee::SnapshotReads && !has_reads_of_several(run);
-        if !guarantee.applies_to(run.architecture) || needs_read_of_several {
+        if !can_judge(guarantee, run.architecture) || needs_read_of_several {
             return None;
         }
         let (claim, mut ended_by) = self.claim(run, guarantee).unzip();
@@ -141,7 +147,7 @@ impl Judge {
 
     /// Returns the first broken guarantee that the store claims. Skips claims that a fault of this run has ended,
     /// except durability, which then covers only writes after the fault.
-    pub fn breach(&mut self, run: &Run<'_>, budget: Budget) -> Option<(Guarantee, Proof)> {
+    pub fn violation(&mut self, run: &Run<'_>, budget: Budget) -> Option<Violation> {
         self.follow(run);
         let faults = run.faults(&self.first);
         let standing: Vec<Guarantee> = self
@@ -158,7 +164,7 @@ impl Judge {
                 continue;
             }
             match self.verdict(guarantee, run, budget) {
-                Verdict::Broken(proof) => return Some((guarantee, proof)),
+                Verdict::Broken(proof) => return Some(Violation::proven(Property::Claim(guarantee), proof)),
                 Verdict::Holds => known.extend(guarantee.implied().iter().copied()),
                 Verdict::Undecided(why) if why.is_for_lack_of_budget() => self.out_of_budget.push(guarantee),
                 Verdict::Undecided(_) => {}
@@ -167,7 +173,7 @@ impl Judge {
         None
     }
 
-    /// Returns the claimed guarantees that the last call of [`breach`](Self::breach) could not judge within its budget.
+    /// Returns the claimed guarantees that the last call of [`Self::violation`] could not judge within its budget.
     pub fn out_of_budget(&self) -> &[Guarantee] {
         &self.out_of_budget
     }
@@ -199,6 +205,7 @@ impl Judge {
             Guarantee::StrictSerializability => isolation_of(run, IsolationLevel::StrictSerializable, budget),
             Guarantee::SnapshotIsolation => isolation_of(run, IsolationLevel::StrongSnapshot, budget),
             Guarantee::ReadCommitted => isolation_of(run, IsolationLevel::ReadCommitted, budget),
+            Guarantee::Convergence if !run.architecture.has_comparable_replicas() => reads::convergence(run),
             Guarantee::Convergence => replicas::convergence(run, self.excused_until(run)).map(of_replicas),
             Guarantee::Durability => replicas::durability(run, self.excused_until(run)).map(of_replicas),
         }
@@ -276,6 +283,13 @@ impl Judge {
         self.mistake = Mistake::of(run.architecture.workload(), run.history.operations(), index)
             .filter(|mistake| !is_excused(mistake, run.world, run.inputs));
     }
+}
+
+/// Whether a guarantee can be judged on request. Any servers with keys can be asked whether they converge.
+pub(crate) fn can_judge(guarantee: Guarantee, store: &Architecture) -> bool {
+    let has_copies = || store.shard_size().unwrap_or(store.servers) > 1 && !store.is_one_copy();
+    guarantee.applies_to(store)
+        || (guarantee == Guarantee::Convergence && has_copies() && Guarantee::Linearizability.applies_to(store))
 }
 
 fn isolation_of(run: &Run<'_>, level: IsolationLevel, budget: Budget) -> Verdict<Proof> {

@@ -7,7 +7,7 @@ use kvs_check::{Budget, Verdict};
 use super::{Judge, Run};
 use crate::Runner;
 use crate::schedule::{
-    ExpectedVerdict, Failure, Interpreter, Problem, RunLimits, Schedule, ScheduleOutcome, Statement,
+    ExpectedVerdict, Interpreter, LineError, Problem, RunLimits, Schedule, ScheduleOutcome, Statement,
 };
 use crate::world::Observer;
 
@@ -55,12 +55,12 @@ pub fn play_lines(
 }
 
 /// Judges the run so far. Returns None if the verdict is the expected one.
-fn failure(expected: &ExpectedVerdict, judge: &mut Judge, interpreter: &Interpreter<'_>) -> Option<Failure> {
+fn failure(expected: &ExpectedVerdict, judge: &mut Judge, interpreter: &Interpreter<'_>) -> Option<LineError> {
     let judgement = judge.judge_only(expected.guarantee, &Run::so_far(interpreter.runner()), Budget::PATIENT);
     let found = actual_verdict(expected, judgement.map(|judgement| judgement.verdict))?;
     let word = if expected.holds { "holds" } else { "broken" };
     let expected_words = format!("{} {word}", expected.guarantee.name());
-    Some(Failure { line: expected.line, problem: Problem::Expected { expected: expected_words, found } })
+    Some(LineError { line: expected.line, problem: Problem::Expected { expected: expected_words, found } })
 }
 
 /// Describes the actual verdict. None if it is the expected one.

@@ -212,7 +212,7 @@ pub fn settling_time(architecture: &Architecture) -> Span {
     const ROUNDS: u64 = 30;
     let Properties { gossip_round, reacts_within, .. } = architecture.properties();
     let round = gossip_round.max(reacts_within).max(architecture.sharding.is_some().then_some(HANDOFF_RESEND));
-    let has_copies = gossip_round.is_some() || architecture.is_one_copy() || architecture.runs_process();
+    let has_copies = gossip_round.is_some() || architecture.is_one_copy() || architecture.servers > 1;
     if !has_copies && architecture.sharding.is_none() {
         return Span::ZERO;
     }
@@ -440,7 +440,9 @@ pub(super) fn is_kept(run: &Run<'_>, key: &Key, value: &Value) -> bool {
             recovers(world, node, key, value)
         }
         Some(_) if architecture.is_one_copy() => false,
-        Some(_) if architecture.server.journal || architecture.runs_process() => recovers(world, node, key, value),
+        Some(_) if architecture.server.journal || architecture.properties().has_own_journal => {
+            recovers(world, node, key, value)
+        }
         _ => false,
     };
     let is_on_its_way = || {

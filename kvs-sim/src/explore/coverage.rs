@@ -5,18 +5,19 @@ use alloc::vec::Vec;
 
 use kvs_process::invariant::ConsensusCounts;
 use kvs_process::options::Kind;
+use serde::{Deserialize, Serialize};
 
 use super::RunCheck;
 use crate::Runner;
 use crate::words::list;
 
 /// The events that have put a protocol to the test. If one never happened, a pass says nothing about its code.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Coverage {
     consensus: ConsensusCounts,
     actions: Option<u64>,
     /// The name of each safety rule of the protocol, and whether it has applied.
-    rules: Vec<(&'static str, bool)>,
+    rules: Vec<(String, bool)>,
 }
 
 impl Coverage {
@@ -38,12 +39,12 @@ impl Coverage {
     }
 
     /// Returns the names of the protocol's [safety rules](kvs_process::process::Context::rule) that never applied.
-    pub fn unused_rules(&self) -> Vec<&'static str> {
-        self.rules.iter().filter(|(_, has_applied)| !has_applied).map(|(name, _)| *name).collect()
+    pub fn unused_rules(&self) -> Vec<&str> {
+        self.rules.iter().filter(|(_, has_applied)| !has_applied).map(|(name, _)| name.as_str()).collect()
     }
 
     /// Counts a run that has ended, with the checks that have followed it.
-    pub fn add(&mut self, runner: &Runner, checks: &RunCheck) {
+    pub(super) fn add(&mut self, runner: &Runner, checks: &RunCheck) {
         let (store, world) = (runner.architecture(), runner.world());
         let has_actions = world.actions() > 0 || store.server_ids().any(|id| !world.node(id).actions().is_empty());
         let mut rules = Vec::new();
@@ -51,7 +52,7 @@ impl Coverage {
             if let (Some(mark), Kind::Switch) = (option.mark, option.kind)
                 && store.has_effect(option)
             {
-                rules.push((option.name, world.applied_rules().contains(&mark)));
+                rules.push((option.name.into(), world.applied_rules().contains(&mark)));
             }
         }
         let actions = has_actions.then_some(world.actions());
@@ -63,10 +64,10 @@ impl Coverage {
         if let Some(actions) = other.actions {
             *self.actions.get_or_insert(0) += actions;
         }
-        for &(name, has_applied) in &other.rules {
-            match self.rules.iter_mut().find(|(known, _)| *known == name) {
+        for (name, has_applied) in &other.rules {
+            match self.rules.iter_mut().find(|(known, _)| known == name) {
                 Some((_, has_ever_applied)) => *has_ever_applied |= has_applied,
-                None => self.rules.push((name, has_applied)),
+                None => self.rules.push((name.clone(), *has_applied)),
             }
         }
     }

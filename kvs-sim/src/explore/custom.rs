@@ -1,57 +1,55 @@
-//! What a search needs to know about a store with [parts that a user has written](kvs_process::custom).
+//! The checks of values and state machines [that a user has written](kvs_process::custom).
 
 use alloc::boxed::Box;
 use alloc::sync::Arc;
-use alloc::vec::Vec;
-use core::fmt;
 
 use kvs_check::Verdict;
 use kvs_process::choice::Choose;
-use kvs_process::message::Call;
+use kvs_process::custom::Part;
+use kvs_process::data::Random;
 use kvs_process::op::KVSOperation;
-use kvs_process::time::Span;
-use kvs_process::zoo::{Architecture, Guarantee};
+use kvs_process::zoo::{Architecture, Guarantee, Specification};
 
-use super::RunCheck;
 use crate::Runner;
-use crate::check::invariants::{Invariants, Violation};
+use crate::check::{Proof, Violation};
 
-/// The requests and checks of a search, in place of those that follow from the store's options.
-pub trait CustomSearch: fmt::Debug + Send + Sync {
-    /// Draws a request; None for one of the store's usual requests. `number` is unique in the run.
-    fn request(&self, number: u32, random: &mut dyn Choose) -> Option<KVSOperation>;
+type NewCheck = fn() -> Box<dyn CustomCheck>;
 
-    /// Returns how long to wait after all faults have ended, and the calls that a client then makes one by one.
-    fn ending(&self, random: &mut dyn Choose) -> (Span, Vec<Call>);
-
-    /// Returns the guarantee that the built-in judge checks, if it checks one.
-    fn goal(&self) -> Option<Guarantee>;
-
-    /// Creates the other checks of a run. If it goes on from a state of another run, they first see it in that state.
-    fn checks(&self) -> Box<dyn CustomCheck>;
-}
-
-/// A check of one run.
+/// The checks of one run. If the run goes on from a state of another one, they first see it in that state.
 pub trait CustomCheck {
-    /// Checks the run after an event or an input.
+    /// Checks laws and invariants after an event or an input.
     fn after_step(&mut self, _runner: &Runner) -> Result<(), Violation> {
         Ok(())
     }
 
-    /// Checks the run after an operation has ended, and at its end.
-    fn judge(&mut self, _runner: &Runner) -> Verdict<Violation> {
-        Verdict::Holds
+    /// Checks those that depend on the history: after an operation has ended, and at the end of the run.
+    fn after_return(&mut self, _runner: &Runner) -> Result<(), Violation> {
+        Ok(())
+    }
+
+    /// Judges the guarantee of the specification. None leaves that to the usual judge.
+    fn judge(&mut self, _runner: &Runner) -> Option<Verdict<Proof>> {
+        None
     }
 }
 
-impl RunCheck {
-    /// Creates the checks of a custom search. If the servers run a user's process, they include its invariants.
-    pub fn custom(architecture: &Architecture, search: &Arc<dyn CustomSearch>) -> Self {
-        Self {
-            goal: search.goal(),
-            custom: Some(search.checks()),
-            invariants: Invariants::of_protocol(architecture),
-            ..Self::new(architecture, architecture.runs_process())
-        }
-    }
+/// Returns the specification of a store whose clients draw their requests with this function.
+pub fn specification(
+    request: fn(&mut Random<'_>) -> KVSOperation,
+    guarantee: Guarantee,
+    new_check: fn() -> Box<dyn CustomCheck>,
+) -> Part<Specification> {
+    Part(Arc::new(Specification { request, guarantee, checks: Box::new(new_check) }))
+}
+
+/// Creates the checks of a store's specification, if it has one.
+pub(super) fn checks(store: &Architecture) -> Option<Box<dyn CustomCheck>> {
+    let new_check = store.custom.specification.as_ref()?.checks.downcast_ref::<NewCheck>();
+    debug_assert!(new_check.is_some(), "it must come from `specification`");
+    Some(new_check?())
+}
+
+/// Draws a request of a store's specification, if it has one. `number` is unique in the run.
+pub(super) fn request(store: &Architecture, number: u32, source: &mut dyn Choose) -> Option<KVSOperation> {
+    Some((store.custom.specification.as_ref()?.request)(&mut Random { source, number }))
 }

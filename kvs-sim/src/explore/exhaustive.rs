@@ -27,9 +27,9 @@ use kvs_process::time::Span;
 use kvs_process::zoo::Architecture;
 use serde::Serialize;
 
-use super::{Breach, Finding};
+use super::Counterexample;
 use crate::check::invariants::Invariants;
-use crate::check::{Judge, Run};
+use crate::check::{Judge, Run, Violation};
 use crate::world::{MessageStatus, Moment, Sequence, World};
 use crate::{Fate, History, Input, Operation, Recording, Sim};
 
@@ -188,7 +188,7 @@ pub struct State {
     left: Bounds,
     /// Checks the invariants on every step that led to this state.
     invariants: Invariants,
-    broken: Option<Breach>,
+    broken: Option<Violation>,
     /// A hash of the outcomes that clients got, and of their order.
     told: u128,
     /// The last input and those before it, which states share.
@@ -260,12 +260,12 @@ impl State {
             self.told = fingerprint_of_history(&self.history);
         }
         if let Err(violation) = self.invariants.after_step(self.sim.world()) {
-            self.broken.get_or_insert(Breach::Invariant(violation));
+            self.broken.get_or_insert(violation);
         }
     }
 
     /// Returns the violation in this state, if there is one. `judged` has the histories that were judged before.
-    fn breach(&self, architecture: &Architecture, bounds: Bounds, judged: &RefCell<Memo>) -> Option<Breach> {
+    fn violation(&self, architecture: &Architecture, bounds: Bounds, judged: &RefCell<Memo>) -> Option<Violation> {
         if self.broken.is_some() {
             return self.broken.clone();
         }
@@ -281,7 +281,7 @@ impl State {
         let events = self.history.events().len();
         let inputs = self.inputs();
         let run = Run::new(architecture, self.sim.world(), &self.history, events, &inputs);
-        Judge::new(architecture).breach(&run, Budget::LIVE).map(|(guarantee, proof)| Breach::Claim(guarantee, proof))
+        Judge::new(architecture).violation(&run, Budget::LIVE)
     }
 }
 
@@ -425,23 +425,23 @@ pub fn explore(
     calls: &[(NodeId, Call)],
     bounds: Bounds,
     may_go_on: &mut impl FnMut(u64) -> bool,
-) -> Searched<Finding> {
+) -> Searched<Counterexample> {
     let architecture = &standing_still(architecture);
     let first = State::new(architecture, calls, bounds);
     let limits = SearchLimits { states: bounds.states, breadth: BREADTH };
     let judged = RefCell::default();
     let has_answer = Cell::new(false);
-    let breach = |state: &State| {
+    let violation = |state: &State| {
         has_answer.set(has_answer.get() || state.history.operations().iter().any(Operation::is_answered));
-        state.breach(architecture, bounds, &judged)
+        state.violation(architecture, bounds, &judged)
     };
-    let searched = search(first, limits, breach, may_go_on);
+    let searched = search(first, limits, violation, may_go_on);
     let Searched { states, steps, deepest, is_complete, found, is_nearest, .. } = searched;
-    let found = found.map(|(state, breach)| {
+    let found = found.map(|(state, violation)| {
         let at = state.sim.world().now();
         let mut recording = Recording::new(architecture.clone(), 0);
         recording.swap_tail(0, state.inputs());
-        Finding { breach, recording, at }
+        Counterexample::with_history(violation, recording, at, &state.history)
     });
     Searched { states, steps, deepest, is_complete, found, is_nearest, is_vacuous: !has_answer.get() }
 }

@@ -7,25 +7,30 @@ use alloc::vec::Vec;
 use kvs_process::message::Call;
 use kvs_process::op::{KVSOperation, Key, Value};
 
-use super::shrink::check_for;
-use super::{Finding, first_found};
+use super::{Counterexample, RunCheck, first_found};
 use crate::{Input, Recording};
 
 const KEYS: [&str; 3] = ["x", "y", "z"];
 
-/// Returns the finding with the keys `x`, `y` and `z`, and with values that count from 1 in the order of their writes.
+/// Returns the counterexample with the keys `x`, `y` and `z`, and with values that count from 1 in the order of their writes.
 ///
 /// A store may depend on a key, such as for its shard, or on a value. So only names are changed with which the run
 /// fails in the same way at the same time. A run with other requests than puts, gets and deletes stays as it is.
-pub fn with_plain_data(finding: &Finding) -> Finding {
+pub fn with_plain_data(counterexample: &Counterexample) -> Counterexample {
     for renames_keys in [true, false] {
-        let Some(recording) = renamed(&finding.recording, renames_keys) else { continue };
-        let found = first_found(&mut check_for(&finding.breach, &recording.architecture), &recording, finding.at);
-        if let Some(found) = found.filter(|it| it.breach.name() == finding.breach.name() && it.at == finding.at) {
-            return Finding { recording, ..found };
+        let Some(recording) = renamed(&counterexample.recording, renames_keys) else { continue };
+        let found = first_found(
+            &mut RunCheck::for_property(counterexample.violation.property, &recording.architecture),
+            &recording,
+            counterexample.at,
+        );
+        if let Some(found) =
+            found.filter(|it| it.violation.name() == counterexample.violation.name() && it.at == counterexample.at)
+        {
+            return Counterexample { recording, ..found };
         }
     }
-    finding.clone()
+    counterexample.clone()
 }
 
 /// Returns None if the run has too many keys, or requests that can't be renamed.

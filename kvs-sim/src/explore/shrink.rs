@@ -1,41 +1,39 @@
-//! Shrinks a finding: tells the [shrinker](crate::shrink) which runs break the same guarantee or invariant.
-
-use alloc::sync::Arc;
+//! Shrinks a counterexample: tells the [shrinker](crate::shrink) which runs break the same guarantee or invariant.
 
 use kvs_process::time::Span;
-use kvs_process::zoo::Architecture;
 
-use super::{Breach, CustomSearch, Finding, Progress, RunCheck, STALL, first_found, stall};
-use crate::check::Anomaly;
+use super::{Counterexample, RunCheck, first_found, first_violation_of, stall};
 use crate::check::explain::is_small;
+use crate::check::{Anomaly, Property};
 use crate::edit::without_traffic;
-use crate::shrink::{Shrinker, event_cost};
+use crate::shrink::Shrinker;
 use crate::{Recording, Runner};
+
+/// The progress of shrinking.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Shrinking {
+    /// The number of runs that were tried.
+    pub tried: u64,
+    /// The number of their steps, times the [cost](kvs_process::zoo::Properties::step_cost) of one.
+    pub steps: u64,
+    /// The number of inputs of the smallest run so far.
+    pub inputs: usize,
+}
 
 /// Shrinks a run while it still breaks the same guarantee or invariant. Calls `may_go_on` after every attempt; false
 /// stops and returns the smallest run so far.
-pub fn shrink(finding: &Finding, may_go_on: &mut dyn FnMut(&Progress) -> bool) -> Finding {
-    shrink_with(finding, None, Goal::Shortest, may_go_on)
-}
-
-/// Like [`shrink`], with the checks of the custom search that has made the finding.
-pub fn shrink_custom(
-    finding: &Finding,
-    search: &Arc<dyn CustomSearch>,
-    may_go_on: &mut dyn FnMut(&Progress) -> bool,
-) -> Finding {
-    shrink_with(finding, Some(search), Goal::Shortest, may_go_on)
+pub fn shrink(counterexample: &Counterexample, may_go_on: &mut dyn FnMut(&Shrinking) -> bool) -> Counterexample {
+    shrink_with(counterexample, Goal::Shortest, may_go_on)
 }
 
 /// Returns a [small](is_small) run that is made of a long one's requests and faults, and that breaks the same guarantee
 /// as its anomaly. It may do so in another way. None if shrinking doesn't find one.
-pub fn shrink_anomaly(recording: &Recording, anomaly: &Anomaly) -> Option<Finding> {
+pub fn shrink_anomaly(recording: &Recording, anomaly: &Anomaly) -> Option<Counterexample> {
     /// The number of events after which shrinking gives up, counted as if each attempt were as long as the run.
     const EVENTS_MAX: u64 = 20_000_000;
     let events = Runner::until(recording.clone(), anomaly.at).world().events();
-    let mut check = RunCheck::for_goal(&recording.architecture, anomaly.guarantee);
-    let found = first_found(&mut check, recording, anomaly.at)?;
-    let small = shrink_with(&found, None, Goal::FewInputs, &mut |progress| progress.tried * events < EVENTS_MAX);
+    let found = first_violation_of(anomaly.guarantee, recording, anomaly.at)?;
+    let small = shrink_with(&found, Goal::FewInputs, &mut |progress| progress.tried * events < EVENTS_MAX);
     (small.anomaly().is_some() && is_small(&small.recording, small.at)).then_some(small)
 }
 
@@ -47,28 +45,26 @@ enum Goal {
 }
 
 fn shrink_with(
-    finding: &Finding,
-    custom: Option<&Arc<dyn CustomSearch>>,
+    counterexample: &Counterexample,
     goal: Goal,
-    may_go_on: &mut dyn FnMut(&Progress) -> bool,
-) -> Finding {
-    /// The budget for the steps of all replays of an interpreted store. More would take minutes.
-    const STEPS_MAX: u64 = 1_000_000;
+    may_go_on: &mut dyn FnMut(&Shrinking) -> bool,
+) -> Counterexample {
+    /// The budget for the steps of all replays. They take a few seconds.
+    const STEPS_MAX: u64 = 2_000_000;
     /// The number of seeds with which calls are tried in place of random traffic.
     const SEEDS_FOR_CALLS: u64 = 8;
-    if finding.breach.name() == STALL {
-        return stall::shrink(finding, custom, may_go_on);
+    if counterexample.violation.property == Property::Progress {
+        return stall::shrink(counterexample, may_go_on);
     }
-    let store = &finding.recording.architecture;
-    let has_budget = store.protocol.source().is_some();
+    let step_cost = counterexample.recording.architecture.properties().step_cost();
     let start = |recording, at| match goal {
         Goal::Shortest => Shrinker::new(recording, at),
         Goal::FewInputs => Shrinker::new(recording, at).without_tightening(),
     };
-    let mut shrinker = start(finding.recording.clone(), finding.at);
-    let (mut best, mut steps) = (finding.clone(), 0_u32);
+    let mut shrinker = start(counterexample.recording.clone(), counterexample.at);
+    let (mut best, mut steps) = (counterexample.clone(), 0);
     let mut seeds = 0..SEEDS_FOR_CALLS;
-    while !has_budget || u64::from(steps) * event_cost(store) <= STEPS_MAX {
+    while steps <= STEPS_MAX {
         if shrinker.is_done() {
             let Some(calls) = seeds.next().and_then(|nth| with_calls_for_traffic(&best, nth)) else { break };
             let replays = shrinker.replays;
@@ -77,20 +73,17 @@ fn shrink_with(
         }
         let mut latest = None;
         shrinker.attempt(&mut |recording, until| {
-            let mut check = match custom {
-                Some(search) => RunCheck::custom(&recording.architecture, search),
-                None => check_for(&finding.breach, &recording.architecture),
-            };
+            let mut check = RunCheck::for_property(counterexample.violation.property, &recording.architecture);
             let found = first_found(&mut check, recording, until);
-            steps = steps.saturating_add(check.steps);
-            let found = latest.insert(found.filter(|found| found.breach.name() == finding.breach.name())?);
+            steps += check.steps * step_cost;
+            let found = latest.insert(found.filter(|found| found.violation.name() == counterexample.violation.name())?);
             found.recording.truncate(found.at.into());
             Some(found.at)
         });
         if let Some(found) = latest.filter(|found| found.at == shrinker.at && found.recording == shrinker.best) {
             best = found;
         }
-        if !may_go_on(&Progress { tried: shrinker.replays, inputs: best.recording.inputs().len() }) {
+        if !may_go_on(&Shrinking { tried: shrinker.replays, steps, inputs: best.recording.inputs().len() }) {
             break;
         }
     }
@@ -98,23 +91,14 @@ fn shrink_with(
     best
 }
 
-/// Returns a check that finds breaches of this kind.
-pub(crate) fn check_for(breach: &Breach, store: &Architecture) -> RunCheck {
-    match breach {
-        Breach::Invariant(_) => RunCheck::new(store, true),
-        Breach::Claim(..) => RunCheck::new(store, false),
-        Breach::Goal(goal, _) => RunCheck::for_goal(store, *goal),
-    }
-}
-
-/// Returns a run that breaks a guarantee with calls in place of its random traffic, because only such a run can be
+/// Returns a run with calls in place of its random traffic, because only such a run can be told and
 /// explained. The seed is its own if `nth_seed` is 0. None if it has no traffic, or too much.
-fn with_calls_for_traffic(finding: &Finding, nth_seed: u64) -> Option<Recording> {
+fn with_calls_for_traffic(counterexample: &Counterexample, nth_seed: u64) -> Option<Recording> {
     const INPUTS_MAX: usize = 500;
-    if matches!(finding.breach, Breach::Invariant(_)) || !finding.recording.has_traffic(finding.at) {
+    if !counterexample.recording.has_traffic(counterexample.at) {
         return None;
     }
-    let mut calls = without_traffic(&finding.recording, finding.at);
+    let mut calls = without_traffic(&counterexample.recording, counterexample.at);
     calls.seed = calls.seed.wrapping_add(nth_seed);
     (calls.inputs().len() <= INPUTS_MAX).then_some(calls)
 }

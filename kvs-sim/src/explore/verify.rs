@@ -2,9 +2,9 @@
 
 use alloc::string::ToString;
 
-use super::{Breach, Finding, RunCheck, first_breach, first_found};
+use super::{Counterexample, RunCheck, first_found, first_violation};
 use crate::check::play;
-use crate::schedule::{Failure, Problem, Schedule, ScheduleOutcome, Statement};
+use crate::schedule::{LineError, Problem, Schedule, ScheduleOutcome, Statement};
 use crate::world::Observer;
 
 /// Like [`play`], but also checks the store's invariants and guarantees after every step.
@@ -20,25 +20,25 @@ pub fn verify(schedule: &Schedule, observer: &mut dyn Observer) -> ScheduleOutco
     outcome
 }
 
-fn check_invariants(schedule: &Schedule, outcome: &ScheduleOutcome) -> Option<Failure> {
+fn check_invariants(schedule: &Schedule, outcome: &ScheduleOutcome) -> Option<LineError> {
     let mut watch = RunCheck::for_invariants(&outcome.recording.architecture);
     let found = first_found(&mut watch, &outcome.recording, outcome.end);
     let mut expected = expected_violations(schedule).peekable();
     if expected.peek().is_none() {
         return found.map(|found| unexpected(schedule, &found));
     }
-    let (line, id) = expected.find(|(_, id)| found.as_ref().is_none_or(|found| found.breach.name() != *id))?;
+    let (line, id) = expected.find(|(_, id)| found.as_ref().is_none_or(|found| found.violation.name() != *id))?;
     let found = found.map_or_else(|| "all invariants hold".to_string(), |found| found.describe());
-    Some(Failure { line, problem: Problem::Expected { expected: format!("invariant \"{id}\" broken"), found } })
+    Some(LineError { line, problem: Problem::Expected { expected: format!("invariant \"{id}\" broken"), found } })
 }
 
-fn check_guarantees(schedule: &Schedule, outcome: &ScheduleOutcome) -> Option<Failure> {
+fn check_guarantees(schedule: &Schedule, outcome: &ScheduleOutcome) -> Option<LineError> {
     if outcome.verdicts.iter().any(|verdict| !verdict.holds) || expected_violations(schedule).next().is_some() {
         return None;
     }
-    let found = first_breach(&outcome.recording, outcome.end, false)?;
+    let found = first_violation(&outcome.recording, outcome.end, false)?;
     // A panic counts as a violated invariant, which `check_invariants` reports.
-    matches!(found.breach, Breach::Claim(..)).then(|| unexpected(schedule, &found))
+    found.violation.property.guarantee().map(|_| unexpected(schedule, &found))
 }
 
 /// Returns the invariants that a schedule expects to be violated, with the numbers of these lines.
@@ -49,16 +49,13 @@ fn expected_violations(schedule: &Schedule) -> impl Iterator<Item = (u32, &str)>
     })
 }
 
-fn unexpected(schedule: &Schedule, found: &Finding) -> Failure {
-    let (broken, expectation) = match &found.breach {
-        Breach::Invariant(violation) => {
-            (format!("invariant \"{}\"", violation.id), format!("invariant \"{}\"", violation.id))
-        }
-        Breach::Claim(guarantee, _) | Breach::Goal(guarantee, _) => {
-            (format!("“{}”", guarantee.title()), guarantee.name().to_string())
-        }
+fn unexpected(schedule: &Schedule, found: &Counterexample) -> LineError {
+    let invariant = format!("invariant \"{}\"", found.violation.name());
+    let (broken, expectation) = match found.violation.property.guarantee() {
+        Some(guarantee) => (format!("“{}”", guarantee.title()), guarantee.name()),
+        None => (invariant.clone(), invariant),
     };
     let what = format!("{broken} is broken at {}: {}", found.at, found.what());
     let problem = Problem::Unexpected { what, expectation: format!("expect {expectation} broken") };
-    Failure { line: schedule.lines.last().map_or(1, |line| line.number), problem }
+    LineError { line: schedule.lines.last().map_or(1, |line| line.number), problem }
 }

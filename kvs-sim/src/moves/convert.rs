@@ -7,7 +7,7 @@ use kvs_process::message::Message;
 use kvs_process::process::NodeId;
 
 use super::{Action, Move, SentMessages};
-use crate::explore::Finding;
+use crate::explore::Counterexample;
 use crate::{Fate, Input, Runner, Trace, TraceEvent};
 
 /// A run with more steps than this is not converted.
@@ -24,12 +24,12 @@ pub(super) struct Converted {
 }
 
 impl Converted {
-    /// Converts the run of a finding. None if it is too long.
-    pub(super) fn new(finding: &Finding) -> Option<Self> {
+    /// Converts the run of a counterexample. None if it is too long.
+    pub(super) fn new(counterexample: &Counterexample) -> Option<Self> {
         let (mut converted, mut sent) = (Self::default(), SentMessages::default());
-        let mut runner = Runner::new(finding.recording.clone(), &mut ());
+        let mut runner = Runner::new(counterexample.recording.clone(), &mut ());
         sent.note(runner.world(), 0, None);
-        while runner.has_step_by(finding.at) {
+        while runner.has_step_by(counterexample.at) {
             let (before, mut trace) = (runner.world().clone(), Trace::default());
             let input = runner.next_input().map(|(_, input)| input);
             runner.step(&mut trace);

@@ -9,8 +9,8 @@ use kvs_process::process::NodeId;
 use kvs_process::zoo::Guarantee;
 
 use super::reduce::Reducer;
-use super::{Action, Attack, Fit, Move, Play};
-use crate::explore::{Breach, first_breach};
+use super::{Action, Fit, Move, Play, needed_moves};
+use crate::explore::{Counterexample, first_violation};
 use crate::{Fate, Input};
 
 /// A request of the story, with the person who sends it.
@@ -28,33 +28,34 @@ const HARMFUL_MAX: usize = 3;
 
 /// Returns the attack with the requests of a story, each write at most once. If it only breaks an invariant inside the
 /// servers, it goes on until a read gets a wrong answer. Where either isn't found, the attack stays as it is.
-pub fn in_story(attack: Attack, story: &[Request]) -> Attack {
+pub fn in_story(attack: (Play, Counterexample), story: &[Request]) -> (Play, Counterexample) {
     if story.is_empty() {
         return attack;
     }
-    let mut retold = retold(&attack, story);
-    let has_reply = |attack: &Attack| {
-        let mut ends = attack.play.runner().history().operations().iter().filter_map(|it| it.ended.as_ref());
-        ends.any(|ended| ended.at == attack.finding.at)
+    let property = attack.1.violation.property;
+    let mut reducer = Reducer::new(property);
+    let retold = retold(&attack.0, story, &mut reducer);
+    let Some((play, found)) = retold.first().and_then(|first| reducer.with_violation(first.clone())) else {
+        return attack;
     };
-    if retold.first().is_some_and(|first| matches!(first.finding.breach, Breach::Invariant(_)) && !has_reply(first))
+    let mut ends = play.runner().history().operations().iter().filter_map(|operation| operation.ended.as_ref());
+    let is_inside = property.guarantee().is_none() && !ends.any(|ended| ended.at == found.at);
+    if is_inside
         && story.iter().any(|(_, op)| !op.is_write())
         && let Some(harmful) = with_harm(&retold, story)
     {
         return harmful;
     }
-    if retold.is_empty() { attack } else { retold.swap_remove(0) }
+    (play, found)
 }
 
-/// Returns some versions of the attack that have only the story's requests.
-fn retold(attack: &Attack, story: &[Request]) -> Vec<Attack> {
-    let (first, moves) = (attack.play.restarted(), attack.play.moves().cloned().collect::<Vec<_>>());
+/// Returns some versions of the attack that have only the story's requests, the shortest first.
+fn retold(attack: &Play, story: &[Request], reducer: &mut Reducer) -> Vec<Play> {
+    let (first, moves) = (attack.restarted(), attack.moves().cloned().collect::<Vec<_>>());
     let mut casts = Vec::new();
     add_casts(&moves, story, &mut Vec::new(), &mut casts);
-    let mut reducer = Reducer::new(&attack.finding.breach, None);
-    let mut retold: Vec<Attack> =
-        casts.iter().filter_map(|cast| reducer.attempt(&first, cast)).take(KEPT_MAX).collect();
-    retold.sort_by_key(|attack| attack.play.moves.len());
+    let mut retold: Vec<Play> = casts.iter().filter_map(|cast| reducer.attempt(&first, cast)).take(KEPT_MAX).collect();
+    retold.sort_by_key(|play| play.moves.len());
     retold
 }
 
@@ -90,12 +91,12 @@ fn send((client, op): &Request, to: Option<NodeId>) -> Action {
 }
 
 /// Goes on from these attacks at random until the store's claim of linearizability breaks.
-fn with_harm(attacks: &[Attack], story: &[Request]) -> Option<Attack> {
+fn with_harm(attacks: &[Play], story: &[Request]) -> Option<(Play, Counterexample)> {
     let mut random = Stream::new(1, Purpose::Workload);
-    let walks = attacks.iter().cycle().take(WALKS).filter_map(|attack| walk(attack.play.clone(), story, &mut random));
+    let walks = attacks.iter().cycle().take(WALKS).filter_map(|attack| walk(attack.clone(), story, &mut random));
     let harmful = walks.take(HARMFUL_MAX).min_by_key(|play| play.moves.len())?;
-    let finding = first_breach(harmful.runner().recording(), harmful.runner().now(), false)?;
-    Attack::within(&harmful, &finding.breach)
+    let counterexample = first_violation(harmful.runner().recording(), harmful.runner().now(), false)?;
+    needed_moves(&harmful, counterexample.violation.property)
 }
 
 /// Plays random rounds. In each, a timer fires or a person asks, and the messages that follow arrive, except at one

@@ -20,7 +20,7 @@ use kvs_process::sorted::SortedMap;
 use kvs_process::status::Term;
 use kvs_process::time::Time;
 use kvs_process::zoo::{Architecture, Guarantee};
-pub use reduce::{Attack, reduce};
+pub use reduce::{needed_moves, reduce};
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh64::xxh64;
 

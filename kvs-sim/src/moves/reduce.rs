@@ -1,6 +1,5 @@
 //! Reduces a run that fails to the moves that it needs.
 
-use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::fault::Fault;
@@ -10,7 +9,8 @@ use kvs_process::zoo::{Architecture, Guarantee};
 
 use super::convert::Converted;
 use super::{Action, Fit, Move, Play};
-use crate::explore::{Breach, CustomSearch, Finding, RunCheck, STALL, check_for, first_found};
+use crate::check::Property;
+use crate::explore::{Counterexample, ENDLESS, RunCheck, first_found};
 use crate::{Fate, Input, ManualNetwork, Pattern};
 
 /// The most moves of all replays of one reduction. They take a few seconds in a browser.
@@ -20,65 +20,57 @@ const PAIRS_MAX: usize = 20;
 /// Each request may need a client of its own, because none gives up while time stands still.
 const CLIENTS: u32 = 5;
 
-/// Moves that break an invariant or a guarantee with the last of them.
-#[derive(Clone)]
-pub struct Attack {
-    /// The moves.
-    pub play: Play,
-    /// What they break, as the usual checks find it in their recording.
-    pub finding: Finding,
+/// Returns those moves of a run that a violation of this property needs, and the violation. None if the run has none.
+pub fn needed_moves(play: &Play, property: Property) -> Option<(Play, Counterexample)> {
+    let mut reducer = Reducer::new(property);
+    let failing = reducer.attempt(&play.restarted(), &play.moves().cloned().collect::<Vec<_>>())?;
+    let minimal = reducer.minimize(failing);
+    reducer.with_violation(minimal)
 }
 
-impl Attack {
-    /// Returns those moves of a run that its breach needs. None if the run has no breach of this kind.
-    pub fn within(play: &Play, breach: &Breach) -> Option<Self> {
-        let mut reducer = Reducer::new(breach, None);
-        let attack = reducer.attempt(&play.restarted(), &play.moves().cloned().collect::<Vec<_>>())?;
-        Some(reducer.minimize(attack))
-    }
-}
-
-/// Returns a few moves that break the same invariant or guarantee as a run. `custom` is the search that has found it.
+/// Returns a few moves that violate the same property as a run, and the violation after the last of them.
 ///
 /// None if the failure depends on durations. While time stands still, a lease never ends, which is a failure of
 /// its own. So there is none for a store whose guarantees depend on the speed of clocks either.
-pub fn reduce(finding: &Finding, custom: Option<&Arc<dyn CustomSearch>>) -> Option<Attack> {
-    let store = &finding.recording.architecture;
-    let needs_time = finding.breach.name() == STALL
-        || matches!(finding.breach, Breach::Claim(Guarantee::Convergence, _) | Breach::Goal(Guarantee::Convergence, _));
+pub fn reduce(counterexample: &Counterexample) -> Option<(Play, Counterexample)> {
+    let store = &counterexample.recording.architecture;
+    let property = counterexample.violation.property;
+    let needs_time = matches!(property, Property::Progress | Property::Invariant(ENDLESS))
+        || property.guarantee() == Some(Guarantee::Convergence);
     let has_leases = store.claims().iter().any(|claim| claim.ended_by.contains(&Fault::Drift));
     if needs_time || has_leases {
         return None;
     }
     let store = Architecture { clients: store.clients.max(CLIENTS), ..store.clone() };
-    let start = |network| Play::new(&store, finding.recording.seed, network);
-    let mut reducer = Reducer::new(&finding.breach, custom);
+    let start = |network| Play::new(&store, counterexample.recording.seed, network);
+    let mut reducer = Reducer::new(property);
     let by_hand = start(ManualNetwork { automatic: Vec::new(), manual: [Pattern::default()].into() });
-    let converted = Converted::new(finding)?.variants().find_map(|moves| reducer.attempt(&by_hand, &moves))?;
+    let converted = Converted::new(counterexample)?.variants().find_map(|moves| reducer.attempt(&by_hand, &moves))?;
     let exact = reducer.minimize(converted);
 
     // Requests, replies and a server's messages to itself are moves only if the failure needs them to be late.
-    let moves: Vec<Move> = exact.play.moves().cloned().collect();
+    let moves: Vec<Move> = exact.moves().cloned().collect();
     let mut direct = vec![with_direct_requests(&moves, &store, false), with_direct_requests(&moves, &store, true)];
     if store.transactions().is_some() {
         direct.push(with_timers_first(&moves));
     }
     let of_clients = store.client_ids().flat_map(|client| [(Some(client), None), (None, Some(client))]);
     let of_clients = of_clients.map(|(from, to)| Pattern { kind: None, from, to });
-    let own = own_messages(&exact.play);
+    let own = own_messages(&exact);
     let simpler = [(Vec::new(), &direct[..]), (own.clone(), &direct), (of_clients.chain(own).collect(), &[moves])];
     let found = simpler.into_iter().find_map(|(manual, variants)| {
         let first = start(ManualNetwork { automatic: Vec::new(), manual });
         variants.iter().find_map(|moves| reducer.attempt(&first, moves))
     });
     let mut best = found.unwrap_or(exact);
-    for pattern in best.play.network().manual.clone() {
-        let mut network = best.play.network().clone();
+    for pattern in best.network().manual.clone() {
+        let mut network = best.network().clone();
         network.manual.retain(|other| *other != pattern);
-        best = reducer.attempt(&start(network), &best.play.moves().cloned().collect::<Vec<_>>()).unwrap_or(best);
+        best = reducer.attempt(&start(network), &best.moves().cloned().collect::<Vec<_>>()).unwrap_or(best);
     }
+    let minimal = reducer.minimize(best);
     // A server that fails as it starts leaves no move to tell.
-    Some(reducer.minimize(best)).filter(|attack| !attack.play.moves.is_empty())
+    reducer.with_violation(minimal).filter(|(play, _)| !play.moves.is_empty())
 }
 
 /// Returns a pattern for each kind of message that each server has sent to itself.
@@ -123,49 +115,46 @@ fn with_timers_first(moves: &[Move]) -> Vec<Move> {
 }
 
 /// Tries moves, within a budget.
-pub(super) struct Reducer<'a> {
-    breach: &'a Breach,
-    custom: Option<&'a Arc<dyn CustomSearch>>,
+pub(super) struct Reducer {
+    property: Property,
     /// The number of moves that were replayed.
     spent: usize,
 }
 
-impl<'a> Reducer<'a> {
-    /// Looks for breaches of the same kind as this one.
-    pub(super) fn new(breach: &'a Breach, custom: Option<&'a Arc<dyn CustomSearch>>) -> Self {
-        Self { breach, custom, spent: 0 }
+impl Reducer {
+    /// Looks for violations of this property.
+    pub(super) fn new(property: Property) -> Self {
+        Self { property, spent: 0 }
+    }
+
+    /// Returns the moves with their first violation, if it is one of the property.
+    pub(super) fn with_violation(&self, play: Play) -> Option<(Play, Counterexample)> {
+        let runner = play.runner();
+        let mut check = RunCheck::for_property(self.property, runner.architecture());
+        let found = first_found(&mut check, runner.recording(), runner.now())?;
+        (found.violation.property == self.property).then_some((play, found))
     }
 
     pub(super) fn is_exhausted(&self) -> bool {
         self.spent > BUDGET
     }
 
-    /// Makes those of the moves that are possible. Returns the run up to its breach, if that is of the right kind.
-    pub(super) fn attempt(&mut self, first: &Play, moves: &[Move]) -> Option<Attack> {
+    /// Makes those of the moves that are possible. Returns the run up to its violation, if that is of the right kind.
+    pub(super) fn attempt(&mut self, first: &Play, moves: &[Move]) -> Option<Play> {
         self.spent += moves.len();
-        let play = first.clone().after_with(moves, Fit::Loose);
-        let (runner, store) = (play.runner(), play.runner().architecture());
-        let mut check = match self.custom {
-            Some(search) => RunCheck::custom(store, search),
-            None => check_for(self.breach, store),
-        };
-        let finding = first_found(&mut check, runner.recording(), runner.now())?;
-        if finding.breach.name() != self.breach.name() {
-            return None;
-        }
-        let needed = play.moves.iter().take_while(|(_, at)| *at <= finding.at).map(|(made, _)| made);
-        let play = play.restarted().after(needed);
-        Some(Attack { finding: Finding { recording: play.runner().recording().clone(), ..finding }, play })
+        let (play, found) = self.with_violation(first.clone().after_with(moves, Fit::Loose))?;
+        let needed = play.moves.iter().take_while(|(_, at)| *at <= found.at).map(|(made, _)| made);
+        Some(play.restarted().after(needed))
     }
 
     /// Leaves out runs of moves, single moves and pairs, until none can go. A move takes those along that need it.
-    pub(super) fn minimize(&mut self, mut best: Attack) -> Attack {
-        let first = best.play.restarted();
-        let mut size = best.play.moves.len().div_ceil(4).max(1);
+    pub(super) fn minimize(&mut self, mut best: Play) -> Play {
+        let first = best.restarted();
+        let mut size = best.moves.len().div_ceil(4).max(1);
         while !self.is_exhausted() {
-            let before = best.play.moves.len();
+            let before = best.moves.len();
             let mut start = 0;
-            while start + size <= best.play.moves.len() && !self.is_exhausted() {
+            while start + size <= best.moves.len() && !self.is_exhausted() {
                 match self.without(&first, &best, |index| (start..start + size).contains(&index)) {
                     Some(shorter) => best = shorter,
                     None => start += size.div_ceil(2),
@@ -173,7 +162,7 @@ impl<'a> Reducer<'a> {
             }
             if size > 1 {
                 size /= 2;
-            } else if best.play.moves.len() == before {
+            } else if best.moves.len() == before {
                 let Some(shorter) = self.without_a_pair(&first, &best) else { break };
                 best = shorter;
             }
@@ -181,15 +170,15 @@ impl<'a> Reducer<'a> {
         best
     }
 
-    fn without_a_pair(&mut self, first: &Play, best: &Attack) -> Option<Attack> {
-        let count = best.play.moves.len();
+    fn without_a_pair(&mut self, first: &Play, best: &Play) -> Option<Play> {
+        let count = best.moves.len();
         let reach = if count <= PAIRS_MAX { count } else { 3 };
         let mut pairs = (0..count).flat_map(|one| (one + 1..count.min(one + reach)).map(move |other| [one, other]));
         pairs.find_map(|pair| self.without(first, best, |index| pair.contains(&index)))
     }
 
-    fn without(&mut self, first: &Play, best: &Attack, is_left_out: impl Fn(usize) -> bool) -> Option<Attack> {
-        let kept = best.play.moves().enumerate().filter(|(index, _)| !is_left_out(*index));
+    fn without(&mut self, first: &Play, best: &Play, is_left_out: impl Fn(usize) -> bool) -> Option<Play> {
+        let kept = best.moves().enumerate().filter(|(index, _)| !is_left_out(*index));
         self.attempt(first, &kept.map(|(_, kept)| kept.clone()).collect::<Vec<_>>())
     }
 }

@@ -22,7 +22,7 @@ use crate::Input;
 use crate::explore::{RunCheck, first_found};
 use crate::moves::{Action, Move, Play};
 use crate::schedule::{
-    Allowed, Button, Failure, Front, Interpreter, Present, Problem, RunLimits, Schedule, Statement, Task,
+    Allowed, Button, Front, Interpreter, LineError, Present, Problem, RunLimits, Schedule, Statement, Task,
 };
 
 /// A set-up, a goal, the moves that are allowed, and a solution.
@@ -45,7 +45,7 @@ pub struct Puzzle {
 
 impl Puzzle {
     /// Makes the puzzle of a schedule; None if it has none. Returns the first line that fails, if any.
-    pub fn new(schedule: &Schedule) -> Result<Option<Self>, Failure> {
+    pub fn new(schedule: &Schedule) -> Result<Option<Self>, LineError> {
         let Some(task) = schedule.puzzle().cloned() else { return Ok(None) };
         let (store, front, seed) = (schedule.architecture.clone(), schedule.front.clone(), schedule.seed);
         let mut play = Play::new(&store, seed, front.network.clone());
@@ -77,7 +77,7 @@ impl Puzzle {
             (Some(failure), _) => Err(failure),
             (None, Some(line)) if !puzzle.is_won(&play) => {
                 let (expected, found) = ("moves below it that reach all goals".into(), "that they don't".into());
-                Err(Failure { line, problem: Problem::Expected { expected, found } })
+                Err(LineError { line, problem: Problem::Expected { expected, found } })
             }
             (None, _) => Ok(Some(puzzle)),
         }
@@ -131,7 +131,7 @@ impl Puzzle {
         };
         let is_broken = |invariant: &str| {
             let found = first_found(&mut RunCheck::for_invariants(store), runner.recording(), runner.now());
-            found.is_some_and(|found| found.breach.name() == invariant)
+            found.is_some_and(|found| found.violation.name() == invariant)
         };
         // Verdicts and invariants take longest, so they come last.
         self.task.goals.iter().all(|goal| present.check(goal).is_ok())

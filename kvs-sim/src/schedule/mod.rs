@@ -43,7 +43,7 @@ use kvs_process::version::{Version, Versioned};
 pub use kvs_process::zoo::Figure;
 use kvs_process::zoo::{Architecture, Guarantee, Names};
 pub use run::{
-    ExpectedVerdict, Failure, Interpreter, Observations, Present, Problem, RunLimits, ScheduleOutcome, Shown, Words,
+    ExpectedVerdict, Interpreter, LineError, Observations, Present, Problem, RunLimits, ScheduleOutcome, Shown, Words,
 };
 pub use vocabulary::{message_kinds, timer_names};
 

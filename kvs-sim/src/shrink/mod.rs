@@ -15,7 +15,6 @@ use kvs_process::process::NodeId;
 use kvs_process::routing::view::View;
 use kvs_process::sorted::SortedSet;
 use kvs_process::time::{Span, Time};
-use kvs_process::zoo::Architecture;
 
 use self::tighten::Tightening;
 use crate::edit::{self, Step, renumbered};
@@ -37,13 +36,6 @@ pub fn shrink(recording: Recording, at: Time, replays_max: u64, fails: &mut Fail
         shrinker.attempt(fails);
     }
     (shrinker.best, shrinker.at)
-}
-
-/// Returns how much of a budget one event of a store uses up. Budgets count events, so that the result is the same on
-/// each machine, but they stand for time. An interpreted process needs more of that than a compiled one.
-pub(crate) fn event_cost(store: &Architecture) -> u64 {
-    const INTERPRETED: u64 = 20;
-    if store.protocol.source().is_some() { INTERPRETED } else { 1 }
 }
 
 /// Shrinks a run in single attempts, so that the caller can do other work in between.
@@ -332,10 +324,10 @@ fn changed(recording: &Recording, change: Change) -> Option<Recording> {
             }
         }
         Change::WithoutNode(gone) => {
-            // Fewer servers would change the quorums of an ordered store, or of a user's protocol.
-            let has_quorums = store.is_one_copy() || store.runs_process();
+            // Fewer servers would change the quorums or the roles of other protocols.
+            let gossips = store.properties().gossips();
             match store.is_server(gone) {
-                true if store.servers > 1 && !has_quorums => store.servers -= 1,
+                true if store.servers > 1 && gossips => store.servers -= 1,
                 false if store.clients > 1 => store.clients -= 1,
                 _ => return None,
             }

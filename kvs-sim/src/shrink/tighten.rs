@@ -9,7 +9,7 @@ use kvs_process::choice::{Choose, Purpose, Stream};
 use kvs_process::environment::LinkOptions;
 use kvs_process::time::{Span, Time};
 
-use super::{Fails, event_cost};
+use super::Fails;
 use crate::edit::{Cue, PacedStep, events, paced_script, play_paced};
 use crate::{Input, Recording};
 
@@ -73,7 +73,7 @@ impl Tightening {
         };
         self.failures_in_a_row += 1;
         // The script is played, and then the run is checked. Starting a run takes as long as some events.
-        self.events_spent += 2 * (size.events + 50) * event_cost(&best.architecture);
+        self.events_spent += 2 * (size.events + 50) * best.architecture.properties().step_cost();
         let mut steps = self.script.clone();
         self.change(&mut steps, best.architecture.links);
         let seed = if self.below(4) == 0 { best.seed } else { self.random.choose(1_000_000).into() };

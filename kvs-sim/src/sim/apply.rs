@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 use kvs_process::environment::LinkOptions;
 use kvs_process::message::{Call, Fill, Message, OpenTraffic, Traffic, open_traffic, sharding};
 use kvs_process::op::KVSOperation;
-use kvs_process::process::NodeId;
+use kvs_process::process::{NodeId, Server};
 use kvs_process::request::Request;
 use kvs_process::routing::view::{View, ViewError};
 use kvs_process::time::Span;
@@ -74,9 +74,12 @@ impl Sim {
                 self.send_to(&told, &sharding::Message::View { views: self.views.clone() }, observer);
                 Ok(())
             }
-            // A request reaches a user's server at most once. The server drops the copies that the network makes, but
+            // A request reaches such a server at most once. The server drops the copies that the network makes, but
             // forgets in a crash which requests it has seen. So the crash ends its connections with clients.
-            Input::Crash(node) | Input::Wipe(node) if self.runs_process && node.0 < self.servers => {
+            Input::Crash(node) | Input::Wipe(node)
+                if node.0 < self.servers
+                    && self.world.node(*node).as_server().is_some_and(Server::drops_duplicates) =>
+            {
                 act(&mut self.world, input, observer)?;
                 let in_flight = self.world.in_flight().into_iter();
                 let requests = in_flight.filter(|(_, _, it)| it.to == *node && it.message.as_request().is_some());

@@ -57,9 +57,7 @@ pub struct Sim {
     orders: Vec<MessageRule>,
     /// The messages that declared shards lost, for servers that restart.
     lost: Vec<sharding::Message>,
-    /// Whether servers bring their own client table, if they have one.
-    runs_process: bool,
-    /// Whether a user has written the values, the state machine or the servers in Rust.
+    /// Whether a user has written the values or the state machine in Rust.
     has_custom_types: bool,
 }
 
@@ -97,10 +95,7 @@ impl Sim {
             told_loss: None,
             orders: Vec::new(),
             lost: Vec::new(),
-            runs_process: architecture.runs_process(),
-            has_custom_types: custom.values.is_some()
-                || custom.machine.is_some()
-                || (architecture.runs_process() && custom.guard.is_some()),
+            has_custom_types: custom.values.is_some() || custom.machine.is_some() || custom.specification.is_some(),
         }
     }
 

@@ -15,7 +15,7 @@ use kvs_process::zoo::{Architecture, Names};
 
 use super::messages::{Cause, Messages, Origin};
 use super::servers::{Servers, abridged, field_name};
-use crate::explore::{Breach, Finding};
+use crate::explore::Counterexample;
 use crate::words::{list, time};
 use crate::world::{MessageStatus, Moment, Sequence, World};
 use crate::{Fate, Input, Links, Operation, Runner, Trace, TraceEntry, TraceEvent, describe, describe_input};
@@ -85,7 +85,7 @@ struct MissedRule {
 struct Collector<'a> {
     store: &'a Architecture,
     names: &'a Names,
-    finding: &'a Finding,
+    counterexample: &'a Counterexample,
     servers: Servers<'a>,
     messages: Messages,
     facts: Vec<Fact>,
@@ -112,13 +112,13 @@ pub(super) struct Collected {
     pub(super) servers: Vec<String>,
 }
 
-pub(super) fn collect(finding: &Finding, names: &Names) -> Collected {
-    let (store, mut trace) = (&finding.recording.architecture, Trace::default());
-    let mut runner = Runner::new(finding.recording.clone(), &mut trace);
+pub(super) fn collect(counterexample: &Counterexample, names: &Names) -> Collected {
+    let (store, mut trace) = (&counterexample.recording.architecture, Trace::default());
+    let mut runner = Runner::new(counterexample.recording.clone(), &mut trace);
     let mut collector = Collector {
         store,
         names,
-        finding,
+        counterexample,
         servers: Servers::new(runner.world(), store, names),
         messages: Messages::default(),
         facts: Vec::new(),
@@ -136,7 +136,7 @@ pub(super) fn collect(finding: &Finding, names: &Names) -> Collected {
     if let Some((server, _)) = runner.world().first_panic() {
         collector.tell(Kind::Change, format!("{} fails as it starts", names.name(*server)));
     }
-    while runner.has_step_by(finding.at) && !has_ended(runner.world()) {
+    while runner.has_step_by(counterexample.at) && !has_ended(runner.world()) {
         collector.step(&mut runner);
     }
     collector.tell_missed_replies(&runner);
@@ -191,7 +191,7 @@ impl Collector<'_> {
         }
         // A message that has waited for the disk leaves without a step of its sender.
         if let [TraceEntry { what: TraceEvent::Synced { .. }, .. }, .., last] = entries
-            && self.at.time == self.finding.at
+            && self.at.time == self.counterexample.at
         {
             self.last_step = describe(last, self.names);
         }
@@ -235,10 +235,10 @@ impl Collector<'_> {
             }
         }
         let is_election = self.facts[told..].iter().any(|fact| matches!(fact.kind, Kind::Leader));
-        if is_unusual || (self.at.time == self.finding.at && !is_election) {
+        if is_unusual || (self.at.time == self.counterexample.at && !is_election) {
             self.unusual_messages.extend(cause.whole_message(server, self.at.time, self.names));
         }
-        if self.at.time == self.finding.at {
+        if self.at.time == self.counterexample.at {
             self.last_step = Some(format!("{name} takes a step{}", cause.clause_in_detail(self.names)));
         }
         let is_reply = |entry: &TraceEntry| match &entry.what {
@@ -246,7 +246,7 @@ impl Collector<'_> {
             _ => false,
         };
         if let Cause::Message(arrival) = cause
-            && (self.facts.len() > told || effects.iter().any(is_reply) || self.at.time == self.finding.at)
+            && (self.facts.len() > told || effects.iter().any(is_reply) || self.at.time == self.counterexample.at)
         {
             self.effective.insert(arrival.origin.progress);
         }
@@ -356,9 +356,9 @@ impl Collector<'_> {
             }
             Message::Returned(returned) => {
                 let Some((index, operation)) = operation(runner, returned.id) else { return };
-                let is_evidence = match &self.finding.breach {
-                    Breach::Claim(_, proof) | Breach::Goal(_, proof) => proof.operations.contains(&index),
-                    Breach::Invariant(_) => self.at.time == self.finding.at,
+                let is_evidence = match self.counterexample.violation.property.guarantee() {
+                    Some(_) => self.counterexample.violation.operations.contains(&index),
+                    None => self.at.time == self.counterexample.at,
                 };
                 match &returned.outcome {
                     Outcome::Ok(response) if is_evidence || self.has_call_since_reply(returned.id) => {
@@ -419,13 +419,13 @@ impl Collector<'_> {
         const MESSAGES_MAX: usize = 2;
         self.keep_rare_fields();
         self.tell_rules();
-        let has_end = has_ended(world) || self.facts.last().is_some_and(|last| last.at.time == self.finding.at);
+        let has_end = has_ended(world) || self.facts.last().is_some_and(|last| last.at.time == self.counterexample.at);
         if !has_end {
-            let is_at_server = matches!(&self.finding.breach, Breach::Invariant(it) if it.node != NodeId::OUTSIDE);
+            let is_at_server = self.counterexample.violation.node.is_some();
             match self.last_step.take() {
                 Some(text) if is_at_server => self.tell(Kind::Change, text),
                 _ => {
-                    self.at = self.at.max(Moment { time: self.finding.at, events: 0 });
+                    self.at = self.at.max(Moment { time: self.counterexample.at, events: 0 });
                     self.tell(Kind::Fault, "Time passes".into());
                 }
             }

@@ -31,8 +31,7 @@ pub use self::report::Report;
 use self::servers::Servers;
 pub use self::servers::contents;
 use crate::check::explain::is_small;
-use crate::check::invariants::Violation;
-use crate::explore::{Breach, Finding, first_breach};
+use crate::explore::{Counterexample, first_violation};
 use crate::moves::Play;
 use crate::words::{list, time};
 use crate::world::Moment;
@@ -90,10 +89,11 @@ pub struct Step {
 }
 
 impl Story {
-    /// Tells the run of a finding, up to its violation.
-    pub fn new(finding: &Finding) -> Self {
-        let (naming, names) = (Naming::of(&finding.recording), Names::new(&finding.recording.architecture));
-        let Collected { facts, mut messages, mut servers } = facts::collect(finding, &names);
+    /// Tells the run of a counterexample, up to its violation.
+    pub fn new(counterexample: &Counterexample) -> Self {
+        let (naming, names) =
+            (Naming::of(&counterexample.recording), Names::new(&counterexample.recording.architecture));
+        let Collected { facts, mut messages, mut servers } = facts::collect(counterexample, &names);
         let mut steps = steps(&facts, &names);
         for text in steps.iter_mut().map(|step| &mut step.text).chain(&mut messages).chain(&mut servers) {
             *text = naming.apply(text);
@@ -103,26 +103,23 @@ impl Story {
             let step = steps.iter().position(|step| step.progress >= fact.progress)?;
             Some(Culprit { step, node, deed: Some(mark.0.into()) })
         });
-        let culprit = culprit.or_else(|| match finding.breach {
-            Breach::Invariant(Violation { node, .. }) if node != NodeId::OUTSIDE => {
-                Some(Culprit { step: steps.len().checked_sub(1)?, node, deed: None })
-            }
-            _ => None,
+        let culprit = culprit.or_else(|| {
+            Some(Culprit { step: steps.len().checked_sub(1)?, node: counterexample.violation.node?, deed: None })
         });
         Self { steps, messages, servers, culprit, is_of_moves: false, naming }
     }
 
     /// Like [`Self::new`], for a run that may not be shrunk. None unless it [is small](is_small), and has few steps.
-    pub fn if_short(finding: &Finding) -> Option<Self> {
-        if !is_small(&finding.recording, finding.at) {
+    pub fn if_short(counterexample: &Counterexample) -> Option<Self> {
+        if !is_small(&counterexample.recording, counterexample.at) {
             return None;
         }
-        Some(Self::new(finding)).filter(|story| story.steps.len() <= STEPS_MAX)
+        Some(Self::new(counterexample)).filter(|story| story.steps.len() <= STEPS_MAX)
     }
 
     /// Tells a run that is made of moves. The first `set_up` of them prepare a puzzle.
     pub fn of_moves(play: &Play, set_up: usize) -> Self {
-        let found = first_breach(play.runner().recording(), play.runner().now(), true);
+        let found = first_violation(play.runner().recording(), play.runner().now(), true);
         Self::of_play(play, set_up, found.map(|found| found.at))
     }
 

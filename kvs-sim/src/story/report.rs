@@ -1,7 +1,6 @@
 //! Tells a failure once: what is wrong, the steps, and what prevents it.
 
 use alloc::string::String;
-use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::fmt;
 
@@ -9,14 +8,14 @@ use super::Story;
 use crate::Recording;
 use crate::check::Anomaly;
 use crate::check::explain::{Explanation, Remedy};
-use crate::explore::{CustomSearch, Finding};
-use crate::moves::{Attack, Play, reduce};
+use crate::explore::Counterexample;
+use crate::moves::{Play, reduce};
 
 /// A failure in words. `Display` writes it for a terminal.
 #[derive(Clone)]
 pub struct Report {
     /// The run that is told.
-    pub finding: Finding,
+    pub counterexample: Counterexample,
     /// Its moves, unless it is told in real time.
     pub play: Option<Play>,
     /// What is wrong, in a sentence or two.
@@ -30,13 +29,13 @@ pub struct Report {
 }
 
 impl Report {
-    /// Tells a run that a search has found and shrunk: in the moves that it needs, or else in real time. `custom` is
-    /// that search.
-    pub fn reduced(shrunk: &Finding, custom: Option<&Arc<dyn CustomSearch>>) -> Self {
-        let Some(Attack { play, finding }) = reduce(shrunk, custom) else { return Self::in_full(shrunk) };
-        let outline = finding.anomaly().and_then(|anomaly| Explanation::outline(&finding.recording, &anomaly));
-        let story = Story::of_play(&play, 0, Some(finding.at));
-        let mut report = Self::new(finding, outline, Some(story));
+    /// Tells a run that a search has found and shrunk: in the moves that it needs, or else in real time.
+    pub fn reduced(shrunk: &Counterexample) -> Self {
+        let Some((play, counterexample)) = reduce(shrunk) else { return Self::in_full(shrunk) };
+        let outline =
+            counterexample.anomaly().and_then(|anomaly| Explanation::outline(&counterexample.recording, &anomaly));
+        let story = Story::of_play(&play, 0, Some(counterexample.at));
+        let mut report = Self::new(counterexample, outline, Some(story));
         // Another store sends other messages, which these moves would never deliver. So a remedy is tried in real time.
         if let Some(explanation) = shrunk.explanation() {
             report.conclusion.extend(explanation.advice());
@@ -45,28 +44,40 @@ impl Report {
         Self { play: Some(play), ..report }
     }
 
+    /// Tells only the violation and the steps, which are moves if `as_moves` and if the run can be reduced to some.
+    /// That saves the many replays which look for a remedy.
+    pub fn unexplained(found: &Counterexample, as_moves: bool) -> Self {
+        match as_moves.then(|| reduce(found)).flatten() {
+            Some((play, found)) => {
+                let story = Story::of_play(&play, 0, Some(found.at));
+                Self { play: Some(play), ..Self::new(found, None, Some(story)) }
+            }
+            None => Self::new(found.clone(), None, Some(Story::new(found))),
+        }
+    }
+
     /// Tells a run as it is, with all its steps.
-    pub fn in_full(finding: &Finding) -> Self {
-        Self::new(finding.clone(), finding.explanation(), Some(Story::new(finding)))
+    pub fn in_full(counterexample: &Counterexample) -> Self {
+        Self::new(counterexample.clone(), counterexample.explanation(), Some(Story::new(counterexample)))
     }
 
     /// Tells a run as it is. It has steps only [if they are few](Story::if_short).
-    pub fn of_run(finding: &Finding) -> Self {
-        Self::new(finding.clone(), finding.explanation(), Story::if_short(finding))
+    pub fn of_run(counterexample: &Counterexample) -> Self {
+        Self::new(counterexample.clone(), counterexample.explanation(), Story::if_short(counterexample))
     }
 
     /// Like [`Self::of_run`], for an anomaly that the store may allow.
     pub fn of_anomaly(recording: &Recording, anomaly: &Anomaly) -> Self {
-        let finding = Finding::of_anomaly(recording, anomaly);
-        let story = Story::if_short(&finding);
-        Self::new(finding, Explanation::new(recording, anomaly), story)
+        let counterexample = Counterexample::of_anomaly(recording, anomaly);
+        let story = Story::if_short(&counterexample);
+        Self::new(counterexample, Explanation::new(recording, anomaly), story)
     }
 
-    fn new(finding: Finding, explanation: Option<Explanation>, story: Option<Story>) -> Self {
-        let verdict = explanation.as_ref().map_or_else(|| finding.describe(), Explanation::outcome);
+    fn new(counterexample: Counterexample, explanation: Option<Explanation>, story: Option<Story>) -> Self {
+        let verdict = explanation.as_ref().map_or_else(|| counterexample.describe(), Explanation::outcome);
         let lines = explanation.iter().flat_map(|it| [it.background(), Some(it.guarantee()), it.prevention()]);
         let conclusion = lines.flatten().collect();
-        Self { finding, play: None, verdict, story, conclusion, remedy: explanation.and_then(|it| it.remedy) }
+        Self { counterexample, play: None, verdict, story, conclusion, remedy: explanation.and_then(|it| it.remedy) }
     }
 }
 

@@ -15,7 +15,7 @@ use kvs_core::op::{KVSOperation, Value};
 use kvs_core::process::NodeId;
 use kvs_core::time::Time;
 use kvs_sim::check::explain::{Explanation, Remedy, is_small};
-use kvs_sim::explore::{Finding, shrink_anomaly};
+use kvs_sim::explore::{Counterexample, shrink_anomaly};
 use kvs_sim::schedule::{Schedule, ScheduleOutcome};
 use kvs_sim::story::{Report, Story};
 use kvs_sim::world::Moment;
@@ -80,7 +80,7 @@ fn gist(explanation: &Explanation) -> Vec<String> {
 fn checked_report(found: &Found, name: &str) -> Report {
     evidence::check(found, &explain(found), name);
     let mut report = Report::of_anomaly(&found.recording, &found.anomaly);
-    assert_eq!(report.finding.recording, found.recording, "{name}: telling a run never changes it");
+    assert_eq!(report.counterexample.recording, found.recording, "{name}: telling a run never changes it");
     // The lines of rules move with each edit of a store.
     for step in report.story.iter_mut().flat_map(|story| &mut story.steps) {
         step.rule = None;
@@ -138,7 +138,7 @@ fn facts_of_random_runs_have_their_evidence() {
         }
         let explanation = explain(&found);
         evidence::check(&found, &explanation, &format!("seed {seed}"));
-        if Story::if_short(&Finding::of_anomaly(&found.recording, &found.anomaly)).is_none() {
+        if Story::if_short(&Counterexample::of_anomaly(&found.recording, &found.anomaly)).is_none() {
             writeln!(
                 unexplained,
                 "== seed {seed}\n{}{}",

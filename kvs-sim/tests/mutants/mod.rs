@@ -18,7 +18,7 @@ mod vr;
 
 use kvs_core::fault::{Fault, Faults};
 use kvs_sim::check::play;
-use kvs_sim::explore::{Finding, Hunt, first_breach};
+use kvs_sim::explore::{Counterexample, Hunt, first_violation};
 use kvs_sim::schedule::Schedule;
 
 use crate::effort::effort;
@@ -76,7 +76,7 @@ fn cases(mutant: &Mutant) -> Vec<Vec<(&'static str, &'static str)>> {
     cases
 }
 
-fn run(mutant: &Mutant, options: &[(&str, &str)], seed: u64) -> Option<Box<Finding>> {
+fn run(mutant: &Mutant, options: &[(&str, &str)], seed: u64) -> Option<Box<Counterexample>> {
     simulate(mutant.kind, seed, options, (mutant.mix, Variety::Usual), |usual| usual, &mut Coverage::default()).err()
 }
 
@@ -87,7 +87,7 @@ fn every_disabled_safety_option_is_detected() {
             options.push(mutant.off);
             let name = format!("{}, case {case}", mutant.id);
             let detected = find_from(&name, mutant.seeds[case], 1..=mutant.budget, |seed| {
-                run(mutant, &options, seed).filter(|found| mutant.seen_by.contains(&found.breach.name()))
+                run(mutant, &options, seed).filter(|found| mutant.seen_by.contains(&found.violation.name()))
             });
             assert!(detected.is_some(), "{name}: not detected in {} runs with {options:?}", mutant.budget);
         }
@@ -130,17 +130,17 @@ fn schedules_detect_what_random_runs_miss() {
     let texts = crate::known::schedules();
     let parse = |text: &str| parse_schedule(text).expect("a valid schedule");
     let scenario = |name: &str| parse(&texts[name]);
-    let breach = |schedule: &Schedule| {
+    let violation = |schedule: &Schedule| {
         let run = schedule.run(&mut ());
-        first_breach(&run.recording, run.end, true).map(|found| found.breach.name())
+        first_violation(&run.recording, run.end, true).map(|found| found.violation.name())
     };
     // A disk that ignores syncs loses the view number as well.
     let lying = texts["vr_forgotten_view"].replace("keep-view=off", "disk=lying crash-fate=dropped");
     let (lying, _) = lying.split_once("\nfix ").expect("it has a second half");
-    assert_eq!(breach(&parse(lying)), Some("monotonic views"));
+    assert_eq!(violation(&parse(lying)), Some("monotonic views"));
     for (name, seen_by) in [("vr_forgotten_view", "monotonic views"), ("chain_tail_reads_alone", "Linearizable")] {
-        let breaches: Vec<_> = scenario(name).halves().map(breach).collect();
-        assert_eq!(breaches, [Some(seen_by), None], "{name}, without and with the rule");
+        let violations: Vec<_> = scenario(name).halves().map(violation).collect();
+        assert_eq!(violations, [Some(seen_by), None], "{name}, without and with the rule");
     }
     for (name, is_broken) in [("primary_lease_is_kept", false), ("primary_lease_and_clocks", true)] {
         let expected = format!("expect linearizable {}", if is_broken { "broken" } else { "holds" });
@@ -149,7 +149,7 @@ fn schedules_detect_what_random_runs_miss() {
         let run = play(&schedule, &mut ());
         assert_eq!(run.failure, None, "{name}");
         // Clock drift ends the guarantee of a store with leases, so this is no violation.
-        assert_eq!(first_breach(&run.recording, run.end, true).map(|found| found.breach.name()), None, "{name}");
+        assert_eq!(first_violation(&run.recording, run.end, true).map(|found| found.violation.name()), None, "{name}");
     }
 }
 
@@ -161,12 +161,12 @@ fn schedules_break_leader_completeness_without_the_rule() {
     let texts = crate::known::schedules();
     for name in ["raft_figure_8", "raft_two_majorities"] {
         let schedule = parse_schedule(&texts[name]).expect("a valid schedule");
-        let breaches = schedule.halves().map(|half| {
+        let violations = schedule.halves().map(|half| {
             let run = half.run(&mut ());
-            first_breach(&run.recording, run.end, true).map(|found| found.breach.name())
+            first_violation(&run.recording, run.end, true).map(|found| found.violation.name())
         });
         assert_eq!(
-            breaches.collect::<Vec<_>>(),
+            violations.collect::<Vec<_>>(),
             [Some("leader completeness"), None],
             "{name}, without and with the rule"
         );

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::Path;
 
 use kvs_sim::check::play;
-use kvs_sim::explore::first_breach;
+use kvs_sim::explore::first_violation;
 use kvs_sim::schedule::Schedule;
 
 use crate::support::parse_schedule;
@@ -49,8 +49,8 @@ fn schedules_hold_with_their_rule_and_fail_without_it() {
     for (name, off) in RULES {
         let run = play(&schedule(name, ""), &mut ());
         assert_eq!(run.failure, None, "{name}");
-        let breach = first_breach(&run.recording, run.end, true);
-        assert!(breach.is_none(), "{name}: {:?}", breach.map(|found| found.breach.to_string()));
+        let violation = first_violation(&run.recording, run.end, true);
+        assert!(violation.is_none(), "{name}: {:?}", violation.map(|found| found.violation.to_string()));
         if let Some(off) = off {
             assert!(play(&schedule(name, off), &mut ()).failure.is_some(), "{name} holds with {off} as well");
         }

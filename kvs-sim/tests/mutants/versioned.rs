@@ -5,7 +5,7 @@ use crate::rig::Mix;
 
 pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {
-        id: "M36: finding the value after a retry counts as success",
+        id: "M36: counterexample the value after a retry counts as success",
         kind: "versioned",
         under: &[("clients", "3"), ("reply-loss", "25%"), ("engine", "memory")],
         mix: Mix::NoCrashes,

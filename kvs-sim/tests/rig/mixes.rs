@@ -28,7 +28,7 @@ impl Mix {
     pub(crate) fn hunt(self, architecture: Architecture) -> Hunt {
         let usual = Hunt::new(architecture);
         let style = (self != Self::Styles).then_some(Style::Steady);
-        Hunt { faults: self.faults(usual.faults), style, judges_liveness: self != Self::Races, ..usual }
+        Hunt { faults: self.faults(usual.faults), style, checks_progress: self != Self::Races, ..usual }
     }
 
     /// Returns the kinds of fault in this mix, from those that apply to the store.

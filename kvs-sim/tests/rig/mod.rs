@@ -11,12 +11,13 @@ use kvs_core::catalog;
 use kvs_core::choice::{Choose, Purpose, Stream};
 use kvs_core::crdt::Values;
 use kvs_core::fault::Fault;
+use kvs_core::message::Call;
+use kvs_core::op::{KVSOperation, Key, Outcome, Value};
 use kvs_core::process::NodeId;
 use kvs_core::time::Time;
 use kvs_core::zoo::{Architecture, Kind, Role, StorageOptions};
-use kvs_sim::check::invariants::Violation;
-use kvs_sim::check::{Judge, Run, is_stuck};
-use kvs_sim::explore::{Breach, Finding, Hunt, RandomRun, RequestMix};
+use kvs_sim::check::{Judge, Run, Violation, is_stuck, settling_time};
+use kvs_sim::explore::{Counterexample, Hunt, RandomRun, RequestMix, has_long_timeouts};
 use kvs_sim::schedule::Schedule;
 use kvs_sim::world::{Observer, WorldEvent};
 use kvs_sim::{Input, Links, Runner};
@@ -79,7 +80,7 @@ impl Coverage {
 impl Observer for Coverage {
     fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
         use kvs_core::message::Message;
-        use kvs_core::op::{KVSResponse, Outcome};
+        use kvs_core::op::KVSResponse;
         match event {
             WorldEvent::Marked { mark, .. } => {
                 self.marks.insert(mark.0);
@@ -336,7 +337,7 @@ pub(crate) fn simulate(
     (mix, variety): (Mix, Variety),
     requests: fn(RequestMix) -> RequestMix,
     coverage: &mut Coverage,
-) -> Result<(), Box<Finding>> {
+) -> Result<(), Box<Counterexample>> {
     // Use another random stream than the faults. Otherwise, options and faults would be correlated: for example, links
     // would be cut only in runs without message loss.
     let mut luck = Luck(Stream::new(seed.rotate_left(32), Purpose::Workload));
@@ -354,44 +355,71 @@ pub(crate) fn simulate(
 }
 
 /// Simulates the run of this seed.
-pub(crate) fn simulate_hunt(hunt: &Hunt, seed: u64, coverage: &mut Coverage) -> Result<(), Box<Finding>> {
+pub(crate) fn simulate_hunt(hunt: &Hunt, seed: u64, coverage: &mut Coverage) -> Result<(), Box<Counterexample>> {
     let mut run = RandomRun::new(hunt, seed, coverage);
-    let mut outcome = run.faults().and_then(|()| run.recover());
-    if hunt.judges_liveness {
-        outcome = outcome.and_then(|()| check_after_recovery(&run));
-    }
+    let mut outcome = run.faults().and_then(|()| if hunt.checks_progress { recover(&mut run) } else { run.judge() });
     let mut is_undecided = !run.watch().out_of_budget().is_empty();
     if is_undecided && outcome.is_ok() {
         let mut judge = Judge::new(run.runner().architecture());
-        if let Some((guarantee, proof)) = judge.breach(&Run::so_far(run.runner()), FINAL_BUDGET) {
-            outcome = Err(Breach::Claim(guarantee, proof));
+        if let Some(violation) = judge.violation(&Run::so_far(run.runner()), FINAL_BUDGET) {
+            outcome = Err(violation);
         }
         is_undecided = !judge.out_of_budget().is_empty();
     }
-    let result = outcome.map_err(|breach| Box::new(Finding::new(breach, run.runner())));
+    let result = outcome.map_err(|violation| Box::new(Counterexample::new(violation, run.runner())));
     let runner = run.runner().clone();
     coverage.count(&runner);
     coverage.undecided.extend(is_undecided.then_some(seed));
     result
 }
 
-/// Checks what must hold after the phase without faults.
-fn check_after_recovery(run: &RandomRun<'_>) -> Result<(), Breach> {
-    let broken = |id, what: String| {
-        let time = run.runner().now();
-        Err(Breach::Invariant(Violation { id, time, node: NodeId(0), what }))
-    };
-    let recording = run.runner().recording();
-    if is_stuck(&recording.architecture, run.runner().world()) {
+/// Ends all faults, and checks what must hold then.
+fn recover(run: &mut RandomRun<'_>) -> Result<(), Violation> {
+    if !run.end_faults()? {
+        return run.judge();
+    }
+    let store = run.runner().architecture().clone();
+    if store.is_one_copy() && has_long_timeouts(&store) {
+        serve_all_clients(run, &store)?;
+    }
+    run.settle()?;
+    if is_stuck(&store, run.runner().world()) {
         return Ok(());
     }
     if let Some(open) = run.runner().history().operations().iter().find(|operation| operation.ended.is_none()) {
-        return broken("liveness", format!("{} got no reply", open.op()));
+        return Err(Violation::of_invariant("liveness", format!("{} got no reply", open.op())));
     }
-    run.watch().invariants().when_quiet(run.runner().world()).map_err(Breach::Invariant)
+    run.watch().invariants().when_quiet(run.runner().world())
+}
+
+/// Demands more of our stores than a search does of any: all clients ask at once, through their own routers, and each
+/// must get a reply within two settling times. A client with few retries may time out, and then asks again.
+fn serve_all_clients(run: &mut RandomRun<'_>, store: &Architecture) -> Result<(), Violation> {
+    let deadline = run.runner().now() + settling_time(store).saturating_mul(2);
+    let mut waiting: Vec<NodeId> = store.client_ids().collect();
+    while !waiting.is_empty() {
+        let before = run.runner().history().operations().len();
+        for &client in &waiting {
+            let (key, value) = (Key::abridged("k1"), Value::abridged(&format!("last{before}-{}", client.0)));
+            let writes = (run.runner().recording().seed + u64::from(client.0)).is_multiple_of(2);
+            let op = if writes { KVSOperation::Put(key, value) } else { KVSOperation::Get(key) };
+            run.act(Input::Call { client, call: Call { op, to: None }.into() })?;
+        }
+        while !run.clients_are_idle() && run.runner().now() < deadline && run.step()? {}
+        let asked = run.runner().history().operations()[before..].iter();
+        let unanswered = asked.filter(|it| !it.ended.as_ref().is_some_and(|end| matches!(end.outcome, Outcome::Ok(_))));
+        waiting = unanswered.map(kvs_sim::Operation::client).collect();
+        if is_stuck(store, run.runner().world()) {
+            break;
+        }
+        if !waiting.is_empty() && (run.runner().now() >= deadline || !run.clients_are_idle()) {
+            return Err(Violation::of_invariant("liveness", format!("{waiting:?} get no reply, without any fault")));
+        }
+    }
+    Ok(())
 }
 
 /// Formats a violation with the schedule that reproduces it.
-pub(crate) fn report(found: &Finding) -> String {
-    format!("{}\n\n{}", found.breach, Schedule::from_recording(&found.recording))
+pub(crate) fn report(found: &Counterexample) -> String {
+    format!("{}\n\n{}", found.violation, Schedule::from_recording(&found.recording))
 }

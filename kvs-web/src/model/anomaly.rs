@@ -7,7 +7,7 @@
 use kvs_core::time::Time;
 use kvs_sim::check::explain::{Explanation, HopRole};
 use kvs_sim::check::{Anomaly, AnomalyKind};
-use kvs_sim::explore::{Finding, shrink_anomaly};
+use kvs_sim::explore::{Counterexample, shrink_anomaly};
 use kvs_sim::story::Story;
 use kvs_sim::{HistoryEvent, Input, Runner};
 use serde::{Deserialize, Serialize};
@@ -103,7 +103,7 @@ impl Explained {
             return Self::in_general(player, anomaly);
         };
         let explained = Self { remedy: Twin::of(&found), ..Self::of(player, anomaly, &found) };
-        if let Some(steps) = steps(&Finding::of_anomaly(player.recording(), anomaly)) {
+        if let Some(steps) = steps(&Counterexample::of_anomaly(player.recording(), anomaly)) {
             return Self { steps, background: found.background(), ..explained };
         }
         let small = shrink_anomaly(player.recording(), anomaly);
@@ -157,9 +157,9 @@ impl Explained {
 }
 
 /// Returns the steps of a run, each with the faults in it, and the operations that begin or end in it.
-fn steps(finding: &Finding) -> Option<Vec<ToldStep>> {
-    let (mut runner, mut steps) = (Runner::new(finding.recording.clone(), &mut ()), Vec::new());
-    for step in Story::if_short(finding)?.steps {
+fn steps(counterexample: &Counterexample) -> Option<Vec<ToldStep>> {
+    let (mut runner, mut steps) = (Runner::new(counterexample.recording.clone(), &mut ()), Vec::new());
+    for step in Story::if_short(counterexample)?.steps {
         let (events, inputs) = (runner.history().events().len(), runner.inputs().len());
         while runner.replay().progress() < step.progress && runner.step(&mut ()) {}
         let operations = runner.history().events()[events..].iter();

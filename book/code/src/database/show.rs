@@ -30,7 +30,8 @@ impl fmt::Debug for Database {
 /// Composes one server with clients that send it their transactions.
 pub fn server() -> KVSServer<KeyValue, Servers<Database>, Sticky> {
     let serializable = Claim::new(Guarantee::StrictSerializability, &[Fault::Crash, Fault::Wipe]);
-    KVSServer::new(Servers::new().with_transactions().claiming(serializable), Sticky).replicas(1)
+    let servers = Servers::new().with_transactions().surviving(Survives::TransientFaults);
+    KVSServer::new(servers.claiming(serializable), Sticky).replicas(1)
 }
 
 /// Returns the store `database`.

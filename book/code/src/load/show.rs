@@ -39,7 +39,8 @@ impl Router for FrontDoor {
 /// Composes the shop. The option `replicas` is the number of its servers.
 pub fn server() -> KVSServer<KeyValue, Servers<Shop>, FrontDoor> {
     let linearizable = Claim::new(Guarantee::Linearizability, &[Fault::Wipe]);
-    KVSServer::new(Servers::new().claiming(linearizable), FrontDoor)
+    let servers = Servers::new().with_concurrent_requests().surviving(Survives::TransientFaults);
+    KVSServer::new(servers.claiming(linearizable), FrontDoor)
 }
 
 /// Returns the store `shop`, with a database and no web server, in a fast network.

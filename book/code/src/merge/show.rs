@@ -55,7 +55,8 @@ pub(super) fn timer(timer: &Timer) -> Label<'_> {
 
 /// Composes three replicas, with clients that each stay with one of them.
 pub fn server() -> KVSServer<KeyValue, Servers<Gossiper>, Sticky> {
-    KVSServer::new(Servers::new(), Sticky)
+    let convergent = Claim::new(Guarantee::Convergence, &[]);
+    KVSServer::new(Servers::new().with_deletes().claiming(convergent).surviving(Survives::AllBut(1)), Sticky)
 }
 
 /// Returns the store `small-gossip`.

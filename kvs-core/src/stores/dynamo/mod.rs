@@ -10,7 +10,7 @@ use alloc::vec::Vec;
 use kvs_process::fault::Fault;
 use kvs_process::process::{NodeId, Server};
 use kvs_process::zoo::{
-    Architecture, Claim, Guarantee, OptionError, Part, Properties, Store, StoreInfo, StoreProtocol, check,
+    Architecture, Claim, Guarantee, OptionError, Part, Properties, Store, StoreInfo, StoreProtocol, Survives, check,
 };
 
 pub use self::server::*;
@@ -53,9 +53,14 @@ impl StoreProtocol for DynamoOptions {
         claims
     }
 
+    fn survives(&self, _store: &Architecture) -> Option<Survives> {
+        Some(Survives::TransientFaults)
+    }
+
     fn properties(&self) -> Properties {
         Properties {
             has_own_journal: true,
+            takes_concurrent_requests: true,
             reacts_within: self.sloppy.then_some(HANDOFF),
             uses_wall_clocks: true,
             messages: KINDS,

@@ -11,7 +11,7 @@ use kvs_process::fault::Fault;
 use kvs_process::process::{NodeId, Server};
 use kvs_process::routing::RoutingOptions;
 use kvs_process::zoo::{
-    Architecture, Claim, Guarantee, OptionError, Part, Properties, Store, StoreInfo, StoreProtocol, check,
+    Architecture, Claim, Guarantee, OptionError, Part, Properties, Store, StoreInfo, StoreProtocol, Survives, check,
 };
 
 pub use self::server::*;
@@ -55,9 +55,14 @@ impl StoreProtocol for FollowersOptions {
         claims
     }
 
+    fn survives(&self, _store: &Architecture) -> Option<Survives> {
+        Some(Survives::TransientFaults)
+    }
+
     fn properties(&self) -> Properties {
         Properties {
             has_own_journal: true,
+            takes_concurrent_requests: true,
             ships_log: true,
             reacts_within: Some(if self.failover { SILENCE } else { HEARTBEAT }),
             messages: KINDS,

@@ -9,7 +9,9 @@ use kvs_process::fault::Fault;
 use kvs_process::invariant::InvariantList;
 use kvs_process::options::Options;
 use kvs_process::process::{NodeId, Server};
-use kvs_process::zoo::{Architecture, Claim, Figure, Guarantee, Part, Properties, Store, StoreInfo, StoreProtocol};
+use kvs_process::zoo::{
+    Architecture, Claim, Figure, Guarantee, Part, Properties, Store, StoreInfo, StoreProtocol, Survives,
+};
 
 use self::invariants::LocalInvariants;
 use super::sharded::invariants::ShardingInvariants;
@@ -60,12 +62,11 @@ impl StoreProtocol for Unreplicated {
         }
     }
 
+    fn survives(&self, _store: &Architecture) -> Option<Survives> {
+        Some(Survives::TransientFaults)
+    }
+
     fn properties(&self) -> Properties {
-        Properties {
-            has_server_options: true,
-            moves_keys: true,
-            timers: &[DirectServer::SNAPSHOT_TIMER],
-            ..Properties::default()
-        }
+        Properties { moves_keys: true, timers: &[DirectServer::SNAPSHOT_TIMER], ..Properties::of_shared_server() }
     }
 }

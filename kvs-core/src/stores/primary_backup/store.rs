@@ -7,7 +7,8 @@ use kvs_process::invariant::{ClusterView, InvariantList};
 use kvs_process::process::{NodeId, Server};
 use kvs_process::routing::RoutingOptions;
 use kvs_process::zoo::{
-    Architecture, Claim, Guarantee, OptionError, Part, Properties, Role, Store, StoreInfo, StoreProtocol, check,
+    Architecture, Claim, Guarantee, OptionError, Part, Properties, Role, Store, StoreInfo, StoreProtocol, Survives,
+    check,
 };
 use strum::VariantNames;
 
@@ -69,6 +70,11 @@ impl StoreProtocol for Options {
 
     fn is_stuck(&self, store: &Architecture, servers: &Range<u32>, cluster: &dyn ClusterView) -> bool {
         is_stuck(store, servers, cluster)
+    }
+
+    fn survives(&self, _store: &Architecture) -> Option<Survives> {
+        // Without a view service, only an administrator can replace a server.
+        Some(if self.views == Views::Service { Survives::AllBut(2) } else { Survives::TransientFaults })
     }
 
     fn properties(&self) -> Properties {

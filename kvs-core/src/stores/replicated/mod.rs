@@ -12,7 +12,7 @@ use kvs_process::routing::RoutingOptions;
 use kvs_process::time::Span;
 use kvs_process::zoo::{
     Architecture, Claim, Guarantee, Names, OptionError, Part, Properties, Role, StorageOptions, Store, StoreInfo,
-    StoreProtocol, check,
+    StoreProtocol, Survives, check,
 };
 use strum::VariantNames;
 
@@ -77,9 +77,14 @@ impl StoreProtocol for GossipConfig {
         }
     }
 
+    fn survives(&self, store: &Architecture) -> Option<Survives> {
+        // A request can wait for a cause that only one replica has, or for keys that one has yet to hand over.
+        let may_wait = self.delivery == Delivery::Causal || store.sharding.is_some();
+        Some(if may_wait { Survives::TransientFaults } else { Survives::AllBut(1) })
+    }
+
     fn properties(&self) -> Properties {
         Properties {
-            has_server_options: true,
             moves_keys: true,
             forbids_resharding: self.delivery != Delivery::Eventual,
             gossip_round: Some(self.slowest_round()),
@@ -88,7 +93,7 @@ impl StoreProtocol for GossipConfig {
             plain_marks: &[crate::gossip::COOLED, crate::gossip::DIFFERENCE_FOUND],
             messages: crate::gossip::KINDS,
             timers: Timer::VARIANTS,
-            ..Properties::default()
+            ..Properties::of_shared_server()
         }
     }
 

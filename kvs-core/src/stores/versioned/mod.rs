@@ -13,7 +13,7 @@ use kvs_process::invariant::InvariantList;
 use kvs_process::options::Options;
 use kvs_process::process::{NodeId, Server};
 use kvs_process::zoo::{
-    Architecture, Claim, Guarantee, Part, Properties, StorageOptions, Store, StoreInfo, StoreProtocol,
+    Architecture, Claim, Guarantee, Part, Properties, StorageOptions, Store, StoreInfo, StoreProtocol, Survives,
 };
 
 use self::invariants::VersionedInvariants;
@@ -69,7 +69,11 @@ impl StoreProtocol for ConditionalPuts {
         }
     }
 
+    fn survives(&self, _store: &Architecture) -> Option<Survives> {
+        Some(Survives::TransientFaults)
+    }
+
     fn properties(&self) -> Properties {
-        Properties { has_server_options: true, timers: &["Insert"], ..Properties::default() }
+        Properties { timers: &["Insert"], ..Properties::of_shared_server() }
     }
 }

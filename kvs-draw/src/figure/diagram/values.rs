@@ -1,7 +1,7 @@
 //! The line of a server in real time, if it has neither a term nor fields: its values as bands in the colors of their
 //! writers, and its roles.
 
-use kvs_process::process::NodeId;
+use kvs_process::process::{NodeId, Server};
 
 use super::{BAR, BESIDE, Diagram, role};
 use crate::figure::canvas::{Canvas, END, MARGIN, START, breadth};
@@ -35,10 +35,14 @@ impl Diagram<'_> {
             self.value_band(canvas, values, *area);
         }
 
-        // A user's server may have a part in which it keeps no values. Without clients, the story is about messages.
-        let is_store = !run.store.runs_process() && !run.store.client_ids().all(|client| run.hides(client));
+        // Without a storage, a server may have a part with no values. Without clients, the story is about messages.
+        let is_store = !run.store.client_ids().all(|client| run.hides(client));
         let is_empty = stretches.last().is_none_or(|(state, _)| state.held.is_empty());
-        if is_store && is_empty && run.world.is_up(node) && run.world.node(node).as_server().is_some() {
+        if is_store
+            && is_empty
+            && run.world.is_up(node)
+            && run.world.node(node).as_server().is_some_and(Server::has_storage)
+        {
             canvas.label("muted", "empty", &[spot(self.now_at - INDENT, y, END)]);
         }
     }

@@ -177,8 +177,8 @@ fn with_option(store: &Architecture, option: &OptionSpec, value: OptionValue) ->
 
 /// Whether all parts of a store are those of the catalog, so that its options say what it does.
 fn is_built_in(store: &Architecture) -> bool {
-    let CustomParts { values, machine, engine, router, guard } = &store.custom;
-    guard.is_none() && values.is_none() && machine.is_none() && engine.is_none() && router.is_none()
+    let CustomParts { values, machine, engine, router, specification, .. } = &store.custom;
+    specification.is_none() && values.is_none() && machine.is_none() && engine.is_none() && router.is_none()
 }
 
 /// Returns the values of an option that are worth a try: all of them, but of a number only the smallest ones.

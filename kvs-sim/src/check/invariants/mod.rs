@@ -2,10 +2,8 @@
 
 mod requests;
 
-use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
-use core::fmt;
 
 use kvs_process::invariant::{Checked, ConsensusCounts, Facts, InvariantList, Step, Violated, violated};
 use kvs_process::message::{ClerkMessage, Message};
@@ -16,6 +14,7 @@ use kvs_process::sorted::SortedMap;
 use kvs_process::time::Time;
 use kvs_process::zoo::{Architecture, Role};
 
+use super::Violation;
 use super::replicas::catching_up_time;
 use crate::world::{Observer, World, WorldEvent};
 
@@ -38,30 +37,9 @@ fn lacks_damaged_server(architecture: &Architecture, world: &World) -> bool {
     architecture.server_ids().any(|node| is_out(&node))
 }
 
-/// A violated invariant.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Violation {
-    /// The invariant's name, such as "election safety".
-    pub id: &'static str,
-    /// When the violation was noticed.
-    pub time: Time,
-    /// The node at which it was noticed.
-    pub node: NodeId,
-    /// A description, with the keys, values and requests involved. Nodes have their IDs in it, such as `n2`.
-    pub what: String,
-}
-
-impl fmt::Display for Violation {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} at {}, {}: {}", self.id, self.time, self.node, self.what)
-    }
-}
-
-impl Violation {
-    /// `node`: where the check was made, unless the invariant names another node.
-    fn new(violated: Violated, time: Time, node: NodeId) -> Self {
-        Self { id: violated.name, time, node: violated.node.unwrap_or(node), what: violated.what }
-    }
+/// `node`: where the check was made, unless the invariant names another node.
+fn violation(Violated { name, node: named, what }: Violated, node: Option<NodeId>) -> Violation {
+    Violation { node: named.or(node).filter(|node| *node != NodeId::OUTSIDE), ..Violation::of_invariant(name, what) }
 }
 
 /// Watches a world and reports violated invariants.
@@ -85,15 +63,6 @@ impl Invariants {
     pub fn new(architecture: &Architecture) -> Self {
         let mut all = InvariantList::default();
         all.add(requests::RequestInvariants::new(architecture));
-        Self::with(all, architecture)
-    }
-
-    /// Creates only the invariants of the architecture's protocol.
-    pub(crate) fn of_protocol(architecture: &Architecture) -> Self {
-        Self::with(InvariantList::default(), architecture)
-    }
-
-    fn with(mut all: InvariantList, architecture: &Architecture) -> Self {
         architecture.protocol.invariants(architecture, &mut all);
         Self {
             all,
@@ -115,20 +84,19 @@ impl Invariants {
         if let Some(violation) = self.violation.take() {
             return Err(violation);
         }
-        let time = world.now();
         for (node, has_started) in self.stepped.drain(..).filter(|(node, _)| world.is_up(*node)) {
             let step = Step { node, has_started, state: world.node(node), cluster: world };
             let checked = self.all.about(Some(node)).try_for_each(|invariant| invariant.on_step(&step));
-            checked.map_err(|violated| Violation::new(violated, time, node))?;
+            checked.map_err(|violated| violation(violated, Some(node)))?;
         }
         let checked = self.all.about(None).try_for_each(|invariant| invariant.after_step(world, &self.facts));
-        checked.map_err(|violated| Violation::new(violated, time, NodeId::OUTSIDE))
+        checked.map_err(|violated| violation(violated, None))
     }
 
     /// Checks the invariants that hold once a run is quiet: no faults, all servers up, and enough time.
     pub fn when_quiet(&self, world: &World) -> Result<(), Violation> {
         let checked = self.all.iter().try_for_each(|invariant| invariant.when_quiet(world, &self.facts));
-        checked.map_err(|violated| Violation::new(violated, world.now(), NodeId::OUTSIDE))
+        checked.map_err(|violated| violation(violated, None))
     }
 
     /// Whether servers agree on who belongs to the cluster, and have nothing left to do.
@@ -137,9 +105,9 @@ impl Invariants {
     }
 
     /// Keeps the first violation until the end of the step.
-    fn note(&mut self, checked: Checked, time: Time, node: NodeId) {
+    fn note(&mut self, checked: Checked, node: NodeId) {
         if let Err(violated) = checked {
-            self.violation.get_or_insert(Violation::new(violated, time, node));
+            self.violation.get_or_insert(violation(violated, Some(node)));
         }
     }
 
@@ -153,7 +121,7 @@ impl Invariants {
         }
     }
 
-    fn on_response(&mut self, now: Time, server: NodeId, response: &Arc<Response>) {
+    fn on_response(&mut self, server: NodeId, response: &Arc<Response>) {
         // Another server has asked for that, to move keys.
         if response.id.client.node.index() < self.servers {
             return;
@@ -167,12 +135,12 @@ impl Invariants {
             None => violated("valid replies", format!("{} got a reply, but was never sent", response.id)),
             Some(request) => self.all.about(Some(server)).try_for_each(|it| it.on_reply(server, request, response)),
         };
-        self.note(checked, now, server);
+        self.note(checked, server);
     }
 }
 
 impl Observer for Invariants {
-    fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
+    fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
         match event {
             WorldEvent::Told { message: Message::Called(request), .. } => {
                 self.facts.requests.insert(request.id, request.clone());
@@ -189,7 +157,7 @@ impl Observer for Invariants {
         let node = event.node();
         let server = Some(node).filter(|node| node.index() < self.servers);
         let checked = self.all.about(server).try_for_each(|it| it.on_event(&event, &self.facts));
-        self.note(checked, now, node);
+        self.note(checked, node);
         match event {
             WorldEvent::Delivered { to: node, .. }
             | WorldEvent::Asked { node, .. }
@@ -213,7 +181,7 @@ impl Observer for Invariants {
                 from,
                 message: Message::Response(response) | Message::Clerk(ClerkMessage::Answer { response, .. }),
                 ..
-            } => self.on_response(now, from, response),
+            } => self.on_response(from, response),
             _ => {}
         }
     }

@@ -2,7 +2,7 @@
 //!
 //! - **valid replies**: every answer belongs to a request and has the right type, and every operation ends at most
 //!   once.
-//! - **reads return written values**: every value read was written.
+//! - **reads return written values**: every value read was written, if the store has registers.
 //! - **atomic batches**: a batch is executed completely or not at all.
 
 use alloc::sync::Arc;
@@ -15,12 +15,14 @@ use kvs_process::op::{BatchOperation, KVSOperation, KVSResponse, Key, Keyless, O
 use kvs_process::process::NodeId;
 use kvs_process::request::{Request, Response};
 use kvs_process::sorted::SortedSet;
-use kvs_process::zoo::Architecture;
+use kvs_process::zoo::{Architecture, Guarantee, StorageOptions};
 
 #[derive(Clone, Default)]
 pub(super) struct RequestInvariants {
     /// Whether the servers run transactions, so that they can refuse any request outside one, or for a conflict.
     has_transactions: bool,
+    /// Whether values come back as they were written. A store that only converges may combine them.
+    has_registers: bool,
     written: SortedSet<(Key, Value)>,
     ended: SortedSet<RequestId>,
 }
@@ -54,14 +56,16 @@ impl Invariant for RequestInvariants {
 
 impl RequestInvariants {
     pub(super) fn new(store: &Architecture) -> Self {
-        Self { has_transactions: store.has_transactions(), ..Self::default() }
+        let has_registers = store.storage != StorageOptions::Core
+            || store.claims().iter().any(|claim| claim.guarantee != Guarantee::Convergence);
+        Self { has_transactions: store.has_transactions(), has_registers, ..Self::default() }
     }
 
     fn returned(&mut self, request: &Request, returned: &Return) -> Checked {
         check(self.ended.insert(returned.id), "valid replies", || format!("{} ended twice", returned.id))?;
         let Outcome::Ok(result) = &returned.outcome else { return Ok(()) };
         let was_written = |(key, value): &(&Key, &Value)| self.written.contains(&((*key).clone(), (*value).clone()));
-        match read(&request.op, result).into_iter().find(|read| !was_written(read)) {
+        match read(&request.op, result).into_iter().find(|read| self.has_registers && !was_written(read)) {
             None => Ok(()),
             Some((key, value)) => {
                 violated("reads return written values", format!("{key} = {value} was read, but never written"))

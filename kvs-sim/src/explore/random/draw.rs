@@ -16,6 +16,7 @@ use kvs_process::workload::numbered_key;
 use kvs_process::zoo::{Claim, Guarantee};
 
 use super::{RandomRun, RequestMix, Style};
+use crate::explore::custom;
 use crate::{Fate, Input, Links, Pattern};
 
 /// The maximum number of queued operations per client in the fault phase.
@@ -82,7 +83,7 @@ impl RandomRun<'_> {
         if store.is_one_copy() {
             // Ordered stores don't rely on wall clocks, which may be hours off.
             50_000
-        } else if store.runs_process() && store.claims().iter().any(needs_no_clock) {
+        } else if store.claims().iter().any(needs_no_clock) {
             // To reorder two writes, a clock must be off by more than the time that a write takes.
             25
         } else {
@@ -93,6 +94,9 @@ impl RandomRun<'_> {
     /// Draws the operation of a client.
     pub fn draw_operation(&mut self) -> Option<KVSOperation> {
         let RequestMix { keys, reads_percent, deletes_percent, .. } = self.workload;
+        if self.hunt.architecture.properties().lacks_clients {
+            return None;
+        }
         if let Some(request) = self.custom_request() {
             return Some(request);
         }
@@ -138,9 +142,9 @@ impl RandomRun<'_> {
         Some(KVSOperation::Put(key, value))
     }
 
-    /// Returns a request of the custom search, if there is one that has requests of its own.
-    fn custom_request(&mut self) -> Option<KVSOperation> {
-        let request = self.hunt.custom.as_ref()?.request(self.values + 1, &mut self.random.0)?;
+    /// Returns a request of the store's specification, if it has one.
+    pub(super) fn custom_request(&mut self) -> Option<KVSOperation> {
+        let request = custom::request(&self.hunt.architecture, self.values + 1, &mut self.random.0)?;
         self.values += 1;
         Some(request)
     }
@@ -304,7 +308,8 @@ impl RandomRun<'_> {
 
     /// Makes a server slower or faster, or changes how many requests arrive.
     fn draw_load(&mut self, server: NodeId) -> Input {
-        if self.random.one_in(2) || self.hunt.custom.is_some() {
+        let may_flood = self.hunt.may_have_traffic() && self.hunt.architecture.properties().takes_concurrent_requests;
+        if self.random.one_in(2) || !may_flood {
             return Input::Slow {
                 node: server,
                 by: Span::from_ms(u64::from(self.random.pick(&[0_u32, 5, 20, 100], 0))),

@@ -16,16 +16,17 @@ use kvs_process::op::KVSOperation;
 use kvs_process::process::NodeId;
 use kvs_process::time::Span;
 
+use super::RandomRun;
 use super::ambush::{Ambush, Target};
 use super::leaders::Leader;
-use super::{Breach, RandomRun};
+use crate::check::Violation;
 use crate::{Fate, Input, Links, Operation, Pattern, Runner};
 
 /// An epoch has about as many requests as so many moves of other runs.
 const MOVES_PER_EPOCH: u32 = 6;
 
 /// Runs the fault phase.
-pub(super) fn play(run: &mut RandomRun<'_>) -> Result<(), Breach> {
+pub(super) fn play(run: &mut RandomRun<'_>) -> Result<(), Violation> {
     let count = run.workload.moves.div_ceil(MOVES_PER_EPOCH);
     let mut epochs = Epochs::new(run);
     epochs.change_network()?;
@@ -62,7 +63,7 @@ impl<'r, 'a> Epochs<'r, 'a> {
         Self { shows_terms: run.shows_terms(), run, servers, ambush, held: Vec::new() }
     }
 
-    fn epoch(&mut self) -> Result<(), Breach> {
+    fn epoch(&mut self) -> Result<(), Violation> {
         self.ambush.renew();
         let leader = self.leader();
         let victim = match self.serving() {
@@ -113,7 +114,7 @@ impl<'r, 'a> Epochs<'r, 'a> {
         let is_command = |operation: &&Operation| matches!(operation.op(), KVSOperation::Custom(_));
         let is_hard = !self.shows_terms
             && self.run.hunt.architecture.custom.values.is_none()
-            && self.run.unanswered(0).filter(is_command).count() >= UNANSWERED_COMMANDS_MAX;
+            && self.run.unanswered().filter(is_command).count() >= UNANSWERED_COMMANDS_MAX;
         is_hard || self.run.runner().history().operations().len() >= self.run.workload.moves as usize
     }
 
@@ -133,7 +134,7 @@ impl<'r, 'a> Epochs<'r, 'a> {
     // ---- faults
 
     /// Hits a server with a fault that this run has, if one is found in a few draws.
-    fn strike(&mut self, victim: NodeId) -> Result<(), Breach> {
+    fn strike(&mut self, victim: NodeId) -> Result<(), Violation> {
         for _ in 0..8 {
             if let Some(inputs) = self.draw_strike(victim) {
                 return inputs.into_iter().try_for_each(|input| self.run.act(input));
@@ -184,7 +185,7 @@ impl<'r, 'a> Epochs<'r, 'a> {
     }
 
     /// Hits a message that has just been sent, or one of its two servers.
-    fn spring(&mut self, target: Target) -> Result<(), Breach> {
+    fn spring(&mut self, target: Target) -> Result<(), Violation> {
         let (has, Target { id, from, to }) = (self.run.has, target);
         match self.run.random.below(10) {
             0..=3 if has.contains(Fault::Crash) => {
@@ -203,18 +204,18 @@ impl<'r, 'a> Epochs<'r, 'a> {
         }
     }
 
-    fn hold(&mut self, target: Target) -> Result<(), Breach> {
+    fn hold(&mut self, target: Target) -> Result<(), Violation> {
         self.held.push(target);
         self.run.act(Input::Message { id: target.id, fate: Fate::Hold })
     }
 
     /// Releases the messages that are held for a random server.
-    fn release_some(&mut self) -> Result<(), Breach> {
+    fn release_some(&mut self) -> Result<(), Violation> {
         let server = self.any_server();
         self.release(|held| held.to == server)
     }
 
-    fn release(&mut self, is_due: impl Fn(&Target) -> bool) -> Result<(), Breach> {
+    fn release(&mut self, is_due: impl Fn(&Target) -> bool) -> Result<(), Violation> {
         let world = self.run.runner().world();
         let can_arrive = |held: &Target| world.is_up(held.to) && !world.is_cut(held.from, held.to);
         let due: Vec<Target> = self.held.extract_if(.., |held| is_due(held) && can_arrive(held)).collect();
@@ -222,7 +223,7 @@ impl<'r, 'a> Epochs<'r, 'a> {
     }
 
     /// Adds what other runs have, such as a wrong clock, a change of members or a user's action.
-    fn add_other_fault(&mut self) -> Result<(), Breach> {
+    fn add_other_fault(&mut self) -> Result<(), Violation> {
         let aimed = Faults::of(&[Fault::Partition, Fault::CutLink, Fault::Crash, Fault::Pause, Fault::Delay]);
         let all = self.run.has;
         self.run.has = all.iter().filter(|fault| !aimed.contains(*fault)).collect();
@@ -235,7 +236,7 @@ impl<'r, 'a> Epochs<'r, 'a> {
     }
 
     /// Ends the cuts, crashes, pauses and delays of earlier epochs.
-    fn repair(&mut self) -> Result<(), Breach> {
+    fn repair(&mut self) -> Result<(), Violation> {
         if self.run.runner().world().cuts().next().is_some() {
             self.run.act(Input::HealAll)?;
         }
@@ -251,7 +252,7 @@ impl<'r, 'a> Epochs<'r, 'a> {
     }
 
     /// Draws a network between the usual one and one on which hardly an election succeeds.
-    fn change_network(&mut self) -> Result<(), Breach> {
+    fn change_network(&mut self) -> Result<(), Violation> {
         if !self.run.has.contains(Fault::BadLinks) {
             return Ok(());
         }
@@ -267,7 +268,7 @@ impl<'r, 'a> Epochs<'r, 'a> {
     // ---- requests and time
 
     /// Lets up to three idle clients send a request, to this server if they may. A follower gets fewer.
-    fn ask(&mut self, server: Option<NodeId>) -> Result<(), Breach> {
+    fn ask(&mut self, server: Option<NodeId>) -> Result<(), Violation> {
         let leads = server.is_some_and(|server| Leader::at(server, self.run.runner()).is_some());
         if self.shows_terms && !leads && !self.run.random.one_in(3) {
             return Ok(());
@@ -285,7 +286,7 @@ impl<'r, 'a> Epochs<'r, 'a> {
     }
 
     /// Waits until another leader has taken over. Without statuses, clients look for one meanwhile.
-    fn await_successor(&mut self, leader: Option<Leader>) -> Result<(), Breach> {
+    fn await_successor(&mut self, leader: Option<Leader>) -> Result<(), Violation> {
         let limit = self.run.election_time();
         if !self.shows_terms {
             for _ in 0..=self.run.random.below(6) {
@@ -301,7 +302,7 @@ impl<'r, 'a> Epochs<'r, 'a> {
     }
 
     /// Waits for one to thirty message delays: a request is then on its way, at a majority, or long done.
-    fn wait_a_while(&mut self) -> Result<(), Breach> {
+    fn wait_a_while(&mut self) -> Result<(), Violation> {
         let delay = self.run.hunt.architecture.links.latency_max.max(Span::from_ms(1));
         let tenths = self.run.random.pick(&[10, 20, 40, 40, 80, 150], 10);
         let tenths = tenths + self.run.random.below(tenths);
@@ -309,7 +310,7 @@ impl<'r, 'a> Epochs<'r, 'a> {
     }
 
     /// Runs until the condition holds for the node of a step, or up to the limit. Springs the ambushes on the way.
-    fn wait(&mut self, limit: Span, is_done: impl Fn(&Runner, NodeId) -> bool) -> Result<(), Breach> {
+    fn wait(&mut self, limit: Span, is_done: impl Fn(&Runner, NodeId) -> bool) -> Result<(), Violation> {
         let until = self.run.now() + limit;
         let is_done = |runner: &Runner, ambush: &Ambush| ambush.stepped.is_some_and(|node| is_done(runner, node));
         self.ambush.stepped = None;

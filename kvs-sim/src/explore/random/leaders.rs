@@ -6,10 +6,10 @@ use kvs_process::fault::Fault;
 use kvs_process::process::NodeId;
 use kvs_process::status::Term;
 use kvs_process::time::Span;
-use kvs_process::zoo::Guarantee;
 
-use super::{Breach, Hunt, RandomRun};
+use super::RandomRun;
 use crate::Runner;
+use crate::check::Violation;
 
 /// A server that takes itself for the leader. One of a later term is greater.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -36,17 +36,6 @@ impl Leader {
     }
 }
 
-/// Whether a search may choose the server of a request. Guarantees for sessions rely on the router.
-pub(super) fn may_choose_servers(hunt: &Hunt) -> bool {
-    let store = &hunt.architecture;
-    let is_for_any_server = match hunt.goal {
-        Some(goal) => goal == Guarantee::Linearizability,
-        None if hunt.custom.is_some() => true,
-        None => store.claims().iter().any(|claim| claim.guarantee == Guarantee::Linearizability),
-    };
-    hunt.faults.contains(Fault::Roaming) || (store.runs_process() && store.custom.router.is_none() && is_for_any_server)
-}
-
 impl RandomRun<'_> {
     /// Returns how long an election may take on a good network.
     pub(super) fn election_time(&self) -> Span {
@@ -59,14 +48,14 @@ impl RandomRun<'_> {
     }
 
     /// Waits for the first leader. Until then, requests would only be refused.
-    pub(super) fn await_leader(&mut self) -> Result<(), Breach> {
+    pub(super) fn await_leader(&mut self) -> Result<(), Violation> {
         let servers = self.servers.clone();
         self.run_until(self.election_time(), &mut (), |runner, ()| Leader::among(&servers, runner).is_some())
     }
 
     /// Returns this server if a request may be sent to it past the router.
     pub(super) fn addressable(&self, server: NodeId) -> Option<NodeId> {
-        (self.may_choose_servers && self.hunt.architecture.takes_requests(server)).then_some(server)
+        (self.hunt.faults.contains(Fault::Roaming) && self.hunt.architecture.takes_requests(server)).then_some(server)
     }
 
     /// Returns the servers that take themselves for the leader.

@@ -9,15 +9,14 @@ mod ambush;
 mod draw;
 mod epochs;
 mod leaders;
+mod long;
 mod opening;
-mod pass;
 mod recovery;
 mod sequences;
 mod style;
 mod tiny;
 mod varied;
 
-use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::fault::{Fault, Faults};
@@ -29,11 +28,10 @@ use kvs_process::zoo::{Architecture, Guarantee};
 
 pub(super) use self::draw::Random;
 pub(super) use self::leaders::Leader;
-pub use self::pass::{Tally, setting};
-pub(super) use self::recovery::has_long_timeouts;
 pub(super) use self::recovery::{releases, reliable_links, repairs_of};
 pub use self::style::Style;
-use super::{Breach, CustomSearch, Finding, RunCheck};
+use super::{Counterexample, RunCheck, Tally, Target};
+use crate::check::{Violation, can_judge};
 use crate::world::Observer;
 use crate::{Fate, Input, Pattern, Recording, Runner};
 
@@ -57,7 +55,13 @@ impl Default for RequestMix {
     }
 }
 
-/// A search through random runs of one architecture.
+/// The check during which a run has failed.
+pub(crate) enum Phase {
+    Safety,
+    Liveness,
+}
+
+/// The random runs of one store: each seed gives one. A [`Search`](crate::search::Search) tries many of them.
 #[derive(Clone, Debug)]
 pub struct Hunt {
     /// The architecture under test.
@@ -68,22 +72,18 @@ pub struct Hunt {
     pub faults: Faults,
     /// The style of all runs. None to let the seeds take turns among those that fit the store.
     pub style: Option<Style>,
-    /// The only guarantee to break, whether or not the store claims it. None to break any guarantee that the store
-    /// claims.
-    pub goal: Option<Guarantee>,
-    /// Whether internal invariants are checked as well, or only the guarantees to clients. Has no effect with a `goal`.
+    /// The guarantees to check.
+    pub target: Target,
+    /// Whether internal invariants are checked as well, or only the guarantees to clients.
     pub watches_inside: bool,
-    /// Whether a run ends with a phase without faults, after which every client must get a reply and replicas must be
-    /// equal. If false, only safety is checked, for example when timeouts are shorter than the latency.
-    pub judges_liveness: bool,
-    /// Other requests and checks. Then clients send no random traffic of their own.
-    pub custom: Option<Arc<dyn CustomSearch>>,
+    /// Whether the store must make progress after the faults, if it says what it survives.
+    pub checks_progress: bool,
     /// The options that have other values in some runs: see [`Self::varying_all_but`].
     pub varied: Vec<&'static OptionSpec>,
 }
 
 impl Hunt {
-    /// Creates a search with the default requests and every kind of fault that applies.
+    /// Creates the runs with the default requests and every kind of fault that applies.
     pub fn new(architecture: Architecture) -> Self {
         let mut faults = Faults::INJECTABLE;
         // Without gossip, no guarantee survives a lost disk.
@@ -98,72 +98,116 @@ impl Hunt {
         if architecture.disks.finds_damage {
             faults = faults.without(&[Fault::FlippedBit, Fault::DamagedFile]);
         }
-        let mut workload = RequestMix::default();
-        if architecture.runs_process() {
-            workload.deletes_percent = if architecture.properties().takes_deletes { 30 } else { 0 };
-            // A user's protocol may rely on a lease.
+        let properties = architecture.properties();
+        if !properties.tolerates_early_timers {
             faults = faults.without(&[Fault::EarlyTimer]);
         }
+        // Only a user's router knows which servers a request may go to.
+        if architecture.custom.router.is_some() || properties.lacks_clients {
+            faults = faults.without(&[Fault::Roaming]);
+        }
+        let deletes_percent = if properties.takes_deletes { 25 } else { 0 };
+        let workload = RequestMix { deletes_percent, ..RequestMix::default() };
         Self {
             architecture,
             workload,
             faults,
             style: None,
-            goal: None,
+            target: Target::Claims,
             watches_inside: true,
-            judges_liveness: true,
-            custom: None,
+            checks_progress: true,
             varied: Vec::new(),
+        }
+    }
+
+    /// Sets the guarantees to check. A claim says which faults end it, and a goal doesn't. So with a goal, no disk is
+    /// lost, and clients keep to their routers if it is about their sessions.
+    #[must_use]
+    pub fn with_target(mut self, target: Target) -> Self {
+        if let Target::Goal(goal) = target {
+            self.faults = self.faults.without(&[Fault::Wipe]);
+            if Guarantee::Linearizability.implied().contains(&goal) {
+                self.faults = self.faults.without(&[Fault::Roaming]);
+            }
+        }
+        Self { target, ..self }
+    }
+
+    /// Returns the guarantees that are checked, without those that follow from them.
+    pub fn guarantees(&self) -> Vec<Guarantee> {
+        match self.target {
+            Target::Claims => self.architecture.own_claims().iter().map(|claim| claim.guarantee).collect(),
+            Target::Goal(goal) => vec![goal],
+            Target::Invariants | Target::Assertions => Vec::new(),
         }
     }
 
     /// Returns the guarantees of a store that a search can be told to break.
     pub fn goals(store: &Architecture) -> impl Iterator<Item = Guarantee> + '_ {
         let can_be_found = move |guarantee: Guarantee| match guarantee {
+            _ if store.properties().lacks_clients => false,
+            _ if let Some(specification) = &store.custom.specification => guarantee == specification.guarantee,
             // It needs reads of several keys, which only sharded stores get.
             Guarantee::SnapshotReads => store.sharding.is_some(),
             // Versions are only checked for linearizability. If it is broken, what it implies is undecided.
             _ => store.versioned().is_none() || !Guarantee::Linearizability.implied().contains(&guarantee),
         };
-        Guarantee::ALL.into_iter().filter(move |guarantee| guarantee.applies_to(store) && can_be_found(*guarantee))
+        Guarantee::ALL.into_iter().filter(move |guarantee| can_judge(*guarantee, store) && can_be_found(*guarantee))
     }
 
     /// Simulates the random run of this seed, and then its [tiny runs](Self::tiny_runs). Returns the first violation.
-    pub fn run(&self, seed: u64) -> Option<Finding> {
-        self.run_counted(seed, &mut Tally::default())
+    pub fn run(&self, seed: u64) -> Option<Counterexample> {
+        self.run_counted(seed, true, &mut Tally::default()).map(|(_, found)| found)
     }
 
     /// Like [`Self::run`] without the tiny runs, and with an observer.
-    pub fn run_seen_by(&self, seed: u64, observer: &mut dyn Observer) -> Option<Finding> {
-        self.with_options_of(seed).simulate(seed, observer, &mut Tally::default())
+    pub fn run_seen_by(&self, seed: u64, observer: &mut dyn Observer) -> Option<Counterexample> {
+        self.with_options_of(seed).simulate(seed, true, observer, &mut Tally::default()).map(|(_, found)| found)
+    }
+
+    /// Like [`Self::run`] without the tiny runs and the check of progress.
+    pub(crate) fn run_for_safety(&self, seed: u64) -> Option<Counterexample> {
+        self.with_options_of(seed).simulate(seed, false, &mut (), &mut Tally::default()).map(|(_, found)| found)
     }
 
     /// Like [`Self::run`], and adds the random run to a tally. Tiny runs don't count.
-    pub fn run_counted(&self, seed: u64, tally: &mut Tally) -> Option<Finding> {
+    pub(crate) fn run_counted(
+        &self,
+        seed: u64,
+        checks_progress: bool,
+        tally: &mut Tally,
+    ) -> Option<(Phase, Counterexample)> {
         let hunt = self.with_options_of(seed);
-        if let Some(finding) = hunt.simulate(seed, &mut (), tally) {
-            return Some(finding);
+        match hunt.simulate(seed, checks_progress, &mut (), tally) {
+            found @ Some((Phase::Safety, _)) => found,
+            stall => hunt.tiny_runs(seed).map(|found| (Phase::Safety, found)).or(stall),
         }
-        let (breach, runner) = hunt.tiny_runs(seed)?;
-        Some(Finding::new(breach, &runner))
     }
 
     /// Creates the checks of a run.
-    fn checks(&self) -> RunCheck {
-        match self.goal {
-            _ if let Some(search) = &self.custom => RunCheck::custom(&self.architecture, search),
-            Some(goal) => RunCheck::for_goal(&self.architecture, goal),
-            None => RunCheck::new(&self.architecture, self.watches_inside),
-        }
+    pub fn checks(&self) -> RunCheck {
+        RunCheck::of(self.target, &self.architecture, self.watches_inside)
     }
 
-    fn simulate(&self, seed: u64, observer: &mut dyn Observer, tally: &mut Tally) -> Option<Finding> {
+    /// Whether clients can send random puts and gets by themselves.
+    fn may_have_traffic(&self) -> bool {
+        self.architecture.custom.specification.is_none() && !self.architecture.properties().lacks_clients
+    }
+
+    fn simulate(
+        &self,
+        seed: u64,
+        checks_progress: bool,
+        observer: &mut dyn Observer,
+        tally: &mut Tally,
+    ) -> Option<(Phase, Counterexample)> {
         let mut run = RandomRun::new(self, seed, observer);
-        let result = run.play();
-        tally.add(&run);
-        match result {
-            Ok(after_faults) => self.find_stall(after_faults?, tally),
-            Err(breach) => Some(Finding::new(breach, &run.runner)),
+        match run.play(checks_progress && self.demanded_progress().is_ok()) {
+            Ok(after_faults) => {
+                tally.add(&run.runner, &run.watch);
+                Some((Phase::Liveness, self.find_stall(after_faults?, tally)?))
+            }
+            Err(violation) => Some((Phase::Safety, Counterexample::new(violation, &run.runner))),
         }
     }
 }
@@ -206,7 +250,6 @@ pub struct RandomRun<'a> {
     /// The kinds of fault of the search that fit the style. [`Self::has`] is drawn from them.
     allowed: Faults,
     workload: RequestMix,
-    may_choose_servers: bool,
     runner: Runner,
     watch: RunCheck,
     observer: &'a mut dyn Observer,
@@ -219,8 +262,6 @@ pub struct RandomRun<'a> {
     delayed: Vec<Pattern>,
     /// Whether a view was announced to some servers only.
     is_partly_announced: bool,
-    /// When the links stopped losing the messages that the store's own options make them lose.
-    lossless_since: Option<Time>,
 }
 
 impl<'a> RandomRun<'a> {
@@ -256,7 +297,6 @@ impl<'a> RandomRun<'a> {
             style,
             allowed,
             workload,
-            may_choose_servers: leaders::may_choose_servers(hunt),
             runner,
             watch,
             observer,
@@ -266,7 +306,6 @@ impl<'a> RandomRun<'a> {
             damaged,
             delayed,
             is_partly_announced,
-            lossless_since: None,
         }
     }
 
@@ -285,14 +324,14 @@ impl<'a> RandomRun<'a> {
     }
 
     /// Executes the next event, and checks the run. Returns false if there is none.
-    pub fn step(&mut self) -> Result<bool, Breach> {
+    pub fn step(&mut self) -> Result<bool, Violation> {
         let stepped = self.runner.step(&mut (&mut self.watch, &mut *self.observer));
         self.watch.after_step(&self.runner)?;
         Ok(stepped)
     }
 
     /// Applies an input, and checks the run.
-    pub fn act(&mut self, input: Input) -> Result<(), Breach> {
+    pub fn act(&mut self, input: Input) -> Result<(), Violation> {
         let mut observers = (&mut self.watch, &mut *self.observer);
         // An input that does not apply now, such as a crash of a server that is down, is refused.
         let _refused = self.runner.act(input, &mut observers);
@@ -305,7 +344,7 @@ impl<'a> RandomRun<'a> {
         limit: Span,
         observer: &mut O,
         is_done: impl Fn(&Runner, &O) -> bool,
-    ) -> Result<(), Breach> {
+    ) -> Result<(), Violation> {
         let until = self.now() + limit;
         while !is_done(&self.runner, observer) {
             let mut usual = (&mut self.watch, &mut *self.observer);
@@ -320,7 +359,7 @@ impl<'a> RandomRun<'a> {
     }
 
     /// Draws worse options for all links, if this run has that kind of fault.
-    fn disturb_links(&mut self) -> Result<(), Breach> {
+    fn disturb_links(&mut self) -> Result<(), Violation> {
         if !self.has.contains(Fault::BadLinks) {
             return Ok(());
         }
@@ -328,27 +367,30 @@ impl<'a> RandomRun<'a> {
         self.act(Input::LinksEverywhere(links))
     }
 
-    /// Runs both phases. If the search demands progress, returns the state between them, for [`Hunt::find_stall`].
-    pub fn play(&mut self) -> Result<Option<Runner>, Breach> {
+    /// Runs both phases. With `checks_progress`, returns the state between them, for [`Hunt::find_stall`].
+    fn play(&mut self, checks_progress: bool) -> Result<Option<Runner>, Violation> {
         self.faults()?;
-        let after_faults = self.hunt.demanded_progress().map(|_| self.runner.clone());
+        let after_faults = checks_progress.then(|| self.runner.clone());
         self.recover()?;
         Ok(after_faults)
     }
 
     /// Runs the fault phase.
-    pub fn faults(&mut self) -> Result<(), Breach> {
+    pub fn faults(&mut self) -> Result<(), Violation> {
         if self.style == Style::Epochs {
             return epochs::play(self);
         }
         if self.style != Style::Steady && self.shows_terms() && !self.random.one_in(4) {
             self.await_leader()?;
         }
-        if self.style.has_opening() && self.allowed.contains(Fault::Crash) && self.hunt.architecture.runs_process() {
+        if self.style == Style::Long {
+            return long::play(self);
+        }
+        if self.style.has_opening() && self.allowed.contains(Fault::Crash) {
             opening::play(self)?;
         }
         self.disturb_links()?;
-        if self.style == Style::Steady && self.random.one_in(3) && self.hunt.custom.is_none() {
+        if self.style == Style::Steady && self.random.one_in(3) && self.hunt.may_have_traffic() {
             let every = Span::from_ms(u64::from(self.random.pick(&[20_u32, 100, 400], 100)));
             let RequestMix { keys, reads_percent, .. } = self.workload;
             self.act(Input::Traffic(Some(Traffic { every, keys: keys.clamp(1, Traffic::KEYS_MAX), reads_percent })))?;
@@ -357,7 +399,7 @@ impl<'a> RandomRun<'a> {
     }
 
     /// Makes one request or fault after the other, with a few events between them.
-    fn make_moves(&mut self) -> Result<(), Breach> {
+    fn make_moves(&mut self) -> Result<(), Violation> {
         let (moves, is_steady) = (self.workload.moves, self.style == Style::Steady);
         // A protocol may send few messages or many. With too many events between moves, none would overlap.
         let pace = if is_steady { 12 } else { self.random.pick(&[3, 3, 6, 12, 24], 12) };

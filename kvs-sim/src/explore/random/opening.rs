@@ -1,4 +1,4 @@
-//! Begins a run of a user's protocol with restarts that are aimed at its rounds.
+//! Begins a run with restarts that are aimed at the protocol's rounds.
 //!
 //! Many mistakes show only if a server forgets what it has just told another one, while a round is still open. Often
 //! that must be the first round of a key. Faults at random times hardly ever hit that moment.
@@ -12,7 +12,8 @@ use kvs_process::op::{KVSOperation as Op, Key};
 use kvs_process::process::NodeId;
 use kvs_process::sorted::SortedSet;
 
-use super::{Breach, RandomRun};
+use super::RandomRun;
+use crate::check::Violation;
 use crate::world::{MessageStatus, Sequence};
 use crate::{Fate, Input, Links};
 
@@ -21,7 +22,7 @@ const ROUNDS: u32 = 3;
 const EVENTS_MAX: u32 = 200;
 
 /// Plays a few rounds. In each, clients ask for one key, and a server restarts right after it has sent something.
-pub(super) fn play(run: &mut RandomRun<'_>) -> Result<(), Breach> {
+pub(super) fn play(run: &mut RandomRun<'_>) -> Result<(), Violation> {
     let (faults, seed) = (run.allowed, run.runner().world().seed());
     let mut opening = Opening { run, faults, random: Stream::new(seed.rotate_left(32), Purpose::Workload), calls: 0 };
     for _ in 0..ROUNDS {
@@ -43,7 +44,7 @@ struct Opening<'r, 'a> {
 impl Opening<'_, '_> {
     /// Two or three clients ask at about the same time. Often the server that restarts is the only one that reaches all
     /// others, so that every majority depends on its memory.
-    fn race(&mut self) -> Result<(), Breach> {
+    fn race(&mut self) -> Result<(), Violation> {
         let store = self.run.runner().architecture();
         let (mut clients, mut servers): (Vec<_>, Vec<_>) = (store.client_ids().collect(), store.server_ids().collect());
         let (mut key, mut asked) = (None, Vec::new());
@@ -68,7 +69,7 @@ impl Opening<'_, '_> {
     }
 
     /// One client asks a server that restarts, and then asks again. What the server had sent arrives only after that.
-    fn comeback(&mut self) -> Result<(), Breach> {
+    fn comeback(&mut self) -> Result<(), Violation> {
         let mut clients = self.run.runner().architecture().client_ids().collect();
         let (Some(client), mut key) = (self.take(&mut clients), None) else { return Ok(()) };
         let Some(victim) = self.ask(client, &mut key)? else { return Ok(()) };
@@ -90,7 +91,7 @@ impl Opening<'_, '_> {
 
     /// Lets a client call an operation, if possible on this key, which the first call chooses. Returns the server that
     /// the client asks now.
-    fn ask(&mut self, client: NodeId, key: &mut Option<Key>) -> Result<Option<NodeId>, Breach> {
+    fn ask(&mut self, client: NodeId, key: &mut Option<Key>) -> Result<Option<NodeId>, Violation> {
         let has_key = |op: &Op| key.as_ref().is_none_or(|key| op.key() == Some(key));
         let found = (0..16).filter_map(|_| self.run.draw_operation()).find(has_key);
         let Some(op) = found.or_else(|| self.run.draw_operation()) else { return Ok(None) };
@@ -102,7 +103,7 @@ impl Opening<'_, '_> {
     }
 
     /// Restarts a server after one of the next steps in which it sends. Returns its messages that are held back.
-    fn restart_after_sending(&mut self, server: NodeId, holds: bool) -> Result<SortedSet<Sequence>, Breach> {
+    fn restart_after_sending(&mut self, server: NodeId, holds: bool) -> Result<SortedSet<Sequence>, Violation> {
         let (mut sent, mut steps_left) = (self.travelling_from(server), 1 + self.random.choose(3));
         for _ in 0..EVENTS_MAX {
             if steps_left == 0 || !self.step()? {
@@ -126,13 +127,13 @@ impl Opening<'_, '_> {
     }
 
     /// Executes the next event, unless all requests have ended.
-    fn step(&mut self) -> Result<bool, Breach> {
+    fn step(&mut self) -> Result<bool, Violation> {
         let ended = self.run.runner().history().operations().iter().filter(|operation| operation.ended.is_some());
         Ok(ended.count() < self.calls && self.run.step()?)
     }
 
     /// Waits for the end of the round, and releases the messages that were held back.
-    fn finish(&mut self, held: &SortedSet<Sequence>) -> Result<(), Breach> {
+    fn finish(&mut self, held: &SortedSet<Sequence>) -> Result<(), Violation> {
         for _ in 0..EVENTS_MAX {
             if !self.step()? {
                 break;

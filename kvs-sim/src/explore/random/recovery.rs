@@ -9,30 +9,15 @@ use kvs_process::message::Call;
 use kvs_process::op::{KVSOperation, Outcome};
 use kvs_process::process::NodeId;
 use kvs_process::time::Span;
+use kvs_process::transaction::TransactionOp;
 use kvs_process::workload::numbered_key;
-use kvs_process::zoo::Architecture;
+use kvs_process::zoo::{Architecture, Guarantee};
 
 use super::RandomRun;
-use crate::check::invariants::Violation;
-use crate::check::{SPREADING, catching_up_time, is_stuck, settling_time};
-use crate::explore::Breach;
+use crate::check::{RECOVERY, Run, SPREADING, Violation, catching_up_time, is_stuck};
+use crate::explore::Target;
 use crate::world::{MessageStatus, World};
 use crate::{Fate, Input, Operation};
-
-/// Whether clients wait long enough for a reply to arrive. If they don't, an unanswered request is not the store's
-/// fault.
-pub(crate) fn has_long_timeouts(architecture: &Architecture) -> bool {
-    /// The messages before an agreement: a redirect, then some to elect a leader.
-    const ELECTION: u64 = 8;
-    /// The messages of an agreement.
-    const AGREEMENT: u64 = 4;
-    // Rabia agrees on one request after the other. If that takes longer than clients wait, it only ever executes
-    // requests that have timed out.
-    let requests = if architecture.smr().is_some() { u64::from(architecture.clients) } else { 1 };
-    let client = &architecture.client;
-    let timeout = client.retry_after.saturating_mul(u64::from(client.retries) + 1);
-    timeout >= architecture.links.latency_max.saturating_mul(ELECTION + AGREEMENT * requests)
-}
 
 /// Returns the inputs that end the faults of one server.
 pub(crate) fn repairs_of(server: NodeId, world: &World) -> Vec<Input> {
@@ -69,10 +54,21 @@ pub(crate) fn reliable_links(store: &Architecture) -> LinkOptions {
 impl RandomRun<'_> {
     /// Runs the phase without faults: ends all faults, waits until every client is idle and replicas had time to catch
     /// up, and checks the guarantees.
-    pub fn recover(&mut self) -> Result<(), Breach> {
-        if !self.hunt.judges_liveness {
-            return self.watch.judge(&self.runner);
+    pub fn recover(&mut self) -> Result<(), Violation> {
+        if self.end_faults()? {
+            self.settle()?;
+            self.read_and_write()?;
         }
+        self.judge()
+    }
+
+    /// Checks the guarantees on the run so far.
+    pub fn judge(&mut self) -> Result<(), Violation> {
+        self.watch.judge(&self.runner)
+    }
+
+    /// Ends all faults, and waits until every client is idle. Returns false if the store has stopped by design.
+    pub fn end_faults(&mut self) -> Result<bool, Violation> {
         self.act(Input::Traffic(None))?;
         if self.has.contains(Fault::Overload) {
             self.act(Input::OpenTraffic(None))?;
@@ -88,7 +84,6 @@ impl RandomRun<'_> {
         }
         let links = reliable_links(&self.hunt.architecture);
         self.act(Input::LinksEverywhere(links))?;
-        self.lossless_since = (self.hunt.architecture.links.loss != links.loss).then(|| self.now());
         if let Some(usual) = self.hunt.architecture.packet_loss().filter(|_| self.has.contains(Fault::BadLinks)) {
             self.act(Input::PacketLoss(usual))?;
         }
@@ -102,44 +97,83 @@ impl RandomRun<'_> {
             self.act(view)?;
         }
         if is_stuck(&self.hunt.architecture, self.runner.world()) {
-            return self.watch.judge(&self.runner);
+            return Ok(false);
         }
-        // Wait for all operations, including queued ones. Then let replicas catch up.
-        let deadline = self.now() + Span::from_secs(600);
-        while !self.clients_are_idle() && self.now() < deadline && self.step()? {}
+        self.await_idle_clients()?;
         if self.hunt.architecture.is_one_copy() {
             self.announce_all_servers()?;
-            if self.hunt.goal.is_none() {
-                self.check_liveness()?;
-            }
         }
+        Ok(true)
+    }
 
+    /// Gives replicas the time to catch up, and checks the guarantees.
+    pub fn settle(&mut self) -> Result<(), Violation> {
         self.catch_up()?;
         if !self.hunt.architecture.workload().has_keys() {
             self.read_everywhere()?;
         }
-        self.end_custom_search()?;
-        self.watch.judge(&self.runner)
+        self.judge()
     }
 
-    /// Makes the last calls of a custom search.
-    fn end_custom_search(&mut self) -> Result<(), Breach> {
-        let (Some(search), Some(&client)) = (&self.hunt.custom, self.clients.first()) else { return Ok(()) };
-        let (pause, calls) = search.ending(&mut self.random.0);
-        self.let_pass(pause)?;
-        for call in calls {
-            self.act(Input::Call { client, call: call.into() })?;
-            while !self.clients_are_idle() && self.step()? {}
+    /// Waits for all operations, including queued ones.
+    pub(super) fn await_idle_clients(&mut self) -> Result<(), Violation> {
+        let deadline = self.now() + Span::from_secs(600);
+        while !self.clients_are_idle() && self.now() < deadline && self.step()? {}
+        Ok(())
+    }
+
+    /// Reads two keys at each server, so that a lost write shows. Then asks each for a write.
+    fn read_and_write(&mut self) -> Result<(), Violation> {
+        let store = &self.hunt.architecture;
+        let must_converge = self.hunt.guarantees().contains(&Guarantee::Convergence);
+        // States have shown all that reads could, and further writes would only leave their verdict open.
+        let has_compared_states = (must_converge && store.has_comparable_replicas())
+            || self.hunt.target == Target::Goal(Guarantee::Durability);
+        if has_compared_states || !store.workload().has_keys() {
+            return Ok(());
+        }
+        let quiet = self.now().since(Run::so_far(&self.runner).quiet_since);
+        self.let_pass(RECOVERY - quiet.min(RECOVERY))?;
+        let may_roam = must_converge || (self.hunt.faults.contains(Fault::Roaming) && store.sharding.is_none());
+        let routes: Vec<(NodeId, Option<NodeId>)> = match self.clients.first() {
+            _ if store.properties().lacks_clients => Vec::new(),
+            Some(client) if may_roam => store.asked_ids().map(|server| (*client, Some(server))).collect(),
+            _ => self.clients.iter().map(|client| (*client, None)).collect(),
+        };
+        for &(client, to) in &routes {
+            for key in [1, 2] {
+                let op = self.custom_request().unwrap_or(KVSOperation::Get(numbered_key(key)));
+                self.call(client, op, to)?;
+            }
+        }
+        for (client, to) in routes {
+            if let Some(value) = self.new_value().filter(|_| store.custom.specification.is_none()) {
+                self.call(client, KVSOperation::Put(numbered_key(1), value), to)?;
+            }
         }
         Ok(())
     }
 
-    fn let_pass(&mut self, span: Span) -> Result<(), Breach> {
+    /// Sends a request, in a transaction if the servers need one, and waits for its end.
+    fn call(&mut self, client: NodeId, op: KVSOperation, to: Option<NodeId>) -> Result<(), Violation> {
+        let mut ops = vec![op];
+        if self.hunt.architecture.properties().takes_transactions {
+            ops.insert(0, KVSOperation::Transaction(TransactionOp::Begin));
+            ops.push(KVSOperation::Transaction(TransactionOp::Commit));
+        }
+        for op in ops {
+            self.act(Input::Call { client, call: Call { op, to }.into() })?;
+            self.await_idle_clients()?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn let_pass(&mut self, span: Span) -> Result<(), Violation> {
         self.run_until(span, &mut (), |_, ()| false)
     }
 
     /// Waits until all servers have the same data, up to the time that they may take.
-    fn catch_up(&mut self) -> Result<(), Breach> {
+    fn catch_up(&mut self) -> Result<(), Violation> {
         let until = self.now() + catching_up_time(&self.hunt.architecture) + Span::from_ms(1);
         let pause = self.hunt.architecture.links.latency_max.saturating_mul(2) + Span::from_ms(1);
         let mut were_equal = false;
@@ -161,19 +195,18 @@ impl RandomRun<'_> {
     }
 
     /// Reads at each server, after the time that writes may take to arrive there.
-    fn read_everywhere(&mut self) -> Result<(), Breach> {
+    fn read_everywhere(&mut self) -> Result<(), Violation> {
         self.let_pass(SPREADING)?;
         let Some(client) = self.clients.first().copied() else { return Ok(()) };
         for server in self.servers.clone() {
             let Some(op) = self.request(true) else { continue };
             self.act(Input::Call { client, call: Call { op, to: Some(server) }.into() })?;
         }
-        while !self.clients_are_idle() && self.step()? {}
-        Ok(())
+        self.await_idle_clients()
     }
 
     /// Announces a view with all servers, in stores that get their views from outside.
-    fn announce_all_servers(&mut self) -> Result<(), Breach> {
+    fn announce_all_servers(&mut self) -> Result<(), Violation> {
         let (architecture, servers) = (&self.hunt.architecture, &self.servers);
         // The store must work with the current members, too: servers that were removed must not disrupt them. So half
         // of the runs keep the view.
@@ -187,57 +220,14 @@ impl RandomRun<'_> {
         }
     }
 
-    /// Checks liveness: without faults, every client must get a reply within two settling times. A client with few
-    /// retries may time out on a slow network; then it sends a new request.
-    fn check_liveness(&mut self) -> Result<(), Breach> {
-        if !has_long_timeouts(&self.hunt.architecture) {
-            return Ok(());
-        }
-        let deadline = self.now() + settling_time(&self.hunt.architecture) + settling_time(&self.hunt.architecture);
-        let mut open: Vec<(NodeId, bool)> =
-            self.clients.iter().map(|client| (*client, self.random.one_in(2))).collect();
-        loop {
-            let before = self.runner.history().operations().len();
-            for (client, writes) in &open {
-                self.send_request(*client, *writes)?;
-            }
-            while !self.clients_are_idle() && self.now() < deadline && self.step()? {}
-            let mut unanswered = self.unanswered(before);
-            open = unanswered.clone().map(|operation| (operation.client(), operation.op().is_write())).collect();
-            match unanswered.next_back() {
-                None => return Ok(()),
-                Some(_) if self.now() < deadline && self.clients_are_idle() => {}
-                Some(_) if is_stuck(&self.hunt.architecture, self.runner.world()) => return Ok(()),
-                Some(last) => {
-                    let what = format!("{} gets no reply, although no fault prevents it", last.op());
-                    let violation = Violation { id: "liveness", time: self.now(), node: last.client(), what };
-                    return Err(Breach::Invariant(violation));
-                }
-            }
-        }
-    }
-
-    /// Returns the operations without a reply, except for the first ones.
-    pub(super) fn unanswered(&self, first: usize) -> impl DoubleEndedIterator<Item = &Operation> + Clone {
-        let asked = self.runner.history().operations()[first..].iter();
+    /// Returns the operations without a reply.
+    pub(super) fn unanswered(&self) -> impl Iterator<Item = &Operation> {
+        let asked = self.runner.history().operations().iter();
         asked.filter(|operation| !operation.ended.as_ref().is_some_and(|ended| matches!(ended.outcome, Outcome::Ok(_))))
     }
 
-    fn send_request(&mut self, client: NodeId, writes: bool) -> Result<(), Breach> {
-        let Some(op) = self.simple_operation(writes) else { return Ok(()) };
-        self.act(Input::Call { client, call: Call { op, to: None }.into() })
-    }
-
-    /// Returns a write or a read, which all stores support.
-    pub(super) fn simple_operation(&mut self, writes: bool) -> Option<KVSOperation> {
-        let key = numbered_key(1);
-        if let Some(request) = self.request(!writes) {
-            return Some(request);
-        }
-        Some(if writes { KVSOperation::Put(key, self.new_value()?) } else { KVSOperation::Get(key) })
-    }
-
-    pub(super) fn clients_are_idle(&self) -> bool {
+    /// Whether no client has an open or queued operation.
+    pub fn clients_are_idle(&self) -> bool {
         let world = self.runner.world();
         let mut clients = self.clients.iter().filter_map(|node| world.node(*node).as_client());
         clients.all(kvs_process::client::Client::is_idle)

@@ -23,7 +23,14 @@ pub enum Style {
     Crashes,
     /// One fault after the other hits the leader, and lasts until the others have replaced it.
     Epochs,
+    /// Hundreds of writes and a few restarts, for the mistakes in snapshots and compaction.
+    Long,
 }
+
+/// One of so many seeds has a [long](Style::Long) run, which takes as much time as dozens of others.
+const SEEDS_PER_LONG_RUN: u64 = 250;
+/// One of so many seeds has a [steady](Style::Steady) run.
+const SEEDS_PER_STEADY_RUN: u64 = 6;
 
 impl Style {
     /// Returns the style of a run that has just booted.
@@ -36,12 +43,13 @@ impl Style {
             return style;
         }
         let store = &hunt.architecture;
-        // The built-in stores have features that only long runs with traffic reach, such as snapshots.
-        let turn = match seed {
-            _ if store.runs_process() => seed,
-            _ if seed % 2 == 1 => return Self::Steady,
-            _ => seed / 2,
-        };
+        if seed % SEEDS_PER_LONG_RUN == SEEDS_PER_LONG_RUN - 1 {
+            return Self::Long;
+        }
+        if seed.is_multiple_of(SEEDS_PER_STEADY_RUN) {
+            return Self::Steady;
+        }
+        let turn = seed - seed / SEEDS_PER_STEADY_RUN;
         let has_terms = store.server_ids().any(|server| runner.world().node(server).status().term.is_some());
         let has_leader = has_terms || store.is_ordered() || store.routing == RoutingOptions::Leader;
         let styles = match store.servers {
@@ -58,6 +66,7 @@ impl Style {
         let fitting = match self {
             Self::Steady | Self::Mixed | Self::OneKey => return of_search,
             Self::Epochs => return of_search.without(&[Fault::Overload]),
+            Self::Long => Faults::of(&[Roaming, Crash]),
             Self::Calm => Faults::of(&[Roaming]),
             Self::Network => Faults::of(&[Roaming, Loss, Duplicate, Delay, BadLinks, Pause]),
             Self::Crashes => Faults::of(&[Roaming, Crash, Wipe]),
@@ -69,6 +78,7 @@ impl Style {
     pub(super) fn workload(self, usual: RequestMix, random: &mut Random) -> RequestMix {
         let (length, keys) = match self {
             Self::Steady | Self::Mixed | Self::Crashes => (1, usual.keys),
+            Self::Long => return RequestMix { keys: 8, reads_percent: usual.reads_percent / 2, ..usual },
             Self::Calm => (3, 1),
             Self::Network => (2, 1),
             Self::OneKey => (1, 1),
@@ -77,7 +87,7 @@ impl Style {
         RequestMix { moves: usual.moves.saturating_mul(length), keys, ..usual }
     }
 
-    /// Whether a user's protocol begins with restarts that are aimed at its rounds.
+    /// Whether a run begins with restarts that are aimed at the protocol's rounds.
     pub(super) fn has_opening(self) -> bool {
         matches!(self, Self::Mixed | Self::OneKey | Self::Crashes)
     }

@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 
 use kvs_process::options::OptionSpec;
 
-use super::{Finding, Hunt, Random};
+use super::{Counterexample, Hunt, Random};
 
 /// From seed 1 on, this many seeds use the store as it is, then as many vary it, and so on. So a mistake that is easy
 /// to find is reported with the options that the user knows.
@@ -48,9 +48,9 @@ impl Hunt {
     }
 
     /// Says which options the search has changed in a run that it has found. None if it has changed none.
-    pub fn varied_in(&self, finding: &Finding) -> Option<String> {
+    pub fn varied_in(&self, counterexample: &Counterexample) -> Option<String> {
         let mut changes = Vec::new();
-        for (option, value) in finding.recording.architecture.changes_since(&self.architecture) {
+        for (option, value) in counterexample.recording.architecture.changes_since(&self.architecture) {
             if self.varied.iter().any(|varied| varied.name == option.name) {
                 changes.push(format!("`{}={value}`", option.name));
             }

@@ -1,4 +1,4 @@
-//! Puts a stall into words: which requests fail, what each server repeats meanwhile, and what none sends any more.
+//! Puts a stall into words: who waits for what, what each server repeats meanwhile, and what none sends any more.
 
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
@@ -8,21 +8,34 @@ use kvs_process::sorted::{SortedMap, SortedSet};
 use kvs_process::time::{Span, Time};
 use kvs_process::zoo::Names;
 
-use super::STALL;
-use super::trial::{Stall, Trial};
-use crate::check::invariants::Violation;
-use crate::explore::{Breach, Finding};
+use super::trial::{FirstReply, STABLE, Stall, Trial};
+use crate::check::{Property, Violation};
+use crate::explore::Counterexample;
 use crate::words::list;
 use crate::world::{Observer, World, WorldEvent};
 use crate::{Operation, Runner};
 
 /// The last part of a stall, which the report describes. What servers do only once is over by then.
 const WATCHED: Span = Span::from_secs(30);
+/// How much of the wait for a condition the run shows.
+const FIRST_ROUND: Span = Span::from_secs(1);
 
-/// Returns the finding of a stall. Its run ends when each server has been asked once: the rest would repeat that.
-pub(super) fn finding(trial: &Trial, stall: &Stall) -> Finding {
+/// Returns the counterexample of a stall. Its run ends when each server has been asked once: the rest would repeat that.
+pub(super) fn counterexample(trial: &Trial, stall: &Stall) -> Counterexample {
     let (runner, names) = (&trial.runner, Names::new(trial.runner.architecture()));
-    let failed: Vec<&Operation> = stall.failed.iter().map(|index| &runner.history().operations()[*index]).collect();
+    let (waits, details, at) = match stall {
+        Stall::Requests { asked, failed, first_reply } => {
+            let failed: Vec<&Operation> = failed.iter().map(|index| &runner.history().operations()[*index]).collect();
+            let waits = format!("{} waits in vain for `{}` to succeed", names.name(failed[0].client()), failed[0].op());
+            let at = failed[asked.len() - 1].ended.as_ref().map_or(runner.now(), |ended| ended.at);
+            (waits, requests(&failed, asked, *first_reply, runner.now(), &names), at)
+        }
+        Stall::Condition { why, since, has_held } => {
+            let how = if *has_held { format!("never stays true for {STABLE}") } else { "doesn't become true".into() };
+            let details = format!("For {}, the condition of `eventually` {how}.", seconds(runner.now().since(*since)));
+            (why.clone(), details, *since + FIRST_ROUND)
+        }
+    };
 
     let (mut earlier, mut lately) = (Sent::new(runner), Sent::new(runner));
     let mut replay = Runner::new(runner.recording().clone(), &mut earlier);
@@ -30,11 +43,17 @@ pub(super) fn finding(trial: &Trial, stall: &Stall) -> Finding {
     let before = replay.world().clone();
     replay.advance_to(runner.now(), &mut lately);
 
-    let mut lines = vec![situation(trial, &names), requests(&failed, &stall.asked, runner.now(), &names)];
-    lines.push(format!("In the last {WATCHED} of that time:"));
+    let mut lines = vec![format!("no progress: {waits}"), situation(trial, &names)];
+    lines.push(format!("{details} In the last {WATCHED}:"));
     for server in &trial.healthy {
         let state = state(*server, &before, runner.world());
-        lines.push(format!("  {} {state}sends {}.", names.name(*server), lately.describe(*server, &names)));
+        let mut line = format!("  {} {state}sends {}.", names.name(*server), lately.describe(*server, &names));
+        let mut silent = trial.healthy.clone();
+        silent.retain(|other| lately.has(*server, *other) && !lately.has(*other, *server));
+        if !silent.is_empty() {
+            line = format!("{line} Nothing comes back from {}.", names_of(&silent, &names));
+        }
+        lines.push(line);
     }
     let (mut missing, present) = (earlier.kinds(), lately.kinds());
     missing.retain(|kind| !present.contains(kind));
@@ -42,11 +61,14 @@ pub(super) fn finding(trial: &Trial, stall: &Stall) -> Finding {
         lines.push(format!("  Sent earlier, but not any more: {}.", list(missing)));
     }
 
-    let at = failed[stall.asked.len() - 1].ended.as_ref().map_or(runner.now(), |ended| ended.at);
     let mut recording = runner.recording().clone();
     recording.truncate(at.into());
-    let violation = Violation { id: STALL, time: at, node: NodeId::OUTSIDE, what: lines.join("\n  ") };
-    Finding { breach: Breach::Invariant(violation), recording, at }
+    Counterexample::with_history(
+        Violation::new(Property::Progress, lines.join("\n  ")),
+        recording,
+        at,
+        runner.history(),
+    )
 }
 
 fn situation(Trial { victims, healthy, .. }: &Trial, names: &Names) -> String {
@@ -58,21 +80,25 @@ fn situation(Trial { victims, healthy, .. }: &Trial, names: &Names) -> String {
         }
     }
     if losses.is_empty() {
-        return "no progress, although all servers are up, and no fault is going on.".into();
+        return "All servers are up, and no fault is going on.".into();
     }
-    format!("no progress while {}, although {} should be enough.", list(losses), names_of(healthy, names))
+    format!("{}, but {} should be enough.", list(losses), names_of(healthy, names))
 }
 
-fn requests(failed: &[&Operation], asked: &[NodeId], end: Time, names: &Names) -> String {
+fn requests(failed: &[&Operation], asked: &[NodeId], first_reply: FirstReply, end: Time, names: &Names) -> String {
     let refused = failed.iter().filter(|it| it.ended.as_ref().is_some_and(|ended| ended.outcome.is_refused())).count();
     let outcome = match refused {
+        _ if first_reply == FirstReply::IsLost => "The first reply to each is lost, and no retry succeeds",
         0 => "All time out",
         _ if refused == failed.len() => "All are refused",
         _ => "Each is refused or times out",
     };
-    let (count, first) = (failed.len(), failed[0].op());
-    let length = Span::from_secs(end.since(failed[0].called).as_us() / 1_000_000);
-    format!("For {length}, a client sends {count} requests such as `{first}` to {}. {outcome}.", names_of(asked, names))
+    let length = seconds(end.since(failed[0].called));
+    format!("For {length}, the client sends {} such requests to {}. {outcome}.", failed.len(), names_of(asked, names))
+}
+
+fn seconds(span: Span) -> Span {
+    Span::from_secs(span.as_us() / 1_000_000)
 }
 
 /// Describes a server's term and role, as the beginning of a list of predicates. Empty if it has no term.
@@ -100,6 +126,10 @@ struct Sent {
 impl Sent {
     fn new(runner: &Runner) -> Self {
         Self { servers: runner.architecture().servers, receivers: SortedMap::new() }
+    }
+
+    fn has(&self, from: NodeId, to: NodeId) -> bool {
+        self.receivers.iter().any(|((sender, _), receivers)| *sender == from && receivers.contains(&to))
     }
 
     fn kinds(&self) -> Vec<String> {

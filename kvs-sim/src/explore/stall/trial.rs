@@ -1,31 +1,37 @@
-//! Demands a read and a write of the servers that are left.
+//! Demands a read, a write and the protocol's own conditions of the servers that are left.
 //!
 //! A trial asks only for what every protocol owes. One client sends one request at a time, so proposers need not duel.
 //! It tries again after a refusal or a timeout, with growing pauses, so servers can elect a leader and work off old
 //! requests.
 
-use alloc::sync::Arc;
+use alloc::string::String;
 use alloc::vec::Vec;
+use core::ops::Range;
 
 use kvs_process::choice::{Purpose, Stream};
 use kvs_process::client::Client;
+use kvs_process::command::KVStoreError;
 use kvs_process::fault::Fault;
 use kvs_process::message::Call;
 use kvs_process::op::{KVSOperation, Key, Outcome, Value};
 use kvs_process::process::NodeId;
 use kvs_process::routing::RoutingOptions;
-use kvs_process::time::Span;
+use kvs_process::time::{Span, Time};
 use kvs_process::transaction::TransactionOp;
 
 use super::EVENTS_MAX;
 use super::victims::Victims;
-use crate::check::{is_stuck, settling_time};
+use crate::check::{Violation, is_stuck, settling_time};
+use crate::explore::custom;
+use crate::explore::endless::EventRate;
 use crate::explore::random::Leader;
-use crate::explore::{Breach, CustomSearch, check_for_panic};
-use crate::{Input, Runner};
+use crate::explore::run_check::{check_for_panic, guarded};
+use crate::{Input, Pattern, Runner};
 
 /// How long a request may fail again and again. A store with long timeouts gets more.
 const PATIENCE: Span = Span::from_secs(60);
+/// How long the protocol's own conditions must stay true. At the start of a trial, they can be true by accident.
+pub(super) const STABLE: Span = Span::from_secs(5);
 const FIRST_PAUSE: Span = Span::from_ms(250);
 const LONGEST_PAUSE: Span = Span::from_secs(4);
 /// How long the client waits for a leader before its first request.
@@ -42,45 +48,125 @@ pub(super) struct Trial {
     events_max: u64,
     /// The number of the last request.
     number: u32,
+    rate: EventRate,
 }
 
 /// Why a trial ends without service.
 pub(super) enum End {
     Stall(Stall),
-    Panic(Breach),
+    /// The store's code panics, or the run would never end.
+    Violation(Violation),
     /// The run has faults that the store need not survive, or too many events.
     Undecided,
 }
 
-/// Requests of one kind that have all failed.
-pub(super) struct Stall {
-    /// The servers that were asked in turn.
-    pub(super) asked: Vec<NodeId>,
-    /// The indices of the requests in the history.
-    pub(super) failed: Vec<usize>,
+/// What a trial has waited for in vain.
+pub(super) enum Stall {
+    /// Requests of one kind have all failed.
+    Requests {
+        /// The servers that were asked in turn.
+        asked: Vec<NodeId>,
+        /// The indices of the requests in the history.
+        failed: Vec<usize>,
+        first_reply: FirstReply,
+    },
+    /// A condition of the protocol has not become true for good.
+    Condition {
+        /// Its last error.
+        why: String,
+        since: Time,
+        /// Whether it has become true in between.
+        has_held: bool,
+    },
+}
+
+/// What happens to the first reply to each request.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum FirstReply {
+    Arrives,
+    /// So only a retry can succeed.
+    IsLost,
 }
 
 impl Trial {
     pub(super) fn new(runner: Runner, victims: Victims) -> Self {
         let healthy = runner.architecture().server_ids().filter(|server| !victims.contains(*server)).collect();
         let events_max = runner.world().events() + EVENTS_MAX;
-        Self { runner, victims, healthy, events_max, number: FIRST_NUMBER }
+        Self { runner, victims, healthy, events_max, number: FIRST_NUMBER, rate: EventRate::default() }
     }
 
-    pub(super) fn run(&mut self, custom: Option<&Arc<dyn CustomSearch>>) -> Result<(), End> {
+    pub(super) fn run(&mut self) -> Result<(), End> {
+        let has_victims = self.victims.count() > 0;
+        // A server that has lost its memory can need the victims to recover. Then all servers stay.
+        if has_victims && self.is_stuck() {
+            *self = Self::new(self.runner.clone(), Victims::default());
+        }
         for input in self.victims.inputs(&self.runner) {
             // A message that the end of a hold has released can't be released again.
             let _refused = self.runner.act(input, &mut ());
         }
-        if self.is_excused() || self.has_ids_out_of_order() {
+        check_for_panic(&self.runner).map_err(End::Violation)?;
+        if self.is_excused() {
             return Err(End::Undecided);
         }
+        let has_conditions = self.await_conditions()?;
+        if !self.runner.architecture().properties().lacks_clients {
+            return self.demand_service();
+        }
+        if has_conditions { Ok(()) } else { Err(End::Undecided) }
+    }
+
+    /// Waits until the protocol's own conditions have been true for a while. Returns false if it has none.
+    fn await_conditions(&mut self) -> Result<bool, End> {
+        let since = self.runner.now();
+        let (mut true_since, mut has_held) = (None, false);
+        loop {
+            let now = self.runner.now();
+            let until = match self.check_conditions()? {
+                None => return Ok(false),
+                Some(Ok(())) if true_since.is_some_and(|start| now >= start + STABLE) => return Ok(true),
+                Some(Ok(())) => {
+                    has_held |= true_since.is_none() && now > since;
+                    *true_since.get_or_insert(now) + STABLE
+                }
+                Some(Err(why)) if now >= since + PATIENCE => {
+                    return Err(End::Stall(Stall::Condition { why, since, has_held }));
+                }
+                Some(Err(_)) => {
+                    true_since = None;
+                    since + PATIENCE
+                }
+            };
+            if self.runner.has_step_by(until) {
+                self.step()?;
+            } else {
+                self.runner.advance_to(until, &mut ());
+            }
+        }
+    }
+
+    fn check_conditions(&self) -> Result<Option<Result<(), String>>, End> {
+        let (store, mut result) = (self.runner.architecture(), None);
+        let of_group = |group: Range<u32>| {
+            let servers: Vec<NodeId> = self.healthy.iter().copied().filter(|it| group.contains(&it.0)).collect();
+            store.protocol.eventually(&servers, self.runner.world())
+        };
+        let checked = guarded(&self.runner, || {
+            result = store.groups().filter_map(of_group).reduce(Result::and);
+            Ok(())
+        });
+        checked.map(|()| result).map_err(End::Violation)
+    }
+
+    fn demand_service(&mut self) -> Result<(), End> {
         self.await_idle_clients()?;
         let store = self.runner.architecture();
         let clients = store.client_ids();
         let mut servers: Vec<NodeId> = store.asked_ids().filter(|server| self.healthy.contains(server)).collect();
         // Other clients stay with their server, or ask all in turn. So each server must serve them.
-        let one_is_enough = store.routing == RoutingOptions::Leader || store.custom.router.is_some();
+        let one_is_enough =
+            store.routing == RoutingOptions::Leader || store.custom.router.is_some() || store.has_views();
+        let retries = store.client.retries > 0 && !store.has_transactions();
         if store.has_transactions() {
             // An open transaction may hold locks.
             for client in clients {
@@ -94,7 +180,12 @@ impl Trial {
         for asked in servers.chunks(if one_is_enough { usize::MAX } else { 1 }) {
             // The read comes first, because it must not depend on a write that happens to follow.
             for reads in [true, false] {
-                self.insist(reads, asked, custom)?;
+                self.insist(reads, asked, FirstReply::Arrives)?;
+            }
+        }
+        if retries {
+            for reads in [true, false] {
+                self.insist(reads, &servers, FirstReply::IsLost)?;
             }
         }
         Ok(())
@@ -103,30 +194,28 @@ impl Trial {
     /// Whether the store has lost more than the victims: a disk, a server that refuses to start, or needed memory.
     fn is_excused(&self) -> bool {
         let mut faults = self.runner.inputs().iter().filter_map(|(_, input)| input.fault());
-        let mut world = self.runner.world().clone();
-        for server in &self.victims.cut_off {
-            world.crash(*server, &mut ());
-        }
         faults.any(|fault| matches!(fault, Fault::Wipe | Fault::FlippedBit | Fault::DamagedFile))
-            || self.healthy.iter().any(|server| !world.is_up(*server))
-            || is_stuck(self.runner.architecture(), &world)
+            || self.healthy.iter().any(|server| !self.runner.world().is_up(*server))
+            || self.is_stuck()
     }
 
-    /// Whether a process may take new requests for old ones. It may keep only the highest ID of each client, but
-    /// requests at a rate have sessions of their own, with higher IDs than all later requests.
-    fn has_ids_out_of_order(&self) -> bool {
-        self.runner.architecture().runs_process()
-            && self.runner.inputs().iter().any(|(_, input)| matches!(input, Input::OpenTraffic(Some(_))))
+    /// Whether the store stops by design without the victims.
+    fn is_stuck(&self) -> bool {
+        let mut world = self.runner.world().clone();
+        for server in self.victims.down.iter().chain(&self.victims.cut_off) {
+            world.crash(*server, &mut ());
+        }
+        is_stuck(self.runner.architecture(), &world)
     }
 
     /// Sends reads or writes to these servers in turn, until one succeeds.
-    fn insist(&mut self, reads: bool, asked: &[NodeId], custom: Option<&Arc<dyn CustomSearch>>) -> Result<(), End> {
+    fn insist(&mut self, reads: bool, asked: &[NodeId], first_reply: FirstReply) -> Result<(), End> {
         let deadline = self.runner.now() + PATIENCE.max(settling_time(self.runner.architecture()));
         let (mut failed, mut pause) = (Vec::new(), FIRST_PAUSE);
         loop {
             for server in asked {
-                let op = self.next_request(reads, custom);
-                if self.ask(op, *server)? {
+                let op = self.next_request(reads);
+                if self.ask(op, *server, first_reply)? {
                     return Ok(());
                 }
                 failed.push(self.runner.history().operations().len() - 1);
@@ -137,14 +226,19 @@ impl Trial {
             self.wait(pause)?;
             pause = LONGEST_PAUSE.min(pause + pause);
         }
-        Err(if self.is_excused() { End::Undecided } else { End::Stall(Stall { asked: asked.to_vec(), failed }) })
+        Err(if self.is_excused() {
+            End::Undecided
+        } else {
+            End::Stall(Stall::Requests { asked: asked.to_vec(), failed, first_reply })
+        })
     }
 
     /// Returns a read or a write of the key that was used last, or else any command of a user's type.
-    fn next_request(&mut self, reads: bool, custom: Option<&Arc<dyn CustomSearch>>) -> KVSOperation {
+    fn next_request(&mut self, reads: bool) -> KVSOperation {
         self.number += 1;
-        if let Some(search) = custom
-            && let Some(op) = search.request(self.number, &mut Stream::new(self.number.into(), Purpose::Workload))
+        let (store, random) = (self.runner.architecture(), &mut Stream::new(self.number.into(), Purpose::Workload));
+        if let Some(op) =
+            custom::request(store, self.number, random).or_else(|| store.workload().request(reads, self.number))
         {
             return op;
         }
@@ -158,9 +252,13 @@ impl Trial {
     }
 
     /// Lets the first client send a request, in a transaction if the store needs one. Returns whether it is served.
-    fn ask(&mut self, op: KVSOperation, server: NodeId) -> Result<bool, End> {
+    fn ask(&mut self, op: KVSOperation, server: NodeId, first_reply: FirstReply) -> Result<bool, End> {
         let client = self.runner.architecture().client_ids().next().ok_or(End::Undecided)?;
         let to = Some(server);
+        if first_reply == FirstReply::IsLost {
+            let reply = Pattern { kind: None, from: None, to: Some(client) };
+            self.runner.act(Input::DropNext(reply), &mut ()).map_err(|_| End::Undecided)?;
+        }
         if !self.runner.architecture().has_transactions() {
             return self.call(client, op, to);
         }
@@ -174,9 +272,11 @@ impl Trial {
         self.await_idle_clients()?;
         let ended = self.runner.history().last_of(client).and_then(|last| last.ended.as_ref());
         Ok(match &ended.ok_or(End::Undecided)?.outcome {
-            // A built-in server refuses only what it has executed, such as a put into a store that is full.
-            Outcome::Ok(response) => response.refusal().is_none() || !self.runner.architecture().runs_process(),
-            _ => false,
+            // A store that is full has executed the put.
+            Outcome::Ok(response) => matches!(response.refusal(), None | Some(KVStoreError::StoreFull)),
+            // The retry of a conditional put has got its reply, which leaves open what the first copy did.
+            Outcome::MaybeClosed => true,
+            Outcome::Maybe | Outcome::Unavailable => false,
         })
     }
 
@@ -215,6 +315,6 @@ impl Trial {
         if self.runner.world().events() > self.events_max || !self.runner.step(&mut ()) {
             return Err(End::Undecided);
         }
-        check_for_panic(&self.runner).map_err(End::Panic)
+        check_for_panic(&self.runner).and_then(|()| self.rate.check(&self.runner)).map_err(End::Violation)
     }
 }

@@ -3,6 +3,7 @@
 use alloc::vec::Vec;
 
 use kvs_process::fault::{Fault, Faults};
+use kvs_process::message::PacketLoss;
 use kvs_process::process::NodeId;
 use kvs_process::zoo::{Architecture, Survives};
 
@@ -29,7 +30,7 @@ impl Victims {
             return victims;
         }
         for mut peers in peer_groups(runner.architecture()) {
-            for _ in 0..survives.losses(peers.len()) {
+            for _ in 0..losses(survives, &peers, runner) {
                 let victim = match Leader::among(&peers, runner) {
                     Some(leader) if !random.one_in(3) => leader.node,
                     _ => random.pick(&peers, peers[0]),
@@ -49,7 +50,7 @@ impl Victims {
     pub(super) fn present(runner: &Runner, survives: Survives) -> Self {
         let mut victims = Self::default();
         for peers in peer_groups(runner.architecture()) {
-            let most = victims.count() + survives.losses(peers.len());
+            let most = victims.count() + losses(survives, &peers, runner);
             for server in peers {
                 if victims.count() == most {
                     break;
@@ -97,12 +98,34 @@ impl Victims {
         }
         inputs.extend(missing_ends(runner));
         inputs.extend(releases(world));
+        inputs.extend(missing_view(runner));
         inputs
     }
 }
 
+/// Returns how many of these peers may be lost. If the members change, the servers can be anywhere between two views.
+/// So only those count that are members in all.
+fn losses(survives: Survives, peers: &[NodeId], runner: &Runner) -> usize {
+    let views = if runner.architecture().sharding.is_some() { &[] } else { runner.sim().views() };
+    let is_member = |peer: &&NodeId| views.iter().all(|view| view.shards.iter().any(|it| it.nodes.contains(peer)));
+    survives.losses(peers.iter().filter(is_member).count())
+}
+
+/// Returns the view that an administrator has to announce, if the store waits for one.
+fn missing_view(runner: &Runner) -> Option<Input> {
+    let (store, properties) = (runner.architecture(), runner.architecture().properties());
+    if properties.takes_views && properties.spares.is_none() {
+        // Only a new view lets a server back in that has crashed.
+        return runner.sim().change_of_members(&store.server_ids().collect::<Vec<_>>(), true).ok();
+    }
+    // A server that no other one contacts would never learn of a view that it wasn't told.
+    let last = runner.inputs().iter().rfind(|(_, input)| matches!(input, Input::View { .. }));
+    let is_partial = matches!(last, Some((_, Input::View { to, .. })) if !to.is_empty());
+    runner.sim().change_of_members(&[], true).ok().filter(|_| is_partial)
+}
+
 /// Returns the sets of servers that can stand in for each other: those with one role in one shard.
-pub(super) fn peer_groups(store: &Architecture) -> Vec<Vec<NodeId>> {
+fn peer_groups(store: &Architecture) -> Vec<Vec<NodeId>> {
     let mut groups = Vec::new();
     for shard in store.groups() {
         let mut servers: Vec<NodeId> = shard.map(NodeId).collect();
@@ -118,12 +141,15 @@ fn is_cut_off(server: NodeId, runner: &Runner) -> bool {
     servers.all(|other| other == server || (world.is_cut(server, other) && world.is_cut(other, server)))
 }
 
-/// Returns the inputs that end the holds and the random traffic that are still on.
+/// Returns the inputs that end the holds, the packet loss and the random traffic that are still on.
 fn missing_ends(runner: &Runner) -> Vec<Input> {
     let mut ends = Vec::new();
     for (_, input) in runner.inputs() {
         match input {
             Input::Hold(pattern) => ends.push(Input::Release(pattern.clone())),
+            Input::PacketLoss(loss) if *loss != PacketLoss::default() => {
+                ends.push(Input::PacketLoss(PacketLoss::default()))
+            }
             Input::Traffic(Some(_)) => ends.push(Input::Traffic(None)),
             Input::OpenTraffic(Some(_)) => ends.push(Input::OpenTraffic(None)),
             _ => ends.retain(|end| end != input),

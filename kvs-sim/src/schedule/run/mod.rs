@@ -15,7 +15,7 @@ use kvs_process::process::NodeId;
 use kvs_process::routing::view::View;
 use kvs_process::time::{Span, Time};
 use kvs_process::zoo::{Architecture, Names};
-pub use outcome::{ExpectedVerdict, Failure, Problem, ScheduleOutcome, Shown, Words};
+pub use outcome::{ExpectedVerdict, LineError, Problem, ScheduleOutcome, Shown, Words};
 
 use super::parse::set_link_options;
 use super::print::outcome;
@@ -62,7 +62,7 @@ pub struct Interpreter<'a> {
     open: Option<(usize, u32)>,
     /// Whether the lines are the solution of a task. A question after it needs no expectation.
     is_solving: bool,
-    failure: Option<Failure>,
+    failure: Option<LineError>,
     limits: RunLimits,
     /// The network, if the schedule is a puzzle.
     manual: Option<&'a ManualNetwork>,
@@ -120,7 +120,7 @@ impl<'a> Interpreter<'a> {
                 self.failure.is_none()
             }
             Err(problem) => {
-                self.failure = Some(Failure { line: line.number, problem });
+                self.failure = Some(LineError { line: line.number, problem });
                 false
             }
         }
@@ -139,7 +139,7 @@ impl<'a> Interpreter<'a> {
 
     fn close_question(&mut self) {
         if let Some((_, line)) = self.open.take() {
-            self.failure.get_or_insert(Failure { line, problem: Problem::NothingShown });
+            self.failure.get_or_insert(LineError { line, problem: Problem::NothingShown });
         }
     }
 

@@ -23,7 +23,7 @@ pub struct ScheduleOutcome {
     /// The captions and questions, with their times.
     pub words: Vec<(Time, Words)>,
     /// The line that failed, if any. The run ends there.
-    pub failure: Option<Failure>,
+    pub failure: Option<LineError>,
 }
 
 /// A text for readers.
@@ -65,7 +65,7 @@ pub struct ExpectedVerdict {
 /// The failure of a line.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("line {line}: {problem}")]
-pub struct Failure {
+pub struct LineError {
     /// The line number in the text, from 1.
     pub line: u32,
     /// The reason.

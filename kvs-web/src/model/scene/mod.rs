@@ -28,7 +28,7 @@ use kvs_sim::schedule::{Control, Dial, Statement};
 use kvs_sim::{Input, Links, Recording};
 pub use sheet::Sheet;
 pub use texts::{Foot, Head, feet, heads};
-pub use trial::{Failure, Outcome, RUNS, Trial, TrialStep};
+pub use trial::{Outcome, RUNS, Trial, TrialStep};
 
 use crate::model::share::Answer;
 use crate::model::work::Report;

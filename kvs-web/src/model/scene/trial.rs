@@ -52,16 +52,6 @@ pub enum Outcome {
     Refused(String),
 }
 
-/// A run that breaks the reader's store.
-pub struct Failure {
-    /// The name of the guarantee or invariant.
-    pub name: String,
-    /// What is wrong.
-    pub what: String,
-    /// The run.
-    pub sheet: Sheet,
-}
-
 /// The reader's work on a listing.
 pub struct Trial {
     script: Rc<Script>,
@@ -76,7 +66,7 @@ pub struct Trial {
     /// The attacks that have failed in this search.
     repelled: Vec<Attacker>,
     /// It stays during edits, so that the reader can look at the failure while mending it.
-    failure: Option<Failure>,
+    failure: Option<(FoundRun, Sheet)>,
 }
 
 impl Trial {
@@ -164,8 +154,8 @@ impl Trial {
         self.job.as_ref()
     }
 
-    /// The failure of the last search.
-    pub fn failure(&self) -> Option<&Failure> {
+    /// The failure of the last search, and its picture.
+    pub fn failure(&self) -> Option<&(FoundRun, Sheet)> {
         self.failure.as_ref()
     }
 
@@ -202,7 +192,7 @@ impl Trial {
                 }
             }
             TrialStep::Search => self.search()?,
-            TrialStep::Turn(turn) if let Some(failure) = &mut self.failure => failure.sheet.take(turn),
+            TrialStep::Turn(turn) if let Some((_, sheet)) = &mut self.failure => sheet.take(turn),
             TrialStep::Edit(_) | TrialStep::Choose(_) | TrialStep::Turn(_) => {}
         }
         Ok(())
@@ -218,7 +208,7 @@ impl Trial {
         self.store = switched(&self.store, rule, is_on)?;
         self.stop();
         match &mut self.failure {
-            Some(Failure { sheet: Sheet::Moves(attempt), .. }) => {
+            Some((_, Sheet::Moves(attempt))) => {
                 attempt.switch(&switched(attempt.play().runner().architecture(), rule, is_on)?);
             }
             _ => self.failure = None,
@@ -238,7 +228,7 @@ impl Trial {
             }
             let is_edited = draft.version() != Version::First;
             self.store.protocol.set_source(if is_edited { draft.text() } else { "" });
-            // Typed code takes the place of these rules. While any rule is off, a search demands no progress.
+            // Typed code takes the place of these rules. While any rule is off, a search prefers a wrong reply.
             for rule in self.rules_of_hole() {
                 self.store = switched(&self.store, rule, is_edited)?;
             }
@@ -259,14 +249,16 @@ impl Trial {
 
     /// Takes a report of the worker.
     pub(super) fn report(&mut self, report: Report) {
-        let Some(job) = &self.job else { return };
+        if self.job.is_none() {
+            return;
+        }
         let outcome = match report {
             Report::Repelled(attacker) => return self.repelled.push(attacker),
             Report::Searching(runs) => Outcome::Searching(runs),
             Report::Shrinking { .. } if let Some(Outcome::Searching(runs)) = self.outcome => {
                 Outcome::Shrinking(runs + 1)
             }
-            Report::Nothing(runs) => Outcome::Nothing(runs, job.search.without_result(&self.store, runs)),
+            Report::Nothing(runs, tested) => Outcome::Nothing(runs, tested),
             Report::Found(found) => self.show(&found, Outcome::Found(found.runs)),
             Report::Beaten(attacker, found) => self.show(&found, Outcome::Beaten(attacker)),
             Report::Refused(why) => Outcome::Refused(why),
@@ -292,7 +284,7 @@ impl Trial {
         }
         match Sheet::of_failure(found, &self.script.front) {
             Ok(sheet) => {
-                self.failure = Some(Failure { name: found.name.clone(), what: found.what.clone(), sheet });
+                self.failure = Some((found.clone(), sheet));
                 outcome
             }
             Err(error) => Outcome::Refused(error.to_string()),

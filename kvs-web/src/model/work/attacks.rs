@@ -8,12 +8,12 @@ use kvs_core::zoo::Architecture;
 use kvs_draw::scene::Script;
 use kvs_sim::Recording;
 use kvs_sim::edit::with_options;
-use kvs_sim::explore::{Finding, first_breach};
-use kvs_sim::moves::{Attack, Move, Play};
+use kvs_sim::explore::{Counterexample, first_violation, shrink};
+use kvs_sim::moves::{Move, Play, needed_moves};
 use kvs_sim::schedule::Schedule;
 use serde::{Deserialize, Serialize};
 
-use super::search::{search, smallest};
+use super::search::{is_error_in_code, retell};
 use super::{FoundRun, Report, Search};
 use crate::model::share;
 
@@ -57,7 +57,7 @@ impl Attacks {
                 None => report(Report::Repelled(attacker)),
             }
         }
-        search(&self.search, report);
+        self.search.execute(report);
     }
 
     /// Returns the scenes of a store, each when its turn comes.
@@ -95,7 +95,7 @@ impl Known<'_> {
                 target.set(rule.name, value).ok()?;
             }
         }
-        (self.breach(own).is_some() && self.breach(&target).is_none()).then_some(target)
+        (self.violation(own).is_some() && self.violation(&target).is_none()).then_some(target)
     }
 
     fn play(&self, store: &Architecture) -> Option<Play> {
@@ -104,27 +104,29 @@ impl Known<'_> {
     }
 
     /// Returns the harm that the run does to a client of this store, or else the invariant that it violates.
-    fn breach(&self, store: &Architecture) -> Option<Finding> {
+    fn violation(&self, store: &Architecture) -> Option<Counterexample> {
         let (recording, end) = match self.play(store) {
             Some(play) => (play.runner().recording().clone(), play.runner().now()),
             None => with_options(self.script.first_run().0, self.script.first_run().1, store),
         };
-        let first = first_breach(&recording, end, true)?;
-        if [kvs_interpreter::ERROR, kvs_interpreter::PANIC].contains(&first.breach.name()) {
+        let first = first_violation(&recording, end, true)?;
+        if [kvs_interpreter::ERROR, kvs_interpreter::PANIC].contains(&first.violation.name()) {
             return Some(first);
         }
-        Some(first_breach(&recording, end, false).unwrap_or(first))
+        Some(first_violation(&recording, end, false).unwrap_or(first))
     }
 
     fn failure(&self, store: &Architecture) -> Option<FoundRun> {
-        let finding = self.breach(store)?;
-        Some(match self.play(store).and_then(|play| Attack::within(&play, &finding.breach)) {
+        let counterexample = self.violation(store)?;
+        Some(match self.play(store).and_then(|play| needed_moves(&play, counterexample.violation.property)) {
             Some(attack) => {
                 // The moves are the run. The links and disks of their recording are no options of a link.
-                let run = share::encode(&Recording::new(store.clone(), finding.recording.seed), Time::ZERO);
-                FoundRun { run, ..FoundRun::new(&attack.finding, Some(&attack), 0) }
+                let run = share::encode(&Recording::new(store.clone(), counterexample.recording.seed), Time::ZERO);
+                FoundRun { run, ..FoundRun::new(&attack.1, Some(&attack), 0) }
             }
-            None => smallest(&finding, &self.script.requests, 0, &mut |_| {}),
+            None => {
+                retell(&shrink(&counterexample, &mut |_| !is_error_in_code(&counterexample)), &self.script.requests, 0)
+            }
         })
     }
 }

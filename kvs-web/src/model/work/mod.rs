@@ -13,6 +13,7 @@ pub mod team;
 pub use attacks::{Attacker, Attacks};
 pub use check::{Beginning, Check, Checked, Checker, GuaranteeResult, Verdicts};
 pub use explain::Explain;
+use kvs_sim::search::{Batch, Driver, SeedResult};
 pub use load::LoadCurve;
 pub use search::{FoundRun, FoundStep, Search};
 use serde::{Deserialize, Serialize};
@@ -23,8 +24,10 @@ use crate::model::anomaly::Explained;
 /// A job for the worker.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Job {
-    /// Search for a run that breaks a guarantee.
-    Search(Search),
+    /// Simulate some runs of a search.
+    Simulate(Search, Batch),
+    /// Give the verdict on the runs of a search.
+    Conclude(Search, Box<Driver>),
     /// Test the code of a listing.
     Attacks(Attacks),
     /// Judge the guarantees of a run up to a moment. The worker keeps its state, because another check of the same run
@@ -34,6 +37,20 @@ pub enum Job {
     Explain(Explain),
     /// Measure the load curves of the stores of these runs, given as links.
     Load(Vec<String>),
+}
+
+impl Job {
+    /// Executes the job. Calls `report` with the progress and the result. `checker` is the worker's state.
+    pub fn execute(self, checker: &mut Option<Checker>, report: &mut impl FnMut(Report)) {
+        match self {
+            Self::Simulate(order, batch) => report(order.simulate(&batch)),
+            Self::Conclude(order, driver) => order.conclude(*driver, report),
+            Self::Attacks(order) => order.execute(report),
+            Self::Load(stores) => load::load_curves(&stores, report),
+            Self::Check(order) => report(Checker::check(checker, &order)),
+            Self::Explain(order) => report(order.execute()),
+        }
+    }
 }
 
 /// A message from the worker to the page.
@@ -46,9 +63,9 @@ pub enum Report {
     /// Progress in shrinking a run that breaks a guarantee.
     Shrinking {
         /// Attempts to shrink it.
-        tried: u32,
+        tried: u64,
         /// Inputs in the smallest run so far.
-        inputs: u32,
+        inputs: usize,
     },
     /// The smallest run found.
     Found(FoundRun),
@@ -56,8 +73,10 @@ pub enum Report {
     Repelled(Attacker),
     /// A known attack has broken the store.
     Beaten(Attacker, FoundRun),
-    /// No violation found. The number of runs tried.
-    Nothing(u32),
+    /// No violation found. The number of runs that have passed, and what they have tested.
+    Nothing(u32, String),
+    /// The results of some runs of a search.
+    Simulated(Vec<SeedResult>),
     /// The guarantees of a run have been judged.
     Checked(Checked),
     /// An anomaly has been explained.

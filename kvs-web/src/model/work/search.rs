@@ -5,10 +5,11 @@ use kvs_core::process::NodeId;
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::{Architecture, Guarantee};
 use kvs_sim::check::{Anomaly, AnomalyKind};
-use kvs_sim::explore::{Breach, Finding, Hunt, Tally, shrink, with_plain_data};
-use kvs_sim::moves::{Attack, Move, Play, in_story, reduce};
+use kvs_sim::explore::{Counterexample, with_plain_data};
+use kvs_sim::moves::{Move, Play, in_story, reduce};
 use kvs_sim::puzzle::Puzzle;
 use kvs_sim::schedule::{Front, Statement};
+use kvs_sim::search::{self, Batch, Driver, Progress, Summary, Verdict};
 use kvs_sim::story::{Culprit, Step, Story};
 use kvs_sim::{ManualNetwork, Recording};
 use serde::{Deserialize, Serialize};
@@ -30,24 +31,75 @@ pub struct Search {
     pub runs: u32,
     /// The guarantee to break, whether or not the store claims it. None for any that it claims.
     pub goal: Option<Guarantee>,
-    /// Whether internal invariants are checked, too, and not only the guarantees to clients. Has no effect with a
-    /// `goal`.
+    /// Whether internal invariants are checked, too, and not only the guarantees to clients.
     pub watches_inside: bool,
     /// In a scene: the requests of its people. A failure is told with these if it can be.
     pub story: Vec<(NodeId, KVSOperation)>,
 }
 
 impl Search {
-    fn hunt(&self, architecture: Architecture) -> Hunt {
-        Hunt { goal: self.goal, watches_inside: self.watches_inside, ..Hunt::new(architecture) }
+    /// Executes the whole job. Calls `report` with the progress and the result.
+    pub fn execute(&self, report: &mut impl FnMut(Report)) {
+        self.report_on(report, search::Search::run);
     }
 
-    /// Says what a search without a result has looked for.
-    pub fn without_result(&self, architecture: &Architecture, runs: u32) -> String {
-        let hunt = self.hunt(architecture.clone());
-        let (setting, target) = (hunt.setting(), hunt.target());
-        format!("{runs} random runs ({setting}). None broke {target}.")
+    /// Simulates some runs, for a [team](super::team) of workers.
+    pub fn simulate(&self, batch: &Batch) -> Report {
+        self.prepare().map_or_else(Report::Refused, |search| Report::Simulated(search.simulate(batch)))
     }
+
+    /// Gives the verdict on the runs of a team. Calls `report` with the progress and the result.
+    pub fn conclude(&self, driver: Driver, report: &mut impl FnMut(Report)) {
+        self.report_on(report, |search, may_go_on| search.conclude(driver, may_go_on));
+    }
+
+    pub(super) fn prepare(&self) -> Result<search::Search, String> {
+        let (recording, _) = share::decode(&self.run).map_err(|error| error.to_string())?;
+        let mut search = search::Search::new(recording.architecture, self.goal.into(), &[]);
+        search.hunt.watches_inside = self.watches_inside;
+        Ok(search::Search { first_seed: self.seed.into(), runs: self.runs, ..search })
+    }
+
+    fn report_on(
+        &self,
+        report: &mut impl FnMut(Report),
+        work: impl FnOnce(&search::Search, &mut dyn FnMut(Progress<'_>) -> bool) -> Verdict,
+    ) {
+        let search = match self.prepare() {
+            Ok(search) => search,
+            Err(why) => return report(Report::Refused(why)),
+        };
+        let verdict = work(&search, &mut |progress| {
+            report(match progress {
+                Progress::Searching(runs) => Report::Searching(runs),
+                Progress::Shrinking(_, found, _) if is_error_in_code(found) => return false,
+                Progress::Shrinking(.., shrinking) => {
+                    Report::Shrinking { tried: shrinking.tried, inputs: shrinking.inputs }
+                }
+            });
+            true
+        });
+        report(match verdict {
+            // A run whose check has run out of budget has not passed.
+            Verdict::Passed(summary) => Report::Nothing(summary.runs - summary.undecided, tested(&summary)),
+            Verdict::Failed { counterexample, runs, nondeterminism: Some(why), .. } => Report::Refused(format!(
+                "run {runs} fails: {}. It can't be shown, because {why}",
+                counterexample.describe()
+            )),
+            Verdict::Failed { counterexample, runs, .. } => {
+                let varied = search.hunt.varied_in(&counterexample);
+                Report::Found(FoundRun { varied, ..retell(&counterexample, &self.story, runs) })
+            }
+            Verdict::Invalid(why) => Report::Refused(why),
+        });
+    }
+}
+
+/// Says what a search without a failure has tested.
+fn tested(summary: &Summary) -> String {
+    let tested = format!("{} random runs ({}). Checked: {}.", summary.runs, summary.setting(), summary.checked());
+    let untested: Vec<&str> = summary.untested.iter().map(|untested| untested.what).collect();
+    if untested.is_empty() { tested } else { format!("{tested} Not tested: {}.", untested.join(", ")) }
 }
 
 /// A run that breaks a guarantee or an invariant.
@@ -61,6 +113,8 @@ pub struct FoundRun {
     pub what: String,
     /// The number of random runs tried.
     pub runs: u32,
+    /// The sentence about the options that the search has chosen for this run.
+    pub varied: Option<String>,
     /// The run in words.
     pub steps: Vec<FoundStep>,
     /// The step in which it goes wrong, if that is known.
@@ -69,7 +123,7 @@ pub struct FoundRun {
     pub attack: Option<Box<FoundAttack>>,
 }
 
-/// The moves of an [`Attack`], as a worker sends them.
+/// The moves of a failure, as a worker sends them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FoundAttack {
     /// The number of clients, which can exceed that of the store that was searched.
@@ -77,23 +131,21 @@ pub struct FoundAttack {
     network: ManualNetwork,
     moves: Vec<Move>,
     /// The guarantee that they break, or else the name of the invariant.
-    breach: Result<Guarantee, String>,
+    violation: Result<Guarantee, String>,
 }
 
 impl FoundAttack {
-    fn new(Attack { play, finding }: &Attack) -> Self {
-        let breach = match &finding.breach {
-            Breach::Claim(guarantee, _) | Breach::Goal(guarantee, _) => Ok(*guarantee),
-            Breach::Invariant(violation) => Err(violation.id.into()),
-        };
+    fn new((play, counterexample): &(Play, Counterexample)) -> Self {
+        let violation =
+            counterexample.violation.property.guarantee().ok_or_else(|| counterexample.violation.name().into());
         let (clients, network) = (play.runner().architecture().clients, play.network().clone());
-        Self { clients, network, moves: play.moves().cloned().collect(), breach }
+        Self { clients, network, moves: play.moves().cloned().collect(), violation }
     }
 
     /// Returns the puzzle that the moves solve. `run` is the one that they were found in.
     pub fn puzzle(&self, run: &Recording, front: &Front) -> Puzzle {
         let store = Architecture { clients: self.clients, ..run.architecture.clone() };
-        let goal = match self.breach.clone() {
+        let goal = match self.violation.clone() {
             Ok(guarantee) => Statement::ExpectVerdict { guarantee, holds: false },
             Err(invariant) => Statement::ExpectViolation(invariant),
         };
@@ -122,14 +174,15 @@ impl From<Step> for FoundStep {
 const WATCHED: Span = Span::from_ms(150);
 
 impl FoundRun {
-    pub(super) fn new(finding: &Finding, attack: Option<&Attack>, runs: u32) -> Self {
-        let Finding { breach, recording, at } = finding;
-        let Story { steps, culprit, .. } = Story::new(finding);
+    pub(super) fn new(counterexample: &Counterexample, attack: Option<&(Play, Counterexample)>, runs: u32) -> Self {
+        let Counterexample { violation, recording, at, .. } = counterexample;
+        let Story { steps, culprit, .. } = Story::new(counterexample);
         Self {
             run: share::encode(recording, *at),
-            name: breach.name().into(),
-            what: attack.map_or(finding, |attack| &attack.finding).outcome(),
+            name: violation.name().into(),
+            what: attack.map_or(counterexample, |(_, reduced)| reduced).outcome(),
             runs,
+            varied: None,
             steps: steps.into_iter().map(FoundStep::from).collect(),
             culprit,
             attack: attack.map(FoundAttack::new).map(Box::new),
@@ -151,50 +204,19 @@ impl FoundRun {
     }
 }
 
-/// Executes a job. Calls `report` with the progress and the result.
-pub fn search(order: &Search, report: &mut impl FnMut(Report)) {
-    let recording = match share::decode(&order.run) {
-        Ok((recording, _)) => recording,
-        Err(error) => return report(Report::Refused(error.to_string())),
-    };
-    let Recording { architecture, .. } = recording;
-    let hunt = order.hunt(architecture);
-    if let Err(why) = hunt.check_target() {
-        return report(Report::Refused(why));
-    }
-    let mut tally = Tally::default();
-    for tried in 0..order.runs {
-        let seed = u64::from(order.seed) + u64::from(tried);
-        if let Some(finding) = hunt.run_counted(seed, &mut tally) {
-            let found = smallest(&finding, &order.story, tried + 1, report);
-            return report(Report::Found(found));
-        }
-        report(Report::Searching(tried + 1));
-    }
-    // A run whose check has run out of budget has not passed.
-    report(tally.check().map_or_else(Report::Refused, |()| Report::Nothing(tally.runs - tally.undecided)));
+/// Whether typed code has an error. The reader then gets only its line, and not the run.
+pub(super) fn is_error_in_code(found: &Counterexample) -> bool {
+    found.violation.name() == kvs_interpreter::ERROR
 }
 
-/// Shrinks a finding, and tells it with the requests of a story.
-pub(super) fn smallest(
-    finding: &Finding,
-    story: &[(NodeId, KVSOperation)],
-    runs: u32,
-    report: &mut impl FnMut(Report),
-) -> FoundRun {
-    // For an error in typed code, the reader gets only the line, and not the run.
-    if finding.breach.name() == kvs_interpreter::ERROR {
-        return FoundRun::new(finding, None, runs);
+/// Tells a shrunk run with the requests of a story.
+pub(super) fn retell(shrunk: &Counterexample, story: &[(NodeId, KVSOperation)], runs: u32) -> FoundRun {
+    if is_error_in_code(shrunk) {
+        return FoundRun::new(shrunk, None, runs);
     }
-    let mut tried = 0;
-    let shrunk = shrink(finding, &mut |progress| {
-        tried += 1;
-        report(Report::Shrinking { tried, inputs: u32::try_from(progress.inputs).unwrap_or(u32::MAX) });
-        true
-    });
-    let best = &with_plain_data(&shrunk);
+    let best = &with_plain_data(shrunk);
     // After a panic, the run must not go on to a harm: the reader needs its line.
-    let story = if best.breach.name() == kvs_interpreter::PANIC { &[] } else { story };
-    let attack = reduce(best, None).map(|attack| in_story(attack, story));
+    let story = if best.violation.name() == kvs_interpreter::PANIC { &[] } else { story };
+    let attack = reduce(best).map(|attack| in_story(attack, story));
     FoundRun::new(best, attack.as_ref(), runs)
 }

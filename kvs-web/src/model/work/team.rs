@@ -1,62 +1,37 @@
-//! A search that several workers share: each tries its part of the seeds, and the first that finds something shrinks
-//! it.
+//! Spreads a search over several workers. The one that delivers the last result also gives the verdict.
 
-use super::{FoundRun, Report, Search};
+use kvs_sim::search::{Driver, SeedResult};
 
-impl Search {
-    /// Divides the job into this many parts of about the same size.
-    pub fn parts(&self, count: u32) -> impl Iterator<Item = Self> + '_ {
-        let runs = self.runs.div_ceil(count.max(1));
-        let part = move |number| Self { seed: self.seed.wrapping_add(number * runs), runs, ..self.clone() };
-        (0..count.max(1)).map(part)
-    }
+use super::{Job, Search};
+
+/// The number of runs of a job. With fewer, workers would mostly wait for the page.
+const BATCH_SIZE: u32 = 20;
+
+/// Hands out the jobs of a search.
+pub struct Dispatcher {
+    order: Search,
+    /// None once a worker has got it for the verdict.
+    driver: Option<Driver>,
 }
 
-/// Merges the reports of the workers.
-#[derive(Clone, Debug)]
-pub struct Merger {
-    /// For each worker, how many runs it has tried.
-    tried: Vec<u32>,
-    /// How many workers have tried all of theirs.
-    done: usize,
-    /// The worker that has found something or failed. Only its reports count from then on.
-    chosen: Option<usize>,
-}
-
-impl Merger {
-    /// Creates a merger for this many workers.
-    pub fn new(workers: usize) -> Self {
-        Self { tried: vec![0; workers], done: 0, chosen: None }
+impl Dispatcher {
+    /// Begins a search. The error says why it makes no sense.
+    pub fn new(order: Search) -> Result<Self, String> {
+        Ok(Self { driver: Some(order.prepare()?.start()?), order })
     }
 
-    /// The worker that has found something. The others can end.
-    pub fn chosen(&self) -> Option<usize> {
-        self.chosen
+    /// Takes the results of a worker's last job, none at first, and returns its next one. None if it has no more.
+    pub fn next_job(&mut self, results: Vec<SeedResult>) -> Option<Job> {
+        let driver = self.driver.as_mut()?;
+        driver.record(results);
+        if driver.is_over() {
+            return Some(Job::Conclude(self.order.clone(), Box::new(self.driver.take()?)));
+        }
+        Some(Job::Simulate(self.order.clone(), driver.next_batch(BATCH_SIZE)?))
     }
 
-    /// Takes a report of a worker, and returns that of all together. None if it no longer matters.
-    pub fn merge(&mut self, worker: usize, report: Report) -> Option<Report> {
-        if self.chosen.is_some_and(|chosen| chosen != worker) {
-            return None;
-        }
-        match &report {
-            Report::Searching(tried) => self.tried[worker] = *tried,
-            Report::Nothing(tried) => {
-                self.tried[worker] = *tried;
-                self.done += 1;
-            }
-            Report::Found(found) => {
-                self.tried[worker] = found.runs;
-                self.chosen = Some(worker);
-            }
-            _ => self.chosen = Some(worker),
-        }
-        let runs = self.tried.iter().sum();
-        Some(match report {
-            Report::Nothing(_) if self.done == self.tried.len() => Report::Nothing(runs),
-            Report::Searching(_) | Report::Nothing(_) => Report::Searching(runs),
-            Report::Found(found) => Report::Found(FoundRun { runs, ..found }),
-            other => other,
-        })
+    /// Returns the number of runs that have passed. None once all runs have ended.
+    pub fn passed(&self) -> Option<u32> {
+        self.driver.as_ref().map(Driver::passed)
     }
 }

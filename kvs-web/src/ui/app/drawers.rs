@@ -147,11 +147,9 @@ impl App {
             Drawer::Events => html! { <><log::Log {store} {send} />{ self.strip(ctx) }</> },
             Drawer::Code => self.code(ctx),
             Drawer::Search => {
-                let judged = self.judged.as_ref().filter(|judged| self.store.read(|player| judged.is_about(player)));
-                let broken = judged.and_then(|judged| verdict::trouble(&judged.checked)).map(|(broken, _)| broken);
                 html! {
                     <section class="panel">
-                        <h2>{ "Find a failure" }</h2><search::SearchPanel {store} {send} {broken} />
+                        <h2>{ "Find a failure" }</h2><search::SearchPanel {store} {send} />
                     </section>
                 }
             }

@@ -19,9 +19,6 @@ use kvs_draw::command::Command;
 pub struct SearchProps {
     pub store: SharedPlayer,
     pub send: Callback<Command>,
-    /// The guarantee that the present run breaks. The search looks for it unless the user chooses another one.
-    #[prop_or_default]
-    pub broken: Option<Guarantee>,
 }
 
 /// Maximum number of runs in a search.
@@ -43,9 +40,11 @@ pub fn SearchPanel(props: &SearchProps) -> Html {
     let stage = use_state(|| SearchStage::Idle);
     // The workers, and the store that they search.
     let team = use_mut_ref(|| None::<(Architecture, Team)>);
-    let inside = use_state(|| false);
+    // The store and the checks of the last search, with its first seed.
+    let last = use_mut_ref(|| None);
+    let inside = use_state(|| true);
     let architecture = props.store.read(|player| player.architecture().clone());
-    let (goal, goal_choice) = use_goal(&architecture, props.broken);
+    let (goal, goal_choice) = use_goal(&architecture);
     {
         // Stops the search when the store changes. A result stays, because replaying it loads the store in which it was
         // found.
@@ -62,15 +61,18 @@ pub fn SearchPanel(props: &SearchProps) -> Html {
         let (stage, team, inside) = (stage.clone(), team.clone(), *inside);
         Callback::from(move |_: MouseEvent| {
             let run = share::encode(&Recording::new(architecture.clone(), 1), Time::ZERO);
-            #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "any number will do")]
-            let seed = (js_sys::Math::random() * 1e9) as u32;
+            // The first search of a store begins with seed 1, as in a test and in `kvs hunt`.
+            let question = (run.clone(), goal, inside);
+            let earlier = last.take().filter(|(asked, _)| *asked == question);
+            let seed = earlier.map_or(1, |(_, seed): (_, u32)| seed.wrapping_add(RUNS_MAX));
+            last.replace(Some((question, seed)));
             let order = Search { run, seed, runs: RUNS_MAX, goal, watches_inside: inside, story: Vec::new() };
             let on_report = {
-                let (stage, order, searched) = (stage.clone(), order.clone(), architecture.clone());
+                let stage = stage.clone();
                 move |report| {
                     stage.set(match report {
                         Report::Found(found) => SearchStage::Found(found),
-                        Report::Nothing(runs) => SearchStage::Nothing(order.without_result(&searched, runs)),
+                        Report::Nothing(_, tested) => SearchStage::Nothing(tested),
                         Report::Refused(why) => SearchStage::Failed(why),
                         running => SearchStage::Running(running),
                     });
@@ -105,11 +107,9 @@ pub fn SearchPanel(props: &SearchProps) -> Html {
         html! {
             <div class="verbs">
                 <button data-testid="search" onclick={begin.clone()}>{ word }</button>
-                if goal.is_none() {
-                    <button class="switch" role="switch" aria-checked={inside.to_string()} onclick={look_inside.clone()}
-                        title="Also look for runs that break an invariant inside the servers"><i></i>
-                        { "Check internal invariants, too" }</button>
-                }
+                <button class="switch" role="switch" aria-checked={inside.to_string()} onclick={look_inside.clone()}
+                    title="Also look for runs that break an invariant inside the servers"><i></i>
+                    { "Check internal invariants, too" }</button>
             </div>
         }
     };
@@ -133,7 +133,7 @@ pub fn SearchPanel(props: &SearchProps) -> Html {
                 },
                 SearchStage::Nothing(words) => html! { <>
                     <p role="status" data-testid="found-nothing">
-                        { format!("{words} A longer search can still find a failure.") }
+                        { format!("No failure in {words} A longer search can still find a failure.") }
                     </p>
                     { start_button("Keep searching") }
                 </> },
@@ -147,23 +147,12 @@ pub fn SearchPanel(props: &SearchProps) -> Html {
 }
 
 /// Returns the guarantee to break, with the list to choose it from. None stands for any guarantee that the store gives.
-/// Until the user chooses, it is the guarantee that was last seen broken in this store.
 #[hook]
-fn use_goal(architecture: &Architecture, broken: Option<Guarantee>) -> (Option<Guarantee>, Html) {
-    let chosen = use_state(|| None::<Option<Guarantee>>);
-    let seen = use_mut_ref(|| None::<Guarantee>);
-    {
-        let (chosen, seen) = (chosen.clone(), seen.clone());
-        use_effect_with(architecture.clone(), move |_| {
-            *seen.borrow_mut() = None;
-            chosen.set(None);
-        });
-    }
-    if broken.is_some() {
-        *seen.borrow_mut() = broken;
-    }
-    let goal = chosen.unwrap_or(*seen.borrow());
-    let onchange = Callback::from(move |event: Event| chosen.set(Some(Guarantee::named(&value_of(&event)))));
+fn use_goal(architecture: &Architecture) -> (Option<Guarantee>, Html) {
+    let chosen = use_state(|| None::<Guarantee>);
+    let (goal, setter) = (*chosen, chosen.setter());
+    use_effect_with(architecture.clone(), move |_| setter.set(None));
+    let onchange = Callback::from(move |event: Event| chosen.set(Guarantee::named(&value_of(&event))));
     let list = html! {
         <label class="search-goal">{ "Guarantee to break" }
             <select data-testid="search-goal" onkeydown={open_list} {onchange}>
@@ -222,7 +211,7 @@ fn show(found: &FoundRun, send: &Callback<Command>) -> Html {
             <div class="verbs">
                 <p role="status">
                     <b class="trouble">{ sentence(&format!("{}: broken", found.name)) }</b>
-                    { format!(" Run {} fails.", found.runs) }
+                    { format!(" Run {} fails. ", found.runs) }{ found.varied.clone() }
                 </p>
                 <button class="primary" data-testid="watch" onclick={watch}>{ "Replay it" }</button>
             </div>

@@ -10,7 +10,7 @@ use yew::prelude::*;
 
 use super::emphasis::with_people;
 use super::puzzle;
-use crate::model::scene::{Failure, Outcome, RUNS, Trial, TrialStep};
+use crate::model::scene::{Outcome, RUNS, Trial, TrialStep};
 use crate::model::sentence;
 use crate::model::work::{Attacker, Attacks, Job, Report};
 use crate::ui::fetch;
@@ -32,9 +32,10 @@ pub fn trial(trial: &Trial, clients: &[String], on_step: &Callback<TrialStep>) -
                     { trial.outcome().map(grid_of_runs) }
                 </div>
             </div>
-            if let Some(Failure { what, sheet, .. }) = trial.failure() {
+            if let Some((found, sheet)) = trial.failure() {
                 <div class="scene-box scene-board" data-testid="failure">
-                    { puzzle::frame(sheet, Some(verdict(what, clients)), None, Vec::new(), clients, &on_turn) }
+                    { puzzle::frame(sheet, Some(verdict(&found.what, clients)), None, Vec::new(), clients, &on_turn) }
+                    if let Some(varied) = &found.varied { <p class="hint">{ varied }</p> }
                     <RevealFailure />
                 </div>
             }

@@ -5,13 +5,11 @@ use wasm_bindgen::prelude::*;
 use web_sys::{DedicatedWorkerGlobalScope, MessageEvent};
 
 use super::{decode, encode};
-use crate::model::work::load::load_curves;
-use crate::model::work::search::search;
 use crate::model::work::{Checker, Job, Report};
 use crate::ui::frame::elapsed_ms;
 
 /// The least time between two progress reports.
-const REPORT_EVERY_MS: f64 = 100.0;
+pub(super) const REPORT_EVERY_MS: f64 = 100.0;
 
 /// Starts listening for jobs. `embed/worker.js` calls this.
 #[wasm_bindgen(skip_typescript)]
@@ -38,12 +36,8 @@ fn execute(scope: &DedicatedWorkerGlobalScope, event: &MessageEvent, checker: &m
             send_report(scope, &report);
         }
     };
-    match decode(&event.data()) {
-        Some(Job::Search(order)) => search(&order, &mut report),
-        Some(Job::Attacks(order)) => order.execute(&mut report),
-        Some(Job::Load(stores)) => load_curves(&stores, &mut report),
-        Some(Job::Check(order)) => report(Checker::check(checker, &order)),
-        Some(Job::Explain(order)) => report(order.execute()),
+    match decode::<Job>(&event.data()) {
+        Some(job) => job.execute(checker, &mut report),
         None => report(Report::Refused("the background worker doesn't know this task".into())),
     }
 }

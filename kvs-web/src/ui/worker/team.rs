@@ -1,45 +1,49 @@
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
 use super::Worker;
-use crate::model::work::team::Merger;
-use crate::model::work::{Job, Report, Search};
+use super::serve::REPORT_EVERY_MS;
+use crate::model::work::team::Dispatcher;
+use crate::model::work::{Report, Search};
+use crate::ui::frame::elapsed_ms;
 
 /// The maximum number of workers. Each needs some 50 MB.
 const WORKERS_MAX: f64 = 8.0;
 
 /// Workers that share a search. They are terminated when this is dropped.
 pub struct Team {
-    _workers: Rc<RefCell<Vec<Option<Worker>>>>,
+    _workers: Rc<RefCell<Vec<Worker>>>,
     since_ms: f64,
 }
 
 impl Team {
-    /// Starts a worker for each processor core but one, which the page needs. Passes their merged reports to `report`.
+    /// Starts a worker for each processor core but one, which the page needs. Passes their joint progress to `report`.
     pub fn search(order: &Search, report: impl Fn(Report) + 'static) -> Result<Self, String> {
         let cores = web_sys::window().map_or(1.0, |window| window.navigator().hardware_concurrency());
         #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "it is between 1 and 8")]
-        let parts: Vec<Search> = order.parts((cores - 1.0).clamp(1.0, WORKERS_MAX) as u32).collect();
-        let merger = Rc::new(RefCell::new(Merger::new(parts.len())));
-        let workers = Rc::<RefCell<Vec<Option<Worker>>>>::default();
-        let report = Rc::new(report);
-        for (number, part) in parts.into_iter().enumerate() {
-            let (merger, report, team) = (merger.clone(), report.clone(), Rc::downgrade(&workers));
-            let worker = Worker::start(Job::Search(part), move |said| {
-                let merged = merger.borrow_mut().merge(number, said);
-                let (chosen, team) = (merger.borrow().chosen(), team.upgrade());
-                if let Some((chosen, team)) = chosen.zip(team) {
-                    let mut team = team.borrow_mut();
-                    let others = team.iter_mut().enumerate().filter(|(other, _)| *other != chosen);
-                    others.for_each(|(_, other)| *other = None);
+        let count = (cores - 1.0).clamp(1.0, WORKERS_MAX) as usize;
+        let dispatcher = Rc::new(RefCell::new(Dispatcher::new(order.clone())?));
+        let workers = Rc::<RefCell<Vec<Worker>>>::default();
+        let (report, told_ms) = (Rc::new(report), Rc::new(Cell::new(0.0)));
+        for number in 0..count {
+            let Some(first) = dispatcher.borrow_mut().next_job(Vec::new()) else { break };
+            let (dispatcher, team) = (dispatcher.clone(), Rc::downgrade(&workers));
+            let (report, told_ms) = (report.clone(), told_ms.clone());
+            let worker = Worker::start(first, move |said| {
+                let Report::Simulated(results) = said else { return report(said) };
+                let next = dispatcher.borrow_mut().next_job(results);
+                if next.zip(team.upgrade()).is_some_and(|(job, team)| !team.borrow()[number].send(&job)) {
+                    return report(Report::Refused("the background worker doesn't accept the task".into()));
                 }
-                if let Some(merged) = merged {
-                    report(merged);
+                let passed = dispatcher.borrow().passed();
+                if let Some(passed) = passed.filter(|_| elapsed_ms() - told_ms.get() >= REPORT_EVERY_MS) {
+                    told_ms.set(elapsed_ms());
+                    report(Report::Searching(passed));
                 }
             })?;
-            workers.borrow_mut().push(Some(worker));
+            workers.borrow_mut().push(worker);
         }
-        Ok(Self { _workers: workers, since_ms: crate::ui::frame::elapsed_ms() })
+        Ok(Self { _workers: workers, since_ms: elapsed_ms() })
     }
 
     /// When the workers were started, in milliseconds since the page was loaded.

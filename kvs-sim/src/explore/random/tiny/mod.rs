@@ -22,7 +22,8 @@ use kvs_process::process::NodeId;
 use self::archive::{Archive, Cost};
 use self::network::{Delays, HeldMessages, LastStep};
 use self::shape::Outline;
-use super::{Breach, Hunt, Leader, RandomRun, RequestMix, RunCheck, Style};
+use super::{Counterexample, Hunt, Leader, RandomRun, RequestMix, RunCheck, Style};
+use crate::check::Violation;
 use crate::{Fate, Input, Links, Recording, Runner};
 
 /// One of this many seeds has a batch. Then batches take up to about half of a search's time.
@@ -60,7 +61,7 @@ impl Size {
 impl Hunt {
     /// Simulates the tiny runs of a seed, and returns the first one that fails. Most seeds have none, and neither has a
     /// search that has a fixed [style](Self::style) or may not delay messages.
-    pub fn tiny_runs(&self, seed: u64) -> Option<(Breach, Runner)> {
+    pub fn tiny_runs(&self, seed: u64) -> Option<Counterexample> {
         let has_batch = seed % SEEDS_PER_BATCH == SEEDS_PER_BATCH - 1;
         if !has_batch || self.style.is_some() || !self.faults.contains(Fault::Delay) {
             return None;
@@ -72,8 +73,8 @@ impl Hunt {
         if batch.shows_terms && seed % 1_000 < HEAD_START_OF_EPOCHS {
             return None;
         }
-        let breach = batch.play().err()?;
-        Some((breach, batch.run.runner))
+        let violation = batch.play().err()?;
+        Some(Counterexample::new(violation, &batch.run.runner))
     }
 }
 
@@ -136,7 +137,7 @@ impl<'a> Batch<'a> {
         }
     }
 
-    fn play(&mut self) -> Result<(), Breach> {
+    fn play(&mut self) -> Result<(), Violation> {
         for leg in 0..self.size.legs {
             if !self.archive.is_empty() && !self.run.random.percent(NEW_RUNS_PERCENT) {
                 self.return_to_rare_state();
@@ -148,7 +149,7 @@ impl<'a> Batch<'a> {
         Ok(())
     }
 
-    fn begin_run(&mut self) -> Result<(), Breach> {
+    fn begin_run(&mut self) -> Result<(), Violation> {
         let run = &mut self.run;
         let recording = Recording::new(run.hunt.architecture.clone(), run.random.below(u32::MAX).into());
         run.watch = run.hunt.checks();
@@ -162,12 +163,12 @@ impl<'a> Batch<'a> {
     fn return_to_rare_state(&mut self) {
         let Some(checkpoint) = self.archive.draw(&mut self.run.random) else { return };
         self.run.runner = checkpoint.runner.clone();
-        self.run.watch = checkpoint.watch.fork(self.run.hunt.custom.as_deref());
+        self.run.watch = checkpoint.watch.fork(&self.run.hunt.architecture);
         self.run.values = checkpoint.values;
         self.notes = checkpoint.notes.clone();
     }
 
-    fn play_leg(&mut self) -> Result<(), Breach> {
+    fn play_leg(&mut self) -> Result<(), Violation> {
         self.heal()?;
         let delays = Delays::draw(self.run.allowed, self.shows_terms, &mut self.run.random);
         let moves = self.draw_moves();
@@ -208,7 +209,7 @@ impl<'a> Batch<'a> {
     }
 
     /// Executes the next event. A server that sends in it may then reboot, and forget what it has just said.
-    fn step(&mut self, delays: &Delays, may_reboot: bool) -> Result<(), Breach> {
+    fn step(&mut self, delays: &Delays, may_reboot: bool) -> Result<(), Violation> {
         self.run.runner.step(&mut (&mut self.run.watch, &mut self.last_step));
         self.run.watch.after_step(&self.run.runner)?;
         let sender = self.last_step.sender();
@@ -222,7 +223,7 @@ impl<'a> Batch<'a> {
         }
     }
 
-    fn make(&mut self, next: Move, delays: &Delays) -> Result<(), Breach> {
+    fn make(&mut self, next: Move, delays: &Delays) -> Result<(), Violation> {
         match next {
             Move::Request => self.request()?,
             Move::DeliverLate => {
@@ -246,18 +247,18 @@ impl<'a> Batch<'a> {
         self.finish_step(delays)
     }
 
-    fn act(&mut self, input: Input) -> Result<(), Breach> {
+    fn act(&mut self, input: Input) -> Result<(), Violation> {
         // A message that was held can be gone, because a crash has ended its connection.
         let _refused = self.run.runner.act(input, &mut (&mut self.run.watch, &mut self.last_step));
         self.run.watch.after_step(&self.run.runner)
     }
 
-    fn heal(&mut self) -> Result<(), Breach> {
+    fn heal(&mut self) -> Result<(), Violation> {
         if self.run.runner.world().cuts().next().is_some() { self.act(Input::HealAll) } else { Ok(()) }
     }
 
     /// Cuts a minority off from the other servers, in place of the last one.
-    fn isolate(&mut self) -> Result<(), Breach> {
+    fn isolate(&mut self) -> Result<(), Violation> {
         if !self.run.allowed.contains(Fault::Partition) || self.run.servers.len() < 2 {
             return Ok(());
         }
@@ -270,7 +271,7 @@ impl<'a> Batch<'a> {
         self.act(Input::Cut(Links::Between(vec![minority, others])))
     }
 
-    fn reboot(&mut self, server: NodeId) -> Result<(), Breach> {
+    fn reboot(&mut self, server: NodeId) -> Result<(), Violation> {
         self.act(Input::Crash(server))?;
         self.act(Input::Restart(server))
     }
@@ -285,7 +286,7 @@ impl<'a> Batch<'a> {
         }
     }
 
-    fn request(&mut self) -> Result<(), Breach> {
+    fn request(&mut self) -> Result<(), Violation> {
         if self.notes.cost.requests >= self.size.requests.min(self.run.workload.moves) {
             return Ok(());
         }
@@ -344,7 +345,7 @@ impl<'a> Batch<'a> {
     }
 
     /// Delays some of the messages that were just sent, and offers the state to the archive if it has changed.
-    fn finish_step(&mut self, delays: &Delays) -> Result<(), Breach> {
+    fn finish_step(&mut self, delays: &Delays) -> Result<(), Violation> {
         let LastStep { node, sent } = core::mem::take(&mut self.last_step);
         let (run, notes) = (&mut self.run, &mut self.notes);
         delays.apply(sent, run, &mut notes.held)?;
@@ -357,7 +358,7 @@ impl<'a> Batch<'a> {
             notes.cost.changes += 1;
             self.archive.visit(notes.outline.shape(), notes.cost, || Checkpoint {
                 runner: run.runner.clone(),
-                watch: run.watch.fork(None),
+                watch: run.watch.fork(&run.hunt.architecture),
                 values: run.values,
                 notes: notes.clone(),
             });

@@ -8,7 +8,8 @@ use kvs_process::process::NodeId;
 use kvs_process::time::Time;
 use kvs_process::zoo::Architecture;
 
-use crate::explore::{Breach, Random, RandomRun};
+use crate::check::Violation;
+use crate::explore::{Random, RandomRun};
 use crate::world::{Observer, Sequence, WorldEvent};
 use crate::{Fate, Input};
 
@@ -60,7 +61,7 @@ impl Observer for LastStep {
 pub(super) struct HeldMessages(Vec<Sent>);
 
 impl HeldMessages {
-    fn hold(&mut self, message: Sent, run: &mut RandomRun<'_>) -> Result<(), Breach> {
+    fn hold(&mut self, message: Sent, run: &mut RandomRun<'_>) -> Result<(), Violation> {
         let id = message.id;
         self.0.push(message);
         run.act(Input::Message { id, fate: Fate::Hold })
@@ -137,7 +138,7 @@ impl Delays {
         sent: Vec<Sent>,
         run: &mut RandomRun<'_>,
         held: &mut HeldMessages,
-    ) -> Result<(), Breach> {
+    ) -> Result<(), Violation> {
         let store = &run.hunt.architecture;
         // In a partition, hardly more than a bare majority is left anyway.
         let is_cut = run.runner().world().cuts().next().is_some();

@@ -1,0 +1,171 @@
+//! A store and a seed get the same verdict from the API, from the command and from the page's workers.
+#![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "tests may panic")]
+
+use std::env;
+use std::process::{Command, ExitCode};
+
+use kvs_core::catalog;
+use kvs_sim::Recording;
+use kvs_web::model::share;
+use kvs_web::model::work::team::Dispatcher;
+use kvs_web::model::work::{Job, Report, Search};
+use kvs_zoo::prelude::*;
+use serde::de::DeserializeOwned;
+
+/// If this variable is set, the program is the command `kvs`.
+const AS_COMMAND: &str = "KVS_TEST_AS_COMMAND";
+/// From seed 101 on, runs vary their options.
+const SEED: u32 = 81;
+const RUNS: u32 = 45;
+
+#[derive(Debug, PartialEq)]
+enum Verdict {
+    /// With the servers, the faults, and what was checked.
+    Passed(String),
+    /// With the seed of the smallest run, and the times of its requests and faults.
+    Failed(Vec<serde_json::Value>),
+}
+
+impl Verdict {
+    fn passed(setting: &str, checked: &str) -> Self {
+        Self::Passed(format!("{RUNS} random runs ({setting}). Checked: {checked}."))
+    }
+
+    fn failed(run: &Recording) -> Self {
+        let inputs = run.inputs().iter().map(|(moment, _)| serde_json::to_value(moment.time).unwrap());
+        Self::Failed([run.seed.into()].into_iter().chain(inputs).collect())
+    }
+}
+
+/// The greatest number so far. Unless it `IS_RIGHT`, the number that arrives last wins.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+struct Record<const IS_RIGHT: bool>(u32);
+
+impl<const IS_RIGHT: bool> Merge for Record<IS_RIGHT> {
+    fn merge(&mut self, other: &Self) -> bool {
+        let before = self.0;
+        self.0 = if IS_RIGHT { before.max(other.0) } else { other.0 };
+        self.0 != before
+    }
+}
+
+impl<const IS_RIGHT: bool> Crdt for Record<IS_RIGHT> {
+    type Update = u32;
+
+    fn update(&mut self, score: &u32, _: Replica) {
+        self.0 = self.0.max(*score);
+    }
+
+    fn random_update(random: &mut Random<'_>) -> u32 {
+        random.below(100)
+    }
+}
+
+fn records<const IS_RIGHT: bool>() -> KVSServer<Record<IS_RIGHT>, Gossip, Sticky> {
+    KVSServer::new(Gossip::default(), Sticky)
+}
+
+fn main() -> ExitCode {
+    let mut stores = kvs_book::stores();
+    stores.push(records::<true>().into_store(StoreInfo::named("records")).unwrap());
+    stores.push(records::<false>().into_store(StoreInfo::named("wrong-records")).unwrap());
+    if env::var_os(AS_COMMAND).is_some() {
+        return kvs_cli::main(stores);
+    }
+    // The arguments of other test programs select or list tests of theirs.
+    if env::args().len() > 1 {
+        return ExitCode::SUCCESS;
+    }
+    catalog::install(stores).unwrap();
+
+    let raft = KVSServer::<KeyValue, _, _>::new(Raft, Leader);
+    let gossip = KVSServer::<Siblings, _, _>::new(Gossip::default(), Sticky);
+    let linearizable = Some(Guarantee::Linearizability);
+    compare(&raft, "raft", None, None);
+    compare(&raft, "raft reads=local", linearizable, Some("Linearizable"));
+    compare(&gossip, "replicated routing=sticky", None, None);
+    compare(&gossip, "replicated routing=sticky", linearizable, Some("Linearizable"));
+    compare(&KVSServer::<KeyValue, _, _>::new(Local, Sticky), "local dedupe=off", None, Some("reference map"));
+    compare(&kvs_book::raft::server(), "small-raft", None, None);
+    compare(&kvs_book::raft::server(), "small-raft vote-once=off", None, Some("election safety"));
+    compare(&kvs_book::merge::server(), "small-gossip", None, None);
+    compare(&kvs_book::merge::server(), "small-gossip anti-entropy=off", None, Some("Eventually consistent"));
+    compare(&kvs_book::lock::server(), "fencing", None, None);
+    compare(&records::<true>(), "records", None, None);
+    compare(&records::<false>(), "wrong-records", None, Some("Laws"));
+    ExitCode::SUCCESS
+}
+
+/// Searches a store in the three ways. `words` has its name and its options, and `broken` the property that it lacks.
+fn compare<V, S: Backend<V> + Clone, R: Routing>(
+    store: &KVSServer<V, S, R>,
+    words: &str,
+    goal: Option<Guarantee>,
+    broken: Option<&str>,
+) {
+    let words: Vec<&str> = words.split(' ').collect();
+    let (mut composed, mut listed) = (store.clone(), catalog::get(words[0]).architecture());
+    for (name, value) in words[1..].iter().map(|option| option.split_once('=').unwrap()) {
+        composed = composed.option(name, value);
+        listed.set(name, value).unwrap();
+    }
+    let of_api = in_test(&hunt(&composed), goal);
+    let (of_command, name) = in_command(&words, goal);
+    assert_eq!((&of_command, name.as_deref()), (&of_api, broken), "the command and the API, for {words:?}");
+    let (of_page, name) = in_page(&Recording::new(listed, 1), goal);
+    assert_eq!((&of_page, name.as_deref()), (&of_api, broken), "the page and the API, for {words:?}");
+    println!("{words:?}: {of_api:?}");
+}
+
+fn in_test(hunt: &Hunt, goal: Option<Guarantee>) -> Verdict {
+    let hunt = hunt.clone().seed(Seed(SEED.into())).runs(RUNS).threads(1);
+    match goal.map_or_else(|| hunt.check_all(), |goal| hunt.check(goal)) {
+        Ok(summary) => Verdict::passed(&summary.setting(), &summary.checked()),
+        Err(Error::Failed(report)) => {
+            let lines = report.saved_run().unwrap().lines().take(1 + report.inputs());
+            let values = lines.map(|line| serde_json::from_str::<serde_json::Value>(line).unwrap());
+            Verdict::Failed(values.map(|line| line.get("seed").unwrap_or(&line[0]["time"]).clone()).collect())
+        }
+        Err(error) => panic!("{error}"),
+    }
+}
+
+fn in_command(words: &[&str], goal: Option<Guarantee>) -> (Verdict, Option<String>) {
+    let mut command = Command::new(env::current_exe().unwrap());
+    command.env(AS_COMMAND, "1").args(["--json", "hunt", "--threads=5"]).args(words);
+    command.args([format!("--seed={SEED}"), format!("--runs={RUNS}")]);
+    let output = command.args(goal.map(|goal| format!("--guarantee={}", goal.name()))).output().unwrap();
+    let json: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
+    let text = |value: &serde_json::Value| value.as_str().unwrap_or_else(|| panic!("{output:?}")).to_owned();
+    if output.status.success() {
+        return (Verdict::passed(&text(&json["setting"]), &text(&json["checked"])), None);
+    }
+    let schedule = kvs_sim::schedule::Schedule::parse(&text(&json["violation"]["schedule"])).unwrap();
+    (Verdict::failed(&schedule.run(&mut ()).recording), Some(text(&json["violation"]["name"])))
+}
+
+/// Plays three workers, of which the last one that has got a job always finishes first.
+fn in_page(run: &Recording, goal: Option<Guarantee>) -> (Verdict, Option<String>) {
+    let run = share::encode(run, Time::ZERO);
+    let order = Search { run, seed: SEED, runs: RUNS, goal, watches_inside: true, story: Vec::new() };
+    let mut dispatcher = Dispatcher::new(order).unwrap();
+    let mut jobs: Vec<Job> = (0..3).filter_map(|_| dispatcher.next_job(Vec::new())).collect();
+    loop {
+        let mut last = None;
+        posted(&jobs.pop().expect("the last job gives a verdict"))
+            .execute(&mut None, &mut |report| last = Some(report));
+        match posted(&last.unwrap()) {
+            Report::Simulated(results) => jobs.extend(dispatcher.next_job(results)),
+            Report::Nothing(_, text) => {
+                return (Verdict::Passed(text.split(" Not tested").next().unwrap().into()), None);
+            }
+            Report::Found(found) => return (Verdict::failed(&share::decode(&found.run).unwrap().0), Some(found.name)),
+            other => panic!("{other:?}"),
+        }
+    }
+}
+
+/// Returns a message as it arrives at a worker, or at the page.
+fn posted<M: Serialize + DeserializeOwned>(message: &M) -> M {
+    postcard::from_bytes(&postcard::to_allocvec(message).unwrap()).unwrap()
+}

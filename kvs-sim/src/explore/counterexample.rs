@@ -1,0 +1,126 @@
+//! A run that shows a violation.
+
+use alloc::string::{String, ToString};
+use alloc::vec::Vec;
+
+use kvs_process::op::Outcome;
+use kvs_process::sorted::SortedSet;
+use kvs_process::time::Time;
+use kvs_process::zoo::{Guarantee, Names};
+
+use super::{RunCheck, first_found};
+use crate::check::explain::Explanation;
+use crate::check::{Anomaly, AnomalyKind, Proof, Property, Violation, last_answer};
+use crate::schedule::{Line, Schedule, Statement};
+use crate::{History, Operation, Recording, Runner};
+
+/// A run that violates an invariant or a guarantee, or that stalls.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Counterexample {
+    /// What is wrong.
+    pub violation: Violation,
+    /// The run.
+    pub recording: Recording,
+    /// When the violation was detected.
+    pub at: Time,
+    /// The violation's operations as they were seen, in the order of their calls. A replay gives others if the store
+    /// isn't deterministic. Empty for an [anomaly](Self::of_anomaly).
+    pub evidence: Vec<Operation>,
+}
+
+impl Counterexample {
+    /// Takes a run in which the violation has just been detected.
+    pub fn new(violation: Violation, runner: &Runner) -> Self {
+        Self::with_history(violation, runner.recording().clone(), runner.now(), runner.history())
+    }
+
+    pub(super) fn with_history(violation: Violation, recording: Recording, at: Time, history: &History) -> Self {
+        let indices: SortedSet<usize> = violation.operations.iter().copied().collect();
+        let evidence = indices.iter().map(|index| history.operations()[*index].clone()).collect();
+        Self { violation, recording, at, evidence }
+    }
+
+    /// Takes a run with an anomaly, whether or not the store claims the guarantee.
+    pub fn of_anomaly(recording: &Recording, anomaly: &Anomaly) -> Self {
+        let what = format!("{} is broken", anomaly.guarantee.title());
+        let proof = Proof { operations: anomaly.operations.clone(), what };
+        let violation = Violation::proven(Property::Goal(anomaly.guarantee), proof);
+        Self { violation, recording: recording.clone(), at: anomaly.at, evidence: Vec::new() }
+    }
+
+    /// Returns the run as a schedule that ends with the violation, and that expects it.
+    pub fn schedule(&self) -> Schedule {
+        let mut schedule = Schedule::from_recording(&self.recording);
+        let mut add = |statement| schedule.lines.push(Line { number: 0, statement });
+        add(Statement::At { time: self.at, events: None });
+        if let Some(guarantee) = self.violation.property.guarantee() {
+            add(Statement::ExpectVerdict { guarantee, holds: false });
+        }
+        // The run can also have violated an invariant that the search didn't watch.
+        let mut watch = RunCheck::for_invariants(&self.recording.architecture);
+        if let Some(found) = first_found(&mut watch, &self.recording, self.at) {
+            add(Statement::ExpectViolation(found.violation.name().into()));
+        }
+        schedule
+    }
+
+    /// Returns the broken guarantee as an anomaly that can be explained. None if the violation is of another kind, or
+    /// if only the store's author knows what its requests or states mean.
+    pub fn anomaly(&self) -> Option<Anomaly> {
+        let (guarantee, store) = (self.violation.property.guarantee()?, &self.recording.architecture);
+        let kind = match guarantee {
+            _ if store.custom.specification.is_some() => return None,
+            Guarantee::Convergence if !store.has_comparable_replicas() => return None,
+            Guarantee::Convergence => AnomalyKind::Divergence,
+            Guarantee::Durability => AnomalyKind::LostWrite,
+            _ => AnomalyKind::WrongAnswer,
+        };
+        let (runner, operations) = (Runner::until(self.recording.clone(), self.at), self.violation.operations.clone());
+        let (_, subject) = last_answer(runner.history().events(), &operations)?;
+        Some(Anomaly { kind, operations, subject, guarantee, at: self.at })
+    }
+
+    /// Says what is wrong, and looks for what prevents it. None without an [anomaly](Self::anomaly).
+    pub fn explanation(&self) -> Option<Explanation> {
+        Explanation::new(&self.recording, &self.anomaly()?)
+    }
+
+    /// Says what happened to clients, if a guarantee is broken. Otherwise describes the violation.
+    pub fn outcome(&self) -> String {
+        let outline = self.anomaly().and_then(|anomaly| Explanation::outline(&self.recording, &anomaly));
+        outline.map_or_else(|| self.what(), |outline| outline.outcome())
+    }
+
+    /// Like [`Self::what`], with the name of the property, and a line for each operation of the evidence.
+    pub fn describe(&self) -> String {
+        let mut text = match self.violation.property {
+            Property::Progress => self.what(),
+            Property::Invariant(name) => format!("invariant \"{name}\" is violated: {}", self.what()),
+            Property::Claim(guarantee) | Property::Goal(guarantee) => {
+                format!("not {}: {}", guarantee.title().to_lowercase(), self.what())
+            }
+        };
+        let names = Names::new(&self.recording.architecture);
+        for operation in &self.evidence {
+            let end = match operation.ended.as_ref().map(|ended| &ended.outcome) {
+                None => "still waits".to_string(),
+                Some(Outcome::Ok(response)) => format!("gets the reply: {response}"),
+                Some(Outcome::Unavailable) => "gives up".into(),
+                Some(Outcome::Maybe | Outcome::MaybeClosed) => "gives up: the outcome is unknown".into(),
+            };
+            text = format!("{text}\n  {} sends `{}`, and {end}", names.name(operation.client()), operation.op());
+        }
+        text
+    }
+
+    /// Describes the violation, mostly in one sentence.
+    pub fn what(&self) -> String {
+        let Some(node) = self.violation.node else { return self.violation.what.clone() };
+        let names = Names::new(&self.recording.architecture);
+        let what = names.replace_ids(&self.violation.what);
+        match what.strip_prefix("it ") {
+            Some(predicate) => format!("{} {predicate}", names.name(node)),
+            None => format!("{}: {what}", names.name(node)),
+        }
+    }
+}

@@ -1,0 +1,60 @@
+//! Stops a run that would keep the simulator busy for ever, although each of its steps ends.
+
+use alloc::string::String;
+
+use kvs_process::time::{Span, Time};
+use kvs_process::zoo::Names;
+
+use crate::Runner;
+use crate::check::Violation;
+
+/// The name of the invariant that a run gets on.
+pub(crate) const ENDLESS: &str = "Endless";
+
+/// The most messages in flight, and the most events in a [`WINDOW`], for a server that no client keeps busy.
+const EVENTS_MAX: usize = 2_000;
+/// With [`EVENTS_MAX`], this allows a timer of a millisecond, which sends a few messages each time.
+const WINDOW: Span = Span::from_ms(100);
+
+/// Counts the events in a short time.
+#[derive(Clone, Copy, Default)]
+pub(super) struct EventRate {
+    since: Time,
+    events: usize,
+}
+
+impl EventRate {
+    /// Checks the run after a step.
+    pub(super) fn check(&mut self, runner: &Runner) -> Result<(), Violation> {
+        let (world, servers) = (runner.world(), runner.architecture().servers as usize);
+        if world.now().since(self.since) > WINDOW {
+            *self = Self { since: world.now(), events: 0 };
+        }
+        self.events += 1;
+        // Each request, each server, and each event in the backlog of a paused one can cause a few broadcasts.
+        let causes = runner.history().operations().len() + servers + world.resumed();
+        let max = EVENTS_MAX + 8 * servers * causes;
+        let what = if world.waiting() > max {
+            format!("more than {EVENTS_MAX} messages are in flight: do servers forward what they already have?")
+        } else if self.events > max * servers.min(5) {
+            self.describe(runner)
+        } else {
+            return Ok(());
+        };
+        Err(Violation::of_invariant(ENDLESS, what))
+    }
+
+    fn describe(self, runner: &Runner) -> String {
+        let (store, world) = (runner.architecture(), runner.world());
+        let running = store.server_ids().filter(|server| !world.is_paused(*server));
+        let timers = running.flat_map(|server| world.timers(server).into_iter().map(move |timer| (server, timer)));
+        let cause = match timers.min_by_key(|(_, (_, due))| *due) {
+            Some((server, (timer, due))) if due < world.now() + Span::from_ms(1) => {
+                let (names, timer) = (Names::new(store), timer.name());
+                format!("is the delay of {}'s timer `{timer}` zero, or too short?", names.name(server))
+            }
+            _ => "do servers answer each other's messages for ever?".into(),
+        };
+        format!("more than {EVENTS_MAX} events happen within {WINDOW}, so the run would hardly end: {cause}")
+    }
+}

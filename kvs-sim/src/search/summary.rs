@@ -1,0 +1,201 @@
+//! Says what a search without a failure has tested, and what it has not.
+
+use alloc::string::{String, ToString};
+use alloc::vec::Vec;
+use core::fmt;
+
+use kvs_process::fault::Fault;
+use kvs_process::process::Server;
+use kvs_process::zoo::{Architecture, Claim, Guarantee};
+
+use crate::explore::{Coverage, Hunt, Tally, Target};
+use crate::{Recording, Runner};
+
+/// What a search has tried without finding a failure. `Debug` prints the same lines as `Display`.
+#[derive(Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Summary {
+    /// The guarantees that were checked, each with the faults after which it was not.
+    pub guarantees: Vec<Claim>,
+    /// Whether invariants of the servers' states were checked.
+    pub has_invariants: bool,
+    /// The number of servers, whatever their role.
+    pub servers: u32,
+    /// The kinds of fault that have happened.
+    pub faults: Vec<Fault>,
+    /// The number of runs.
+    pub runs: u32,
+    /// The number of runs in which the check could not decide, mostly because too many outcomes were unknown.
+    /// They have passed only up to that point. If they are many, use fewer requests.
+    pub undecided: u32,
+    /// The number of requests in all runs.
+    pub requests: u64,
+    /// The number of those that got a reply that was no refusal.
+    pub answered: u64,
+    /// The most writes in one run.
+    pub most_writes: usize,
+    /// The most servers that stayed down or cut off while the others made progress. None if that was not checked.
+    pub served_without: Option<usize>,
+    /// The number of runs in which progress was checked. In the others, the store has lost more than it must survive,
+    /// or was too busy for the check.
+    pub with_progress: u32,
+    /// The elections, dropped entries and actions in all runs, and the rules that never applied.
+    pub coverage: Coverage,
+    /// What no run has tried.
+    pub untested: Vec<Untested>,
+    /// For a saved run: whether it happened as it was saved.
+    pub replayed: Option<Replayed>,
+}
+
+/// Something that a search has not tested.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Untested {
+    /// Its name, such as `deletes`.
+    pub what: &'static str,
+    /// Why not, or how a programmer gets it tested.
+    pub hint: &'static str,
+}
+
+/// Whether a saved run that passes has happened as it was saved.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Replayed {
+    /// Each event was the same as when the run was saved.
+    AsSaved,
+    /// The run no longer happens as it was saved, so runs near it were checked, too.
+    Nearby,
+}
+
+impl Summary {
+    /// Sums up the runs of a hunt.
+    pub fn new(hunt: &Hunt, tally: &Tally) -> Self {
+        let store = &hunt.architecture;
+        let mut guarantees = match hunt.target {
+            Target::Claims => store.own_claims(),
+            Target::Goal(goal) => vec![Claim::new(goal, &[])],
+            Target::Invariants | Target::Assertions => Vec::new(),
+        };
+        let mut untested = untested(hunt, tally);
+        if guarantees.iter().any(|claim| claim.guarantee == Guarantee::Durability) && hides_values(store) {
+            guarantees.retain(|claim| claim.guarantee != Guarantee::Durability);
+            untested.push(Untested { what: "durability", hint: "it needs `Process::values`" });
+        }
+        Self {
+            guarantees,
+            has_invariants: tally.has_invariants(hunt),
+            servers: store.servers,
+            faults: tally.faults.iter().filter(|fault| hunt.faults.contains(*fault)).collect(),
+            runs: tally.runs,
+            undecided: tally.undecided,
+            requests: tally.requests,
+            answered: tally.answered,
+            most_writes: tally.most_writes,
+            served_without: tally.served_without,
+            with_progress: tally.with_progress,
+            coverage: tally.coverage.clone(),
+            untested,
+            replayed: None,
+        }
+    }
+
+    /// Lists what was checked, as in `Linearizable, invariants, progress with 1 server lost`.
+    pub fn checked(&self) -> String {
+        let mut checked = Vec::new();
+        for Claim { guarantee, ended_by } in &self.guarantees {
+            // A search keeps the drift of clocks within what a claim allows.
+            let ends = ended_by.iter().filter(|fault| self.faults.contains(fault) && **fault != Fault::Drift);
+            let (title, ends) = (guarantee.title(), ends.map(|fault| fault.name()).collect::<Vec<_>>());
+            checked.push(if ends.is_empty() { title.into() } else { format!("{title} (until {})", ends.join(" or ")) });
+        }
+        checked.extend(self.has_invariants.then(|| "invariants".into()));
+        if let Some(victims) = self.served_without {
+            let lost =
+                if victims == 0 { "all servers up".into() } else { format!("{} lost", count(victims, "server")) };
+            let share = if self.with_progress < self.runs {
+                format!(" (in {})", count(self.with_progress, "run"))
+            } else {
+                String::new()
+            };
+            checked.push(format!("progress with {lost}{share}"));
+        }
+        if checked.is_empty() { "only that no code panics".into() } else { checked.join(", ") }
+    }
+
+    /// Says which servers and faults the runs had.
+    pub fn setting(&self) -> String {
+        setting(self.servers, &self.faults.iter().map(|fault| fault.name()).collect::<Vec<_>>())
+    }
+}
+
+/// Says which servers and faults a search had, as in `3 servers; faults: crash, partition`.
+pub fn setting(servers: u32, faults: &[impl AsRef<str>]) -> String {
+    let faults: Vec<&str> = faults.iter().map(AsRef::as_ref).collect();
+    let faults = if faults.is_empty() { "none".into() } else { faults.join(", ") };
+    format!("{}; faults: {faults}", count(servers, "server"))
+}
+
+fn count(number: impl fmt::Display, noun: &str) -> String {
+    let number = number.to_string();
+    format!("{number} {noun}{}", if number == "1" { "" } else { "s" })
+}
+
+fn untested(hunt: &Hunt, tally: &Tally) -> Vec<Untested> {
+    let (store, properties) = (&hunt.architecture, hunt.architecture.properties());
+    let mut untested = Vec::new();
+    let mut add = |what, hint| untested.push(Untested { what, hint });
+    if tally.served_without.is_none() {
+        let hint = match hunt.demanded_progress() {
+            _ if properties.lacks_clients && hunt.checks_progress => "see `Servers::eventually`",
+            _ if store.protocol.survives(store).is_none() => "the store promises none; see `Servers::surviving`",
+            Err(why) => why,
+            Ok(_) => "each run has lost more than the store must survive",
+        };
+        add("progress", hint);
+    }
+    if properties.lacks_clients {
+        return untested;
+    }
+    if hunt.guarantees().is_empty() {
+        add("replies", "no guarantee was checked");
+    }
+    if !tally.has_deletes && store.custom.specification.is_none() && store.workload().has_keys() {
+        add("deletes", if properties.takes_deletes { "none was sent" } else { "see `Servers::with_deletes()`" });
+    }
+    if store.client.retries == 0 {
+        add("retries", "see the option `retries`");
+    }
+    untested
+}
+
+fn hides_values(store: &Architecture) -> bool {
+    let runner = Runner::new(Recording::new(store.clone(), 0), &mut ());
+    store.server_ids().any(|server| runner.world().node(server).as_server().is_some_and(Server::hides_values))
+}
+
+impl fmt::Debug for Summary {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(self, f)
+    }
+}
+
+impl fmt::Display for Summary {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self.replayed {
+            Some(Replayed::AsSaved) => "the run happened as it was saved: ",
+            Some(Replayed::Nearby) => "the run no longer happens as it was saved, so runs near it were tried: ",
+            None => "",
+        })?;
+        write!(f, "no failure in {}", count(self.runs, "run"))?;
+        if self.requests > 0 {
+            write!(f, ", in which {} of {} requests were answered", self.answered, self.requests)?;
+            write!(f, "; the longest had {}", count(self.most_writes, "write"))?;
+        }
+        write!(f, "\n  checked: {}\n  {}", self.checked(), self.setting())?;
+        for clause in self.coverage.clauses() {
+            write!(f, "\n  {clause}")?;
+        }
+        if self.undecided > 0 {
+            write!(f, "\n  {} could not be decided", count(self.undecided, "run"))?;
+        }
+        self.untested.iter().try_for_each(|Untested { what, hint }| write!(f, "\n  not tested: {what} ({hint})"))
+    }
+}

@@ -1,0 +1,94 @@
+//! A user's own conditions of liveness, for a protocol without clients.
+
+use kvs_zoo::prelude::*;
+
+use crate::fails;
+
+const RIGHT: u8 = 0;
+const NEVER_SUSPECTS: u8 = 1;
+const SUSPECTS_TOO_SOON: u8 = 2;
+const IS_SILENT_AFTER_RESTART: u8 = 3;
+
+const INTERVAL: Span = Span::from_ms(200);
+
+/// Follows the first server that it has lately heard from.
+#[derive(Clone, Debug)]
+struct Elector<const BUG: u8> {
+    me: NodeId,
+    /// For each other server: the number of ticks since its last heartbeat.
+    silence: BTreeMap<NodeId, u32>,
+    ticks: u32,
+}
+
+impl<const BUG: u8> Process for Elector<BUG> {
+    type Message = ();
+    type Timer = ();
+    type Options = ();
+
+    fn boot(cx: &mut Context<'_, Self>) -> Self {
+        if BUG != IS_SILENT_AFTER_RESTART || cx.incarnation() == 0 {
+            cx.set_timer((), INTERVAL);
+        }
+        Self { me: cx.me(), silence: BTreeMap::new(), ticks: 0 }
+    }
+
+    fn on_message(&mut self, from: NodeId, (): (), _: &mut Context<'_, Self>) {
+        self.silence.insert(from, 0);
+    }
+
+    fn on_timer(&mut self, (): (), cx: &mut Context<'_, Self>) {
+        self.ticks += 1;
+        self.silence.values_mut().for_each(|ticks| *ticks += 1);
+        self.silence.retain(|_, ticks| *ticks < 4 || BUG == NEVER_SUSPECTS);
+        if BUG != SUSPECTS_TOO_SOON || self.ticks.is_multiple_of(6) {
+            cx.broadcast(());
+        }
+        cx.set_timer((), INTERVAL);
+    }
+}
+
+fn one_leader<const BUG: u8>(servers: &[&Elector<BUG>]) -> Result<(), String> {
+    match servers.iter().filter(|server| server.silence.keys().all(|other| server.me < *other)).count() {
+        1 => Ok(()),
+        leaders => Err(format!("{leaders} servers lead")),
+    }
+}
+
+fn election<const BUG: u8>() -> Servers<Elector<BUG>> {
+    Servers::new().without_clients().eventually(one_leader)
+}
+
+fn search<const BUG: u8>(servers: Servers<Elector<BUG>>) -> Hunt {
+    hunt(&KVSServer::<KeyValue, _, _>::new(servers, Sticky)).runs(30)
+}
+
+#[test]
+fn an_election_passes_without_a_request() {
+    let summary = search(election::<RIGHT>().surviving(Survives::AllBut(1))).check_all().unwrap();
+    assert_eq!((summary.requests, summary.with_progress, summary.served_without), (0, 30, Some(2)), "{summary}");
+}
+
+#[test]
+fn servers_stay_down_only_if_the_protocol_survives_that() {
+    search(election::<NEVER_SUSPECTS>()).check_all().unwrap();
+    let result = search(election::<NEVER_SUSPECTS>().surviving(Survives::AnyMinority)).check_all();
+    fails(result, "no progress: 0 servers lead\n  S1 is ", 1);
+}
+
+#[test]
+fn a_condition_must_stay_true() {
+    fails(search(election::<SUSPECTS_TOO_SOON>()).check_all(), "never stays true for 5s", 0);
+}
+
+#[test]
+fn a_stall_names_the_silent_server_and_can_be_saved() {
+    let wrong = search(election::<IS_SILENT_AFTER_RESTART>());
+    let failure = fails(wrong.check_all(), "Nothing comes back from S1", 2);
+    fails(wrong.replay(failure.saved_run().unwrap()).check_all(), "2 servers lead", 2);
+}
+
+#[test]
+fn each_condition_counts() {
+    fails(search(election::<RIGHT>().eventually(|_| Err("never".into()))).runs(1).check_all(), "never", 0);
+    fails(search(election::<RIGHT>().eventually(|_| panic!("oops"))).runs(1).check_all(), "oops", usize::MAX);
+}

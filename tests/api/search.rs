@@ -1,0 +1,164 @@
+//! A verdict always comes, doesn't depend on threads, and says what it rests on.
+
+use std::collections::HashSet;
+
+use kvs_zoo::prelude::*;
+
+use crate::fails;
+
+const RIGHT: u8 = 0;
+const LOSES_ALL_IN_COMPACTION: u8 = 1;
+const IGNORES_DELETES: u8 = 2;
+const IGNORES_RETRIES: u8 = 3;
+const IGNORES_RETRIES_OF_WRITES: u8 = 4;
+const SPINS: u8 = 5;
+const SPINS_AFTER_RESTART: u8 = 6;
+const ITERATES_HASH_SET: u8 = 7;
+const NEVER_COMMITS: u8 = 8;
+const NEVER_ELECTS: u8 = 9;
+
+#[derive(Clone, Debug, PartialEq)]
+struct Poll;
+
+/// Answers from its own memory. Alone and without crashes, it is linearizable.
+#[derive(Clone, Debug, Default)]
+struct Single<const BUG: u8> {
+    data: KeyValue,
+    replies: BTreeMap<RequestId, KVSResponse>,
+    writes: u32,
+}
+
+impl<const BUG: u8> Process for Single<BUG> {
+    type Message = ();
+    type Timer = Poll;
+    type Options = ();
+
+    fn boot(cx: &mut Context<'_, Self>) -> Self {
+        if BUG == SPINS || (BUG == SPINS_AFTER_RESTART && cx.incarnation() > 0) {
+            cx.set_timer(Poll, Span::from_us(1));
+        }
+        Self::default()
+    }
+
+    fn on_request(&mut self, Request { id, op, .. }: Request, cx: &mut Context<'_, Self>) {
+        match (BUG, self.replies.get(&id)) {
+            (NEVER_ELECTS, _) | (IGNORES_RETRIES, Some(_)) => return,
+            (IGNORES_RETRIES_OF_WRITES, Some(_)) if op.is_write() => return,
+            (IGNORES_DELETES, _) if matches!(op, KVSOperation::Delete(_)) => {
+                return cx.reply(id, KVSResponse::DeleteOk);
+            }
+            (_, Some(reply)) => return cx.reply(id, reply.clone()),
+            (ITERATES_HASH_SET, None) => {
+                for server in cx.servers().iter().copied().collect::<HashSet<_>>() {
+                    cx.send(server, ());
+                }
+            }
+            _ => {}
+        }
+        let reply = self.data.apply_command(&op);
+        self.replies.insert(id, reply.clone());
+        cx.reply(id, reply);
+        self.writes += u32::from(op.is_write());
+        if BUG == LOSES_ALL_IN_COMPACTION && op.is_write() && self.writes == 256 {
+            self.data = KeyValue::default();
+        }
+    }
+
+    fn on_message(&mut self, _: NodeId, (): (), _: &mut Context<'_, Self>) {}
+
+    fn on_timer(&mut self, _: Poll, cx: &mut Context<'_, Self>) {
+        cx.set_timer(Poll, Span::from_us(if BUG == SPINS { 1 } else { 20 }));
+    }
+
+    fn status(&self) -> ServerStatus<'_> {
+        let log = (0..self.writes).map(|_| LogEntry::no_op().in_term(1_u32));
+        match BUG {
+            NEVER_COMMITS => ServerStatus::new(ServerRole::Leader).in_term(1_u32).with_log(log, 0),
+            NEVER_ELECTS => ServerStatus::new(ServerRole::Candidate).in_term(1_u32),
+            _ => ServerStatus::default(),
+        }
+    }
+}
+
+fn servers<const BUG: u8>() -> Servers<Single<BUG>> {
+    Servers::new().claiming(Claim::new(Guarantee::Linearizability, &[Fault::Crash]))
+}
+
+fn alone<const BUG: u8>(servers: Servers<Single<BUG>>) -> KVSServer<KeyValue, Servers<Single<BUG>>, Sticky> {
+    KVSServer::new(servers, Sticky).replicas(1)
+}
+
+#[test]
+fn any_number_of_threads_gives_the_same_verdict() {
+    let search = hunt(&alone(servers::<RIGHT>())).runs(60);
+    let verdicts = |threads| {
+        let search = search.clone().threads(threads);
+        (search.check_all().unwrap(), search.check(Guarantee::Linearizability).unwrap_err())
+    };
+    assert_eq!(verdicts(1), verdicts(7));
+}
+
+#[test]
+fn a_time_ends_the_search() {
+    let search = hunt(&alone(servers::<RIGHT>())).without_faults().threads(1);
+    assert_eq!(search.clone().time(Duration::ZERO).check_all().unwrap().runs, 1);
+    assert_eq!(search.time(Duration::MAX).runs(3).check_all().unwrap().runs, 3);
+}
+
+#[test]
+fn a_long_run_reaches_the_compaction() {
+    let result = hunt(&alone(servers::<LOSES_ALL_IN_COMPACTION>())).check_all();
+    let report = fails(result, "not linearizable", 330).to_string();
+    assert!(report.lines().count() < 50, "{report}");
+}
+
+#[test]
+fn a_pass_names_what_was_not_tested() {
+    let untested = |summary: Summary| summary.untested.iter().map(|it| it.what).collect::<Vec<_>>();
+    let summary = hunt(&alone(servers::<IGNORES_DELETES>())).runs(30).check_all().unwrap();
+    assert!(summary.to_string().contains("with_deletes()"), "{summary}");
+    assert_eq!(untested(summary), ["progress", "deletes", "retries"]);
+    fails(hunt(&alone(servers::<IGNORES_DELETES>().with_deletes())).check_all(), "not linearizable", 3);
+
+    let complete = alone(servers::<RIGHT>().with_deletes().surviving(Survives::TransientFaults)).option("retries", 3);
+    assert_eq!(untested(hunt(&complete).runs(30).check_all().unwrap()), [""; 0]);
+}
+
+#[test]
+fn a_retry_must_be_answered() {
+    fn check<const BUG: u8>() -> Result<Summary, Error> {
+        hunt(&alone(servers::<BUG>().surviving(Survives::TransientFaults)).option("retries", 1)).runs(5).check_all()
+    }
+    for (result, request) in [(check::<IGNORES_RETRIES>(), "`get"), (check::<IGNORES_RETRIES_OF_WRITES>(), "`put")] {
+        let failure = fails(result, "no retry succeeds", 6);
+        assert!(failure.reason().contains(&format!("C1 waits in vain for {request}")), "{failure}");
+    }
+}
+
+#[test]
+fn a_timer_that_keeps_the_run_busy_is_named() {
+    fails(hunt(&alone(servers::<SPINS>())).check_all(), "S1's timer `Poll`", 0);
+    fails(hunt(&alone(servers::<SPINS_AFTER_RESTART>())).check_all(), "S1's timer `Poll`", 2);
+}
+
+#[test]
+fn a_failure_that_does_not_repeat_is_still_reported() {
+    let store = KVSServer::<KeyValue, _, _>::new(servers::<ITERATES_HASH_SET>(), Sticky);
+    let mut cluster = Cluster::new(&store, Seed(1)).unwrap();
+    cluster.client("Alice").at("S1").put("x", "1").unwrap();
+    cluster.client("Bob").at("S2").get("x").unwrap();
+    for error in [hunt(&store).check_all().unwrap_err(), cluster.check(Guarantee::Linearizability).unwrap_err()] {
+        let report = error.failure().unwrap_or_else(|| panic!("{error}")).to_string();
+        let (failure, cause) = report.split_once("isn't deterministic").unwrap_or_else(|| panic!("{report}"));
+        assert!(failure.starts_with("not linearizable") && failure.contains("sends `get"), "{report}");
+        assert!(cause.contains("in two replays") && cause.contains("`HashSet`"), "{report}");
+    }
+}
+
+#[test]
+fn invariants_that_never_apply_do_not_pass() {
+    let error = hunt(&alone(servers::<NEVER_COMMITS>())).runs(5).without_faults().check_invariants().unwrap_err();
+    assert!(error.to_string().starts_with("no entry was ever committed"), "{error}");
+    let error = hunt(&alone(servers::<NEVER_ELECTS>())).runs(5).check_invariants().unwrap_err();
+    assert!(error.to_string().starts_with("no server ever led"), "{error}");
+}
