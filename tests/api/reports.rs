@@ -103,3 +103,98 @@ fn a_failure_is_one_page_with_pictures_of_each_step() {
     assert_eq!(["</li>", "<section>", "<svg"].map(|tag| page.matches(tag).count()), [steps, steps, 2 * steps]);
     assert!(page.contains("x=&quot;&lt;b>{steps}") && !page.contains("<b>") && !page.contains(" src="));
 }
+
+#[derive(Clone, Debug, PartialEq)]
+struct Tick;
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+enum Beat {
+    Ping(u32),
+    Pong(u32),
+}
+
+/// Counts rounds, and fails in the tenth. A round is a tick of a lone server, or else a heartbeat of S1 with its reply.
+#[derive(Clone, Debug)]
+struct Rounds<const SHOWS_FIELD: bool> {
+    round: u32,
+}
+
+impl<const SHOWS_FIELD: bool> Rounds<SHOWS_FIELD> {
+    fn store(replicas: u32) -> KVSServer<KeyValue, Servers<Self>, Sticky> {
+        KVSServer::new(Servers::new(), Sticky).replicas(replicas)
+    }
+
+    fn end_round(&mut self) {
+        self.round += 1;
+        assert!(self.round < 10, "too many rounds");
+    }
+}
+
+impl<const SHOWS_FIELD: bool> Process for Rounds<SHOWS_FIELD> {
+    type Message = Beat;
+    type Timer = Tick;
+    type Options = ();
+
+    fn boot(cx: &mut Context<'_, Self>) -> Self {
+        if cx.me() == NodeId(0) {
+            cx.set_timer(Tick, Span::from_ms(100));
+        }
+        Self { round: 0 }
+    }
+
+    fn on_request(&mut self, request: Request, cx: &mut Context<'_, Self>) {
+        cx.refuse(request.id);
+    }
+
+    fn on_message(&mut self, from: NodeId, beat: Beat, cx: &mut Context<'_, Self>) {
+        match beat {
+            Beat::Ping(round) => cx.send(from, Beat::Pong(round)),
+            Beat::Pong(round) if round == self.round => self.end_round(),
+            Beat::Pong(_) => {}
+        }
+    }
+
+    fn on_timer(&mut self, _: Tick, cx: &mut Context<'_, Self>) {
+        cx.set_timer(Tick, Span::from_ms(100));
+        if cx.servers().len() == 1 { self.end_round() } else { cx.broadcast(Beat::Ping(self.round)) }
+    }
+
+    fn status(&self) -> ServerStatus<'_> {
+        ServerStatus::default()
+            .with_fields(|| SHOWS_FIELD.then(|| Field::text("round", Some(self.round))).into_iter().collect())
+    }
+}
+
+/// Checks that a report has these words, wherever its lines break.
+#[track_caller]
+fn assert_tells(error: &Error, words: &str) {
+    assert!(error.to_string().split_whitespace().collect::<Vec<_>>().join(" ").contains(words), "{error}");
+}
+
+#[test]
+fn moves_that_repeat_are_counted() {
+    let ticks = hunt(&Rounds::<false>::store(1)).check_invariants().unwrap_err();
+    assert_tells(
+        &ticks,
+        "1-9. S1 fires its Tick timer 9 times, and now has round: 9. 10. S1 fires its Tick timer, and",
+    );
+    let heartbeats = hunt(&Rounds::<false>::store(2)).check_invariants().unwrap_err();
+    assert_tells(&heartbeats, "1-29. S1 gets Pong from S2 (9 times), and now has round: 9.");
+    assert_tells(&heartbeats, "S2 gets Ping from S1 (10 times), and answers “Pong(9)”. 30. S1 gets “Pong(9)”");
+}
+
+#[test]
+fn events_that_repeat_in_real_time_are_counted() {
+    let mut cluster = Cluster::new(&Rounds::<true>::store(1), Seed(1)).unwrap();
+    for _ in 0..4 {
+        cluster.crash("S1").unwrap();
+        cluster.restart("S1").unwrap();
+    }
+    for _ in 0..3 {
+        cluster.client("Alice").get("x").unwrap_err();
+    }
+    let error = cluster.run_for(Duration::from_secs(2)).unwrap_err();
+    for words in ["S1 crashes (4 times)", "`get x` to S1 (3 times)", "refuses `get x` (3 times)", "= 9 (9 changes)"] {
+        assert_tells(&error, words);
+    }
+}

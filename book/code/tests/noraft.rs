@@ -48,6 +48,14 @@ fn a_leader_has_all_committed_entries() {
 // ANCHOR_END: replay
 
 #[test]
+fn a_long_story_sums_up_its_elections_and_tells_its_last_vote_in_full() {
+    let result = hunt(&v0_4::server()).replay(include_str!("stale_leader.run")).check(Guarantee::Linearizability);
+    let report = result.unwrap_err().to_string();
+    let counts = ["becomes leader", "on “my vote” from", "answers “my vote”"].map(|it| report.matches(it).count());
+    assert!(counts == [3, 2, 1] && report.lines().count() <= 20, "{report}");
+}
+
+#[test]
 #[ignore = "slow: the second tier runs it"]
 fn invariants_see_more_than_clients() {
     const RUNS: u64 = 2_000;

@@ -14,6 +14,7 @@ use kvs_process::time::Time;
 use kvs_process::zoo::{Architecture, Names};
 
 use super::messages::{Cause, Messages, Origin};
+use super::repeats::{Routine, stretches, without_digits};
 use super::servers::{Servers, abridged, field_name};
 use crate::explore::Counterexample;
 use crate::words::{list, time};
@@ -56,14 +57,27 @@ pub(super) enum Kind {
         server: NodeId,
         new: Vec<String>,
     },
+    /// The data of a server changes on one of its timers.
+    Tick(NodeId),
     /// A rule that is off would have acted at this line of a server, which leaves this mark.
     Rule(SourceLine, NodeId, Mark),
+    /// The last of several facts that are alike. Its text counts them.
+    Repeated,
     Change,
 }
 
 impl Fact {
     pub(super) fn rule(&self) -> Option<SourceLine> {
         if let Kind::Rule(line, ..) = self.kind { Some(line) } else { None }
+    }
+
+    fn routine(&self) -> Option<Routine> {
+        let key = match self.kind {
+            Kind::Tick(server) => format!("{} {}", server.0, without_digits(&self.text)),
+            Kind::Fault | Kind::Call(..) | Kind::Fields { .. } | Kind::Change => self.text.clone(),
+            _ => return None,
+        };
+        Some(Routine { key, is_idle: false })
     }
 }
 
@@ -419,6 +433,7 @@ impl Collector<'_> {
         const MESSAGES_MAX: usize = 2;
         self.keep_rare_fields();
         self.tell_rules();
+        self.count_repeats();
         let has_end = has_ended(world) || self.facts.last().is_some_and(|last| last.at.time == self.counterexample.at);
         if !has_end {
             let is_at_server = self.counterexample.violation.node.is_some();
@@ -469,6 +484,22 @@ impl Collector<'_> {
             };
             is_kept
         });
+    }
+
+    /// Keeps only the last of the facts that repeat, such as retries and their refusals, and says how many they are.
+    fn count_repeats(&mut self) {
+        let routines: Vec<_> = self.facts.iter().map(Fact::routine).collect();
+        for group in stretches(&routines).iter().flat_map(|stretch| &stretch.groups) {
+            let Some((last, earlier)) = group.split_last() else { continue };
+            for index in earlier {
+                self.facts[*index].text.clear();
+            }
+            let last = &mut self.facts[*last];
+            let unit = if matches!(last.kind, Kind::Tick(_)) { "changes" } else { "times" };
+            last.text += &format!(" ({} {unit})", group.len());
+            last.kind = Kind::Repeated;
+        }
+        self.facts.retain(|fact| !fact.text.is_empty());
     }
 
     /// Tells the first and the last two steps in which each rule would have acted. A rule that guards a statement would

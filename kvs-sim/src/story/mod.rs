@@ -7,11 +7,14 @@
 //! A story knows no protocol: it reads the [status](kvs_process::status::ServerStatus) of servers, or else their data.
 //! **Each sentence says what happens, and none says why the run fails.** Shrink a run before it is told.
 
+mod change;
 mod facts;
 mod logs;
 mod messages;
 mod moves;
 mod naming;
+mod passages;
+mod repeats;
 mod report;
 mod servers;
 
@@ -25,8 +28,10 @@ use kvs_process::zoo::Names;
 use serde::{Deserialize, Serialize};
 
 use self::facts::{Collected, Fact, Kind};
+use self::moves::Told;
 pub use self::moves::{field_words, token_words};
 use self::naming::Naming;
+use self::passages::{Outline, Passage, passages};
 pub use self::report::Report;
 use self::servers::Servers;
 pub use self::servers::contents;
@@ -42,6 +47,9 @@ const STEP_LENGTH: usize = 105;
 const STEPS_MAX: usize = 100;
 
 /// A run in words. `Display` writes its numbered steps, and the servers at its end.
+///
+/// It tells several moves in one line if they repeat, or if they are ordinary and the story is long. Each keeps its
+/// number.
 #[derive(Clone, Debug)]
 pub struct Story {
     /// The steps, in order. The last one ends with the run.
@@ -53,8 +61,8 @@ pub struct Story {
     pub servers: Vec<String>,
     /// The step in which the run goes wrong, if that is known.
     pub culprit: Option<Culprit>,
-    /// Whether the steps are moves, so that their times mean nothing.
-    pub is_of_moves: bool,
+    /// One for each step, if the steps are moves. Then their times mean nothing.
+    outlines: Option<Vec<Outline>>,
     naming: Naming,
 }
 
@@ -106,7 +114,7 @@ impl Story {
         let culprit = culprit.or_else(|| {
             Some(Culprit { step: steps.len().checked_sub(1)?, node: counterexample.violation.node?, deed: None })
         });
-        Self { steps, messages, servers, culprit, is_of_moves: false, naming }
+        Self { steps, messages, servers, culprit, outlines: None, naming }
     }
 
     /// Like [`Self::new`], for a run that may not be shrunk. None unless it [is small](is_small), and has few steps.
@@ -127,14 +135,14 @@ impl Story {
     pub(crate) fn of_play(play: &Play, set_up: usize, failing: Option<Time>) -> Self {
         let (store, world) = (play.runner().architecture(), play.runner().world());
         let (naming, names) = (Naming::of(play.runner().recording()), Names::new(store));
-        let (mut steps, culprit, mut messages) = moves::tell(play, set_up, failing, &names);
+        let Told { mut steps, outlines, culprit, mut messages } = moves::tell(play, set_up, failing, &names);
         let at_the_end = Servers::new(world, store, &names);
         let running = store.server_ids().filter(|server| world.is_up(*server));
         let mut servers: Vec<String> = running.map(|server| at_the_end.summary(server, "")).collect();
         for text in steps.iter_mut().map(|step| &mut step.text).chain(&mut messages).chain(&mut servers) {
             *text = naming.apply(text);
         }
-        Self { steps, messages, servers, culprit, is_of_moves: true, naming }
+        Self { steps, messages, servers, culprit, outlines: Some(outlines), naming }
     }
 
     /// Replaces the IDs of nodes in another text about this run, such as `NodeId(0)`, by their names.
@@ -146,16 +154,22 @@ impl Story {
 impl fmt::Display for Story {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (mut lines, mut lines_of_rules) = (Vec::new(), Vec::new());
-        for (number, step) in (1..).zip(&self.steps) {
-            let mut text = step.text.clone();
+        let passages = match &self.outlines {
+            Some(outlines) => passages(&self.steps, outlines),
+            None => (0..self.steps.len()).map(Passage::of_step).collect(),
+        };
+        let width = passages.iter().map(|passage| passage.numbers().len()).fold(3, usize::max);
+        for passage in &passages {
+            let step = &self.steps[passage.steps.start];
+            let mut text = passage.text.as_ref().map_or_else(|| step.text.clone(), |text| self.with_names(text));
             if let Some(SourceLine::Compiled(line)) = step.rule
                 && !lines_of_rules.contains(&line)
             {
                 text += &format!(" ({}:{})", line.file(), line.line());
                 lines_of_rules.push(line);
             }
-            let time = if self.is_of_moves { String::new() } else { format!(" {:>8} ", time(step.at.time)) };
-            lines.push(wrapped(&format!("{number:>3}.{time}"), &text));
+            let time = if self.outlines.is_some() { String::new() } else { format!(" {:>8} ", time(step.at.time)) };
+            lines.push(wrapped(&format!("{:>width$}.{time}", passage.numbers()), &text));
         }
         for (title, items) in [("Messages in full:", &self.messages), ("At the end:", &self.servers)] {
             if !items.is_empty() {
@@ -226,6 +240,7 @@ fn may_follow(previous: &Fact, fact: &Fact) -> bool {
         }
         Kind::Call(..) => matches!(previous.kind, Kind::Fault | Kind::Leader | Kind::Call(..)),
         Kind::Leader => matches!(previous.kind, Kind::Fault),
+        Kind::Repeated => matches!(previous.kind, Kind::Repeated),
         _ => true,
     }
 }

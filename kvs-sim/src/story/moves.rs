@@ -8,11 +8,13 @@ use kvs_process::message::Message;
 use kvs_process::op::{KVSOperation, Outcome};
 use kvs_process::options::OptionSpec;
 use kvs_process::process::{Mark, NodeId, SourceLine};
-use kvs_process::status::{Field, FieldValue, LogEntry, StatusSnapshot};
+use kvs_process::status::{Field, FieldValue, LogEntry, StatusSnapshot, Term};
 use kvs_process::time::Time;
 use kvs_process::zoo::Names;
 
+use super::change::{Change, Verb, series};
 use super::messages::{CONTENT_MAX, in_full, term_words};
+use super::passages::{Countable, Effect, Outline};
 use super::servers::{abridged, data};
 use super::{Culprit, Step};
 use crate::moves::{Action, MessageName, Play};
@@ -33,17 +35,22 @@ struct MissedRule {
     is_undone: bool,
 }
 
-/// Returns a step for each move, the culprit if the run breaks something at the instant `failing`, and the messages in
-/// full on which servers drop entries or fail.
-pub(super) fn tell(
-    play: &Play,
-    set_up: usize,
-    failing: Option<Time>,
-    names: &Names,
-) -> (Vec<Step>, Option<Culprit>, Vec<String>) {
+/// The parts of a [`Story`](super::Story) of moves.
+pub(super) struct Told {
+    /// One for each move.
+    pub(super) steps: Vec<Step>,
+    /// One for each move.
+    pub(super) outlines: Vec<Outline>,
+    pub(super) culprit: Option<Culprit>,
+    /// The messages in full on which servers drop entries or fail.
+    pub(super) messages: Vec<String>,
+}
+
+/// Tells the moves of a run, which breaks something at the instant `failing`.
+pub(super) fn tell(play: &Play, set_up: usize, failing: Option<Time>, names: &Names) -> Told {
     let store = play.runner().architecture();
     let (mut present, mut missed) = (play.restarted(), Vec::<MissedRule>::new());
-    let (mut steps, mut actors, mut messages) = (Vec::new(), Vec::new(), Vec::new());
+    let (mut steps, mut outlines, mut actors, mut messages) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
     for (step, made) in play.moves().enumerate() {
         let (before, mut trace) = (present.clone(), Trace::default());
         present.make(made, &mut trace);
@@ -66,7 +73,9 @@ pub(super) fn tell(
         let (at, progress) = (before.runner().now().into(), present.runner().replay().progress());
         messages.extend(caption.unusual_message().map(|content| format!("In step {}: {content}", step + 1)));
         actors.push(caption.actor());
-        steps.push(Step { text: caption.text(), at, progress, rule: None });
+        let text = caption.text();
+        outlines.push(caption.outline(&text));
+        steps.push(Step { text, at, progress, rule: None });
     }
 
     let failing = failing.and_then(|at| steps.iter().rposition(|step| step.at.time <= at));
@@ -75,13 +84,27 @@ pub(super) fn tell(
     for MissedRule { step, node, rule, mark, line, .. } in &suspects {
         steps[*step].text += &format!(" Without the rule `{}`, {} {}.", rule.name, names.name(*node), mark.0);
         steps[*step].rule = Some(*line);
+        outlines[*step] = Outline::default();
+    }
+    if let Some(failing) = failing {
+        outlines[failing] = Outline::default();
+        // If no rule points to the mistake, a reader looks for it backwards from the failure.
+        if let Some(sending) = sending_move(play, failing).filter(|_| suspects.is_empty()) {
+            outlines[sending].effects = None;
+        }
     }
     // A puzzle's set-up is meant to be harmless.
     let culprit = match suspects.iter().find(|suspect| suspect.step >= set_up).or(suspects.first()) {
         Some(first) => Some(Culprit { step: first.step, node: first.node, deed: Some(first.mark.0.into()) }),
         None => failing.and_then(|step| Some(Culprit { step, node: actors[step]?, deed: None })),
     };
-    (steps, culprit, messages)
+    Told { steps, outlines, culprit, messages }
+}
+
+/// Returns the index of the move that has sent the message of this one.
+fn sending_move(play: &Play, index: usize) -> Option<usize> {
+    let Action::Message(_, name) = &play.moves().nth(index)?.action else { return None };
+    play.moves().position(|made| made.id == name.origin)
 }
 
 /// Returns the chances of a missing rule that may have mattered, in order. If it has had a few, the run doesn't tell
@@ -150,12 +173,85 @@ impl Caption<'_> {
         }
         let others = self.before.runner().architecture().server_ids().filter(|server| Some(*server) != actor);
         for server in actor.filter(|actor| Some(*actor) != subject).into_iter().chain(others) {
-            if !self.changes(server).is_empty() || self.sends(server).is_some() {
+            if self.fails(server) || !self.changes(server).is_empty() || self.sends(server).is_some() {
                 sentences.push(self.sentence(server, Vec::new()));
             }
         }
-        sentences.extend(self.trace.iter().filter_map(|entry| self.outcome(entry)));
+        sentences.extend(self.outcomes());
         sentences.join(". ") + "."
+    }
+
+    /// Returns how the caption `text` may be shortened. Faults and messages of earlier terms are told in full.
+    fn outline(&self, text: &str) -> Outline {
+        let is_ordinary = match self.action {
+            Action::Message(Fate::Deliver, name) => self.old_term(name).is_none(),
+            Action::Input(Input::Call { .. } | Input::Fire { .. }) => true,
+            _ => false,
+        };
+        match self.cause() {
+            (Some(node), deed) if is_ordinary => {
+                let cause = format!("{} {deed}", self.names.name(node));
+                Outline { countable: self.countable(&cause, text), effects: self.effects(cause) }
+            }
+            _ => Outline::default(),
+        }
+    }
+
+    /// Splits the caption after its cause. None if the move changes a log, a leader or a value, or ends a request.
+    fn countable(&self, cause: &str, text: &str) -> Option<Countable> {
+        let store = self.before.runner().architecture();
+        let (kind_of_cause, is_timer) = match self.action {
+            Action::Message(_, MessageName { from, to, kind, .. }) => {
+                (format!("{} gets {kind} from {}", self.names.name(*to), self.names.name(*from)), false)
+            }
+            Action::Input(Input::Fire { node, .. }) => (cause.into(), store.is_server(*node)),
+            _ => return None,
+        };
+        let only_counts = |server| {
+            self.changes(server).iter().all(|change| match change.verb {
+                Verb::Enter => true,
+                // A count of ticks may be deep in a field.
+                Verb::Have => is_timer || self.data_changes(server).0.iter().all(|line| is_counter(line)),
+                _ => false,
+            })
+        };
+        let rest = text.strip_prefix(cause)?.into();
+        let is_routine = store.server_ids().all(only_counts) && self.outcomes().next().is_none();
+        is_routine.then(|| Countable { cause: cause.into(), kind_of_cause, rest, is_timer })
+    }
+
+    /// Returns the effects of an ordinary move of consensus. Without a log, only messages show how a protocol works.
+    fn effects(&self, cause: String) -> Option<Vec<Effect>> {
+        self.after.runner().world().node(self.actor()?).status().log.as_ref()?;
+        let mut effects = match self.action {
+            Action::Input(Input::Call { .. }) => vec![Effect::Call(cause)],
+            Action::Input(Input::Fire { node, .. }) if Some(*node) != self.actor() => return None,
+            _ => Vec::new(),
+        };
+        for server in self.before.runner().architecture().server_ids() {
+            let (mut changes, fields) = (self.changes(server), self.new_fields(server));
+            for change in &mut changes {
+                match (change.verb, self.action) {
+                    (Verb::Become, Action::Message(_, name)) if name.to == server => {
+                        change.object += &format!(" on {}", self.message(name));
+                    }
+                    (Verb::Become | Verb::Enter | Verb::Store | Verb::Commit, _) => {}
+                    _ => return None,
+                }
+            }
+            // The entries name their term.
+            if let [Change { verb: Verb::Enter, object: term }, entries, ..] = &changes[..]
+                && entries.object.ends_with(term)
+            {
+                changes.remove(0);
+            }
+            if !fields.is_empty() {
+                changes.last_mut()?.object += &fields;
+            }
+            effects.extend(changes.into_iter().map(|it| Effect::Change(vec![self.names.name(server).into()], it)));
+        }
+        effects.extend(self.outcomes().map(Effect::Return));
+        Some(effects)
     }
 
     /// Returns the node that acts and its deed, or a whole sentence.
@@ -189,13 +285,18 @@ impl Caption<'_> {
     /// Returns `“my vote” from Lima`, with the term of a message that is out of date.
     fn message(&self, name: &MessageName) -> String {
         let found = self.before.find(name).map(|(id, _)| id);
-        let Some((_, envelope, sent)) = self.before.waiting().find(|(id, ..)| Some(*id) == found) else {
+        let Some((_, envelope, _)) = self.before.waiting().find(|(id, ..)| Some(*id) == found) else {
             return name.kind.clone();
         };
         let from = if name.from == name.to { "itself" } else { self.names.name(name.from) };
-        let own_term = self.before.runner().world().node(name.to).status().term;
-        let old_term = sent.term.filter(|_| sent.term < own_term).map(|term| format!(" of {}", term_words(term)));
+        let old_term = self.old_term(name).map(|term| format!(" of {}", term_words(term)));
         format!("{}{} from {from}", quoted(&envelope.message), old_term.unwrap_or_default())
+    }
+
+    /// Returns the term of a message, if its receiver is in a later one.
+    fn old_term(&self, name: &MessageName) -> Option<Term> {
+        let (_, sent) = self.before.find(name)?;
+        sent.term.filter(|_| sent.term < self.before.runner().world().node(name.to).status().term)
     }
 
     fn timer(&self, node: NodeId) -> String {
@@ -216,14 +317,10 @@ impl Caption<'_> {
 
     /// Returns a sentence about a server: these deeds, how it changes, what it sends, its new fields, and its reason.
     fn sentence(&self, server: NodeId, mut deeds: Vec<String>) -> String {
-        deeds.extend(self.changes(server));
+        deeds.extend(self.fails(server).then(|| "fails".into()));
+        deeds.extend(self.changes(server).iter().map(|it| format!("{} {}", it.verb.form(1), it.object)));
         deeds.extend(self.sends(server));
-        let deeds = match deeds.split_last() {
-            Some((last, first)) if !first.is_empty() => format!("{}, and {last}", first.join(", ")),
-            _ => deeds.concat(),
-        };
-        let fields = self.new_fields(server);
-        let fields = if fields.is_empty() { String::new() } else { format!(" ({})", fields.join(", ")) };
+        let (deeds, fields) = (series(&deeds), self.new_fields(server));
         let reason = self
             .reason(server)
             .map(|reason| format!(". {} says: “{}”", self.names.name(server), reason.0))
@@ -240,42 +337,50 @@ impl Caption<'_> {
         })
     }
 
+    fn fails(&self, server: NodeId) -> bool {
+        let panics = [self.before, self.after].map(|play| play.runner().world().first_panic());
+        matches!(panics, [None, Some((failed, _))] if *failed == server)
+    }
+
     /// Says how the role and the log of a server change; without a log, its values.
-    fn changes(&self, server: NodeId) -> Vec<String> {
-        let worlds = [self.before, self.after].map(|play| play.runner().world());
-        if let [None, Some((failed, _))] = worlds.map(World::first_panic)
-            && *failed == server
-        {
-            return ["fails".into()].into();
+    fn changes(&self, server: NodeId) -> Vec<Change> {
+        if self.fails(server) {
+            return Vec::new();
         }
+        let worlds = [self.before, self.after].map(|play| play.runner().world());
         let mut changes = Vec::new();
         if let [Some(before), Some(after)] = worlds.map(|world| world.node(server).status().snapshot()) {
             changes.extend(role_change(&before, &after));
             let log = after.log_changes(&before);
             let is_new = |entry: &&LogEntry| !log.committed.contains(entry);
             let stored: Vec<&LogEntry> = log.added.iter().copied().filter(is_new).collect();
-            for (verb, entries) in [("drops", &log.dropped), ("stores", &stored), ("commits", &log.committed)] {
+            for (verb, entries) in [(Verb::Drop, &log.dropped), (Verb::Store, &stored), (Verb::Commit, &log.committed)]
+            {
                 let entries: Vec<String> = entries.iter().map(|entry| entry_words(entry, self.names)).collect();
-                changes.extend((!entries.is_empty()).then(|| format!("{verb} {}", list(entries))));
+                changes.extend((!entries.is_empty()).then(|| verb.with(list(entries))));
             }
         }
         if worlds.iter().all(|world| world.node(server).status().log.is_none()) {
-            let [before, after] = worlds.map(|world| data(self.before.runner().architecture(), world, server));
-            let new: Vec<String> =
-                after.iter().filter(|line| !before.contains(line)).map(|line| abridged(line)).collect();
-            match (new.is_empty(), after.len() < before.len()) {
-                (false, _) => changes.push(format!("now has {}", list(new))),
-                (true, true) => {
-                    let gone = before.into_iter().filter(|line| !after.contains(line));
-                    changes.push(format!("no longer has {}", list(gone.collect())));
-                }
-                (true, false) => {}
+            let (new, gone) = self.data_changes(server);
+            if !new.is_empty() {
+                changes.push(Verb::Have.with(list(new.iter().map(|line| abridged(line)).collect())));
+            } else if !gone.is_empty() {
+                changes.push(Verb::NoLongerHave.with(list(gone)));
             }
         }
         changes
     }
 
-    fn new_fields(&self, server: NodeId) -> Vec<String> {
+    /// Returns the lines of a server's [`data`] that are new, and those that are gone.
+    fn data_changes(&self, server: NodeId) -> (Vec<String>, Vec<String>) {
+        let runners = [self.before, self.after].map(Play::runner);
+        let [before, after] = runners.map(|runner| data(runner.architecture(), runner.world(), server));
+        let only_in = |one: &[String], other: &[String]| one.iter().filter(|it| !other.contains(it)).cloned().collect();
+        (only_in(&after, &before), only_in(&before, &after))
+    }
+
+    /// Returns ` (voted for S1)`, or nothing if no field changes.
+    fn new_fields(&self, server: NodeId) -> String {
         let new = fields_only_in(self.after, self.before, server).into_iter();
         // An entry is told as a change of the log, or by the message that brings it.
         let new = new.filter(|field| !matches!(field.value, Some(FieldValue::Entry(_))));
@@ -283,7 +388,8 @@ impl Caption<'_> {
             Some(value) => Some(format!("{} {}", field.name, field_words(value, self.names))),
             None => matches!(self.action, Action::Reboot(_)).then(|| format!("{}: none", field.name)),
         };
-        new.filter_map(words).collect()
+        let fields: Vec<String> = new.filter_map(words).collect();
+        if fields.is_empty() { String::new() } else { format!(" ({})", fields.join(", ")) }
     }
 
     /// Says what a server sends to other servers, or to clients if that has to wait.
@@ -305,6 +411,10 @@ impl Caption<'_> {
         (!words.is_empty()).then(|| format!("{} {}", if is_answer { "answers" } else { "sends" }, list(words)))
     }
 
+    fn outcomes(&self) -> impl Iterator<Item = String> {
+        self.trace.iter().filter_map(|entry| self.outcome(entry))
+    }
+
     /// Says what a client gets, if an entry is the end of its request.
     fn outcome(&self, entry: &TraceEntry) -> Option<String> {
         let TraceEvent::Told { node, message: Message::Returned(returned) } = &entry.what else { return None };
@@ -320,15 +430,20 @@ impl Caption<'_> {
     }
 }
 
-fn role_change(before: &StatusSnapshot, after: &StatusSnapshot) -> Option<String> {
+/// Whether a line of data is a field with a number, such as `acks: 2`.
+fn is_counter(line: &str) -> bool {
+    line.split_once(": ").is_some_and(|(_, value)| value.parse::<u64>().is_ok())
+}
+
+fn role_change(before: &StatusSnapshot, after: &StatusSnapshot) -> Option<Change> {
     let role = after.role.name();
     match after.term.map(term_words) {
         Some(term) if after.leads && (!before.leads || before.term != after.term) => {
-            Some(format!("becomes {role} of {term}"))
+            Some(Verb::Become.with(format!("{role} of {term}")))
         }
-        Some(term) if after.term > before.term => Some(format!("enters {term}")),
-        Some(term) if after.term < before.term => Some(format!("is back in {term}")),
-        _ => (before.leads != after.leads).then(|| format!("becomes {role}")),
+        Some(term) if after.term > before.term => Some(Verb::Enter.with(term)),
+        Some(term) if after.term < before.term => Some(Verb::BeBackIn.with(term)),
+        _ => (before.leads != after.leads).then(|| Verb::Become.with(role.into())),
     }
 }
 

@@ -360,7 +360,7 @@ impl<'a> Servers<'a> {
                 }
                 None => format!("{name} now has {}", new.join(", ")),
             };
-            self.told.push((Kind::Change, text));
+            self.told.push((if matches!(cause, Cause::Timer(_)) { Kind::Tick(server) } else { Kind::Change }, text));
         }
         let gone: Vec<String> = before.data.iter().filter(is_gone).cloned().collect();
         if !gone.is_empty() {
