@@ -16,7 +16,7 @@ pub(crate) struct LabArguments {
     /// Chooses the random runs, latencies and timeouts
     #[arg(long, default_value_t = 1)]
     seed: u32,
-    /// Goes on after a test that fails, and prints all results as one line of JSON
+    /// Prints all results as one line of JSON
     #[arg(long)]
     json: bool,
 }
@@ -42,21 +42,26 @@ impl LabArguments {
         Some(lines.join("\n"))
     }
 
-    /// Stops at the first failure, because later tests build on what earlier ones check.
+    /// Prints a line for each test. Only the first failure follows in full, because later tests build on earlier ones.
     fn print_text(&self, lab: &Lab, tests: &[(usize, &Test)], store: &dyn Submission) -> ExitCode {
+        let width = tests.iter().map(|(_, test)| test.name.len()).max().unwrap_or_default();
+        let (mut passed, mut first_failure) = (0, None);
         for (stage, test) in tests {
-            let Test { name, demands, .. } = test;
             if let Some(report) = self.report(test, store) {
-                println!("FAIL  {stage}  {name}\n\n{report}\n");
-                println!("{name} fails. {demands}\nSee {}", link(lab, test));
-                println!("Edit book/exercises/tasks/{}.rs. To repeat only this test:", lab.name);
-                println!("  cargo run -p kvs-exercises {} {name} --seed {}", lab.name, self.seed);
-                return ExitCode::FAILURE;
+                println!("FAIL  {stage}  {:width$}  {}", test.name, report.lines().next().unwrap_or_default());
+                first_failure.get_or_insert((test, report));
+            } else {
+                println!("pass  {stage}  {}", test.name);
+                passed += 1;
             }
-            println!("pass  {stage}  {name}");
         }
-        println!("{0} of {0} pass, with seed {1}", tests.len(), self.seed);
-        ExitCode::SUCCESS
+        println!("{passed} of {} pass, with seed {}", tests.len(), self.seed);
+        let Some((test @ Test { name, demands, .. }, report)) = first_failure else { return ExitCode::SUCCESS };
+        println!("\nThe first failure, in {name}:\n{report}\n");
+        println!("{name} fails. {demands}\nSee {}", link(lab, test));
+        println!("Edit book/exercises/tasks/{}.rs. To repeat only this test:", lab.name);
+        println!("  cargo run -p kvs-exercises {} {name} --seed {}", lab.name, self.seed);
+        ExitCode::FAILURE
     }
 
     fn print_json(&self, lab: &Lab, tests: &[(usize, &Test)], store: &dyn Submission) -> ExitCode {

@@ -169,6 +169,10 @@ fn raft_fails_on_one_server_and_with_mistakes_of_liveness() {
         (&[RefusesAnyShorterLog], "short_new_log", "should have won"),
         (&[ReplacedLeaderHasNoTimer], "leads_again", "none serves"),
         (&[CandidateTriesOnce], "split_vote", "elects no leader"),
+        (&[AnyCandidateRestartsTimer], "timer_runs_on", "that it must refuse"),
+        (&[OldCandidateRestartsTimer], "timer_runs_on", "request of an earlier term"),
+        (&[OldLeaderRestartsTimer], "timer_runs_on", "heartbeat of an earlier term"),
+        (&[LaterTermRestartsTimer], "refused_candidate", "whose log is behind"),
         (&[NeverSendsEarlierEntries], "wrong_beginning", "still lacks"),
         (&[BroadcastsAtEachReply], "first_leader", "messages are in flight"),
         (&[IgnoresRetries], "lost_reply", "reply"),
@@ -221,11 +225,13 @@ fn the_text_of_a_lab_lists_each_test_with_its_stage_and_link() {
 }
 
 #[test]
-fn the_command_stops_at_the_first_failure_and_links_to_its_rule() {
-    let (code, report, _) = exercise(&["raft"]);
+fn the_command_tells_the_first_failure_in_full_and_the_others_in_a_line() {
+    let (code, report, _) = exercise(&["raft", "1"]);
     assert_eq!(code, 1);
     assert!(report.starts_with("FAIL  1  first_leader") && report.contains("raft.html#who-leads"), "{report}");
-    assert_eq!(report.matches("FAIL").count(), 1);
+    let (list, first) = report.split_once("0 of 7 pass").unwrap();
+    assert!(list.lines().count() == 7 && list.lines().all(|line| line.starts_with("FAIL")), "{report}");
+    assert!(first.contains("first_leader fails") && first.matches("The run:").count() == 1, "{report}");
     assert_eq!(exercise(&["raft", "7"]).0, 2);
 }
 

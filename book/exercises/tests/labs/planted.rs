@@ -21,6 +21,10 @@ pub(crate) enum Change {
     RefusesAnyShorterLog,
     ReplacedLeaderHasNoTimer,
     CandidateTriesOnce,
+    AnyCandidateRestartsTimer,
+    OldCandidateRestartsTimer,
+    OldLeaderRestartsTimer,
+    LaterTermRestartsTimer,
     NeverSendsEarlierEntries,
     BroadcastsAtEachReply,
     IgnoresRetries,
@@ -137,6 +141,15 @@ impl Process for Server {
     }
 
     fn on_message(&mut self, from: NodeId, (term, message): (u32, Message), cx: &mut Cx<'_>) {
+        let mistake = match message {
+            Message::AskVote(_) if term < self.saved.term => Some(Change::OldCandidateRestartsTimer),
+            Message::AskVote(_) => Some(Change::AnyCandidateRestartsTimer),
+            Message::Append { .. } => Some(Change::OldLeaderRestartsTimer),
+            _ => None,
+        };
+        if mistake.is_some_and(has) && self.role != ServerRole::Leader {
+            wait_for_leader(cx);
+        }
         if term < self.saved.term {
             return;
         }
@@ -178,7 +191,8 @@ impl Process for Server {
 /// Elections.
 impl Server {
     fn enter_term(&mut self, term: u32, cx: &mut Cx<'_>) {
-        if self.role == ServerRole::Leader && !has(Change::ReplacedLeaderHasNoTimer) {
+        let steps_down = self.role == ServerRole::Leader;
+        if (steps_down && !has(Change::ReplacedLeaderHasNoTimer)) || has(Change::LaterTermRestartsTimer) {
             wait_for_leader(cx);
         }
         cx.cancel_timer(Timer::Heartbeat);

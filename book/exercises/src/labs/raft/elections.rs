@@ -2,6 +2,7 @@
 
 use kvs_zoo::prelude::*;
 
+use super::steps::expect_timer_runs_on;
 use crate::labs::run::{Run, S1, S2, S3, link};
 use crate::labs::{Checked, Setup, Test, tests};
 
@@ -11,6 +12,7 @@ pub(super) const TESTS: &[Test] = tests! {
     one_vote, "the-server-in-the-middle", "A server votes for one candidate in a term (rule 2).";
     old_vote, "messages-from-the-past", "A vote counts only in its own term (rule 6).";
     split_vote, "will-it-ever-answer", "Candidates that don't win must try again, at random times.";
+    timer_runs_on, "raft-on-one-page", "A refused candidate or an old leader must not restart the election timer.";
     next_leader, "who-leads", "A leader that is cut off must be replaced, and step down when it hears of that.";
 };
 
@@ -69,6 +71,27 @@ fn split_vote(setup: &Setup<'_>) -> Checked {
     }
     run.await_leader(None)?;
     Ok(())
+}
+
+fn timer_runs_on(setup: &Setup<'_>) -> Checked {
+    for (elections, messages) in [(1, "a vote request that it must refuse"), (2, "a vote request of an earlier term")] {
+        expect_timer_runs_on(messages, || {
+            let mut run = Run::by_hand(setup)?;
+            run.time_out(S3)?;
+            for _ in 0..elections {
+                run.time_out(S1)?;
+            }
+            run.deliver(link(S1, S2))?;
+            Ok(run)
+        })?;
+    }
+    expect_timer_runs_on("a heartbeat of an earlier term", || {
+        let mut run = Run::by_hand(setup)?;
+        run.elect(S3, &[S2])?;
+        run.elect(S1, &[S2])?;
+        run.heartbeat(S3)?;
+        Ok(run)
+    })
 }
 
 fn next_leader(setup: &Setup<'_>) -> Checked {

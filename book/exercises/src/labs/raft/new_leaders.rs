@@ -1,6 +1,6 @@
 //! Stage 3: the log, while leaders change.
 
-use super::steps::HEARTBEATS_MAX;
+use super::steps::{HEARTBEATS_MAX, expect_timer_runs_on};
 use crate::labs::run::{Run, S1, S2, S3, S4, S5, get, link, put, replies};
 use crate::labs::{Checked, Setup, Test, any_minority_lost, random_partitions, tests};
 
@@ -9,6 +9,7 @@ pub(super) const TESTS: &[Test] = tests! {
     log_behind, "not-every-server-may-lead", "A candidate whose log is behind gets no vote (rule 8).";
     long_old_log, "not-every-server-may-lead", "A log that ends in an earlier term is behind, even if long (rule 9).";
     short_new_log, "not-every-server-may-lead", "A log that ends in a later term is ahead, even if short (rule 9).";
+    refused_candidate, "raft-on-one-page", "A later term alone must not restart a follower's election timer.";
     vote_stays, "the-server-in-the-middle", "Only a new term clears a vote, and no message of a leader (rule 2).";
     conflicts, "repairing-a-followers-log", "A follower drops the entries that its leader contradicts (rule 11).";
     wrong_beginning, "repairing-a-followers-log", "Leader and follower must go back to where they agree (rule 10).";
@@ -50,6 +51,16 @@ fn long_old_log(setup: &Setup<'_>) -> Checked {
 /// <https://github.com/hashicorp/raft/issues/94>
 fn short_new_log(setup: &Setup<'_>) -> Checked {
     Run::with_diverged_logs(setup)?.elect(S2, &[S1])
+}
+
+/// Otherwise a candidate that can't win holds back those that can.
+fn refused_candidate(setup: &Setup<'_>) -> Checked {
+    expect_timer_runs_on("a candidate whose log is behind", || {
+        let mut run = Run::with_leader(setup, &[S2, S3])?;
+        run.commit(S1, &[S2], put("x", "1"))?;
+        run.time_out(S3)?;
+        Ok(run)
+    })
 }
 
 /// In `one_vote`, a leader's no-op would put the voter's log ahead of the second candidate's. Here it doesn't fit.

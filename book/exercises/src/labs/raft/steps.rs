@@ -13,6 +13,31 @@ const ELECTIONS_MAX: u32 = 8;
 /// More than twice the entries of any script's log.
 pub(super) const HEARTBEATS_MAX: u32 = 24;
 
+/// Checks that the messages from S3 that a script leaves in flight don't restart the election timer of S2.
+///
+/// The judge can't see when a timer is due. So it measures that in one run, and in an equal run it delivers the
+/// messages just before that moment.
+pub(super) fn expect_timer_runs_on(messages: &str, script: impl Fn() -> Result<Run, Error>) -> Checked {
+    const STEP: Duration = Duration::from_millis(10);
+    let mut undisturbed = script()?;
+    let (term, mut timeout) = (undisturbed.term(S2)?, Duration::ZERO);
+    while undisturbed.term(S2)? == term {
+        undisturbed.expect(timeout < PATIENCE, "no progress: S2 hears from no leader, but begins no election")?;
+        undisturbed.cluster.run_for(STEP)?;
+        timeout += STEP;
+    }
+
+    let mut run = script()?;
+    let in_flight = run.count(link(S3, S2))?;
+    run.cluster.run_for(timeout.saturating_sub(2 * STEP))?;
+    for _ in 0..in_flight {
+        run.deliver_oldest(link(S3, S2))?;
+    }
+    let term = run.term(S2)?;
+    run.cluster.run_for(2 * STEP)?;
+    run.expect(run.term(S2)? > term, format!("S2 should have timed out, but {messages} has restarted its timer"))
+}
+
 impl Run {
     /// Starts a run by hand in which S1 leads, and all others have its log.
     pub(super) fn with_leader(setup: &Setup<'_>, followers: &[Name]) -> Result<Self, Error> {
