@@ -43,6 +43,8 @@ pub enum Undecided {
     },
     /// Two writes to one key wrote the same value, so it isn't clear which of them a read saw.
     Ambiguous,
+    /// No operation has succeeded with a result that can be checked. A store that is down has such a history.
+    NothingTested,
     /// The run must continue before the check can decide. The text says what it waits for.
     NotYet(&'static str),
     /// No check applies: some operations can only be judged together, and linearizability, which would imply the
@@ -66,6 +68,7 @@ impl fmt::Display for Undecided {
             Self::Ambiguous => {
                 f.write_str("one value was written twice for the same key, so it isn't clear which write a read saw")
             }
+            Self::NothingTested => f.write_str("nothing was tested"),
             Self::NotYet(why) => f.write_str(why),
             Self::Unknown => f.write_str("some operations can only be judged together"),
         }

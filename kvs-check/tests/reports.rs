@@ -139,14 +139,30 @@ fn what_cannot_be_judged_is_refused() {
 }
 
 #[test]
-fn a_verdict_says_what_was_not_tested() {
-    assert_eq!(report("[]", None), "linearizable\n  The history has no operations, so nothing was tested.");
-    for (text, headline) in [
-        ("0 :invoke :write 1\n0 :fail :write 1\n1 :invoke :read nil\n1 :info :read nil\n", "linearizable"),
-        ("{:type :fail :value [[:append 1 1]]}", "strict serializability holds"),
+fn a_history_without_a_success_is_undecided() {
+    let undecided = |why| format!("undecided (nothing was tested)\n  {why}");
+    assert_eq!(report("[]", None), undecided("The history has no operations."));
+    for text in [
+        "0 :invoke :write 1\n0 :fail :write 1\n1 :invoke :read nil\n1 :info :read nil\n",
+        "0 :invoke :add 1\n0 :info :add 1\n",
+        r#"{"process":0,"type":"invoke","f":"put","key":"x","value":"1"}"#,
+        "{:type :fail :value [[:append 1 1]]}",
+        "{:type :info :value [[:w 1 1]]}",
     ] {
-        assert_eq!(report(text, None), format!("{headline}\n  No operation succeeded, so nothing was tested."));
+        assert_eq!(report(text, None), undecided("No operation succeeded."));
     }
+    for (text, initial) in [
+        ("0 :invoke :getall nil\n0 :ok :getall {}\n", None),
+        ("0 :invoke :read nil\n0 :ok :read nil\n", CheckOptions::parse_initial("0").ok()),
+    ] {
+        let report = report_with(text, &CheckOptions { initial, ..CheckOptions::default() });
+        assert!(report.starts_with(&undecided("Only reads succeeded")), "{report}");
+    }
+    assert_eq!(report("0 :invoke :read nil\n0 :ok :read nil\n", None), "linearizable");
+}
+
+#[test]
+fn a_verdict_says_what_was_not_tested() {
     let dropped = "0 :invoke :txn [[:append 1 1]]\n0 :ok :txn [[:r 1 nil]]\n";
     assert!(report(dropped, None).contains("The call and the return in lines 1 to 2 have different writes."));
     let options = CheckOptions { initial: CheckOptions::parse_initial("0").ok(), ..CheckOptions::default() };

@@ -274,18 +274,21 @@ fn check_reports_verdicts_and_proofs() {
     let (code, told, _) = judged(&["--budget", "1", &good]);
     assert_eq!(code, Some(2));
     assert!(told.starts_with(&format!("{good}: undecided (the check took too many steps)\n  No violation")), "{told}");
+    let dead = write("dead", &write_of(1).replace(":ok", ":fail"));
+    let (code, told, _) = judged(&[&dead]);
+    assert!(code == Some(2) && told.contains("undecided (nothing was tested)"), "{told}");
     let skew = write("skew", "{:type :ok :value [[:r :x nil] [:w :y 1]]} {:type :ok :value [[:r :y nil] [:w :x 1]]}");
     for (level, expected) in [("snapshot-isolation", 0), ("serializable", 1)] {
         let (code, told, _) = judged(&["--level", level, &skew]);
         assert_eq!((code, told.contains("write skew")), (Some(expected), true), "{told}");
     }
-    let nil = write("nil", &read_of("nil"));
+    let nil = write("nil", &(read_of("nil") + &read_of("0")));
     assert_eq!(judged(&["--model", "cas-register", "--initial", "0", &nil]).0, Some(0));
     for wrong in [&["--model", "queue", &good][..], &["--initial", "(", &good], &["--fast", &good], &[], &["no-such"]] {
         let (code, _, cause) = judged(wrong);
         assert_eq!((code, cause.is_empty()), (Some(2), false), "{wrong:?}");
     }
-    for file in [good, bad, cut, nil] {
+    for file in [good, bad, cut, dead, nil] {
         std::fs::remove_file(file).expect("it is removed");
     }
 }

@@ -38,6 +38,8 @@ impl CheckOptions {
 impl ForeignHistory {
     /// Checks whether the history is linearizable. Also returns the model that was used.
     ///
+    /// By the definition, even an empty history is. To judge a store, use [`report`](Self::report).
+    ///
     /// # Errors
     ///
     /// Fails like [`report`](Self::report), and for a history of transactions.

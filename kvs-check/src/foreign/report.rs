@@ -57,6 +57,8 @@ impl From<String> for Paragraph {
 impl ForeignHistory {
     /// Judges the isolation of transactions, or else linearizability. A long search tells `watch` how far it is.
     ///
+    /// A history in which nothing has succeeded is [undecided](Undecided::NothingTested).
+    ///
     /// # Errors
     ///
     /// Fails if the history is of an unknown workload, or if the options or the model don't fit its operations.
@@ -76,20 +78,39 @@ impl ForeignHistory {
             self.linearizability_report(model, options, budget, watch)?
         };
         if report.verdict == Verdict::Holds {
+            if let Some(why) = self.why_untested(model, options) {
+                report.verdict = Verdict::Undecided(Undecided::NothingTested);
+                report.headline = undecided(Undecided::NothingTested);
+                report.paragraphs = vec![why.to_string().into()];
+            }
             report.paragraphs.extend(self.caveat(model, options).map(Paragraph::from));
         }
         Ok(report)
     }
 
+    /// Says why the history tests nothing, if that is so.
+    fn why_untested(&self, model: ModelName, options: &CheckOptions) -> Option<&'static str> {
+        let has_initial = options.initial.as_ref().is_some_and(|initial| *initial != Datum::Nil);
+        let has_keys = has_initial && self.has_keys_in_values(model, options);
+        let is_checked = |operation: &ForeignOperation| match operation.function {
+            Function::GetAll => model.is_atomic(),
+            _ => !has_initial || self.value_read(operation, has_keys) != Some(&Datum::Nil),
+        };
+        let mut succeeded = self.operations().iter().filter(|operation| operation.end == End::Done).peekable();
+        if self.operations().is_empty() {
+            Some("The history has no operations.")
+        } else if succeeded.peek().is_none() {
+            Some("No operation succeeded.")
+        } else if succeeded.any(is_checked) {
+            None
+        } else {
+            Some("Only reads succeeded, and their results can't be checked.")
+        }
+    }
+
     /// Says why "holds" means less than it seems to, if it does.
     fn caveat(&self, model: ModelName, options: &CheckOptions) -> Option<String> {
         let all = self.operations();
-        if all.is_empty() {
-            return Some("The history has no operations, so nothing was tested.".into());
-        }
-        if all.iter().all(|operation| matches!(operation.end, End::Open | End::Failed)) {
-            return Some("No operation succeeded, so nothing was tested.".into());
-        }
         if let Some(changed) = self.transactions.first_changed.and_then(|number| all.get(number as usize)) {
             let lines = changed.lines();
             return Some(format!("The call and the return in {lines} have different writes. Only returns count."));

@@ -5,7 +5,7 @@ mod forms;
 
 use kvs_check::foreign::{CheckOptions, ModelName, Reader};
 use kvs_check::transactions::IsolationLevel;
-use kvs_check::{Budget, Verdict};
+use kvs_check::{Budget, Undecided, Verdict};
 
 use self::brute_force::{End, Operation, Request, Store, Value, is_explained};
 use self::forms::{FORMS, edn, events};
@@ -122,8 +122,10 @@ fn judge(text: &str, options: &CheckOptions) -> Result<bool, String> {
     let history = reader.read(text.as_bytes()).and_then(|()| reader.finish());
     let report = history.and_then(|history| history.report(options, Budget::LIVE, &mut |_| {}));
     let report = report.map_err(|error| error.to_string())?;
-    assert!(!matches!(report.verdict, Verdict::Undecided(_)), "{report}\n{text}");
-    Ok(report.verdict == Verdict::Holds)
+    if let Verdict::Undecided(why) = report.verdict {
+        assert_eq!(why, Undecided::NothingTested, "{report}\n{text}");
+    }
+    Ok(!report.verdict.is_broken())
 }
 
 fn options(store: &Store) -> CheckOptions {
