@@ -98,6 +98,10 @@ const MATCHES_REPLIES: u8 = 1;
 const PANICS: u8 = 2;
 const BLOCKS: u8 = 3;
 const SENDS: u8 = 4;
+const ORDERS_TIMERS: u8 = 5;
+const WAKES_LATE: u8 = 6;
+const YIELDS: u8 = 7;
+const TALKS_TO_ITSELF: u8 = 8;
 
 /// Checks one property of its runtime at each request.
 struct Probe<const TEST: u8> {
@@ -128,8 +132,35 @@ impl<const TEST: u8> AsyncProcess for Probe<TEST> {
                 }
                 assert_eq!(cx.wall_clock(), wall, "a step lasts until all tasks wait");
                 sleep(Duration::from_millis(25)).await;
-                assert!((25..=36).contains(&start.elapsed().as_millis()), "{:?}", start.elapsed());
-                assert_eq!(Span::from(start.elapsed()), cx.wall_clock().since(wall));
+                assert_eq!(start.elapsed(), Duration::from_millis(25));
+                assert!((Span::from_ms(24)..=Span::from_ms(36)).contains(&cx.wall_clock().since(wall)));
+            }
+            ORDERS_TIMERS => {
+                let ms = Duration::from_millis;
+                for short in 1..8 {
+                    assert!(timeout(ms(short), sleep(ms(short + 1))).await.is_err());
+                    // The task sets its second timer only when the first has fired.
+                    let task = tokio::spawn(async move {
+                        sleep(ms(1)).await;
+                        yield_now().await;
+                        sleep(ms(short)).await;
+                    });
+                    assert!(timeout(ms(short + 2), task).await.is_ok());
+                }
+            }
+            WAKES_LATE => {
+                let start = Instant::now();
+                sleep(Duration::from_secs(5)).await;
+                assert!(start.elapsed() < Duration::from_secs(10), "overslept");
+            }
+            YIELDS => loop {
+                yield_now().await;
+            },
+            TALKS_TO_ITSELF => {
+                sleep(Duration::from_millis(3)).await;
+                let (sender, mut receiver) = tokio::sync::mpsc::channel(1);
+                tokio::spawn(async move { while sender.send(()).await.is_ok() {} });
+                while receiver.recv().await.is_some() {}
             }
             MATCHES_REPLIES => {
                 let number = cx.random_below(1_000_000);
@@ -176,6 +207,29 @@ impl<const TEST: u8> Drop for Probe<TEST> {
 fn tokio_has_the_clock_of_its_server() {
     let summary = hunt(&store::<Probe<KEEPS_TIME>>()).without_faults().runs(3).check_assertions().unwrap();
     assert!(summary.answered * 2 > summary.requests, "{summary}");
+}
+
+#[test]
+fn timers_within_one_tick_fire_in_order() {
+    let summary = hunt(&store::<Probe<ORDERS_TIMERS>>()).without_faults().runs(2).check_assertions().unwrap();
+    assert!(summary.answered * 2 > summary.requests, "{summary}");
+}
+
+#[test]
+fn no_timer_fires_during_a_pause() {
+    let mut cluster = Cluster::new(&store::<Probe<WAKES_LATE>>(), Seed(1)).unwrap();
+    cluster.client("Alice").at("S1").put("x", "1").unwrap_err();
+    cluster.pause("S1").unwrap();
+    cluster.run_for(Duration::from_secs(10)).unwrap();
+    assert_fails(cluster.resume("S1").and_then(|()| cluster.run_for(Duration::from_secs(1))), "overslept");
+}
+
+#[test]
+fn tasks_that_never_wait_fail_the_run() {
+    let mut cluster = Cluster::new(&store::<Probe<YIELDS>>(), Seed(1)).unwrap();
+    assert_fails(cluster.client("Alice").get("x"), "stops the simulated clock");
+    let mut cluster = Cluster::new(&store::<Probe<TALKS_TO_ITSELF>>(), Seed(1)).unwrap();
+    assert_fails(cluster.client("Alice").get("x"), "stops the simulated clock");
 }
 
 #[test]

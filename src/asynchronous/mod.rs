@@ -47,8 +47,10 @@ pub trait AsyncProcess<M: StateMachine = KeyValue>: Sized + Send + Sync + 'stati
     /// A struct of [`options!`](crate::options!), a [`RuleSet`](crate::RuleSet), or `()`.
     type Options: ProcessOptions;
 
-    /// How often a server without other events looks at tokio's timers, and so about how late they can fire. A longer
-    /// tick makes a search faster.
+    /// How often a server without other events looks at tokio's timers. A longer tick makes a search faster.
+    ///
+    /// Timers fire in the order of their deadlines, and on time by tokio's clock. But a call or a sync that follows a
+    /// timer begins up to one tick late, so keep the tick well below your timeouts.
     const TICK: Duration = Duration::from_millis(10);
 
     /// Starts the server and spawns its background tasks, for the first time or after a crash. Requests and calls wait

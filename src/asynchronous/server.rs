@@ -53,9 +53,13 @@ impl<P: AsyncProcess<M>, M: StateMachine> Tokio<P, M> {
         (self.process.clone(), self.context.clone())
     }
 
-    fn step(&mut self, cx: &mut Context<'_, Self, M>, task: impl Future<Output = ()> + Send + 'static) {
+    fn spawn(&mut self, cx: &mut Context<'_, Self, M>, task: impl Future<Output = ()> + Send + 'static) {
+        self.step(cx, || drop(tokio::spawn(task)));
+    }
+
+    fn step(&mut self, cx: &mut Context<'_, Self, M>, event: impl FnOnce()) {
         self.context.begin_step(cx);
-        self.runtime.step(cx.now(), task);
+        self.runtime.step(cx.now(), event);
         self.context.end_step(cx);
     }
 }
@@ -66,11 +70,11 @@ impl<P: AsyncProcess<M>, M: StateMachine> Process<M> for Tokio<P, M> {
     type Options = P::Options;
 
     fn boot(cx: &mut Context<'_, Self, M>) -> Self {
-        let runtime = SteppedRuntime::new(cx.now(), cx.random_below(u32::MAX));
+        let runtime = SteppedRuntime::new(cx.now(), cx.random_below(u32::MAX), P::TICK);
         let mut server = Self { process: Arc::default(), context: AsyncContext::new(cx), runtime };
         let (process, context) = server.handles();
         cx.set_timer(Timer::Tick, P::TICK);
-        server.step(cx, async move {
+        server.spawn(cx, async move {
             let is_first = process.set(P::boot(&context).await).is_ok();
             debug_assert!(is_first);
             // This task keeps the process until the runtime shuts down, because its `Drop` may use tokio.
@@ -81,12 +85,12 @@ impl<P: AsyncProcess<M>, M: StateMachine> Process<M> for Tokio<P, M> {
 
     fn on_request(&mut self, request: Request<M::Command>, cx: &mut Context<'_, Self, M>) {
         let (process, context) = self.handles();
-        self.step(cx, async move { process.wait().await.on_request(request, &context).await });
+        self.spawn(cx, async move { process.wait().await.on_request(request, &context).await });
     }
 
     fn on_message(&mut self, from: NodeId, message: Self::Message, cx: &mut Context<'_, Self, M>) {
         let (process, context) = self.handles();
-        self.step(cx, async move {
+        self.spawn(cx, async move {
             match message {
                 Message::Call(id, call) => {
                     let reply = process.wait().await.on_call(from, call, &context).await;
@@ -104,11 +108,11 @@ impl<P: AsyncProcess<M>, M: StateMachine> Process<M> for Tokio<P, M> {
         match timer {
             Timer::Tick => {
                 cx.set_timer(Timer::Tick, P::TICK);
-                self.step(cx, async {});
+                self.step(cx, || ());
             }
-            Timer::Synced(number) => self.step(cx, async move { context.on_synced(number) }),
+            Timer::Synced(number) => self.spawn(cx, async move { context.on_synced(number) }),
             Timer::Action(action) => {
-                self.step(cx, async move { process.wait().await.on_action(action, &context).await });
+                self.spawn(cx, async move { process.wait().await.on_action(action, &context).await });
             }
         }
     }
