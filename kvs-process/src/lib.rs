@@ -20,7 +20,6 @@
 //!   injects. [`catalog`]: the stores that have a name.
 
 #![no_std]
-#![forbid(unsafe_code)]
 // `wasm-pack test` selects this crate, too, but its tests are native.
 #![cfg(not(all(any(test, doctest), target_arch = "wasm32")))]
 

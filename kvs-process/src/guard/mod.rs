@@ -1,5 +1,13 @@
-//! Turns panics in a user's code into failures of a run, and says where that code hangs.
+//! Turns panics in a user's code into failures of a run.
+//!
+//! An endless loop or recursion can't be caught. It ends the process, with a message that names the seed, the node and
+//! the event.
 
+mod activity;
+#[cfg(unix)]
+#[expect(unsafe_code, reason = "only a signal handler can notice a stack overflow")]
+mod overflow;
+#[expect(clippy::disallowed_types, reason = "the watchdog measures real time")]
 mod watchdog;
 
 use alloc::boxed::Box;
@@ -7,16 +15,19 @@ use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};
+use core::mem;
 use std::io::{self, Write};
 use std::panic::{self, AssertUnwindSafe};
 use std::sync::Once;
 
+use self::activity::{Activity, Call};
 use crate::custom::Part;
 use crate::data::BROKEN_CONTRACT;
 use crate::process::{Event, NodeId};
 use crate::zoo::{Architecture, Guard, Names};
 
 std::thread_local! {
+    static ACTIVITY: Arc<Activity> = watchdog::register();
     /// Whether this thread is inside [`catch`].
     static IS_CATCHING: Cell<bool> = const { Cell::new(false) };
     /// The place and the message of each panic there, oldest first.
@@ -31,12 +42,49 @@ const PANIC_IN_DROP: &str = "panic in a destructor during cleanup";
 /// Calls a user's code. Returns the reason if it panics or [fails](crate::data::fail).
 ///
 /// Prints nothing, because shrinking repeats a panic hundreds of times. Other panics still reach the usual hook.
+///
+/// Ends the process if the code runs for many seconds without a step. So it must not wait for other threads.
 pub fn catch<T>(code: impl FnOnce() -> T) -> Result<T, String> {
+    ACTIVITY.with(|activity| match activity.call() {
+        Some(Call::Step | Call::Check) => catch_last(code),
+        _ => {
+            observe_seed(activity);
+            activity.during(Call::Caught, || catch_last(code))
+        }
+    })
+}
+
+/// Runs code, and ends the process with a message if that loops or recurses for ever. The message says that this has
+/// happened in `task`, such as "the test `restart`".
+///
+/// Hunts and clusters do this by themselves. It is for a test that also calls a store's code directly. The code may
+/// take any time, as long as some thread simulates a step every few seconds.
+pub fn watch<T>(task: impl Into<String>, code: impl FnOnce() -> T) -> T {
+    let task = task.into();
+    ACTIVITY.with(|activity| {
+        observe_seed(activity);
+        activity.place().tasks.push(task);
+        let result = activity.during(Call::Watched, || panic::catch_unwind(AssertUnwindSafe(code)));
+        activity.place().tasks.pop();
+        let _stale = activity.place().step.take();
+        result.unwrap_or_else(|panic| panic::resume_unwind(panic))
+    })
+}
+
+/// Shows [`SEED`] to the watchdog. If it has changed, forgets the latest step, which belongs to another run.
+fn observe_seed(activity: &Activity) {
+    if mem::replace(&mut activity.place().seed, SEED.get()) != SEED.get() {
+        let _stale = activity.place().step.take();
+    }
+}
+
+/// Returns the reason of the panic with which the code unwinds.
+fn catch_last<T>(code: impl FnOnce() -> T) -> Result<T, String> {
     let (result, mut panics) = record_panics(code);
     result.ok_or_else(|| panics.pop().unwrap_or_else(|| "panicked".into()))
 }
 
-/// Like [`catch`], but returns the first panic even if the code has caught it, as an async runtime does for its tasks.
+/// Calls a part of a step. Returns its first panic even if it has caught that, as an async runtime does for its tasks.
 pub fn catch_first<T>(code: impl FnOnce() -> T) -> Result<T, String> {
     let (result, panics) = record_panics(code);
     match panics.into_iter().next() {
@@ -85,8 +133,13 @@ fn in_run(seed: Option<u64>) -> String {
 
 /// Prints a line to standard error at once. A test holds back what `eprintln!` prints, and loses it if it never ends.
 pub fn warn(line: &str) {
+    // A thread that hangs in `eprintln!` holds the lock of standard error. A second handle needs no lock.
+    #[cfg(unix)]
+    let stderr = std::os::fd::AsFd::as_fd(&io::stderr()).try_clone_to_owned().map(std::fs::File::from);
+    #[cfg(not(unix))]
+    let stderr = io::Result::Ok(io::stderr());
     // If standard error is closed, no one can be told.
-    let _unreported = writeln!(io::stderr(), "{line}");
+    let _unreported = stderr.and_then(|mut stderr| stderr.write_all(format!("{line}\n").as_bytes()));
 }
 
 /// Gives a store a guard, so that a panic in a step fails the run.
@@ -98,6 +151,23 @@ struct CatchUnwind(Arc<Names>);
 
 impl Guard for CatchUnwind {
     fn catch(&self, step: Option<(NodeId, Event)>, code: &mut dyn FnMut()) -> Result<(), String> {
-        watchdog::watch(watchdog::Call { step, names: self.0.clone(), seed: SEED.get() }, || catch(code))
+        ACTIVITY.with(|activity| {
+            let Some(step) = step else { return activity.during(Call::Check, || catch_last(code)) };
+            let mut place = activity.place();
+            place.seed = SEED.get();
+            // A clone at each step would make all threads of a search contend for one reference count.
+            if !place.names.as_ref().is_some_and(|names| Arc::ptr_eq(names, &self.0)) {
+                place.names = Some(self.0.clone());
+            }
+            let previous = place.step.replace(step);
+            drop(place);
+            activity.during(Call::Step, || {
+                catch_last(|| {
+                    // A message's `Drop` is a user's code, too.
+                    drop(previous);
+                    code();
+                })
+            })
+        })
     }
 }

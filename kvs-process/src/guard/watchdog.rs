@@ -1,87 +1,153 @@
-//! Says where a user's code hangs. A thread can't be stopped from outside, and a debugger may be holding it, so the
-//! program goes on.
+//! A thread that says where a user's code hangs, and ends the process: one thread alone can't be stopped from outside.
 
 use alloc::string::String;
-use alloc::sync::{Arc, Weak};
+use alloc::sync::Arc;
+use alloc::vec::Vec;
 use core::time::Duration;
-use std::sync::{Mutex, MutexGuard, PoisonError};
-use std::thread;
+use std::sync::LazyLock;
+use std::sync::mpsc::{self, Receiver, Sender};
+use std::time::Instant;
+use std::{env, fs, process, thread};
 
-use super::{in_run, warn};
-use crate::process::{Event, NodeId};
-use crate::zoo::Names;
+use super::activity::{Activity, Call};
+#[cfg(unix)]
+use super::overflow;
+use super::warn;
 
-/// A call is reported after one to two times this long. Most take microseconds.
-const INTERVAL: Duration = Duration::from_secs(3);
+/// The environment variable with the number of seconds that a call may take. 0 lifts all limits.
+const LIMIT_VARIABLE: &str = "KVS_HANG_SECONDS";
+/// Most calls take microseconds, so this is enough even on a very busy machine.
+const DEFAULT_LIMIT: Duration = Duration::from_secs(10);
 
-std::thread_local! {
-    static WATCHED: Arc<Mutex<Watched>> = start();
+/// A loop that allocates could fill the memory before its time is up. So a call also hangs if it takes [`SLOW`], and
+/// the process grows by this many bytes meanwhile.
+const GROWTH_MAX: u64 = 2 << 30;
+const SLOW: Duration = Duration::from_secs(1);
+
+/// How long the watchdog sleeps between two rounds.
+const INTERVAL: Duration = Duration::from_millis(100);
+/// If a sleep takes this long, the whole process has stood still: in a debugger, or on an overloaded machine.
+const OVERSLEPT: Duration = Duration::from_millis(500);
+/// How long the watchdog waits for a report to be printed.
+const REPORT_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Has the calling thread watched until it drops the result.
+pub(super) fn register() -> Arc<Activity> {
+    static WATCHDOG: LazyLock<Sender<Arc<Activity>>> = LazyLock::new(|| {
+        let (sender, receiver) = mpsc::channel();
+        let _detached = thread::Builder::new().name("watchdog".into()).spawn(move || patrol(&receiver));
+        sender
+    });
+    let activity = Arc::<Activity>::default();
+    // The thread of a test has that test's name, which the harness won't get to print.
+    if let Some(name) = thread::current().name().filter(|name| *name != "main") {
+        activity.place().tasks.push(format!("the thread `{name}`"));
+    }
+    // WebAssembly has no threads, and this keeps the watchdog's code out of the page.
+    if cfg!(not(target_family = "wasm")) && WATCHDOG.send(activity.clone()).is_ok() {
+        #[cfg(unix)]
+        overflow::register(&activity);
+    }
+    activity
 }
 
-/// A call of a user's code.
-pub(super) struct Call {
-    /// The node and its event. None in a check of invariants.
-    pub(super) step: Option<(NodeId, Event)>,
-    pub(super) names: Arc<Names>,
-    pub(super) seed: Option<u64>,
-}
-
-#[derive(Default)]
-struct Watched {
-    call: Option<Call>,
-    /// Whether the watchdog has seen this call before.
-    is_seen: bool,
-}
-
-/// Runs code that doesn't unwind, and warns once if it doesn't return.
-pub(super) fn watch<T>(call: Call, code: impl FnOnce() -> T) -> T {
-    WATCHED.with(|watched| {
-        *lock(watched) = Watched { call: Some(call), is_seen: false };
-        let result = code();
-        lock(watched).call = None;
-        result
-    })
-}
-
-/// Starts the watchdog of this thread. It ends soon after the thread.
-fn start() -> Arc<Mutex<Watched>> {
-    let watched = Arc::default();
-    let weak = Arc::downgrade(&watched);
-    // On a platform without threads, only the warning is lost.
-    let _detached = thread::Builder::new().name("watchdog".into()).spawn(move || patrol(&weak));
-    watched
-}
-
-fn patrol(watched: &Weak<Mutex<Watched>>) {
+fn patrol(new_threads: &Receiver<Arc<Activity>>) {
+    let limit = limit();
+    let mut threads: Vec<WatchedThread> = Vec::new();
     loop {
+        let start = Instant::now();
         thread::sleep(INTERVAL);
-        let Some(watched) = watched.upgrade() else { return };
-        let mut watched = lock(&watched);
-        if watched.is_seen
-            && let Some(call) = watched.call.take()
-        {
-            let (place, run) = (call.place(), in_run(call.seed));
-            warn(&format!("{place} has not returned for {INTERVAL:?}{run}. Does it loop for ever?"));
+        let passed = if start.elapsed() < OVERSLEPT { INTERVAL } else { Duration::ZERO };
+        threads.retain(|thread| Arc::strong_count(&thread.activity) > 1);
+        threads.extend(new_threads.try_iter().map(WatchedThread::new));
+
+        #[cfg(unix)]
+        for WatchedThread { activity, .. } in &threads {
+            overflow::if_overflowed(activity, || {
+                report(activity, "has overflowed its stack".into(), "Look for an endless recursion.".into());
+            });
         }
-        watched.is_seen = true;
+
+        let Some(limit) = limit else { continue };
+        let is_any_working = threads.iter().any(WatchedThread::is_working);
+        for thread in &mut threads {
+            if let Some(problem) = thread.inspect(passed, limit, is_any_working) {
+                let advice = format!("Look for an endless loop or a deadlock. {LIMIT_VARIABLE}=0 lifts the limit.");
+                report(&thread.activity, problem, advice);
+                process::exit(1);
+            }
+        }
     }
 }
 
-fn lock(watched: &Mutex<Watched>) -> MutexGuard<'_, Watched> {
-    watched.lock().unwrap_or_else(PoisonError::into_inner)
+fn limit() -> Option<Duration> {
+    let Ok(text) = env::var(LIMIT_VARIABLE) else { return Some(DEFAULT_LIMIT) };
+    let Some(limit) = text.parse().ok().and_then(|seconds| Duration::try_from_secs_f64(seconds).ok()) else {
+        warn(&format!("{LIMIT_VARIABLE} must be a number, not `{text}`. The limit stays at {DEFAULT_LIMIT:?}."));
+        return Some(DEFAULT_LIMIT);
+    };
+    (!limit.is_zero()).then_some(limit)
 }
 
-impl Call {
-    fn place(&self) -> String {
-        let Some((node, event)) = &self.step else { return "The check of an invariant or a status".into() };
-        let action = match event {
-            Event::Boot => "boots".into(),
-            Event::Timer(timer) => format!("handles its timer `{}`", timer.name()),
-            Event::Receive { from, message } => match message.as_request() {
-                Some(request) => format!("handles the request `{}`", request.op),
-                None => format!("handles `{}` from {}", message.kind(), self.names.name(*from)),
-            },
-        };
-        format!("The step in which {} {action}", self.names.name(*node))
+/// A thread, as the watchdog last saw it.
+struct WatchedThread {
+    activity: Arc<Activity>,
+    progress: usize,
+    stuck_for: Duration,
+    /// The size of the process when the thread got stuck.
+    bytes_before: Option<u64>,
+}
+
+impl WatchedThread {
+    fn new(activity: Arc<Activity>) -> Self {
+        Self { progress: activity.progress(), activity, stuck_for: Duration::ZERO, bytes_before: None }
     }
+
+    fn has_moved(&self) -> bool {
+        self.activity.progress() != self.progress
+    }
+
+    /// Whether another thread may be waiting for this one.
+    fn is_working(&self) -> bool {
+        self.has_moved() || self.activity.call().is_some_and(|call| call != Call::Watched)
+    }
+
+    /// Returns the problem if the thread hangs.
+    fn inspect(&mut self, passed: Duration, limit: Duration, is_any_working: bool) -> Option<String> {
+        if self.has_moved() || self.activity.call().is_none_or(|call| call == Call::Watched && is_any_working) {
+            *self = Self::new(self.activity.clone());
+            return None;
+        }
+        self.stuck_for += passed;
+        if self.stuck_for >= limit {
+            return Some(format!("has not returned for {limit:?}"));
+        }
+        let bytes = resident_bytes()?;
+        let growth = bytes.saturating_sub(*self.bytes_before.get_or_insert(bytes));
+        (self.stuck_for >= SLOW && growth >= GROWTH_MAX).then(|| format!("has allocated {} GiB", growth >> 30))
+    }
+}
+
+/// Returns the memory that the process uses. None on other systems than Linux.
+fn resident_bytes() -> Option<u64> {
+    let status = fs::read_to_string("/proc/self/status").ok()?;
+    let kibibytes = status.lines().find_map(|line| line.strip_prefix("VmRSS:")?.strip_suffix("kB"))?;
+    Some(kibibytes.trim().parse::<u64>().ok()? << 10)
+}
+
+/// Prints where a thread is, if it is in a call.
+fn report(activity: &Arc<Activity>, problem: String, advice: String) {
+    let Some(call) = activity.call() else { return };
+    let (activity, (printing, printed)) = (activity.clone(), mpsc::channel::<()>());
+    // The code that names the event may be the very code that hangs. So it gets a thread, and a later line.
+    let _detached = thread::Builder::new().spawn(move || {
+        let place = activity.place().clone();
+        warn(&place.describe(call, &problem));
+        if let Some(event) = place.describe_event() {
+            warn(&event);
+        }
+        warn(&advice);
+        drop(printing);
+    });
+    let _done_or_stuck = printed.recv_timeout(REPORT_TIMEOUT);
 }
