@@ -2,6 +2,7 @@
 #![cfg(not(target_arch = "wasm32"))]
 #![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "tests may panic")]
 
+#[cfg(unix)]
 mod aborts;
 mod composition;
 mod consensus;
@@ -10,6 +11,7 @@ mod examples;
 mod first_test;
 mod libraries;
 mod liveness;
+mod lints;
 mod machines;
 mod modules;
 mod nothing_tested;
