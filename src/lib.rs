@@ -110,6 +110,16 @@
 //! # Ok::<(), Error>(())
 //! ```
 //!
+//! # Keep the real clock out
+//!
+//! A simulated minute takes milliseconds. So a lease that reads `std::time::Instant` never expires, and a hunt passes
+//! without testing it. The simulator can't notice that, but Clippy can. Save this as `clippy.toml` beside the
+//! `Cargo.toml` of your store, and run `cargo clippy --all-targets -- -D warnings`:
+//!
+//! ```toml
+#![doc = include_str!("../examples/lints/clippy.toml")]
+//! ```
+//!
 //! # Further
 //!
 //! The repository's folder `examples` has a program for each store and each kind of part: `cargo run --example local`.
@@ -147,6 +157,7 @@ pub use kvs_core::catalog;
 pub use kvs_core::command::KVStoreError;
 pub use kvs_core::crdt::Replica;
 pub use kvs_core::fault::Fault;
+pub use kvs_core::guard::watch;
 pub use kvs_core::lattice::{Dot, Merge, ReplicaId, VectorClock};
 pub use kvs_core::process::NodeId;
 pub use kvs_core::version::{Version, Versioned};

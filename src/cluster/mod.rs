@@ -20,6 +20,7 @@ use kvs_sim::{Input, Links, Recording, Runner};
 pub use self::client::Client;
 pub use self::messages::Messages;
 use crate::blueprint::Blueprint;
+use crate::guard::watch;
 use crate::smr::{Metrics, Notice};
 use crate::{Backend, Error, Failure, Guarantee, KVSServer, KVStoreSMR, NodeId, Routing, Seed, ServerStatus};
 
@@ -71,9 +72,10 @@ impl<V> Cluster<V> {
         let blueprint = store.blueprint();
         let store = blueprint.architecture(CLIENTS_MAX)?;
         let (mut checks, names) = (RunCheck::for_invariants(&store), Names::new(&store));
-        let (runner, notices) = (Runner::new(Recording::new(store, seed.0), &mut checks), Notices::default());
+        let runner = watched(seed.0, || Runner::new(Recording::new(store, seed.0), &mut checks));
+        let notices = Notices::default();
         let mut cluster = Self { blueprint, runner, checks, names, clients: Vec::new(), notices, values: PhantomData };
-        cluster.check_step()?;
+        watched(seed.0, || cluster.check_step())?;
         Ok(cluster)
     }
 
@@ -121,7 +123,7 @@ impl<V> Cluster<V> {
     /// Returns the server that leads according to its [status](crate::Process::status). If several do, it is the one
     /// with the highest term.
     pub fn leader(&self) -> Option<String> {
-        let status = |server| self.runner.world().node(server).status();
+        let status = |server| self.status_of(server);
         let leaders = self.runner.architecture().server_ids().filter(|server| status(*server).leads);
         Some(self.names.name(leaders.max_by_key(|server| status(*server).term)?).into())
     }
@@ -132,7 +134,7 @@ impl<V> Cluster<V> {
     ///
     /// Returns [`Error::Invalid`] if there is no such server.
     pub fn status(&self, server: &str) -> Result<ServerStatus<'_>, Error> {
-        Ok(self.runner.world().node(self.server(server)?).status())
+        Ok(self.status_of(self.server(server)?))
     }
 
     /// Fires a server's running timer of this [kind](crate::Process::describe_timer) now, or takes such an
@@ -244,6 +246,10 @@ impl<V> Cluster<V> {
     /// - [`Error::Invalid`] says that the guarantee doesn't apply to the store or can't be decided, or that no request
     ///   was answered.
     pub fn check(&self, guarantee: Guarantee) -> Result<(), Error> {
+        watched(self.seed(), || self.check_replay(guarantee))
+    }
+
+    fn check_replay(&self, guarantee: Guarantee) -> Result<(), Error> {
         let search = Search::new(self.runner.architecture().clone(), Target::Goal(guarantee), &["clients"]);
         search.start().map_err(Error::Invalid)?;
         let mut checks = RunCheck::of(Target::Goal(guarantee), self.runner.architecture(), false);
@@ -270,7 +276,7 @@ impl<V> Cluster<V> {
 
     /// Returns an [`Error::Failed`] that tells the run so far, for a check of your own that has failed.
     pub fn fail(&self, reason: impl Into<String>) -> Error {
-        self.failure(Violation::of_invariant("expectation", reason.into()))
+        watched(self.seed(), || self.failure(Violation::of_invariant("expectation", reason.into())))
     }
 
     /// Returns the simulated time since the start.
@@ -290,7 +296,7 @@ impl<V> Cluster<V> {
     ///
     /// Returns [`Error::Invalid`] if there is no such server.
     pub fn contents(&self, server: &str) -> Result<Vec<String>, Error> {
-        Ok(contents(self.runner.world(), self.server(server)?))
+        watched(self.seed(), || Ok(contents(self.runner.world(), self.server(server)?)))
     }
 
     pub(crate) fn server(&self, name: &str) -> Result<NodeId, Error> {
@@ -306,6 +312,11 @@ impl<V> Cluster<V> {
     pub(crate) fn call(&mut self, client: NodeId, call: Call) -> Result<Answer, Error> {
         let index = self.runner.history().operations().len();
         self.act(Input::Call { client, call: call.into() })?;
+        watched(self.seed(), || self.run_until_answer(index))
+    }
+
+    /// Runs until the operation with this index in the history has ended.
+    fn run_until_answer(&mut self, index: usize) -> Result<Answer, Error> {
         loop {
             let ended = self.runner.history().operations().get(index).and_then(|it| it.ended.as_ref());
             match ended.map(|ended| ended.outcome.clone()) {
@@ -327,17 +338,29 @@ impl<V> Cluster<V> {
     }
 
     pub(crate) fn act(&mut self, input: Input) -> Result<(), Error> {
-        self.runner.act(input, &mut (&mut self.checks, &mut self.notices)).map_err(Error::invalid)?;
-        self.check_step()
+        watched(self.seed(), || {
+            self.runner.act(input, &mut (&mut self.checks, &mut self.notices)).map_err(Error::invalid)?;
+            self.check_step()
+        })
     }
 
     fn run_until(&mut self, time: Time) -> Result<(), Error> {
-        while self.runner.has_step_by(time) {
-            self.runner.step(&mut (&mut self.checks, &mut self.notices));
-            self.check_step()?;
-        }
-        self.runner.advance_to(time, &mut ());
-        Ok(())
+        watched(self.seed(), || {
+            while self.runner.has_step_by(time) {
+                self.runner.step(&mut (&mut self.checks, &mut self.notices));
+                self.check_step()?;
+            }
+            self.runner.advance_to(time, &mut ());
+            Ok(())
+        })
+    }
+
+    fn seed(&self) -> u64 {
+        self.runner.recording().seed
+    }
+
+    fn status_of(&self, server: NodeId) -> ServerStatus<'_> {
+        watched(self.seed(), || self.runner.world().node(server).status())
     }
 
     fn check_step(&mut self) -> Result<(), Error> {
@@ -393,4 +416,9 @@ impl Observer for Notices {
             self.0.push((node, noticed.notice.clone()));
         }
     }
+}
+
+/// Runs code that may call a user's, and names the cluster if that hangs.
+fn watched<T>(seed: u64, code: impl FnOnce() -> T) -> T {
+    watch(format!("the cluster with seed {seed}"), code)
 }

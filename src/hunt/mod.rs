@@ -11,7 +11,7 @@ use kvs_sim::explore::Target;
 use kvs_sim::search::{CLIENTS, Limits, Progress, Search, Verdict};
 
 use crate::blueprint::Blueprint;
-use crate::guard::warn;
+use crate::guard::{warn, watch};
 use crate::{Backend, Error, Failure, Guarantee, KVSServer, Routing, Seed, Summary};
 
 /// After shrinking for this long, a hunt tells the reason for the wait.
@@ -69,7 +69,7 @@ pub fn hunt<V, S: Backend<V>, R: Routing>(store: &KVSServer<V, S, R>) -> Hunt {
 /// | `KVS_HUNT_RUNS` | `10000` | [`runs`](Self::runs) and [`time`](Self::time) |
 /// | `KVS_HUNT_TIME` | `10min`, for each hunt | likewise |
 /// | `KVS_HUNT_SEED` | `$RANDOM` | [`seed`](Self::seed) |
-/// | `KVS_HUNT_THREADS` | `1` | [`threads`](Self::threads) |
+/// | `KVS_HUNT_THREADS` | `1` | the default of [`threads`](Self::threads) |
 #[derive(Clone, Debug)]
 #[must_use = "`check` starts the search"]
 pub struct Hunt {
@@ -221,14 +221,20 @@ impl Hunt {
 
     fn run(&self, target: Target) -> Result<Summary, Error> {
         let search = self.search(target)?;
+        watch("a hunt", || self.search_or_replay(&search))
+    }
+
+    fn search_or_replay(&self, search: &Search) -> Result<Summary, Error> {
         let Some(saved) = &self.saved else {
-            return self.verdict(&search, Limits::from_environment().map_err(Error::Invalid)?.or(self.limits));
+            let limits = Limits::from_environment().map_err(Error::Invalid)?.or(self.limits);
+            // Code that asks for one thread may not work on several.
+            return self.verdict(search, Limits { threads: self.limits.threads.or(limits.threads), ..limits });
         };
         search.start().map_err(Error::Invalid)?;
-        let summary = replay::check(saved, &search, &self.store)?;
+        let summary = replay::check(saved, search, &self.store)?;
         if !summary.guarantees.is_empty() && summary.answered == 0 {
             // A correct store may have to stay silent under these faults. Random runs show whether it always is.
-            self.verdict(&search, Limits { runs: Some(20), ..self.limits })?;
+            self.verdict(search, Limits { runs: Some(20), ..self.limits })?;
         }
         Ok(summary)
     }

@@ -2,7 +2,7 @@
 
 use kvs_zoo::prelude::*;
 
-use crate::support::{Verdict, code, submit};
+use crate::support::{Verdict, code, hunt_in_code, submit};
 
 /// A vector clock: one count for each server.
 pub type Clock = [u32; 3];
@@ -118,6 +118,6 @@ impl Server {
 pub fn judge(stamp: Stamp, receive: Receive) -> Verdict {
     submit((stamp, receive));
     let store = KVSServer::<Chat, _, _>::new(Servers::<Server, _>::new(), RoundRobin);
-    hunt(&store).runs(100).without(Fault::Crash).check_assertions()?;
+    hunt_in_code(&store).runs(100).without(Fault::Crash).check_assertions()?;
     Ok(())
 }

@@ -2,7 +2,7 @@
 
 use kvs_zoo::prelude::*;
 
-use crate::support::{Verdict, code, submit};
+use crate::support::{Verdict, code, hunt_in_code, submit};
 
 /// Handles the leader's write with this number. Returns up to which number the follower has all writes.
 pub type OnWrite = fn(&mut Follower, usize, KVSOperation) -> usize;
@@ -108,6 +108,6 @@ impl Server {
 pub fn judge(on_write: OnWrite) -> Verdict {
     submit(on_write);
     let store = KVSServer::<KeyValue, _, _>::new(Servers::<Server>::new(), Sticky);
-    hunt(&store).runs(100).without(Fault::Crash).check(Guarantee::Convergence)?;
+    hunt_in_code(&store).runs(100).without(Fault::Crash).check(Guarantee::Convergence)?;
     Ok(())
 }

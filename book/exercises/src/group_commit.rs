@@ -2,7 +2,7 @@
 
 use kvs_zoo::prelude::*;
 
-use crate::support::{Verdict, code, submit};
+use crate::support::{Verdict, code, hunt_in_code, submit};
 
 /// The server's way to its disk and its clients.
 pub type Cx<'a> = Context<'a, Server>;
@@ -71,7 +71,7 @@ pub fn judge(on_request: OnRequest, on_tick: OnTick) -> Verdict {
     submit((on_request, on_tick));
     let store = KVSServer::<KeyValue, _, _>::new(Servers::<Server>::new().surviving(Survives::TransientFaults), Sticky)
         .replicas(1);
-    hunt(&store).without_varied_options().runs(300).check(Guarantee::Linearizability)?;
+    hunt_in_code(&store).without_varied_options().runs(300).check(Guarantee::Linearizability)?;
     let slow = store.option("sync-latency", "5s");
     check_request_during_save(&slow, |bob| matches!(bob.get("x"), Ok(Some(_))))?;
     // A hunt never writes a value twice.

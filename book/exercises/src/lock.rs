@@ -2,7 +2,7 @@
 
 use kvs_zoo::prelude::*;
 
-use crate::support::{Verdict, code, submit};
+use crate::support::{Verdict, code, hunt_in_code, submit};
 
 /// Handles a request for the lock at this time. Returns the token if it is granted.
 pub type Acquire = fn(&mut Lock, u32) -> Option<u32>;
@@ -119,6 +119,6 @@ impl Service {
 pub fn judge(acquire: Acquire, renew: Renew, release: Release) -> Verdict {
     submit((acquire, renew, release));
     let store = KVSServer::<Service, _, _>::new(Raft, Leader).replicas(1);
-    hunt(&store).runs(40).requests(40).without_faults().check_invariants()?;
+    hunt_in_code(&store).runs(40).requests(40).without_faults().check_invariants()?;
     Ok(())
 }

@@ -7,6 +7,7 @@ use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
 use kvs_exercises::{Exercise, Verdict, exercises, labs};
+use kvs_zoo::watch;
 
 use crate::lab_command::LabArguments;
 
@@ -72,7 +73,7 @@ fn judge_exercise(name: Option<String>) -> ExitCode {
 }
 
 fn report(&(name, judge): &Exercise) -> ExitCode {
-    match verdict(judge) {
+    match verdict(name, judge) {
         Ok(()) => {
             println!("{name} passes. Compare your code with book/exercises/solutions/{name}.rs.");
             ExitCode::SUCCESS
@@ -87,7 +88,7 @@ fn report(&(name, judge): &Exercise) -> ExitCode {
 fn list(all: &[Exercise]) -> ExitCode {
     let mut passed = 0;
     for &(name, judge) in all {
-        match verdict(judge) {
+        match verdict(name, judge) {
             Ok(()) => {
                 println!("pass  {name}");
                 passed += 1;
@@ -100,8 +101,9 @@ fn list(all: &[Exercise]) -> ExitCode {
 }
 
 /// The simulator catches the panics of servers, but some judges also call the code directly.
-fn verdict(judge: fn() -> Verdict) -> Result<(), String> {
-    let verdict = catch_unwind(judge).map_err(|_| "your code has panicked")?;
+fn verdict(name: &str, judge: fn() -> Verdict) -> Result<(), String> {
+    let verdict = watch(format!("the exercise `{name}`"), || catch_unwind(judge));
+    let verdict = verdict.map_err(|_| "your code has panicked")?;
     verdict.map_err(|report| without_judges_line(report.to_string()))
 }
 

@@ -25,6 +25,11 @@ pub(crate) fn code<T: Copy + 'static>() -> T {
     CODE.with_borrow(|functions| *functions.downcast_ref().expect("the judge has submitted functions of this type"))
 }
 
+/// Prepares a hunt in servers that call [`code`], which only this thread has.
+pub(crate) fn hunt_in_code<V, S: Backend<V>, R: Routing>(store: &KVSServer<V, S, R>) -> Hunt {
+    hunt(store).threads(1)
+}
+
 /// Returns the reply to a request that must get one in this situation.
 pub(crate) fn answered<T>(situation: &str, reply: Result<T, Error>) -> Result<T, String> {
     reply.map_err(|error| match error {

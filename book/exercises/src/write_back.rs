@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use kvs_zoo::prelude::*;
 
-use crate::support::{Verdict, answered, code, submit};
+use crate::support::{Verdict, answered, code, hunt_in_code, submit};
 
 /// Handles a replica's answer to a read.
 pub type OnAnswer = fn(&mut Read, NodeId, Answer) -> Next;
@@ -177,7 +177,7 @@ pub fn judge(on_answer: OnAnswer) -> Verdict {
     submit(on_answer);
     let servers = Servers::<Server>::new().with_invariant(Server::invariant).surviving(Survives::AnyMinority);
     let store = KVSServer::<KeyValue, _, _>::new(servers, RoundRobin);
-    hunt(&store).runs(100).without(Fault::Crash).check(Guarantee::Linearizability)?;
+    hunt_in_code(&store).runs(100).without(Fault::Crash).check(Guarantee::Linearizability)?;
 
     // The read must ask a replica that has missed the write.
     for [lagging, lost, other] in [["S1", "S2", "S3"], ["S2", "S3", "S1"], ["S3", "S1", "S2"]] {

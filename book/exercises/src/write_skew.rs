@@ -2,7 +2,7 @@
 
 use kvs_zoo::prelude::*;
 
-use crate::support::{Verdict, code, submit};
+use crate::support::{Verdict, code, hunt_in_code, submit};
 
 /// Signs this doctor off, if another one is on call.
 pub type GoHome = fn(&mut Transaction, &str);
@@ -117,7 +117,7 @@ impl Hospital {
 pub fn judge(go_home: GoHome) -> Verdict {
     submit(go_home);
     let store = KVSServer::<Hospital, _, _>::new(Raft, Leader).replicas(1);
-    hunt(&store).runs(40).requests(40).without_faults().check_invariants()?;
+    hunt_in_code(&store).runs(40).requests(40).without_faults().check_invariants()?;
     let steps = DOCTORS.map(|doctor| Step::GoHome(doctor.into()));
     check_each_order(&Hospital::default(), &[], &steps)
 }

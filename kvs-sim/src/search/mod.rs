@@ -12,6 +12,7 @@ mod determinism;
 mod driver;
 mod summary;
 #[cfg(feature = "std")]
+#[expect(clippy::disallowed_types, reason = "a limit of real time decides only how many runs there are")]
 mod threads;
 
 use alloc::boxed::Box;

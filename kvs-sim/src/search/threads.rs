@@ -100,8 +100,10 @@ impl Search {
         let threads = limits.threads.or_else(|| thread::available_parallelism().ok()).map_or(1, NonZeroUsize::get);
         thread::scope(|scope| {
             for _ in 1..threads.min(self.runs as usize) {
+                // The message about a hang names its thread, and a test's thread has the name of the test.
+                let builder = thread::Builder::new().name(thread::current().name().unwrap_or("search").into());
                 // If the system has no more threads, those that it has do the work.
-                if thread::Builder::new().stack_size(STACK_BYTES).spawn_scoped(scope, || work(&mut |_| {})).is_err() {
+                if builder.stack_size(STACK_BYTES).spawn_scoped(scope, || work(&mut |_| {})).is_err() {
                     break;
                 }
             }

@@ -49,7 +49,8 @@ impl Test {
     pub fn judge(&self, store: &dyn Submission, seed: u32) -> Result<(), Error> {
         let setup = Setup { store, seed: Seed(u64::from(seed) * RUNS_PER_SEED), options: Vec::new() };
         // The simulator catches the panics of steps, but scripts also call `status`.
-        let checked = catch_unwind(AssertUnwindSafe(|| (self.run)(&setup)));
+        let task = format!("the test `{}` with `--seed {seed}`", self.name);
+        let checked = kvs_zoo::watch(task, || catch_unwind(AssertUnwindSafe(|| (self.run)(&setup))));
         checked.unwrap_or_else(|_| Err(Error::Invalid("your code has panicked".into())))
     }
 }
