@@ -7,6 +7,7 @@ use kvs_process::client::PacketLossWrapper;
 use kvs_process::command::KVStoreError;
 use kvs_process::component::versioned::{Insert, Rule, VersionedOptions};
 use kvs_process::custom::Part;
+use kvs_process::key::Sender;
 use kvs_process::message::{ClerkMessage, Message};
 use kvs_process::op::{KVSOperation, KVSResponse};
 use kvs_process::process::{Context, Inspect, Label, Mark, NodeId, Process};
@@ -36,8 +37,8 @@ pub struct VersionedServer {
     #[serde(skip)]
     options: VersionedOptions,
     store: KeyValueServer,
-    /// The newest request received from each client: session, sequence number, attempt.
-    heard: SortedMap<NodeId, (u32, u32, u32)>,
+    /// The newest request received from each sender: session, sequence number, attempt.
+    heard: SortedMap<Sender, (u32, u32, u32)>,
     /// The puts whose versions have been checked and whose values are not stored yet, oldest first.
     checked: VecDeque<(NodeId, Arc<Request>)>,
 }
@@ -96,12 +97,13 @@ impl Process for VersionedServer {
 impl VersionedServer {
     /// Handles a request from a clerk.
     fn serve(&mut self, from: NodeId, request: &Arc<Request>, attempt: u32, cx: &mut Context<'_, Self>) {
+        let sender = request.id.client.sender();
         let heard = (request.id.client.session, request.id.sequence, attempt);
-        if cx.rule(Rule::DropCopies, self.heard.get(&from).is_some_and(|newest| heard <= *newest)) {
+        if cx.rule(Rule::DropCopies, self.heard.get(&sender).is_some_and(|newest| heard <= *newest)) {
             cx.mark(COPY_DROPPED, u64::from(request.id.sequence));
             return;
         }
-        self.heard.insert(from, heard);
+        self.heard.insert(sender, heard);
         let result = match &request.op {
             KVSOperation::PutIf(key, _, version) if self.options.insert == Insert::AfterCheck => {
                 let Some(refused) = self.store.check(cx.disk(), key, *version) else {
