@@ -24,6 +24,6 @@ fn main() -> Result<(), Error> {
     println!("A2 restarts from its journal. Alice reads {:?}.", cluster.client("Alice").get("alpha")?);
 
     cluster.check(Guarantee::Linearizability)?;
-    println!("This run is linearizable. Random ones: {}.", hunt(&store).runs(20).check(Guarantee::Linearizability)?);
+    println!("This run is linearizable. Random ones: {}", hunt(&store).runs(20).check(Guarantee::Linearizability)?);
     Ok(())
 }

@@ -67,7 +67,7 @@ fn main() -> Result<(), Error> {
     cluster.settle()?;
     let cart = cluster.client("Alice").value("cart")?.unwrap_or_default();
     println!("Alice removes milk while Bob adds it again. The addition wins: {:?}.", cart.items());
-    println!("The right merge: {}.", hunt(&store).runs(20).check(Guarantee::Convergence)?);
+    println!("The right merge: {}", hunt(&store).runs(20).check(Guarantee::Convergence)?);
 
     let wrong = KVSServer::<Cart<true>, _, _>::new(Gossip::default(), Sticky);
     if let Err(error) = hunt(&wrong).check(Guarantee::Convergence) {

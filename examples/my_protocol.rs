@@ -79,7 +79,7 @@ fn main() -> Result<(), Error> {
     }
 
     let fixed = KVSServer::<KeyValue, _, _>::new(Servers::<Server<true>>::new(), RoundRobin).replicas(2);
-    println!("Fixed: {}.", hunt(&fixed).check(Guarantee::Linearizability)?);
+    println!("Fixed: {}", hunt(&fixed).check(Guarantee::Linearizability)?);
     Ok(())
 }
 // ANCHOR_END: hunt

@@ -79,7 +79,7 @@ fn run_on(name: &str, protocol: impl Backend<Bank>) -> Result<(), Error> {
     let first = cluster.client("Alice").call(Command::Transfer { from: 0, to: 1, amount: 60 })?;
     let second = cluster.client("Bob").call(Command::Transfer { from: 0, to: 2, amount: 60 })?;
     println!("{name}: two transfers of 60 from an account with 100 return {first:?} and {second:?}.");
-    println!("  With faults: {}.", hunt(&store).runs(20).check(Guarantee::Linearizability)?);
+    println!("  With faults: {}", hunt(&store).runs(20).check(Guarantee::Linearizability)?);
     Ok(())
 }
 // ANCHOR_END: run

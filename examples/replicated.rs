@@ -22,7 +22,7 @@ fn main() -> Result<(), Error> {
     show("Carol reads both. Her write comes after them, and replaces them:", &cluster)?;
 
     let summary = hunt(&store).runs(50).without(Fault::Crash).check(Guarantee::CausalConsistency)?;
-    println!("Causal consistency: {summary}.");
+    println!("Causal consistency: {summary}");
     Ok(())
 }
 

@@ -30,6 +30,6 @@ fn main() -> Result<(), Error> {
     println!("One replica of each shard crashes. Carol still reads {:?}.", photo.flatten());
 
     let summary = hunt(&store).runs(50).without(Fault::Crash).check(Guarantee::CausalConsistency)?;
-    println!("Causal consistency: {summary}.");
+    println!("Causal consistency: {summary}");
     Ok(())
 }

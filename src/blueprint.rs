@@ -29,7 +29,9 @@ impl Blueprint {
         // Reports name a built-in store that would prevent a failure.
         catalog::default_to_built_in();
         let composed = self.with_options(clients)?;
-        let mut store = catalog::identify(&composed).unwrap_or(composed);
+        // A program may have added stores to its catalog, which the usual page and `kvs` don't know.
+        let is_built_in = |known: &Architecture| catalog::built_in().iter().any(|store| store.name == known.name());
+        let mut store = catalog::identify(&composed).filter(is_built_in).unwrap_or(composed);
         protect(&mut store);
         Ok(store)
     }

@@ -47,7 +47,7 @@ fn a_users_store_is_listed_simulated_and_searched() {
 fn a_panic_of_a_users_store_is_a_finding_with_a_seed_and_a_schedule() {
     let (picky, folder) = (my_kvs().with_file_name("picky"), tempfile::tempdir().unwrap());
     let found = run(&picky, "hunt picky", 1);
-    assert!(found.contains("this server has crashed before") && found.contains("with seed"), "{found}");
+    assert!(found.contains("this server has crashed before") && found.contains("from seed"), "{found}");
     let file = folder.path().join("found.kvs");
     std::fs::write(&file, Command::new(&picky).args(["hunt", "picky"]).output().unwrap().stdout).unwrap();
     run(&picky, &format!("run {}", file.display()), 0);

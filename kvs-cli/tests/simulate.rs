@@ -305,7 +305,7 @@ fn search_says_what_it_has_tested_and_fails_if_that_is_nothing() {
         assert!(output.status.code() == Some(code) && said.contains(expected), "{text} {words}: {said}");
     };
     for (words, code, expected) in [
-        ("followers failover=on", 2, "no guarantee to test; choose one of linearizable"),
+        ("followers failover=on", 2, "no guarantee to test; name one of linearizable"),
         ("dynamo retries=2", 2, "no guarantee to test"),
         ("local --guarantee convergent", 2, "choose one of linearizable"),
         ("local loss=100% --safety-only --runs 3", 2, "nothing was tested"),

@@ -41,7 +41,7 @@ fn a_search_reports_its_progress_and_the_smallest_run_it_found() {
         // The found run breaks the guarantee exactly at its moment.
         let (recording, at) = share::decode(&found.run).expect("it is one of ours");
         let again = first_violation(&recording, at, watches_inside).expect("it breaks");
-        assert_eq!((again.violation.name(), again.outcome()), (found.name.as_str(), found.what));
+        assert_eq!((again.violation.name(), again.at), (found.name.as_str(), at));
     }
 }
 
@@ -49,22 +49,31 @@ fn a_search_reports_its_progress_and_the_smallest_run_it_found() {
 fn the_replay_of_a_found_run_pauses_where_it_breaks_the_guarantee() {
     let run = run("replicated", &[("values", "lww-wrapper")]);
     // A client can get a stale answer shortly before, and a wiped disk can lose a write that need not be kept.
-    for seed in (0..10).map(|nth| nth * 1_000) {
+    let mut replayed = 0;
+    for seed in (0..20).map(|nth| nth * 1_000) {
         let order = Search { run: run.clone(), seed, runs: 100, goal: None, watches_inside: false, story: Vec::new() };
         let Some(Report::Found(found)) = reports(&order).pop() else { panic!("nothing was found") };
         let (recording, before) = found.replay().expect("it is one of ours");
+        // The player doesn't look for lost deletes.
+        if found.what.starts_with("A deleted value is back") {
+            continue;
+        }
+        replayed += 1;
         let mut player = Player::new(Recording::new(recording.architecture.clone(), 1));
         player.set_stops(true);
         for command in [Command::Load(Box::new(recording), before), Command::Play] {
             let _changes = player.apply(command).expect("it can be done");
         }
+        let (_, end) = share::decode(&found.run).expect("it is one of ours");
         while player.is_playing() {
+            assert!(player.world().now() < end + kvs_core::time::Span::from_secs(5), "{seed}: no pause in {found:?}");
             let _changes = player.advance(16.0);
         }
         let run = player.run().expect("it is short");
         let judgements = kvs_sim::check::Judge::new(player.architecture()).judge(&run, Budget::LIVE);
         assert!(judgements.iter().any(Judgement::is_breach), "{seed}: {found:?}");
     }
+    assert!(replayed >= 3);
 }
 
 #[test]

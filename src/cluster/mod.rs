@@ -49,7 +49,7 @@ const CLIENTS_MAX: u32 = 8;
 /// # Errors
 ///
 /// Any call returns [`Error::Invalid`] for the name of no server, or for a step that isn't possible now, such as a
-/// restart of a server that is up. It returns [`Error::Failed`] if your code panics or breaks its laws or invariants.
+/// restart of a server that is up. It returns [`Error::Failed`] if the store panics or breaks its laws or invariants.
 pub struct Cluster<V> {
     blueprint: Blueprint,
     runner: Runner,
@@ -77,6 +77,12 @@ impl<V> Cluster<V> {
         let mut cluster = Self { blueprint, runner, checks, names, clients: Vec::new(), notices, values: PhantomData };
         watched(seed.0, || cluster.check_step())?;
         Ok(cluster)
+    }
+
+    /// Stops checking laws and invariants, so that a run can go on until a mistake reaches a client.
+    #[must_use]
+    pub fn without_invariants(self) -> Self {
+        Self { checks: RunCheck::of(Target::Assertions, self.runner.architecture(), false), ..self }
     }
 
     /// Returns the client with this name. Choose any names, up to eight. Reports call the clients `C1`, `C2`, … in the

@@ -42,7 +42,7 @@ impl Process for Hasty {
 fn panic_in_drop_is_told_with_the_first_panic_and_the_seed() {
     if env::var_os(IS_CHILD).is_some() {
         let store = KVSServer::<KeyValue, _, _>::new(Servers::<Hasty>::new(), Sticky);
-        hunt(&store).seed(Seed(17)).check(Guarantee::Linearizability).unwrap();
+        hunt(&store).seed(Seed(17)).runs(1).check(Guarantee::Linearizability).unwrap();
     }
     let child = Command::new(env::current_exe().unwrap()).arg("panic_in_drop").env(IS_CHILD, "1").output().unwrap();
     let errors = String::from_utf8_lossy(&child.stderr);

@@ -57,7 +57,7 @@ fn mistakes_get_a_sentence() {
     assert!(
         invalid(new(local.clone().option("colour", "red"))).starts_with("this store has no option `colour`; it has")
     );
-    assert!(invalid(hunt(&local).check(Guarantee::Convergence)).starts_with("this store can't be checked for Conv"));
+    assert!(invalid(hunt(&local).check(Guarantee::Convergence)).starts_with("no run of this store can break"));
 
     let mut cluster = new(local).unwrap();
     assert_eq!(invalid(cluster.crash("C1")), "there is no server C1, only S1");

@@ -226,8 +226,8 @@ impl Process for Eventful {
 fn a_pass_says_what_has_happened_in_its_runs() {
     let store = KVSServer::new(Servers::<Eventful>::new(), Sticky).replicas(1);
     let summary = hunt(&store).without_faults().runs(2).check_invariants().unwrap().to_string();
-    let expected = "; the runs had 6 elections and 4 dropped entries; rules that never applied: unused";
-    assert!(summary.ends_with(expected), "{summary}");
+    let expected = "the runs had 6 elections and 4 dropped entries\n  rules that never applied: unused\n";
+    assert!(summary.contains(expected), "{summary}");
 
     let store = KVSServer::new(Servers::<Compacting>::new(), Sticky).replicas(1);
     let coverage = hunt(&store).without_faults().runs(10).check_assertions().unwrap().coverage;

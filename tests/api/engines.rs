@@ -62,5 +62,5 @@ fn crashes_find_a_missing_sync() {
     }
     passes(check::<RIGHT>(Guarantee::Durability));
     passes(check::<RIGHT>(Guarantee::Linearizability));
-    fails(check::<NO_SYNC>(Guarantee::Durability), "not durable", 3);
+    fails(check::<NO_SYNC>(Guarantee::Durability), "is confirmed, but not on disk", 1);
 }

@@ -177,7 +177,7 @@ fn invariants_are_checked_without_a_guarantee() {
         let servers = Servers::<Mute<LIMIT>>::minimal().with_invariant(Mute::invariant);
         hunt(&KVSServer::<KeyValue, _, _>::new(servers, Sticky)).runs(5).check_invariants()
     }
-    assert!(check::<1_000>().unwrap().to_string().contains("(invariants; 3 servers"));
+    assert!(check::<1_000>().unwrap().to_string().contains("checked: invariants\n  3 servers"));
     fails(check::<2>(), "too many", 2);
 }
 

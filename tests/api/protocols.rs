@@ -113,14 +113,14 @@ fn mistakes_of_protocols_are_found() {
     fails(check::<FRAGILE_BOOT>(), "S1: panicked at tests", 3);
     fails(check::<TWO_LEADERS>(), "the invariant is broken: two leaders", 1);
     let retires = surviving::<KeyValue, RETIRES>(Survives::TransientFaults);
-    fails(retires.check(Guarantee::Linearizability), "no progress, although all servers are up", 4);
+    fails(retires.check(Guarantee::Linearizability), "All servers are up", 4);
 }
 
 #[test]
 fn a_store_on_one_server_does_not_survive_a_minority() {
     let hunt = surviving::<KeyValue, RIGHT>(Survives::AnyMinority).runs(20);
     let cut = hunt.clone().without(Fault::Crash).check(Guarantee::Linearizability);
-    fails(cut, "no progress while S1 is cut off, although S2 and S3 should be enough", 2);
+    fails(cut, "S1 is cut off, but S2 and S3 should be enough", 2);
     let stall = fails(hunt.clone().without(Fault::Partition).check(Guarantee::Linearizability), "S1 is down", 2);
     insta::assert_snapshot!(stall.reason());
     fails(hunt.replay(stall.saved_run().unwrap()).check(Guarantee::Linearizability), "S1 is down", 3);
@@ -130,8 +130,8 @@ fn a_store_on_one_server_does_not_survive_a_minority() {
 fn a_pass_says_which_progress_was_checked() {
     let minority = surviving::<KeyValue, RIGHT>(Survives::AnyMinority);
     for (hunt, words) in [
-        (central::<KeyValue, RIGHT>(), "progress was not checked"),
-        (minority.clone().without_progress(), "progress was not checked"),
+        (central::<KeyValue, RIGHT>(), "not tested: progress"),
+        (minority.clone().without_progress(), "not tested: progress"),
         (minority.without_faults(), "progress with all servers up"),
         (hunt(&KVSServer::<KeyValue, _, _>::new(Raft, Leader).replicas(5)), "progress with 2 servers lost"),
     ] {
@@ -178,7 +178,7 @@ fn a_restart_right_after_a_reply_shows_what_a_single_server_forgets() {
 fn silent_and_endless_protocols_do_not_pass() {
     assert_eq!(check::<SILENT>(), Err(Error::Invalid("no read was answered in any run, so nothing was tested".into())));
     let once = |hunt: Hunt| hunt.runs(1).requests(3).without_faults().check(Guarantee::Linearizability);
-    fails(once(central::<KeyValue, BUSY>()), "is the delay of a timer zero?", 0);
+    fails(once(central::<KeyValue, BUSY>()), "is the delay of S1's timer", 0);
     fails(once(central::<KeyValue, ECHOES>()), "messages are in flight", 1);
 }
 
@@ -290,5 +290,5 @@ fn convergence_of_a_protocol_is_checked_by_reads() {
         hunt(&KVSServer::new(Servers::<Spreading<REPEATS>>::new(), Sticky)).runs(40).check(Guarantee::Convergence)
     }
     passes(check::<true>());
-    fails(check::<false>(), "no convergence", 5);
+    fails(check::<false>(), "not eventually consistent", 5);
 }

@@ -39,7 +39,7 @@ fn data_keeps_its_words_and_a_panic_is_no_crash() {
 #[test]
 fn a_crash_says_which_write_it_has_undone() {
     let store = KVSServer::<KeyValue, _, _>::new(Local, Sticky).journal().option("sync-before-reply", "off");
-    let mut cluster = Cluster::new(&store, Seed(1)).unwrap();
+    let mut cluster = Cluster::new(&store, Seed(1)).unwrap().without_invariants();
     cluster.client("Alice").put("n0", "n1").unwrap();
     for _ in 0..2 {
         cluster.crash("S1").unwrap();
@@ -72,17 +72,17 @@ fn a_saved_run_fails_in_the_same_way_until_the_bug_is_fixed() {
     };
     let right = KVSServer::<KeyValue, _, _>::new(Local, Sticky).journal();
     let wrong = right.clone().option("sync-before-reply", "off");
-    let found = hunt(&wrong).check(Guarantee::Linearizability).unwrap_err();
+    let found = hunt(&wrong).without_invariants().check(Guarantee::Linearizability).unwrap_err();
     let report = found.to_string();
     let saved = std::fs::read_to_string(report.split(' ').find(|word| word.ends_with(".run")).unwrap()).unwrap();
     assert_eq!(found.failure().unwrap().saved_run(), Some(&*saved));
 
-    let check = |store, saved| hunt(store).replay(saved).check(Guarantee::Linearizability);
+    let check = |store, saved| hunt(store).without_invariants().replay(saved).check(Guarantee::Linearizability);
     assert_eq!(story(&check(&wrong, &saved).unwrap_err()), story(&found));
     let passed = check(&right, &saved).unwrap();
     assert_eq!((passed.runs, passed.replayed), (301, Some(kvs_zoo::Replayed::Nearby)));
     assert!(passed.to_string().starts_with("the run no longer happens as it was saved"), "{passed}");
-    let weaker = hunt(&wrong).replay(&saved).check_invariants().unwrap();
+    let weaker = hunt(&wrong).without_invariants().replay(&saved).check_assertions().unwrap();
     assert_eq!((weaker.runs, weaker.requests, weaker.replayed), (1, 2, Some(kvs_zoo::Replayed::AsSaved)));
     assert!(check(&right, "put x=1").unwrap_err().to_string().starts_with("this is no saved run"));
 }

@@ -59,7 +59,7 @@ impl<const BUG: u8> Process for Single<BUG> {
         self.replies.insert(id, reply.clone());
         cx.reply(id, reply);
         self.writes += u32::from(op.is_write());
-        if BUG == LOSES_ALL_IN_COMPACTION && op.is_write() && self.writes == 256 {
+        if BUG == LOSES_ALL_IN_COMPACTION && op.is_write() && self.writes == 128 {
             self.data = KeyValue::default();
         }
     }
@@ -106,9 +106,10 @@ fn a_time_ends_the_search() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn a_long_run_reaches_the_compaction() {
-    let result = hunt(&alone(servers::<LOSES_ALL_IN_COMPACTION>())).check_all();
-    let report = fails(result, "not linearizable", 330).to_string();
+    let result = hunt(&alone(servers::<LOSES_ALL_IN_COMPACTION>())).runs(250).check_all();
+    let report = fails(result, "not linearizable", 170).to_string();
     assert!(report.lines().count() < 50, "{report}");
 }
 

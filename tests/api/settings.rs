@@ -127,8 +127,12 @@ fn summary_names_what_was_tested() {
     let store = KVSServer::<KeyValue, _, _>::new(Abd, Sticky).replicas(5);
     let few = hunt(&store).runs(3).without_faults();
     let said = |hunt: Hunt| hunt.check(Guarantee::Linearizability).unwrap().to_string();
-    assert!(said(few.clone()).ends_with("(Linearizability; 5 servers; faults: none; progress with all servers up)"));
-    assert!(said(few.with(Fault::Resharding).with(Fault::Pause)).contains("5 servers; faults: Pause; "));
+    assert!(
+        said(few.clone()).contains("Linearizable, invariants, progress with all servers up\n  5 servers; faults: none")
+    );
+    assert!(
+        said(few.runs(20).with(Fault::Resharding).with(Fault::Pause)).lines().any(|it| it.ends_with("faults: pause"))
+    );
 }
 
 #[test]

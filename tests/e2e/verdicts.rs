@@ -109,9 +109,9 @@ async fn smoke_a_search_finds_a_run_that_can_be_replayed() {
     .await;
 }
 
-/// Raft with local reads gives no linearizability. After a stale read, the search looks for another one all the same.
+/// Raft with local reads gives no linearizability. Even after a stale read, the search looks for one only on request.
 #[tokio::test]
-async fn the_search_looks_for_what_the_reader_has_seen_broken() {
+async fn the_search_checks_another_guarantee_only_if_the_reader_names_it() {
     browse(WIDE, |page| {
         Box::pin(async move {
             let schedule = "zoo raft reads=local\nfire Election Berlin\nrun 250ms\nAlice: put x=1 -> Berlin expect ok\nrun 200ms\n\
@@ -119,7 +119,9 @@ async fn the_search_looks_for_what_the_reader_has_seen_broken() {
                             Alice: put x=2 -> Tokyo expect ok\nBob: get x -> Berlin expect 1\n";
             open_run(&page, schedule).await;
             let goal = "document.querySelector('[data-testid=search-goal]')";
-            page.until("it looks for that", &format!("return {goal}?.value === 'linearizable'")).await;
+            page.until("it looks for its own", &format!("return {goal}?.value === ''")).await;
+            let change = "dispatchEvent(new Event('change', { bubbles: true }))";
+            page.until("it is named", &format!("{goal}.value = 'linearizable'; return {goal}.{change}")).await;
             page.click("[data-testid=search]").await;
             page.until("something is found", "return document.querySelector('[data-testid=found]') !== null").await;
             assert!(page.text("[data-testid=found]").await.starts_with("Linearizable: broken."));

@@ -28,7 +28,7 @@ fn linearizable() {
     // ANCHOR_END: hunt
     let report = result.unwrap_err().to_string().replace('\\', "/");
     // The chapter explains these parts of it.
-    for words in ["S1: it leads term 3 without entry 1", "13. S3 gets “vote for me?” from S1", "14. S1 gets “my vote”"]
+    for words in ["S1 leads term 3 without entry 1", "13. S3 gets “vote for me?” from S1", "14. S1 gets “my vote”"]
     {
         assert!(report.contains(words), "{report}");
     }

@@ -78,7 +78,11 @@ fn with_causal_delivery_clients_that_stay_see_causes_first() {
     let mut store = store().unwrap().architecture();
     store.set("dots", "off").unwrap();
     store.set("vector-clocks", "off").unwrap();
-    let roaming = explore::Hunt { target: Some(Guarantee::CausalConsistency).into(), ..explore::Hunt::new(store) };
+    let roaming = explore::Hunt {
+        target: Some(Guarantee::CausalConsistency).into(),
+        watches_inside: false,
+        ..explore::Hunt::new(store)
+    };
     let staying = explore::Hunt { faults: roaming.faults.without(&[Fault::Roaming]), ..roaming.clone() };
     assert_eq!((1..=30).find_map(|seed| staying.run(seed)).map(|found| found.what()), None);
     assert!((1..=30).any(|seed| roaming.run(seed).is_some()));

@@ -12,7 +12,8 @@ const INFO: StoreInfo = StoreInfo {
     summary: "Several shards with replicas. Every version knows which versions it depends on, and clients remember \
               what they have seen.",
     promise: "Causally consistent across all shards, as long as no server crashes: a client that sees a write also \
-              sees what it depends on. A write never waits for other replicas; a read waits for missing dependencies.",
+              sees what it depends on. A write never waits for other replicas; a read waits for missing dependencies, \
+              for ever if a crash has erased them.",
     try_this: "Cut the links between the replicas of one shard. Put x at one replica and read it there. Then the same \
                client reads x at the other one, and has to wait.",
     figure: Some(Figure::Versions),

@@ -139,7 +139,8 @@ pub struct Properties {
     pub lacks_invariants: bool,
     /// Whether the guarantees hold if a timer fires before it is due. A lease that a timer ends rules that out.
     pub tolerates_early_timers: bool,
-    /// How many times longer than usual a step takes, if it is much slower. Shrinking then makes fewer attempts.
+    /// How many times longer than usual a step takes, if it is much slower. Shrinking then makes fewer attempts, and
+    /// long runs are shorter.
     pub slowdown: Option<u32>,
     /// Whether clients send begin, commit and abort to the servers, which run the transactions.
     pub takes_transactions: bool,

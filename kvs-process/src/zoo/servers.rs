@@ -125,7 +125,8 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
         self
     }
 
-    /// Says that a step takes about this many times the usual few microseconds. Shrinking then makes fewer attempts.
+    /// Says that a step takes about this many times the usual few microseconds. Shrinking then makes fewer attempts,
+    /// and long runs are shorter.
     #[must_use]
     pub fn with_slowdown(mut self, factor: u32) -> Self {
         self.stated.slowdown = Some(factor);

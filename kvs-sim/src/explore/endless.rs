@@ -2,7 +2,7 @@
 
 use alloc::string::String;
 
-use kvs_process::time::{Span, Time};
+use kvs_process::time::Span;
 use kvs_process::zoo::Names;
 
 use crate::Runner;
@@ -16,35 +16,39 @@ const EVENTS_MAX: usize = 2_000;
 /// With [`EVENTS_MAX`], this allows a timer of a millisecond, which sends a few messages each time.
 const WINDOW: Span = Span::from_ms(100);
 
-/// Counts the events in a short time.
+/// Counts the events in each [`WINDOW`] since the start of a run.
 #[derive(Clone, Copy, Default)]
 pub(super) struct EventRate {
-    since: Time,
-    events: usize,
+    window: u64,
+    in_window: usize,
+    in_run: u64,
 }
 
 impl EventRate {
     /// Checks the run after a step.
     pub(super) fn check(&mut self, runner: &Runner) -> Result<(), Violation> {
         let (world, servers) = (runner.world(), runner.architecture().servers as usize);
-        if world.now().since(self.since) > WINDOW {
-            *self = Self { since: world.now(), events: 0 };
+        // Only events count, so that a replay fails at the same one: it lacks the inputs that were refused.
+        if world.events() == self.in_run {
+            return Ok(());
         }
-        self.events += 1;
+        let window = world.now().as_us() / WINDOW.as_us();
+        let before = if window == self.window { self.in_window } else { 0 };
+        *self = Self { window, in_window: before + 1, in_run: world.events() };
         // Each request, each server, and each event in the backlog of a paused one can cause a few broadcasts.
         let causes = runner.history().operations().len() + servers + world.resumed();
         let max = EVENTS_MAX + 8 * servers * causes;
         let what = if world.waiting() > max {
             format!("more than {EVENTS_MAX} messages are in flight: do servers forward what they already have?")
-        } else if self.events > max * servers.min(5) {
-            self.describe(runner)
+        } else if self.in_window > max * servers.min(5) {
+            Self::describe(runner)
         } else {
             return Ok(());
         };
         Err(Violation::of_invariant(ENDLESS, what))
     }
 
-    fn describe(self, runner: &Runner) -> String {
+    fn describe(runner: &Runner) -> String {
         let (store, world) = (runner.architecture(), runner.world());
         let running = store.server_ids().filter(|server| !world.is_paused(*server));
         let timers = running.flat_map(|server| world.timers(server).into_iter().map(move |timer| (server, timer)));

@@ -116,7 +116,6 @@ impl RunCheck {
     pub fn after_step(&mut self, runner: &Runner) -> Result<(), Violation> {
         self.steps += 1;
         check_for_panic(runner)?;
-        self.rate.check(runner)?;
         if self.watches_inside {
             guarded(runner, || {
                 if let Some(custom) = &mut self.custom {
@@ -125,6 +124,8 @@ impl RunCheck {
                 self.invariants.after_step(runner.world())
             })?;
         }
+        // After the invariants, which may know the cause of a flood.
+        self.rate.check(runner)?;
         let new = &runner.history().events()[self.judged..];
         let has_returned = new.iter().any(|event| matches!(event, HistoryEvent::Returned(_)));
         self.judged = runner.history().events().len();

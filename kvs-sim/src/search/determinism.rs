@@ -4,7 +4,7 @@ use alloc::string::String;
 
 use kvs_process::process::NodeId;
 use kvs_process::time::Time;
-use kvs_process::zoo::Names;
+use kvs_process::zoo::{Guarantee, Names};
 
 use crate::check::{PANIC, Property};
 use crate::explore::{Counterexample, Hunt, RandomRun, RunCheck, first_found};
@@ -41,7 +41,10 @@ pub fn check_repeatable(found: &Counterexample) -> Result<(), String> {
     check_determinism(&found.recording, found.at)?;
     let property = found.violation.property;
     // The run of a stall ends long before its verdict, and a condition can panic outside of any step.
-    if matches!(property, Property::Progress | Property::Invariant(PANIC)) {
+    // The servers' data is judged at the end of a phase, which a replay knows nothing of.
+    if matches!(property, Property::Progress | Property::Invariant(PANIC))
+        || matches!(property.guarantee(), Some(Guarantee::Convergence | Guarantee::Durability))
+    {
         return Ok(());
     }
     let mut check = RunCheck::for_property(property, &found.recording.architecture);

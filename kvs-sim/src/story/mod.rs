@@ -43,6 +43,8 @@ use crate::world::Moment;
 
 /// A step ends before an event that would make its text longer than this.
 const STEP_LENGTH: usize = 105;
+/// Of a story with more numbered lines, only the beginning and the end are printed.
+const PASSAGES_MAX: usize = 64;
 /// The most steps of a short story.
 const STEPS_MAX: usize = 100;
 
@@ -170,6 +172,12 @@ impl fmt::Display for Story {
             }
             let time = if self.outlines.is_some() { String::new() } else { format!(" {:>8} ", time(step.at.time)) };
             lines.push(wrapped(&format!("{:>width$}.{time}", passage.numbers()), &text));
+        }
+        // The failure is at the end, and a report must fit on a screen.
+        if lines.len() > PASSAGES_MAX {
+            let middle = PASSAGES_MAX / 8..lines.len() - PASSAGES_MAX / 4;
+            let count = passages[middle.end].steps.start - passages[middle.start].steps.start;
+            lines.splice(middle, [format!("{:>width$}  {count} steps are left out here.", "…")]);
         }
         for (title, items) in [("Messages in full:", &self.messages), ("At the end:", &self.servers)] {
             if !items.is_empty() {

@@ -30,7 +30,10 @@ impl fmt::Debug for Database {
 /// Composes one server with clients that send it their transactions.
 pub fn server() -> KVSServer<KeyValue, Servers<Database>, Sticky> {
     let serializable = Claim::new(Guarantee::StrictSerializability, &[Fault::Crash, Fault::Wipe]);
-    let servers = Servers::new().with_transactions().surviving(Survives::TransientFaults);
+    // Locks never expire here, so a client that has timed out can block the others for ever.
+    let servers = Servers::<Database>::new()
+        .with_transactions()
+        .surviving_with(|it| (!it.locks).then_some(Survives::TransientFaults));
     KVSServer::new(servers.claiming(serializable), Sticky).replicas(1)
 }
 

@@ -60,6 +60,7 @@ impl StoreProtocol for DynamoOptions {
     fn properties(&self) -> Properties {
         Properties {
             has_own_journal: true,
+            lacks_invariants: true,
             takes_concurrent_requests: true,
             reacts_within: self.sloppy.then_some(HANDOFF),
             uses_wall_clocks: true,

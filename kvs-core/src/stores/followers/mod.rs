@@ -62,6 +62,7 @@ impl StoreProtocol for FollowersOptions {
     fn properties(&self) -> Properties {
         Properties {
             has_own_journal: true,
+            lacks_invariants: true,
             takes_concurrent_requests: true,
             ships_log: true,
             reacts_within: Some(if self.failover { SILENCE } else { HEARTBEAT }),

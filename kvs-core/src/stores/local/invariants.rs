@@ -160,8 +160,7 @@ impl LocalInvariants {
                 return violated(
                     "durable prefix",
                     format!(
-                        "after a crash, the server holds {held}, not the result of its first {required} to \
-                         {remembered} writes{last}"
+                        "after a crash, the server holds {held}, not the result of its first {required} or more writes{last}"
                     ),
                 );
             };

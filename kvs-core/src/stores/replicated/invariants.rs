@@ -578,7 +578,9 @@ fn shards(cluster: &dyn ClusterView) -> Vec<Vec<NodeId>> {
 /// Checks that a replica answers a read with what it stores. Reads the store directly, since the server's own read
 /// path is what this checks.
 fn returns_what_is_stored(key: &Key, response: &Response, server: &Server) -> Checked {
-    let Some(store) = lattice_of(server) else { return Ok(()) };
+    // A user's value is returned whole, and only its own type can read it.
+    let is_custom = matches!(response.result, KVSResponse::Custom(_));
+    let Some(store) = lattice_of(server).filter(|_| !is_custom) else { return Ok(()) };
     let held = store.get(key);
     let values = held.map(Stored::values).unwrap_or_default();
     let context = held.map(Stored::context).unwrap_or_default();

@@ -1,11 +1,11 @@
 //! Long runs. Faults make requests time out, so other runs end before a log is compacted or a table is full.
 
-use alloc::vec::Vec;
-
 use kvs_process::fault::Fault;
 use kvs_process::message::Call;
+use kvs_process::op::KVSOperation;
 use kvs_process::process::NodeId;
 use kvs_process::time::Span;
+use kvs_process::workload::numbered_key;
 
 use super::RandomRun;
 use crate::Input;
@@ -14,31 +14,60 @@ use crate::check::Violation;
 /// The number of requests for each move of a usual run, and the most requests.
 const REQUESTS_PER_MOVE: u32 = 12;
 const REQUESTS_MAX: u32 = 500;
-/// A server restarts after one of so many requests.
-const REQUESTS_PER_RESTART: u32 = 200;
+/// Half of these keys are written only at the start, so that no later write hides their loss.
+const KEYS: u32 = 8;
 
-/// Runs the fault phase: clients take turns, and each waits for the one before it.
+/// Runs the fault phase. Servers restart only near its end: a restart could empty what the run is meant to fill.
 pub(super) fn play(run: &mut RandomRun<'_>) -> Result<(), Violation> {
+    let usual = run.workload.moves.saturating_mul(REQUESTS_PER_MOVE).min(REQUESTS_MAX);
+    let requests = u64::from(usual) / run.hunt.architecture.properties().step_cost();
+    send(run, requests / 10, KEYS)?;
+    send(run, requests - requests / 10, KEYS / 2)?;
+    read_all_keys(run)?;
+    if run.allowed.contains(Fault::Crash) {
+        for server in run.servers.clone() {
+            run.act(Input::Crash(server))?;
+            run.act(Input::Restart(server))?;
+            run.let_pass(run.election_time())?;
+        }
+        read_all_keys(run)?;
+    }
+    Ok(())
+}
+
+/// Sends random requests for these first keys, each after the end of the one before it.
+fn send(run: &mut RandomRun<'_>, requests: u64, keys: u32) -> Result<(), Violation> {
+    run.workload.keys = keys;
     let mut sent = 0;
-    while sent < run.workload.moves.saturating_mul(REQUESTS_PER_MOVE).min(REQUESTS_MAX) as usize {
+    while sent < requests {
         let calls = if run.hunt.architecture.has_transactions() {
             let writes = [run.random.one_in(2), true];
             run.draw_transaction(writes)
         } else {
-            let client = run.random.pick(&run.clients, NodeId(run.hunt.architecture.servers));
+            let client = any_client(run);
             run.draw_operation().map(|op| vec![Input::Call { client, call: Call { op, to: None }.into() }])
         };
-        sent += calls.as_ref().map_or(1, Vec::len);
+        sent += calls.as_ref().map_or(1, |calls| calls.len() as u64);
         match calls {
             Some(calls) => calls.into_iter().try_for_each(|call| run.act(call))?,
+            // A protocol without clients gets the time instead.
             None => run.let_pass(Span::from_ms(200))?,
         }
         run.await_idle_clients()?;
-        if run.has.contains(Fault::Crash) && run.random.one_in(REQUESTS_PER_RESTART) {
-            let server = run.random.pick(&run.servers, NodeId(0));
-            run.act(Input::Crash(server))?;
-            run.act(Input::Restart(server))?;
+    }
+    Ok(())
+}
+
+fn read_all_keys(run: &mut RandomRun<'_>) -> Result<(), Violation> {
+    if run.hunt.may_have_traffic() {
+        for key in 1..=KEYS {
+            let client = any_client(run);
+            run.call(client, KVSOperation::Get(numbered_key(key)), None)?;
         }
     }
     Ok(())
+}
+
+fn any_client(run: &mut RandomRun<'_>) -> NodeId {
+    run.random.pick(&run.clients, NodeId(run.hunt.architecture.servers))
 }

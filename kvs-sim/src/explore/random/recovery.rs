@@ -146,8 +146,9 @@ impl RandomRun<'_> {
                 self.call(client, op, to)?;
             }
         }
+        let has_puts = store.custom.specification.is_none() && self.hunt.workload.reads_percent < 100;
         for (client, to) in routes {
-            if let Some(value) = self.new_value().filter(|_| store.custom.specification.is_none()) {
+            if let Some(value) = self.new_value().filter(|_| has_puts) {
                 self.call(client, KVSOperation::Put(numbered_key(1), value), to)?;
             }
         }
@@ -155,7 +156,7 @@ impl RandomRun<'_> {
     }
 
     /// Sends a request, in a transaction if the servers need one, and waits for its end.
-    fn call(&mut self, client: NodeId, op: KVSOperation, to: Option<NodeId>) -> Result<(), Violation> {
+    pub(super) fn call(&mut self, client: NodeId, op: KVSOperation, to: Option<NodeId>) -> Result<(), Violation> {
         let mut ops = vec![op];
         if self.hunt.architecture.properties().takes_transactions {
             ops.insert(0, KVSOperation::Transaction(TransactionOp::Begin));

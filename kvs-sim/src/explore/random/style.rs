@@ -78,7 +78,7 @@ impl Style {
     pub(super) fn workload(self, usual: RequestMix, random: &mut Random) -> RequestMix {
         let (length, keys) = match self {
             Self::Steady | Self::Mixed | Self::Crashes => (1, usual.keys),
-            Self::Long => return RequestMix { keys: 8, reads_percent: usual.reads_percent / 2, ..usual },
+            Self::Long => return RequestMix { reads_percent: usual.reads_percent / 2, ..usual },
             Self::Calm => (3, 1),
             Self::Network => (2, 1),
             Self::OneKey => (1, 1),

@@ -194,7 +194,12 @@ impl Trial {
     /// Whether the store has lost more than the victims: a disk, a server that refuses to start, or needed memory.
     fn is_excused(&self) -> bool {
         let mut faults = self.runner.inputs().iter().filter_map(|(_, input)| input.fault());
-        faults.any(|fault| matches!(fault, Fault::Wipe | Fault::FlippedBit | Fault::DamagedFile))
+        let store = self.runner.architecture();
+        // A client that has seen a write waits for it, even if a crash has erased it everywhere.
+        let may_lack_cause =
+            store.properties().delivers_causally && !store.server.journal && self.runner.world().crashes() > 0;
+        may_lack_cause
+            || faults.any(|fault| matches!(fault, Fault::Wipe | Fault::FlippedBit | Fault::DamagedFile))
             || self.healthy.iter().any(|server| !self.runner.world().is_up(*server))
             || self.is_stuck()
     }
