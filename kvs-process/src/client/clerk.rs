@@ -192,7 +192,7 @@ impl Clerk {
             (KVSOperation::Get(key), ..) => {
                 match result {
                     KVSResponse::GetAt(Versioned { version, .. }) => self.seen.insert(key.clone(), *version),
-                    KVSResponse::Refused(KVStoreError::KeyNotFound) => self.seen.remove(key),
+                    KVSResponse::GetResult { values, .. } if values.is_empty() => self.seen.remove(key),
                     _ => None,
                 };
                 Conclusion::Over(Outcome::Ok(result.clone()))
