@@ -45,7 +45,7 @@ impl Failure {
             seed,
             inputs: found.recording.inputs().len(),
             is_shrunk: false,
-            story: format!("It comes from {seed:?}. Its steps can't be told, because {why}."),
+            story: format!("  It comes from {seed:?}. Its steps can't be told, because {why}."),
             varied: None,
             saved: None,
             notes: Vec::new(),

@@ -23,4 +23,4 @@ macro_rules! snapshots {
 }
 
 snapshots!(local, replicated, sharded, sharded_replicated, linearizable, smr, versioned);
-snapshots!(cart, my_lattice, my_state_machine, my_engine, my_protocol);
+snapshots!(cart, my_lattice, my_state_machine, my_engine, my_protocol, my_token_ring);

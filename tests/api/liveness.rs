@@ -8,6 +8,7 @@ const RIGHT: u8 = 0;
 const NEVER_SUSPECTS: u8 = 1;
 const SUSPECTS_TOO_SOON: u8 = 2;
 const IS_SILENT_AFTER_RESTART: u8 = 3;
+const NEVER_STARTS: u8 = 4;
 
 const INTERVAL: Span = Span::from_ms(200);
 
@@ -26,7 +27,7 @@ impl<const BUG: u8> Process for Elector<BUG> {
     type Options = ();
 
     fn boot(cx: &mut Context<'_, Self>) -> Self {
-        if BUG != IS_SILENT_AFTER_RESTART || cx.incarnation() == 0 {
+        if BUG != NEVER_STARTS && (BUG != IS_SILENT_AFTER_RESTART || cx.incarnation() == 0) {
             cx.set_timer((), INTERVAL);
         }
         Self { me: cx.me(), silence: BTreeMap::new(), ticks: 0 }
@@ -77,7 +78,25 @@ fn servers_stay_down_only_if_the_protocol_survives_that() {
 
 #[test]
 fn a_condition_must_stay_true() {
-    fails(search(election::<SUSPECTS_TOO_SOON>()).check_all(), "never stays true for 5s", 0);
+    let report = fails(search(election::<SUSPECTS_TOO_SOON>()).check_all(), "never stays true for 5s", 0).to_string();
+    // The run goes on until a server has forgotten the first heartbeats, which left after six ticks.
+    assert!(report.contains("silence: {}, ticks: 10"), "{report}");
+}
+
+#[test]
+fn servers_that_never_talk_do_not_pass() {
+    let mute = Servers::<Elector<NEVER_STARTS>>::new().without_clients().with_invariant(|_| Ok(()));
+    let error = search(mute).check_all().unwrap_err().to_string();
+    assert!(error.starts_with("no server ever got a message"), "{error}");
+}
+
+#[test]
+fn a_stall_of_clients_that_were_not_meant_names_the_fix() {
+    fails(
+        search(Servers::new().eventually(one_leader::<RIGHT>)).runs(1).check_all(),
+        "`Servers::without_clients()`",
+        1,
+    );
 }
 
 #[test]

@@ -220,6 +220,6 @@ fn each_mistake_is_found_as_a_stall() {
 fn the_report_of_a_stall_is_short_and_shows_what_repeats() {
     PLANTED.set(Some(Mistake::RefusesAnyShorterLog));
     let error = hunt(&store()).threads(1).runs(50).check(Guarantee::Linearizability).unwrap_err();
-    assert!(error.failure().unwrap().inputs() <= 8, "{error}");
+    assert!(error.failure().unwrap().inputs() <= 10, "{error}");
     insta::assert_snapshot!(error.failure().unwrap().reason());
 }

@@ -117,7 +117,13 @@ impl Hospital {
 pub fn judge(go_home: GoHome) -> Verdict {
     submit(go_home);
     let store = KVSServer::<Hospital, _, _>::new(Raft, Leader).replicas(1);
-    hunt_in_code(&store).runs(40).requests(40).without_faults().check_invariants()?;
+    hunt_in_code(&store)
+        .runs(40)
+        .requests(40)
+        .without_faults()
+        .without_progress()
+        .without_invariants()
+        .check_assertions()?;
     let steps = DOCTORS.map(|doctor| Step::GoHome(doctor.into()));
     check_each_order(&Hospital::default(), &[], &steps)
 }

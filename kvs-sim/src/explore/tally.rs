@@ -27,6 +27,8 @@ pub struct Tally {
     pub served_without: Option<usize>,
     /// The number of runs in which the store has shown progress.
     pub with_progress: u32,
+    /// The number of messages that have arrived.
+    pub messages: u64,
     /// The most writes in one run.
     pub most_writes: usize,
     /// Whether a client has sent a delete.
@@ -59,6 +61,7 @@ impl Tally {
         if store.custom.specification.is_none() {
             self.has_answer = self.has_answer.map(|known| known.or(Some(false)));
         }
+        self.messages += runner.world().delivered();
         // Inside a transaction, a client confirms puts by itself.
         let has_messages = runner.world().delivered() > 0;
         let repair = Input::LinksEverywhere(reliable_links(store));
@@ -124,6 +127,7 @@ impl Tally {
     pub fn merge(&mut self, other: &Self) {
         self.runs = self.runs.saturating_add(other.runs);
         self.undecided = self.undecided.saturating_add(other.undecided);
+        self.messages += other.messages;
         self.requests += other.requests;
         self.answered += other.answered;
         self.coverage.merge(&other.coverage);
@@ -166,6 +170,7 @@ impl Tally {
         }
         let lacks_leader = self.has_leader == Some(false) && self.coverage.elections().is_none();
         let why = match self.has_commit {
+            _ if self.messages == 0 && hunt.architecture.servers > 1 => "no server ever got a message",
             Some(false) if lacks_leader => "no server ever led, and no entry was ever committed",
             Some(false) => "no entry was ever committed",
             None if lacks_leader && self.answered == 0 && self.with_progress == 0 => "no server ever led",

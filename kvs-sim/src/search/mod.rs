@@ -128,7 +128,10 @@ impl Search {
         let properties = store.properties();
         match self.hunt.target {
             Target::Goal(goal) if properties.lacks_clients => {
-                return Err(format!("a protocol without clients can't break the guarantee {}: name none", goal.name()));
+                return Err(format!(
+                    "a protocol without clients can't break the guarantee {}: use `check_all()`",
+                    goal.name()
+                ));
             }
             Target::Goal(goal) if !Hunt::goals(store).any(|known| known == goal) => {
                 return Err(format!(
@@ -193,7 +196,7 @@ impl Search {
             return Verdict::Failed { counterexample: first, seed, runs, nondeterminism };
         }
         let (seed, smallest) = self.smallest(index, &first, may_go_on);
-        Verdict::Failed { counterexample: Box::new(smallest), seed, runs, nondeterminism }
+        Verdict::Failed { counterexample: Box::new(self.hunt.with_own_options(smallest)), seed, runs, nondeterminism }
     }
 
     /// Returns the verdict on runs that have all passed.

@@ -32,6 +32,8 @@ pub struct Summary {
     pub requests: u64,
     /// The number of those that got a reply that was no refusal.
     pub answered: u64,
+    /// The number of messages that have arrived, at servers and at clients.
+    pub messages: u64,
     /// The most writes in one run.
     pub most_writes: usize,
     /// The most servers that stayed down or cut off while the others made progress. None if that was not checked.
@@ -88,6 +90,7 @@ impl Summary {
             undecided: tally.undecided,
             requests: tally.requests,
             answered: tally.answered,
+            messages: tally.messages,
             most_writes: tally.most_writes,
             served_without: tally.served_without,
             with_progress: tally.with_progress,
@@ -158,7 +161,14 @@ fn untested(hunt: &Hunt, tally: &Tally) -> Vec<Untested> {
         add("replies", "no guarantee was checked");
     }
     if !tally.has_deletes && store.custom.specification.is_none() && store.workload().has_keys() {
-        add("deletes", if properties.takes_deletes { "none was sent" } else { "see `Servers::with_deletes()`" });
+        add(
+            "deletes",
+            if properties.takes_deletes {
+                "none was sent"
+            } else {
+                "the store takes none; see `Servers::with_deletes()`"
+            },
+        );
     }
     if store.client.retries == 0 {
         add("retries", "see the option `retries`");
@@ -188,6 +198,8 @@ impl fmt::Display for Summary {
         if self.requests > 0 {
             write!(f, ", in which {} of {} requests were answered", self.answered, self.requests)?;
             write!(f, "; the longest had {}", count(self.most_writes, "write"))?;
+        } else {
+            write!(f, ", in which {} arrived", count(self.messages, "message"))?;
         }
         write!(f, "\n  checked: {}\n  {}", self.checked(), self.setting())?;
         for clause in self.coverage.clauses() {

@@ -175,7 +175,7 @@ impl fmt::Display for Story {
         }
         // The failure is at the end, and a report must fit on a screen.
         if lines.len() > PASSAGES_MAX {
-            let middle = PASSAGES_MAX / 8..lines.len() - PASSAGES_MAX / 4;
+            let middle = PASSAGES_MAX / 16..lines.len() - PASSAGES_MAX / 8;
             let count = passages[middle.end].steps.start - passages[middle.start].steps.start;
             lines.splice(middle, [format!("{:>width$}  {count} steps are left out here.", "…")]);
         }

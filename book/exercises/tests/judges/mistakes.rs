@@ -296,7 +296,7 @@ fn lock() {
     refuted.by("the lock is free", "never grants", judge(|_, _| None, renew, release));
     refuted.by("can't renew", "never renews", judge(acquire, |_, _, _| false, release));
     refuted.by("the lock is free", "never releases", judge(acquire, renew, |_, _| {}));
-    refuted.by("still running", "lets any token release", judge(acquire, renew, |lock, _| lock.until = 0));
+    refuted.by("lease", "lets any token release", judge(acquire, renew, |lock, _| lock.until = 0));
     let any: Renew = |lock, _, now| renew(lock, lock.token, now);
     refuted.by("granted again since", "lets any token renew", judge(acquire, any, release));
     let adds: Renew = |lock, token, now| {

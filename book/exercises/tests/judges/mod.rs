@@ -40,7 +40,7 @@ fn each_starter_fails_for_the_reason_that_its_text_gives() {
         ("causal", "is wrong for Post"),
         ("likes", "is undone by a merge"),
         ("write_back", "no majority has it"),
-        ("lock", "S1: Bob is refused"),
+        ("lock", "isn't greater than all earlier ones"),
         ("ring", "three different servers"),
         ("write_skew", "no doctor is on call"),
         ("overload", "doesn't recover"),

@@ -74,6 +74,6 @@ impl StoreProtocol for ConditionalPuts {
     }
 
     fn properties(&self) -> Properties {
-        Properties { timers: &["Insert"], ..Properties::of_shared_server() }
+        Properties { takes_deletes: false, timers: &["Insert"], ..Properties::of_shared_server() }
     }
 }

@@ -1,12 +1,13 @@
 //! Gives some runs other values of the options that a store has [marked](OptionSpec::varied) for this.
 
 use alloc::borrow::Cow;
-use alloc::string::String;
+use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
 use kvs_process::options::OptionSpec;
 
 use super::{Counterexample, Hunt, Random};
+use crate::explore::{RunCheck, first_found};
 
 /// From seed 1 on, this many seeds use the store as it is, then as many vary it, and so on. So a mistake that is easy
 /// to find is reported with the options that the user knows.
@@ -45,6 +46,22 @@ impl Hunt {
             }
         }
         Cow::Owned(hunt)
+    }
+
+    /// Gives a run the store's own value of each varied option that its violation of safety doesn't depend on.
+    pub(crate) fn with_own_options(&self, mut found: Counterexample) -> Counterexample {
+        for option in &self.varied {
+            let Some(own) = self.architecture.option(option.name) else { continue };
+            let mut run = found.recording.clone();
+            let store = &mut run.architecture;
+            if store.option(option.name) == Some(own) || store.set(option.name, &own.to_string()).is_err() {
+                continue;
+            }
+            let mut check = RunCheck::for_property(found.violation.property, store);
+            let again = first_found(&mut check, &run, found.at);
+            found = again.filter(|it| it.violation == found.violation && it.at == found.at).unwrap_or(found);
+        }
+        found
     }
 
     /// Says which options the search has changed in a run that it has found. None if it has changed none.

@@ -17,8 +17,6 @@ use crate::{Operation, Runner};
 
 /// The last part of a stall, which the report describes. What servers do only once is over by then.
 const WATCHED: Span = Span::from_secs(30);
-/// How much of the wait for a condition the run shows.
-const FIRST_ROUND: Span = Span::from_secs(1);
 
 /// Returns the counterexample of a stall. Its run ends when each server has been asked once: the rest would repeat that.
 pub(super) fn counterexample(trial: &Trial, stall: &Stall) -> Counterexample {
@@ -30,10 +28,10 @@ pub(super) fn counterexample(trial: &Trial, stall: &Stall) -> Counterexample {
             let at = failed[asked.len() - 1].ended.as_ref().map_or(runner.now(), |ended| ended.at);
             (waits, requests(&failed, asked, *first_reply, runner.now(), &names), at)
         }
-        Stall::Condition { why, since, has_held } => {
+        Stall::Condition { since, at, why, has_held } => {
             let how = if *has_held { format!("never stays true for {STABLE}") } else { "doesn't become true".into() };
             let details = format!("For {}, the condition of `eventually` {how}.", seconds(runner.now().since(*since)));
-            (why.clone(), details, *since + FIRST_ROUND)
+            (why.clone(), details, *at)
         }
     };
 
@@ -46,7 +44,10 @@ pub(super) fn counterexample(trial: &Trial, stall: &Stall) -> Counterexample {
     let mut lines = vec![format!("no progress: {waits}"), situation(trial, &names)];
     lines.push(format!("{details} In the last {WATCHED}:"));
     for server in &trial.healthy {
-        let state = state(*server, &before, runner.world());
+        let mut state = state(*server, &before, runner.world());
+        if state.is_empty() && matches!(stall, Stall::Condition { .. }) && runner.world().timers(*server).is_empty() {
+            state = "has no timer set, and ".into();
+        }
         let mut line = format!("  {} {state}sends {}.", names.name(*server), lately.describe(*server, &names));
         let mut silent = trial.healthy.clone();
         silent.retain(|other| lately.has(*server, *other) && !lately.has(*other, *server));
@@ -61,6 +62,10 @@ pub(super) fn counterexample(trial: &Trial, stall: &Stall) -> Counterexample {
         lines.push(format!("  Sent earlier, but not any more: {}.", list(missing)));
     }
 
+    let has_answer = runner.history().operations().iter().any(Operation::is_answered);
+    if matches!(stall, Stall::Requests { .. }) && !has_answer && matches!(trial.check_conditions(), Ok(Some(_))) {
+        lines.push("If the protocol has no clients, say so with `Servers::without_clients()`.".into());
+    }
     let mut recording = runner.recording().clone();
     recording.truncate(at.into());
     Counterexample::with_history(

@@ -28,10 +28,12 @@ use crate::explore::random::Leader;
 use crate::explore::run_check::{check_for_panic, guarded};
 use crate::{Input, Pattern, Runner};
 
-/// How long a request may fail again and again. A store with long timeouts gets more.
+/// How long a request may fail again and again. A store with long timeouts gets more, and so does a long run.
 const PATIENCE: Span = Span::from_secs(60);
 /// How long the protocol's own conditions must stay true. At the start of a trial, they can be true by accident.
 pub(super) const STABLE: Span = Span::from_secs(5);
+/// How much a report shows of the wait for a condition that never becomes true.
+const SHOWN: Span = Span::from_secs(1);
 const FIRST_PAUSE: Span = Span::from_ms(250);
 const LONGEST_PAUSE: Span = Span::from_secs(4);
 /// How long the client waits for a leader before its first request.
@@ -49,6 +51,8 @@ pub(super) struct Trial {
     /// The number of the last request.
     number: u32,
     rate: EventRate,
+    /// How long requests may fail, or a condition be false.
+    patience: Span,
 }
 
 /// Why a trial ends without service.
@@ -72,10 +76,12 @@ pub(super) enum Stall {
     },
     /// A condition of the protocol has not become true for good.
     Condition {
-        /// Its last error.
-        why: String,
+        /// When the wait began.
         since: Time,
-        /// Whether it has become true in between.
+        /// An early moment at which it is false, and its error then.
+        at: Time,
+        why: String,
+        /// Whether it had become true before that moment.
         has_held: bool,
     },
 }
@@ -92,7 +98,10 @@ impl Trial {
     pub(super) fn new(runner: Runner, victims: Victims) -> Self {
         let healthy = runner.architecture().server_ids().filter(|server| !victims.contains(*server)).collect();
         let events_max = runner.world().events() + EVENTS_MAX;
-        Self { runner, victims, healthy, events_max, number: FIRST_NUMBER, rate: EventRate::default() }
+        // A server that lags may have to agree on each earlier request again, one after the other.
+        let catching_up = Span::from_secs(runner.history().operations().len() as u64);
+        let patience = PATIENCE.max(settling_time(runner.architecture())).max(catching_up);
+        Self { runner, victims, healthy, patience, events_max, number: FIRST_NUMBER, rate: EventRate::default() }
     }
 
     pub(super) fn run(&mut self) -> Result<(), End> {
@@ -119,22 +128,26 @@ impl Trial {
     /// Waits until the protocol's own conditions have been true for a while. Returns false if it has none.
     fn await_conditions(&mut self) -> Result<bool, End> {
         let since = self.runner.now();
-        let (mut true_since, mut has_held) = (None, false);
+        let deadline = since + self.patience;
+        let (mut true_since, mut stall) = (None, None);
         loop {
             let now = self.runner.now();
             let until = match self.check_conditions()? {
                 None => return Ok(false),
                 Some(Ok(())) if true_since.is_some_and(|start| now >= start + STABLE) => return Ok(true),
-                Some(Ok(())) => {
-                    has_held |= true_since.is_none() && now > since;
-                    *true_since.get_or_insert(now) + STABLE
-                }
-                Some(Err(why)) if now >= since + PATIENCE => {
-                    return Err(End::Stall(Stall::Condition { why, since, has_held }));
-                }
-                Some(Err(_)) => {
-                    true_since = None;
-                    since + PATIENCE
+                Some(Ok(())) => *true_since.get_or_insert(now) + STABLE,
+                Some(Err(why)) => {
+                    // The first relapse says the most.
+                    let has_held = true_since.take().is_some_and(|start| start > since);
+                    let is_first_relapse = has_held && !matches!(stall, Some(Stall::Condition { has_held: true, .. }));
+                    if is_first_relapse || (stall.is_none() && now >= since + SHOWN) {
+                        stall = Some(Stall::Condition { since, at: now, why, has_held });
+                    }
+                    match stall {
+                        Some(stall) if now >= deadline => return Err(End::Stall(stall)),
+                        Some(_) => deadline,
+                        None => since + SHOWN,
+                    }
                 }
             };
             if self.runner.has_step_by(until) {
@@ -145,7 +158,7 @@ impl Trial {
         }
     }
 
-    fn check_conditions(&self) -> Result<Option<Result<(), String>>, End> {
+    pub(super) fn check_conditions(&self) -> Result<Option<Result<(), String>>, End> {
         let (store, mut result) = (self.runner.architecture(), None);
         let of_group = |group: Range<u32>| {
             let servers: Vec<NodeId> = self.healthy.iter().copied().filter(|it| group.contains(&it.0)).collect();
@@ -215,7 +228,7 @@ impl Trial {
 
     /// Sends reads or writes to these servers in turn, until one succeeds.
     fn insist(&mut self, reads: bool, asked: &[NodeId], first_reply: FirstReply) -> Result<(), End> {
-        let deadline = self.runner.now() + PATIENCE.max(settling_time(self.runner.architecture()));
+        let deadline = self.runner.now() + self.patience;
         let (mut failed, mut pause) = (Vec::new(), FIRST_PAUSE);
         loop {
             for server in asked {
@@ -277,8 +290,7 @@ impl Trial {
         self.await_idle_clients()?;
         let ended = self.runner.history().last_of(client).and_then(|last| last.ended.as_ref());
         Ok(match &ended.ok_or(End::Undecided)?.outcome {
-            // A store that is full has executed the put.
-            Outcome::Ok(response) => matches!(response.refusal(), None | Some(KVStoreError::StoreFull)),
+            Outcome::Ok(response) => response.refusal().is_none_or(depends_on_data),
             // The retry of a conditional put has got its reply, which leaves open what the first copy did.
             Outcome::MaybeClosed => true,
             Outcome::Maybe | Outcome::Unavailable => false,
@@ -322,4 +334,10 @@ impl Trial {
         }
         check_for_panic(&self.runner).and_then(|()| self.rate.check(&self.runner)).map_err(End::Violation)
     }
+}
+
+/// Whether a server has executed the request that it refuses in this way.
+fn depends_on_data(refusal: KVStoreError) -> bool {
+    use KVStoreError::{KeyAlreadyExists, KeyNotFound, StoreFull, VersionMismatch};
+    matches!(refusal, StoreFull | KeyNotFound | KeyAlreadyExists | VersionMismatch { .. })
 }
