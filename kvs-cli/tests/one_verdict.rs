@@ -133,7 +133,7 @@ fn in_test(hunt: &Hunt, goal: Option<Guarantee>) -> Verdict {
 fn in_command(words: &[&str], goal: Option<Guarantee>) -> (Verdict, Option<String>) {
     let mut command = Command::new(env::current_exe().unwrap());
     command.env(AS_COMMAND, "1").args(["--json", "hunt", "--threads=5"]).args(words);
-    command.args([format!("--seed={SEED}"), format!("--runs={RUNS}")]);
+    command.arg(format!("--seed={SEED}")).env("KVS_HUNT_RUNS", RUNS.to_string());
     let output = command.args(goal.map(|goal| format!("--guarantee={}", goal.name()))).output().unwrap();
     let json: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
     let text = |value: &serde_json::Value| value.as_str().unwrap_or_else(|| panic!("{output:?}")).to_owned();

@@ -48,7 +48,9 @@ impl<const BUG: u8> Process for Single<BUG> {
                 return cx.reply(id, KVSResponse::DeleteOk);
             }
             (_, Some(reply)) => return cx.reply(id, reply.clone()),
-            (ITERATES_HASH_SET, None) => {
+            (ITERATES_HASH_SET, None) =>
+            {
+                #[expect(clippy::iter_over_hash_type, reason = "this is the bug")]
                 for server in cx.servers().iter().copied().collect::<HashSet<_>>() {
                     cx.send(server, ());
                 }

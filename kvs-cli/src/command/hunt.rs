@@ -219,7 +219,7 @@ impl RandomRuns {
         let verdict = search.run_on_threads(limits, &mut |progress| match progress {
             Progress::Searching(runs) => bar.set_position(runs.into()),
             Progress::Shrinking(.., shrinking) => {
-                bar.set_message(format!("shrinking: {} inputs left", shrinking.inputs))
+                bar.set_message(format!("shrinking: {} inputs left", shrinking.inputs));
             }
         });
         let took = bar.elapsed();

@@ -12,7 +12,7 @@ use crate::{Input, Recording};
 
 const KEYS: [&str; 3] = ["x", "y", "z"];
 
-/// Returns the counterexample with the keys `x`, `y` and `z`, and with values that count from 1 in the order of their writes.
+/// Returns the run with the keys `x`, `y` and `z`, and with values that count from 1 in the order of their writes.
 ///
 /// A store may depend on a key, such as for its shard, or on a value. So only names are changed with which the run
 /// fails in the same way at the same time. A run with other requests than puts, gets and deletes stays as it is.

@@ -160,7 +160,8 @@ impl LocalInvariants {
                 return violated(
                     "durable prefix",
                     format!(
-                        "after a crash, the server holds {held}, not the result of its first {required} or more writes{last}"
+                        "after a crash, the server holds {held}, not the result of its first {required} or more \
+                         writes{last}"
                     ),
                 );
             };

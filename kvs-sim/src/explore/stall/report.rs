@@ -18,7 +18,7 @@ use crate::{Operation, Runner};
 /// The last part of a stall, which the report describes. What servers do only once is over by then.
 const WATCHED: Span = Span::from_secs(30);
 
-/// Returns the counterexample of a stall. Its run ends when each server has been asked once: the rest would repeat that.
+/// Returns the run of a stall. It ends when each server has been asked once: the rest would repeat that.
 pub(super) fn counterexample(trial: &Trial, stall: &Stall) -> Counterexample {
     let (runner, names) = (&trial.runner, Names::new(trial.runner.architecture()));
     let (waits, details, at) = match stall {

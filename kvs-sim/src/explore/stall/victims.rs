@@ -148,7 +148,7 @@ fn missing_ends(runner: &Runner) -> Vec<Input> {
         match input {
             Input::Hold(pattern) => ends.push(Input::Release(pattern.clone())),
             Input::PacketLoss(loss) if *loss != PacketLoss::default() => {
-                ends.push(Input::PacketLoss(PacketLoss::default()))
+                ends.push(Input::PacketLoss(PacketLoss::default()));
             }
             Input::Traffic(Some(_)) => ends.push(Input::Traffic(None)),
             Input::OpenTraffic(Some(_)) => ends.push(Input::OpenTraffic(None)),

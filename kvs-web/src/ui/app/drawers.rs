@@ -7,9 +7,7 @@ use yew::prelude::*;
 use super::turns::PanelGroup;
 use super::{App, Msg};
 use crate::model::compare::ComparisonLink;
-use crate::ui::panels::{
-    guarantees, help, inspector, load, log, operations, options, schedule, search, share, verdict,
-};
+use crate::ui::panels::{guarantees, help, inspector, load, log, operations, options, schedule, search, share};
 
 /// A panel that the user opens.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -136,7 +136,7 @@ fn code_and_search(
 ) -> Html {
     let on_step = ctx.link().callback(|step| Msg::Step(GuideStep::Scene(SceneStep::Trial(step))));
     let on_report = ctx.link().callback(|report| Msg::Step(GuideStep::Searched(report)));
-    let place = match trial.failure().map(|failure| &failure.sheet).or(scene.sheet()) {
+    let place = match trial.failure().map(|(_, sheet)| sheet).or(scene.sheet()) {
         Some(sheet) => sheet.missing_rule(),
         None => latest(run).and_then(|latest| place_of(latest.line)),
     };
