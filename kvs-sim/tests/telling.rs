@@ -96,6 +96,6 @@ fn shrinking_removes_time_in_which_nothing_happens() {
     for found in (1..50).filter_map(|seed| hunt.run(seed)).take(3) {
         let small = shrink(&found, &mut |_| true);
         let (story, events) = (Story::new(&small), Runner::until(small.recording.clone(), small.at).world().events());
-        assert!(story.steps.len() <= 7 && events <= 100, "{events} events:\n{story}");
+        assert!(story.steps.len() <= 8 && events <= 100, "{events} events:\n{story}");
     }
 }

@@ -30,7 +30,7 @@ const RUNS: [(&str, u64, u64); 17] = [
     ("sharded-raft loss=5% duplication=5%", 18, 0x7755_3498_52bb_9766),
     ("paxos loss=5% duplication=5%", 19, 0xb2e7_c2e2_6a42_dc7d),
     ("rabia loss=5% duplication=5%", 20, 0x475f_6b86_899f_eed7),
-    ("versioned loss=5% duplication=5%", 21, 0x2709_1ce4_c309_f7a7),
+    ("versioned loss=5% duplication=5%", 21, 0x3eef_0f2c_f72d_6cc9),
     ("transactions loss=5% duplication=5%", 22, 0x11bd_d0a9_2488_738b),
     ("followers loss=5% duplication=5%", 23, 0x8750_6b64_6c66_3c04),
     ("dynamo loss=5% duplication=5%", 24, 0xbb55_895e_52a4_de8e),

@@ -32,7 +32,7 @@ pub fn Verdict(props: &VerdictProps) -> Html {
         };
         let (class, sign, words) = match checked.map(|checked| (trouble(checked), is_linearizable(checked))) {
             None => ("", "", "Checking this run…".into()),
-            Some((Some((_, words)), _)) => ("trouble", "✕ ", sentence(&words)),
+            Some((Some(words), _)) => ("trouble", "✕ ", sentence(&words)),
             Some((None, true)) => ("fine", "✓ ", "Linearizable so far.".into()),
             Some((None, false)) => ("fine", "✓ ", "No guarantee is broken so far.".into()),
         };
@@ -58,19 +58,15 @@ fn latest(player: &Player) -> String {
     }
 }
 
-/// Returns the guarantee whose violation matters most to clients, whether or not the store claims it, and a summary.
-/// None if nothing is broken.
-pub fn trouble(checked: &Checked) -> Option<(Guarantee, String)> {
+/// Sums up what is broken, beginning with what matters most to clients. None if nothing is.
+fn trouble(checked: &Checked) -> Option<String> {
     let is_broken = |guarantee| checked.of(guarantee).is_some_and(|standing| standing.holds == Some(false));
     if is_broken(Guarantee::Durability) {
-        return Some((Guarantee::Durability, "an acknowledged write is lost".into()));
+        return Some("an acknowledged write is lost".into());
     }
-    let breaches: Vec<Guarantee> =
-        checked.guarantees.iter().filter(|standing| standing.is_breach()).map(|standing| standing.guarantee).collect();
-    match breaches[..] {
-        [] => is_broken(Guarantee::Linearizability)
-            .then(|| (Guarantee::Linearizability, "a client got a wrong answer".into())),
-        [only] => Some((only, "a guarantee is broken".into())),
-        [first, ..] => Some((first, format!("{} guarantees are broken", breaches.len()))),
+    match checked.guarantees.iter().filter(|standing| standing.is_breach()).count() {
+        0 => is_broken(Guarantee::Linearizability).then(|| "a client got a wrong answer".into()),
+        1 => Some("a guarantee is broken".into()),
+        count => Some(format!("{count} guarantees are broken")),
     }
 }
