@@ -132,16 +132,16 @@ impl KeyHistory {
 
     /// Returns the search for an order. Rebuilds it from the operations if necessary.
     fn search(&mut self) -> &mut Linearizability<StoreModel> {
-        let search = self.search.take().unwrap_or_else(|| self.search_without(None));
+        let search = self.search.take().unwrap_or_else(|| self.search_without(&[]));
         self.search.insert(search)
     }
 
-    /// Builds a new search in which one operation has no effect and no outcome.
-    fn search_without(&self, silent: Option<usize>) -> Linearizability<StoreModel> {
+    /// Builds a new search in which these operations have no effect and no outcome.
+    fn search_without(&self, silent: &[usize]) -> Linearizability<StoreModel> {
         let mut search = Linearizability::new(StoreModel { has_one_key: true });
         for (at, is_call) in &self.events {
             let KeyOperation { access, end, .. } = self.operations[*at];
-            match (is_call, silent == Some(*at)) {
+            match (is_call, silent.contains(at)) {
                 (true, is_silent) => {
                     search.call(0, if is_silent { StoreOp::nothing() } else { StoreOp::One(access) });
                 }
@@ -176,7 +176,7 @@ impl KeyHistory {
         if self.operations.iter().any(|known| known.end == ClientOutcome::UnderWay) {
             return;
         }
-        let done: Vec<bool> = (0..self.operations.len()).map(|at| self.is_done(at)).collect();
+        let done = self.done();
         let Some(last) = self.last_writes(&done) else { return };
         let is_to_come = |at: &usize| self.operations[*at].end == ClientOutcome::Unknown && !done[*at];
         let to_come: Vec<usize> = (0..self.operations.len()).filter(is_to_come).collect();
@@ -193,12 +193,29 @@ impl KeyHistory {
         *self = next;
     }
 
+    /// Returns for each operation whether it counts as [done](Self::is_done). A read may need one of several equal
+    /// writes that are still to come, but no certain one. Then the earliest stands for it.
+    fn done(&self) -> Vec<bool> {
+        let mut done: Vec<bool> = (0..self.operations.len()).map(|at| self.is_done(at)).collect();
+        let mut unneeded = Vec::new();
+        for (at, operation) in self.operations.iter().enumerate().rev() {
+            if operation.end == ClientOutcome::Unknown && !done[at] && self.last_seen(at).is_some() {
+                unneeded.push(at);
+                if self.search_without(&unneeded).judge(ANSWER).is_broken() {
+                    unneeded.pop();
+                    done[at] = true;
+                }
+            }
+        }
+        done
+    }
+
     /// Whether a write has certainly taken effect: its client was told so, or the results of reads can't be explained
     /// without it.
     fn is_done(&self, at: usize) -> bool {
         let KeyOperation { end, .. } = self.operations[at];
         end == ClientOutcome::Done
-            || (self.last_seen(at).is_some() && self.search_without(Some(at)).judge(ANSWER).is_broken())
+            || (self.last_seen(at).is_some() && self.search_without(&[at]).judge(ANSWER).is_broken())
     }
 
     /// Returns the last event at which a read returned the value of this write.
