@@ -442,7 +442,8 @@ impl Page {
     /// in every test and ends after a fixed number of runs. So this fails only if no run ends within the timeout,
     /// however slow the machine is.
     pub(crate) async fn search_until(&self, what: &str, script: &str) {
-        self.script("Math.random = () => 0").await;
+        // Without internal invariants.
+        self.click("[data-testid=search-panel] [role=switch]").await;
         self.click("[data-testid=search]").await;
         let progress = "return document.querySelector('[data-testid=search-panel]')?.textContent";
         let (mut last, mut since) = (Value::Null, Instant::now());

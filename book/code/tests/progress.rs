@@ -23,6 +23,7 @@ const STORES: &[(&str, usize)] = &[
     ("replicated", 2),
     ("replicated delivery=causal", 0),
     ("sharded-causal journal=on", 0),
+    ("sharded-causal", 0),
     ("versioned", 0),
     ("followers", 0),
     ("dynamo", 0),

@@ -18,6 +18,7 @@ use kvs_process::process::NodeId;
 use kvs_process::routing::RoutingOptions;
 use kvs_process::time::{Span, Time};
 use kvs_process::transaction::TransactionOp;
+use kvs_process::zoo::Guarantee;
 
 use super::EVENTS_MAX;
 use super::victims::Victims;
@@ -209,8 +210,9 @@ impl Trial {
         let mut faults = self.runner.inputs().iter().filter_map(|(_, input)| input.fault());
         let store = self.runner.architecture();
         // A client that has seen a write waits for it, even if a crash has erased it everywhere.
-        let may_lack_cause =
-            store.properties().delivers_causally && !store.server.journal && self.runner.world().crashes() > 0;
+        let is_causal = store.claims().iter().any(|claim| claim.guarantee == Guarantee::CausalConsistency);
+        let waits_for_causes = store.properties().delivers_causally || (store.properties().gossips() && is_causal);
+        let may_lack_cause = waits_for_causes && !store.server.journal && self.runner.world().crashes() > 0;
         may_lack_cause
             || faults.any(|fault| matches!(fault, Fault::Wipe | Fault::FlippedBit | Fault::DamagedFile))
             || self.healthy.iter().any(|server| !self.runner.world().is_up(*server))
