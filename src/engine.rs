@@ -47,7 +47,7 @@
 //!
 //! let store = KVSServer::<Versioned, _, _>::new(OnDisk::<OneFile>::new(), Sticky);
 //! let error = hunt(&store).check(Guarantee::Linearizability).unwrap_err();
-//! assert!(error.to_string().contains("S1 reboots"));
+//! assert!(error.to_string().contains("is confirmed, but not on disk"));
 //! # Ok::<(), Error>(())
 //! ```
 

@@ -72,8 +72,12 @@ fn main() -> ExitCode {
     if env::var_os(AS_COMMAND).is_some() {
         return kvs_cli::main(stores);
     }
-    // The arguments of other test programs select or list tests of theirs.
-    if env::args().len() > 1 {
+    // `cargo test` passes its filters and flags to each test program.
+    let selects_others = |word: String| {
+        matches!(&*word, "--ignored" | "--list") || !(word.starts_with('-') || "one_verdict".contains(&word))
+    };
+    if env::args().skip(1).any(selects_others) {
+        eprintln!("one_verdict is not selected");
         return ExitCode::SUCCESS;
     }
     catalog::install(stores).unwrap();
@@ -140,8 +144,12 @@ fn in_command(words: &[&str], goal: Option<Guarantee>) -> (Verdict, Option<Strin
     if output.status.success() {
         return (Verdict::passed(&text(&json["setting"]), &text(&json["checked"])), None);
     }
-    let schedule = kvs_sim::schedule::Schedule::parse(&text(&json["violation"]["schedule"])).unwrap();
-    (Verdict::failed(&schedule.run(&mut ()).recording), Some(text(&json["violation"]["name"])))
+    let run = &json["violation"]["run"];
+    let times = run["inputs"].as_array().unwrap().iter().map(|input| &input[0]["time"]);
+    (
+        Verdict::Failed([&run["seed"]].into_iter().chain(times).cloned().collect()),
+        Some(text(&json["violation"]["name"])),
+    )
 }
 
 /// Plays three workers, of which the last one that has got a job always finishes first.

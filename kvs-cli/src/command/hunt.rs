@@ -145,15 +145,20 @@ impl Arguments {
             Some(why) => format!("{}\nThe run may not repeat, because {why}.", found.describe()),
             None => self.report(&found, &search).to_string(),
         };
+        // Schedules have no words for the requests of a user's type.
+        let has_schedule = found.recording.architecture.custom.specification.is_none();
+        let schedule = has_schedule.then(|| found.schedule().to_string());
         if format == Format::Json {
-            let (name, inputs) = (found.violation.name(), found.recording.inputs().len());
-            let schedule = found.schedule().to_string();
-            summary["violation"] = json!({ "name": name, "inputs": inputs, "explanation": told, "schedule": schedule });
+            let run = json!({ "seed": found.recording.seed, "inputs": found.recording.inputs() });
+            summary["violation"] =
+                json!({ "name": found.violation.name(), "explanation": told, "schedule": schedule, "run": run });
             say!("{summary}")?;
-        } else {
-            let (headline, rest) = told.split_at(told.find('\n').unwrap_or(told.len()));
-            let told = paint(BAD, headline) + &rest.replace('\n', "\n# ");
-            print(format_args!("# {told}\n#\n# In real time, it fails at {}:\n{}", found.at, found.schedule()))?;
+            return Ok(Status::Failure);
+        }
+        let (headline, rest) = told.split_at(told.find('\n').unwrap_or(told.len()));
+        say!("# {}{}", paint(BAD, headline), rest.replace('\n', "\n# "))?;
+        if let Some(schedule) = schedule {
+            print(format_args!("#\n# In real time, it fails at {}:\n{schedule}", found.at))?;
             if stdout().is_terminal() {
                 log("To watch this run, add `> found.kvs` to the command, and then run `kvs run found.kvs`.");
             }
