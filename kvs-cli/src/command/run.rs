@@ -124,7 +124,7 @@ impl Arguments {
                 false => say!("{}  {text}", paint(DIM, format_args!("{:>12}", Time::from_us(at_us).to_string())))?,
             }
         }
-        findings(&outcome).iter().try_for_each(|counterexample| counterexample.print(name))?;
+        findings(&outcome).iter().try_for_each(|finding| finding.print(name))?;
         match &outcome.failure {
             None => say!("{name}: {}; ended at {}", paint(GOOD, "all expectations hold"), outcome.end)?,
             Some(failure) => say!("{name}: {}", paint(BAD, failure))?,
@@ -242,7 +242,7 @@ fn findings(outcome: &ScheduleOutcome) -> Vec<Explained> {
         let sentence = format!("No violation was found, but the search ran out of steps for: {}.", open.join(", "));
         findings.push(Explained::undecided(outcome.end, sentence));
     }
-    findings.sort_by_key(|counterexample| counterexample.at_us);
+    findings.sort_by_key(|finding| finding.at_us);
     findings
 }
 
