@@ -1,4 +1,4 @@
-//! What a thread is doing, kept where the watchdog can read it.
+//! Records the current call of each thread, for the watchdog.
 
 use alloc::string::String;
 use alloc::sync::Arc;

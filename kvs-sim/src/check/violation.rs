@@ -1,4 +1,4 @@
-//! What is wrong with a run.
+//! The properties of runs, and their violations.
 
 use alloc::string::String;
 use alloc::vec::Vec;

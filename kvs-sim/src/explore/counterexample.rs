@@ -17,7 +17,7 @@ use crate::{History, Operation, Recording, Runner};
 /// A run that violates an invariant or a guarantee, or that stalls.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Counterexample {
-    /// What is wrong.
+    /// The violated property, with its proof.
     pub violation: Violation,
     /// The run.
     pub recording: Recording,

@@ -11,7 +11,7 @@ use kvs_process::zoo::{Architecture, Claim, Guarantee};
 use crate::explore::{Coverage, Hunt, Tally, Target};
 use crate::{Recording, Runner};
 
-/// What a search has tried without finding a failure. `Debug` prints the same lines as `Display`.
+/// The runs and checks of a search that has passed. `Debug` prints the same lines as `Display`.
 #[derive(Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Summary {
@@ -43,7 +43,7 @@ pub struct Summary {
     pub with_progress: u32,
     /// The elections, dropped entries and actions in all runs, and the rules that never applied.
     pub coverage: Coverage,
-    /// What no run has tried.
+    /// The requests and checks that no run had.
     pub untested: Vec<Untested>,
     /// For a saved run: whether it happened as it was saved.
     pub replayed: Option<Replayed>,

@@ -65,7 +65,7 @@ pub(super) enum End {
     Undecided,
 }
 
-/// What a trial has waited for in vain.
+/// The requests or the condition for which a trial has timed out.
 pub(super) enum Stall {
     /// Requests of one kind have all failed.
     Requests {
@@ -87,7 +87,7 @@ pub(super) enum Stall {
     },
 }
 
-/// What happens to the first reply to each request.
+/// Whether the network delivers the first reply to each request.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum FirstReply {
     Arrives,
