@@ -24,10 +24,13 @@ struct Iterator<T>(());
 fn identity<A, B>(value: A) -> B;
 fn panic<T>(message: &str) -> T;
 fn display<T: Display>(value: &T) -> String;
+fn debug<T>(value: &T) -> String;
+fn debug_pretty<T>(value: &T) -> String;
 fn concat(pieces: Array<String>) -> String;
 fn fit<A: Integer, B>(number: A) -> Option<B>;
 fn numbers<T: Integer>(start: T, end: T, is_inclusive: bool) -> Iterator<T>;
-fn unchanged<T>(value: T) -> T { value }
+fn dbg<T>(value: T) -> T { value }
+fn print<T>(pieces: T) {}
 fn new_vec<T>(items: Array<T>) -> Vec<T> { identity(items) }
 fn new_range<T>(start: Option<T>, end: Option<T>, is_inclusive: bool) -> Range<T> { Range { start, end, is_inclusive } }
 fn repeated<T>(item: T, count: usize) -> Array<T> { identity(Vec::from_iter(repeat_n(item, count))) }

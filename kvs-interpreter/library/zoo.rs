@@ -6,6 +6,7 @@ type ProcessState = Process::Self;
 type ProcessMessage = Process::Message;
 type ProcessTimer = Process::Timer;
 type ProcessOptions = Process::Options;
+type RedirectTarget = Option<NodeId>;
 
 // The steps of a server. Each returns its new state.
 fn boot() -> ProcessState { ProcessState::boot(&mut context()) }
@@ -29,7 +30,7 @@ struct Context<P>(Leaves);
 fn context() -> Context<ProcessState> { Context(Leaves::AtOnce) }
 fn send_message(leaves: Leaves, to: NodeId, message: ProcessMessage);
 fn send_reply(leaves: Leaves, id: RequestId, response: KVSResponse);
-fn send_redirect(leaves: Leaves, id: RequestId, to: Option<NodeId>);
+fn send_redirect(leaves: Leaves, id: RequestId, to: RedirectTarget);
 
 impl Context<ProcessState> {
     pub fn me(&self) -> NodeId;

@@ -51,6 +51,8 @@ impl Position {
 pub(crate) struct Trap {
     /// Whether the compiled program would have panicked or hung here. If not, this is a mistake in the text.
     pub(crate) is_panic: bool,
+    /// Whether the text has used too much of something. The place at which that shows is then a matter of chance.
+    pub(crate) is_limit: bool,
     pub(crate) error: Box<Error>,
 }
 
@@ -58,11 +60,25 @@ pub(crate) type Trapping<T> = core::result::Result<T, Trap>;
 
 impl Trap {
     pub(crate) fn panic(message: impl Into<String>) -> Self {
-        Self { is_panic: true, error: Position::HIDDEN.error(message).into() }
+        Self { is_panic: true, is_limit: false, error: Position::HIDDEN.error(message).into() }
     }
 
     pub(crate) fn not_covered(what: &str) -> Self {
         Position::HIDDEN.not_covered(what).into()
+    }
+
+    /// Refuses to use that much time or memory.
+    pub(crate) fn too_much(what: &str) -> Self {
+        Self::not_covered(what).at_limit()
+    }
+
+    pub(crate) fn at_limit(self) -> Self {
+        Self { is_limit: true, ..self }
+    }
+
+    pub(crate) fn moved_to(mut self, at: Position) -> Self {
+        (self.error.line, self.error.column) = (at.line, at.column);
+        self
     }
 
     /// A value doesn't have the shape of its type. Only a program that the borrow checker rejects gets that far.
@@ -77,6 +93,6 @@ impl Trap {
 
 impl From<Error> for Trap {
     fn from(error: Error) -> Self {
-        Self { is_panic: false, error: error.into() }
+        Self { is_panic: false, is_limit: false, error: error.into() }
     }
 }

@@ -7,6 +7,8 @@ use alloc::boxed::Box;
 use alloc::string::String;
 use alloc::vec::Vec;
 
+use serde::de::DeserializeOwned;
+
 use crate::error::{Position, Result, Trap, Trapping};
 use crate::integer::Integer;
 use crate::value::{Fuel, Tag, Value};
@@ -19,7 +21,9 @@ pub(crate) enum Layout {
     /// A struct or a tuple.
     Struct(Variant),
     Enum(Vec<Variant>),
-    /// A type that has no encoding: a `&mut`, a closure or an iterator.
+    /// A `&mut`, which has no encoding.
+    Mutable(Box<Layout>),
+    /// A closure or an iterator, which has none either.
     Opaque,
 }
 
@@ -32,6 +36,8 @@ pub(crate) struct Variant {
     /// The tag in their encoding. It differs only in a [projection](Layout::project).
     pub(crate) encoded_tag: Tag,
     pub(crate) is_default: bool,
+    /// Whether the store defines its type without deriving `Debug`.
+    pub(crate) has_own_debug: bool,
     pub(crate) fields: Vec<Field>,
 }
 
@@ -53,7 +59,7 @@ impl Layout {
             Self::List(_) => return Ok(Vec::new().into()),
             Self::Struct(variant) => variant,
             Self::Enum(variants) => variants.iter().find(|variant| variant.is_default).ok_or_else(Trap::invalid)?,
-            Self::Opaque => return Err(Trap::invalid()),
+            Self::Mutable(_) | Self::Opaque => return Err(Trap::invalid()),
         };
         let fields = variant.fields.iter().map(|field| field.layout.default_value(fuel));
         Ok(Value::data(variant.tag, fields.collect::<Trapping<_>>()?))
@@ -63,6 +69,11 @@ impl Layout {
         let mut bytes = Vec::new();
         self.write(value, &mut bytes, fuel)?;
         Ok(bytes)
+    }
+
+    /// Returns the compiled counterpart of a value of the library.
+    pub(crate) fn to_compiled<T: DeserializeOwned>(&self, value: &Value, fuel: &mut Fuel) -> Trapping<T> {
+        postcard::from_bytes(&self.encode(value, fuel)?).map_err(|_| Trap::invalid())
     }
 
     fn write(&self, value: &Value, bytes: &mut Vec<u8>, fuel: &mut Fuel) -> Trapping<()> {
@@ -76,6 +87,8 @@ impl Layout {
                 bytes.extend_from_slice(text.as_bytes());
             }
             Self::List(layout) => {
+                // The fuel measures the memory of a value, and a short list can keep that of a long one.
+                fuel.burn(value.spare_capacity() / 4)?;
                 write_integer(Integer::Usize, value.parts().len() as i128, bytes);
                 for item in value.parts() {
                     layout.write(item, bytes, fuel)?;
@@ -87,7 +100,9 @@ impl Layout {
                 write_integer(Integer::U32, variant.encoded_tag.into(), bytes);
                 variant.write(value, bytes, fuel)?;
             }
-            Self::Opaque => return Err(Trap::not_covered("keeping a `&mut`, a closure or an iterator after a step")),
+            Self::Mutable(_) | Self::Opaque => {
+                return Err(Trap::not_covered("keeping a `&mut`, a closure or an iterator after a step"));
+            }
         }
         Ok(())
     }
@@ -107,7 +122,7 @@ impl Layout {
             }
             Self::Struct(variant) => variant,
             Self::Enum(variants) => with_tag(variants, read_integer(Integer::U32, bytes)?)?,
-            Self::Opaque => return None,
+            Self::Mutable(_) | Self::Opaque => return None,
         };
         let fields = variant.fields.iter().map(|field| field.layout.decode(bytes, fuel));
         Some(Value::data(variant.tag, fields.collect::<Option<_>>()?))
@@ -121,6 +136,37 @@ impl Layout {
                 fields.iter().zip(value.parts()).find_map(|(field, part)| field.layout.variant_name(part))
             }
             _ => None,
+        }
+    }
+
+    fn variants(&self) -> &[Variant] {
+        match self {
+            Self::Struct(variant) => core::slice::from_ref(variant),
+            Self::Enum(variants) => variants,
+            _ => &[],
+        }
+    }
+
+    /// Whether its values can contain a `&mut`.
+    pub(crate) fn has_mutable(&self) -> bool {
+        match self {
+            Self::Mutable(_) => true,
+            Self::List(item) => item.has_mutable(),
+            _ => self.variants().iter().any(|variant| variant.fields.iter().any(|field| field.layout.has_mutable())),
+        }
+    }
+
+    /// Whether a type of another text has the same values, with the same names and encodings.
+    pub(crate) fn is_same(&self, other: &Self) -> bool {
+        match (self, other) {
+            (Self::Integer(own), Self::Integer(theirs)) => own == theirs,
+            (Self::Text, Self::Text) => true,
+            (Self::List(own), Self::List(theirs)) => own.is_same(theirs),
+            (Self::Struct(own), Self::Struct(theirs)) => own.is_same(theirs),
+            (Self::Enum(own), Self::Enum(theirs)) => {
+                own.len() == theirs.len() && own.iter().zip(theirs).all(|(own, theirs)| own.is_same(theirs))
+            }
+            _ => false,
         }
     }
 
@@ -154,6 +200,12 @@ impl Layout {
 }
 
 impl Variant {
+    fn is_same(&self, other: &Self) -> bool {
+        let mut fields = self.fields.iter().zip(&other.fields);
+        (&self.name, self.tag, self.fields.len()) == (&other.name, other.tag, other.fields.len())
+            && fields.all(|(own, theirs)| own.name == theirs.name && own.layout.is_same(&theirs.layout))
+    }
+
     fn write(&self, value: &Value, bytes: &mut Vec<u8>, fuel: &mut Fuel) -> Trapping<()> {
         for field in &self.fields {
             field.layout.write(value.part(field.index)?, bytes, fuel)?;
@@ -176,7 +228,7 @@ impl Variant {
     }
 }
 
-fn with_tag(variants: &[Variant], tag: i128) -> Option<&Variant> {
+pub(crate) fn with_tag(variants: &[Variant], tag: i128) -> Option<&Variant> {
     variants.iter().find(|variant| i128::from(variant.tag) == tag)
 }
 

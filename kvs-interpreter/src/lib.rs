@@ -1,7 +1,7 @@
 //! Runs the Rust of a store's listing as text, so that a reader can change it without a compiler.
 //!
-//! [`editable`] gives a store a [`Listing`]. It stays compiled until it gets a text with
-//! [`set_source`](kvs_process::zoo::StoreProtocol::set_source). From then on, its servers interpret that text.
+//! [`editable`] gives a store a [`Listing`]. It stays compiled until a [`Program`] is installed. From then on, its
+//! servers interpret that text. They can compare each step with that of another text, and keep a [`StepRecord`].
 //!
 //! This is no general Rust: the book's page "The Rust that you can type" says what it covers. **A program that rustc
 //! accepts means the same here, or is refused.** The converse doesn't hold, because there is no borrow checker.
@@ -16,6 +16,7 @@
 //!   `&mut T` is the address of a variable, or of a part of one.
 //! - The folder `library` has the covered parts of `std` and of `kvs-zoo`, in the Rust that this crate interprets.
 //! - `store` converts states and messages into the compiled types. So statuses, labels and invariants exist once.
+//! - `trace` picks the values to show beside each line of a step, and `view` writes them.
 
 #![no_std]
 // `wasm-pack test` selects this crate, too, but its tests are native.
@@ -36,7 +37,12 @@ mod store;
 mod syntax;
 #[cfg(test)]
 mod tests;
+mod trace;
 mod value;
+mod view;
 
 pub use error::Error;
-pub use store::{ERROR, Listing, PANIC, editable, line_in, listing};
+pub use store::{
+    DIFFERENCE, Difference, ERROR, Listing, PANIC, Program, StepId, StepRecord, editable, last_step, line_in, listing,
+};
+pub use trace::{LineValues, Shown, ShownKind};

@@ -1,14 +1,16 @@
 //! A checked program. Its names have become indexes, and its borrows and dereferences are explicit.
 
 use alloc::boxed::Box;
+use alloc::sync::Arc;
 use alloc::vec::Vec;
-use core::ops::RangeInclusive;
+use core::ops::{Range, RangeInclusive};
 
 use strum::EnumString;
 
 use crate::error::Position;
 use crate::integer::{Arithmetic, Integer};
 use crate::layout::Layout;
+use crate::trace::Probe;
 use crate::value::{Comparison, Tag, Value};
 
 /// The index of a variable in the frame of its function. The arguments come first.
@@ -30,6 +32,24 @@ pub(crate) struct Program {
     pub(crate) callees: Vec<FunctionId>,
     /// The type of each arithmetic operation and cast.
     pub(crate) integers: Vec<Integer>,
+    pub(crate) own_lines: OwnLines,
+    /// Empty unless the program is traced.
+    pub(crate) probes: Vec<Probe>,
+}
+
+/// The lines that the reader has written.
+#[derive(Clone, Default, PartialEq)]
+pub(crate) struct OwnLines(pub(crate) Vec<Range<u32>>);
+
+impl OwnLines {
+    pub(crate) fn contains(&self, line: u32) -> bool {
+        line != Position::HIDDEN.line && self.0.iter().any(|lines| lines.contains(&line))
+    }
+
+    /// Whether a trap may be reported at this line. If no line is the reader's, any line of the file will do.
+    pub(crate) fn may_blame(&self, line: u32) -> bool {
+        self.contains(line) || (self.0.is_empty() && line != Position::HIDDEN.line)
+    }
 }
 
 pub(crate) enum Function {
@@ -39,7 +59,7 @@ pub(crate) enum Function {
     },
     /// With the layout of its last type parameter.
     Native(Native, Layout),
-    Host(HostCall, Layout),
+    Host(HostCall, Arc<Layout>),
 }
 
 pub(crate) enum Expr {
@@ -91,6 +111,10 @@ pub(crate) enum Expr {
     Labeled(Label, Box<Expr>),
     /// Leaves a labeled expression. `return` and `continue` do that, too.
     Break(Label, Box<Expr>),
+    /// Notes that control has reached this one of the [`OwnLines`].
+    OwnLine(u32),
+    /// Traces a value or a place, for an entry of [`Program::probes`].
+    Probe(usize, Box<Expr>),
 }
 
 impl Expr {
@@ -98,6 +122,15 @@ impl Expr {
 
     pub(crate) fn branch(condition: Self, then: Self, otherwise: Self) -> Self {
         Self::If([condition, then, otherwise].into())
+    }
+
+    /// Returns code that takes these steps first.
+    pub(crate) fn after(self, mut steps: Vec<Self>) -> Self {
+        if steps.is_empty() {
+            return self;
+        }
+        steps.push(self);
+        Self::Block(steps)
     }
 
     pub(crate) fn set(slot: Slot, value: Self) -> Self {
@@ -148,6 +181,8 @@ pub(crate) enum Native {
     Cmp,
     Panic,
     Display,
+    Debug,
+    DebugPretty,
     Concat,
     Encode,
     Decode,
@@ -182,7 +217,7 @@ pub(crate) enum Native {
 }
 
 /// The functions that `library/zoo.rs` declares without a body. They are all that a program can do to the outside.
-#[derive(Clone, Copy, EnumString)]
+#[derive(Clone, Copy, PartialEq, Eq, EnumString)]
 #[strum(serialize_all = "snake_case")]
 pub(crate) enum HostCall {
     Me,
@@ -207,4 +242,10 @@ pub(crate) enum HostCall {
     Rename,
     Sync,
     SyncDirectory,
+}
+
+impl HostCall {
+    pub(crate) fn writes_file(self) -> bool {
+        matches!(self, Self::Append | Self::Remove | Self::Truncate | Self::Rename | Self::Sync | Self::SyncDirectory)
+    }
 }

@@ -43,6 +43,17 @@ pub(crate) enum Comparison {
 }
 
 impl Comparison {
+    pub(crate) fn sign(self) -> &'static str {
+        match self {
+            Self::Eq => "==",
+            Self::Ne => "!=",
+            Self::Lt => "<",
+            Self::Le => "<=",
+            Self::Gt => ">",
+            Self::Ge => ">=",
+        }
+    }
+
     pub(crate) fn holds(self, order: Ordering) -> bool {
         match self {
             Self::Eq => order.is_eq(),
@@ -60,15 +71,28 @@ impl Comparison {
 pub(crate) struct Fuel(usize);
 
 impl Fuel {
-    /// Returns the fuel of one step: thousands of times what the book's stores usually need.
+    pub(crate) fn new(units: usize) -> Self {
+        Self(units)
+    }
+
+    /// Returns the fuel of one step: a thousand times what the book's stores usually need.
     pub(crate) fn full() -> Self {
-        Self(2_000_000)
+        Self(1_000_000)
+    }
+
+    /// Returns enough fuel to compare all values of a step several times.
+    pub(crate) fn for_comparing() -> Self {
+        Self(5 * Self::full().0)
+    }
+
+    pub(crate) fn left(&self) -> usize {
+        self.0
     }
 
     #[inline]
     pub(crate) fn burn(&mut self, units: usize) -> Trapping<()> {
         if units > self.0 {
-            return Err(Trap::panic("this step doesn't end, or takes far too long"));
+            return Err(Trap::panic("this step doesn't end, or takes far too long").at_limit());
         }
         self.0 -= units;
         Ok(())
@@ -77,6 +101,8 @@ impl Fuel {
 
 impl Value {
     pub(crate) const UNIT: Self = Self::Number(0);
+    /// Stands for a value that doesn't exist. Each use of it traps.
+    pub(crate) const UNSET: Self = Self::Handle(usize::MAX);
 
     pub(crate) fn data(tag: Tag, fields: Vec<Self>) -> Self {
         if fields.is_empty() { Self::Number(tag.into()) } else { Self::Data(tag, fields.into()) }
@@ -177,6 +203,16 @@ impl Value {
             Self::Slice(items, outer) => Ok(Self::Slice(items.clone(), outer.start + start..outer.start + end)),
             _ => Err(Trap::invalid()),
         }
+    }
+
+    /// Returns the number of items for which a list keeps memory, beyond its own.
+    pub(crate) fn spare_capacity(&self) -> usize {
+        if let Self::List(items) | Self::Slice(items, _) = self { items.capacity() - self.parts().len() } else { 0 }
+    }
+
+    /// Whether two values of one type are equal. False if the fuel runs out.
+    pub(crate) fn equals(&self, other: &Self, fuel: &mut Fuel) -> bool {
+        self.compare(other, fuel).is_ok_and(Ordering::is_eq)
     }
 
     /// Compares two values of one type, as `#[derive(Ord)]` does.

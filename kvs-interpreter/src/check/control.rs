@@ -9,7 +9,8 @@ use super::types::{BOOL, Head, ITERATOR, MUTABLE, OPTION, RESULT, Type};
 use super::{Checker, Variable};
 use crate::error::{Position, Result};
 use crate::program::{Arm, Closure, Expr, Pattern, RETURN, Slot};
-use crate::syntax::{self, Mutability, PatternKind, Statement, TypeKind};
+use crate::syntax::{self, BlockLines, Mutability, PatternKind, Statement, TypeKind};
+use crate::trace::Role;
 
 /// An expression that `return`, `break` or `continue` can leave. Its label in the program is its index in the list.
 pub(super) struct Target<'a> {
@@ -41,11 +42,16 @@ impl<'a> Checker<'a> {
         &mut self,
         statements: &'a [Statement],
         tail: Option<&'a syntax::Expr>,
+        lines: &BlockLines,
         expected: &Type,
         at: Position,
     ) -> Result<Expr> {
         let outer = self.body.variables.len();
-        let mut steps = statements.iter().map(|statement| self.statement(statement)).collect::<Result<Vec<_>>>()?;
+        let mut steps = Vec::new();
+        for statement in statements {
+            let (step, probes) = (self.statement(statement)?, self.probe_declared());
+            steps.push(if probes.is_empty() { step } else { Expr::Block(vec![step, Expr::Block(probes)]) });
+        }
         steps.push(match tail {
             Some(tail) => self.check(tail, expected)?,
             None if self.body.diverges || self.types.unify(expected, &Type::unit()) => Expr::UNIT,
@@ -56,6 +62,7 @@ impl<'a> Checker<'a> {
             }
         });
         self.body.variables.truncate(outer);
+        let mut steps = self.observe_block(steps, lines, expected);
         Ok(if steps.len() == 1 { steps.remove(0) } else { Expr::Block(steps) })
     }
 
@@ -70,7 +77,7 @@ impl<'a> Checker<'a> {
                 for variable in &mut self.body.variables[first..] {
                     variable.is_mutable = true;
                 }
-                Ok(Expr::UNIT)
+                Ok(self.unset_declared())
             }
             Statement::Let { pattern, ty, value: Some(value), otherwise } => {
                 let value = self.annotated(value, ty, has_ref_mut(pattern))?;
@@ -106,6 +113,7 @@ impl<'a> Checker<'a> {
     fn declare(&mut self, pattern: &'a syntax::Pattern, slot: Slot, ty: &Type) -> Result<Option<Expr>> {
         if let PatternKind::Binding { name, is_mutable, by_reference: None, inner: None } = &*pattern.kind {
             self.body.variables.push(Variable { name, slot, ty: ty.clone(), is_mutable: *is_mutable });
+            self.note_declaration(pattern.at);
             return Ok(None);
         }
         self.destructure(Typed::value(Expr::Variable(slot), ty.clone()), pattern).map(Some)
@@ -114,7 +122,8 @@ impl<'a> Checker<'a> {
     /// Checks code that may not run. Also returns whether it diverges.
     pub(super) fn branch(&mut self, expr: &'a syntax::Expr, expected: &Type) -> Result<(Expr, bool)> {
         let before = take(&mut self.body.diverges);
-        Ok((self.check(expr, expected)?, replace(&mut self.body.diverges, before)))
+        let probes = self.probe_declared();
+        Ok((self.check(expr, expected)?.after(probes), replace(&mut self.body.diverges, before)))
     }
 
     pub(super) fn conditional(
@@ -165,7 +174,7 @@ impl<'a> Checker<'a> {
 
     fn arm(
         &mut self,
-        syntax::Arm { pattern, guard, body }: &'a syntax::Arm,
+        syntax::Arm { lines, pattern, guard, body }: &'a syntax::Arm,
         ty: &Type,
         expected: &Type,
     ) -> Result<(Arm, bool)> {
@@ -185,7 +194,10 @@ impl<'a> Checker<'a> {
             Some(guard) => Some(self.branch(guard, &BOOL.plain())?.0),
             None => None,
         };
-        let (body, diverges) = self.branch(body, expected)?;
+        let (mut body, diverges) = self.branch(body, expected)?;
+        if let Some(lines) = lines {
+            body = self.probe_statement(lines, body, expected);
+        }
         self.body.variables.truncate(outer);
         Ok((Arm { alternatives, guard, body }, diverges))
     }
@@ -220,7 +232,8 @@ impl<'a> Checker<'a> {
         }
         self.body.targets.push(Target { name, is_loop: true, ty: ty.clone(), is_used: items.is_some() });
         self.body.targets.push(Target::unnamed(&Type::unit()));
-        round.push(Expr::Labeled(label + 1, self.branch(body, &Type::unit())?.0.into()));
+        let (pass, _) = self.branch(body, &Type::unit())?;
+        round.push(Expr::Labeled(label + 1, self.probe(Role::Pass, at.line, pass, &Type::unit()).into()));
         self.body.diverges |= !self.body.targets[label].is_used;
         self.body.targets.truncate(label);
         self.body.variables.truncate(outer);
@@ -312,6 +325,7 @@ impl<'a> Checker<'a> {
         let first_slot = self.body.slots;
         self.body.closures.push(ClosureScope { first_slot, is_move: closure.is_move, captures: Some(Vec::new()) });
         let body = self.function_body(&closure.parameters, &types, &closure.body, &result)?;
+        let body = self.probe(Role::Closure, at.line, body, &result);
         let captures = self.body.closures.pop().and_then(|scope| scope.captures);
         let closure = Closure { first_argument: first_slot, slots: self.body.slots, captures, body };
         Ok(Typed::value(Expr::Closure(closure.into()), ty))

@@ -36,7 +36,7 @@ impl<'a> Checker<'a> {
         self.body.depth += 1;
         let value = self.expression_inner(expr, expected);
         self.body.depth -= 1;
-        value
+        Ok(self.probe_expression(expr, value?))
     }
 
     fn expression_inner(&mut self, expr: &'a syntax::Expr, expected: &Type) -> Result<Typed<'a>> {
@@ -76,7 +76,9 @@ impl<'a> Checker<'a> {
                 let (value, pattern) = self.matched(value, pattern)?;
                 Ok(Typed::value(Expr::Matches(value.into(), pattern.into()), BOOL.plain()))
             }
-            ExprKind::Block(statements, tail) => self.block(statements, tail.as_ref(), expected, at).map(as_expected),
+            ExprKind::Block(statements, tail, lines) => {
+                self.block(statements, tail.as_ref(), lines, expected, at).map(as_expected)
+            }
             ExprKind::Labeled(label, block) => self.labeled(label, block, expected).map(as_expected),
             ExprKind::If(condition, then, otherwise) => {
                 self.conditional(condition, then, otherwise.as_ref(), expected, at).map(as_expected)

@@ -231,7 +231,8 @@ impl<'a> Checker<'a> {
             SHARED => self.layout(ty.inner(), depth + 1),
             STR | STRING => Ok(Layout::Text),
             SLICE | ARRAY | VEC | DEQUE => Ok(Layout::List(self.layout(ty.inner(), depth + 1)?.into())),
-            MUTABLE | ITERATOR | Head::Function => Ok(Layout::Opaque),
+            MUTABLE => Ok(Layout::Mutable(self.layout(ty.inner(), depth + 1)?.into())),
+            ITERATOR | Head::Function => Ok(Layout::Opaque),
             Head::Variable(_) | Head::IntegerVariable(_) => {
                 Err(Position::HIDDEN.error("a type here lacks its argument, as in `Option<u32>`"))
             }
@@ -242,9 +243,11 @@ impl<'a> Checker<'a> {
             }
             Head::Named(id) => {
                 let (definition, mut variants) = (self.items.definitions[id].syntax, Vec::new());
+                let has_own_debug = self.items.is_own(ty.head) && definition.derives.iter().all(|it| it != "Debug");
                 for variant in &definition.variants {
                     let types = self.field_types(ty, variant)?;
-                    variants.push(self.variant_layout(variant, &types, depth).map_err(|it| it.or_at(variant.at))?);
+                    let layout = self.variant_layout(variant, &types, depth).map_err(|it| it.or_at(variant.at))?;
+                    variants.push(layout::Variant { has_own_debug, ..layout });
                 }
                 Ok(if definition.is_enum { Layout::Enum(variants) } else { Layout::Struct(variants.remove(0)) })
             }
@@ -258,7 +261,15 @@ impl<'a> Checker<'a> {
             fields.push(layout::Field { name, index, layout: self.layout(ty, depth + 1)? });
         }
         let Variant { at, tag, is_default, .. } = *variant;
-        Ok(layout::Variant { name: variant.name.clone(), at, tag, encoded_tag: tag, is_default, fields })
+        Ok(layout::Variant {
+            name: variant.name.clone(),
+            at,
+            tag,
+            encoded_tag: tag,
+            is_default,
+            has_own_debug: false,
+            fields,
+        })
     }
 
     /// Returns a type as a reader would write it.

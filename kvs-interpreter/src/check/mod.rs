@@ -12,6 +12,7 @@ mod items;
 mod operator;
 mod pattern;
 mod place;
+mod probe;
 mod types;
 
 use alloc::vec::Vec;
@@ -19,6 +20,7 @@ use alloc::vec::Vec;
 use self::bounds::Obligation;
 use self::control::{ClosureScope, Target};
 use self::items::{Item, Items, Scope};
+use self::probe::Probing;
 use self::types::{BOOL, Head, Type, Unifier};
 use crate::error::{Position, Result};
 use crate::integer::Integer;
@@ -42,6 +44,7 @@ pub(crate) struct Checker<'a> {
     instances: Vec<Instance<'a>>,
     program: Program,
     body: Body<'a>,
+    probing: Probing<'a>,
 }
 
 /// A function with a choice of its types.
@@ -85,8 +88,8 @@ struct Variable<'a> {
 impl<'a> Checker<'a> {
     /// Checks the types of these files, of which the [`library`] is first.
     pub(crate) fn new(files: &[&'a File]) -> Result<Self> {
-        let (types, program, body) = Default::default();
-        let mut checker = Self { items: Items::new(files)?, types, instances: Vec::new(), program, body };
+        let (types, program, body, probing) = Default::default();
+        let mut checker = Self { items: Items::new(files)?, types, instances: Vec::new(), program, body, probing };
         checker.check_definitions()?;
         // Mistakes are reported in the order of the text, also in functions that nothing calls.
         for file in files.iter().rev().filter(|file| file.origin != Origin::Library) {
@@ -144,6 +147,7 @@ impl<'a> Checker<'a> {
         let body = self.function_body(&syntax.parameters, &parameters, block, &result)?;
         self.solve_finally()?;
         self.fill_tables(instance.at)?;
+        let body = self.observe_function(syntax, body, &result)?;
         Ok(Function::Interpreted { slots: self.body.slots, body })
     }
 
@@ -155,7 +159,7 @@ impl<'a> Checker<'a> {
         };
         match (name.parse(), name.parse()) {
             (Ok(native), _) => Ok(Function::Native(native, layout)),
-            (_, Ok(call)) => Ok(Function::Host(call, layout)),
+            (_, Ok(call)) => Ok(Function::Host(call, layout.into())),
             _ => Err(at.error(format!("`{name}` has no body"))),
         }
     }

@@ -141,6 +141,7 @@ impl<'a> Checker<'a> {
         } else {
             let slot = self.new_slot();
             self.body.variables.push(Variable { name, slot, ty, is_mutable });
+            self.note_declaration(at);
             slot
         };
         Ok(if mode.by_reference == Some(Mutability::Mutable) { Pattern::BindMut(slot) } else { Pattern::Bind(slot) })

@@ -3,7 +3,9 @@
 mod iterator;
 mod native;
 mod pattern;
+mod probe;
 
+use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::mem::replace;
 
@@ -12,23 +14,33 @@ use crate::error::{Position, Trap, Trapping};
 use crate::integer::{Arithmetic, Integer};
 use crate::layout::Layout;
 use crate::program::{Closure, Expr, Function, FunctionId, HostCall, Label, Program, Slot};
+use crate::trace::Visit;
 use crate::value::{Fuel, Tag, Value};
 
 /// How deeply expressions and calls may nest. This fits into the stack of a browser's worker.
 const DEPTH_MAX: u32 = 600;
 
+/// The fuel for a call of the host, which may keep a record of it.
+const FUEL_PER_HOST_CALL: usize = 10;
+
 /// The outside of a program.
 pub(crate) trait Host {
-    fn call(&mut self, call: HostCall, arguments: &[Value], layout: &Layout, fuel: &mut Fuel) -> Trapping<Value>;
+    fn call(&mut self, call: HostCall, arguments: &[Value], layout: &Arc<Layout>, fuel: &mut Fuel) -> Trapping<Value>;
+}
+
+/// The end of a [`run`].
+pub(crate) struct Outcome {
+    pub(crate) result: Trapping<Value>,
+    /// The fuel that is left.
+    pub(crate) fuel: Fuel,
+    /// None if no own line has run. Otherwise the own loop that has burned most of the fuel, or the first own line.
+    pub(crate) own_place: Option<Position>,
+    /// Empty unless the program is traced.
+    pub(crate) visits: Vec<Visit>,
 }
 
 /// Calls a function.
-pub(crate) fn run(
-    program: &Program,
-    function: FunctionId,
-    arguments: Vec<Value>,
-    host: &mut dyn Host,
-) -> Trapping<Value> {
+pub(crate) fn run(program: &Program, function: FunctionId, arguments: Vec<Value>, host: &mut dyn Host) -> Outcome {
     let mut machine = Machine {
         program,
         host,
@@ -42,8 +54,20 @@ pub(crate) fn run(
         addresses: Vec::new(),
         closures: Vec::new(),
         iterators: Vec::new(),
+        first_own_line: None,
+        costliest_loop: (Position::HIDDEN, 0),
+        host_calls: 0,
+        visits: Vec::new(),
     };
-    machine.call(function, 0)
+    let result = machine.call(function, 0);
+    let Machine { fuel, first_own_line, costliest_loop: (at, burned), visits, .. } = machine;
+    let is_loop_to_blame = 2 * burned > Fuel::full().left() - fuel.left();
+    Outcome {
+        result: result.map_err(|trap| if trap.is_limit && is_loop_to_blame { trap.moved_to(at) } else { trap }),
+        fuel,
+        own_place: first_own_line.map(|line| if is_loop_to_blame { at } else { Position { line, column: 1 } }),
+        visits,
+    }
 }
 
 struct Machine<'a> {
@@ -65,6 +89,12 @@ struct Machine<'a> {
     addresses: Vec<Address>,
     closures: Vec<Captured<'a>>,
     iterators: Vec<Iter>,
+    first_own_line: Option<u32>,
+    /// A loop of the reader, and the fuel that it has burned.
+    costliest_loop: (Position, usize),
+    /// The number of calls that the host has answered.
+    host_calls: usize,
+    visits: Vec<Visit>,
 }
 
 #[derive(Clone, Copy)]
@@ -129,7 +159,7 @@ impl<'a> Machine<'a> {
     fn descend(&mut self) -> Trapping<()> {
         self.depth += 1;
         if self.depth > DEPTH_MAX {
-            return Err(Trap::not_covered("calls that nest so deeply; does this recursion end?"));
+            return Err(Trap::too_much("calls that nest so deeply; does this recursion end?"));
         }
         self.fuel.burn(1)
     }
@@ -193,6 +223,11 @@ impl<'a> Machine<'a> {
                 self.carried = self.evaluate(value)?;
                 return Err(Exit::Break(*label));
             }
+            Expr::OwnLine(line) => {
+                self.first_own_line.get_or_insert(*line);
+                Value::UNIT
+            }
+            Expr::Probe(probe, expr) => self.probe_value(*probe, expr)?,
         })
     }
 
@@ -213,13 +248,20 @@ impl<'a> Machine<'a> {
     }
 
     fn repeat(&mut self, body: &'a Expr, at: Position) -> Exit {
-        loop {
+        let before = self.fuel.left();
+        let exit = loop {
             match self.evaluate(body) {
                 Ok(_) => {}
-                Err(Exit::Trap(trap)) => return trap.or_at(at).into(),
-                Err(exit) => return exit,
+                Err(Exit::Trap(trap)) => break trap.or_at(at).into(),
+                Err(exit) => break exit,
             }
+        };
+        // A loop around an endless one has burned hardly more than that.
+        let burned = before - self.fuel.left();
+        if burned > self.costliest_loop.1 * 5 / 4 && self.program.own_lines.may_blame(at.line) {
+            self.costliest_loop = (at, burned);
         }
+        exit
     }
 
     fn data(&mut self, tag: Tag, fields: &'a [(usize, Expr)], base: Option<&'a Expr>) -> Flow {
@@ -285,6 +327,7 @@ impl<'a> Machine<'a> {
                 Address::Part { owner, index: checked_index(self.load(owner)?, &index, *at)? }
             }
             Expr::Deref(reference) => return Ok(self.evaluate(reference)?.handle()?),
+            Expr::Probe(probe, place) => return self.probe_place(*probe, place),
             temporary => {
                 let value = self.evaluate(temporary)?;
                 self.temporaries.push(value);
@@ -355,7 +398,17 @@ impl<'a> Machine<'a> {
             let value = self.evaluate(argument).inspect_err(|_| self.stack.truncate(start))?;
             self.stack.push(value);
         }
-        Ok(self.call(function, start).map_err(|trap| trap.or_at(at))?)
+        Ok(self.call(function, start).map_err(|trap| self.blame(trap, at))?)
+    }
+
+    /// Moves a trap in code that the reader hasn't written to the reader's call of it.
+    fn blame(&self, trap: Trap, caller: Position) -> Trap {
+        let own = &self.program.own_lines;
+        if own.contains(caller.line) && !own.contains(trap.error.line) {
+            trap.moved_to(caller)
+        } else {
+            trap.or_at(caller)
+        }
     }
 
     /// Calls a function whose arguments are on the stack from `start` on, and removes them.
@@ -373,7 +426,10 @@ impl<'a> Machine<'a> {
                 arguments[..given.len()].swap_with_slice(given);
                 self.native(*native, arguments, layout)
             }
-            Function::Host(call, layout) => self.host.call(*call, &self.stack[start..], layout, &mut self.fuel),
+            Function::Host(call, layout) => {
+                self.fuel.burn(FUEL_PER_HOST_CALL)?;
+                self.host.call(*call, &self.stack[start..], layout, &mut self.fuel).inspect(|_| self.host_calls += 1)
+            }
         };
         self.stack.truncate(start);
         result

@@ -10,6 +10,10 @@ use crate::integer::Arithmetic;
 use crate::layout::Layout;
 use crate::program::Native;
 use crate::value::Value;
+use crate::view::{View, shortened};
+
+/// The most characters in the message of a panic.
+const MESSAGE_MAX: usize = 300;
 
 impl Machine<'_> {
     /// The arguments that a function doesn't have are `()`.
@@ -24,13 +28,14 @@ impl Machine<'_> {
             Native::Default => layout.default_value(&mut self.fuel)?,
             // The variants of `Ordering` have the tags 0, 1 and 2.
             Native::Cmp => Value::Number(first.compare(&second, &mut self.fuel)? as i128 + 1),
-            Native::Panic => return Err(Trap::panic(first.text()?)),
+            Native::Panic => return Err(Trap::panic(shortened(first.text()?, MESSAGE_MAX))),
             Native::Display => match first {
                 Value::Number(number) => {
                     Value::Text(layout.variant_name(&first).map_or_else(|| number.to_string().into(), Into::into))
                 }
                 text => text,
             },
+            Native::Debug | Native::DebugPretty => self.debug(&first, layout, matches!(native, Native::DebugPretty))?,
             Native::Concat => self.concat(first.parts())?,
             Native::Encode => Value::of_bytes(&layout.encode(&first, &mut self.fuel)?),
             Native::Decode => self.decode(&first, layout)?.into(),
@@ -73,6 +78,11 @@ impl Machine<'_> {
             Native::Remaining => Value::Number(self.remaining(first.handle()?)?),
             Native::Duplicate => Value::Handle(self.duplicate(first.handle()?)?),
         })
+    }
+
+    fn debug(&mut self, value: &Value, layout: &Layout, is_pretty: bool) -> Trapping<Value> {
+        let value = self.with_targets(value, layout)?;
+        Ok(Value::Text(View::new(&value, layout).debug(is_pretty, &mut self.fuel)?.into()))
     }
 
     fn concat(&mut self, pieces: &[Value]) -> Trapping<Value> {

@@ -8,7 +8,7 @@ use core::fmt::Debug;
 use core::marker::PhantomData;
 
 use kvs_process::data::{Data, to_bytes};
-use kvs_process::options::{OptionSpec, Options};
+use kvs_process::options::{OptionSpec, OptionValue, Options};
 use kvs_process::process::{Context, PeerMessage, Process, Timer};
 use kvs_process::rules::SafetyRule;
 use kvs_process::status::{ServerStatus, ServerValues};
@@ -23,6 +23,8 @@ pub(super) trait Compiled: Sync {
     fn message(&self, bytes: &[u8]) -> Option<PeerMessage>;
     fn timer(&self, bytes: &[u8]) -> Option<Timer>;
     fn encode_options(&self, protocol: &AnyProtocol) -> Vec<u8>;
+    /// Returns whether each rule is on.
+    fn rules(&self, protocol: &AnyProtocol) -> Vec<bool>;
     /// Applies the rule with this index. None if there is none.
     fn rule(&self, index: usize, applies: bool, cx: &mut Context<'_, Interpreted>) -> Option<bool>;
     fn invariant(&self, protocol: &AnyProtocol, servers: &[&dyn State]) -> Result<(), String>;
@@ -80,6 +82,10 @@ where
             }
         }
         to_bytes(&options)
+    }
+
+    fn rules(&self, protocol: &AnyProtocol) -> Vec<bool> {
+        R::OPTIONS.iter().map(|rule| protocol.get(rule.name) != Some(OptionValue::Switch(false))).collect()
     }
 
     fn rule(&self, index: usize, applies: bool, cx: &mut Context<'_, Interpreted>) -> Option<bool> {

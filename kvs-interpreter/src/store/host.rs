@@ -1,15 +1,19 @@
 //! Passes the calls of a text on to its [`Context`]. It checks all that the context would panic at.
 
+use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::fmt;
 
+use kvs_process::disk::Disk;
 use kvs_process::process::{Context, NodeId};
 use kvs_process::time::{Instant, Span};
-use serde::de::{DeserializeOwned, SeqAccess, Visitor};
+use serde::de::{SeqAccess, Visitor};
 use serde::ser::SerializeTuple;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
+use super::limits::{self, SIZE_MAX, SMALL_SIZE_MAX, Usage, file_name};
 use super::process::Interpreted;
+use super::record::Call;
 use super::text::Code;
 use crate::error::{Trap, Trapping};
 use crate::layout::Layout;
@@ -17,103 +21,78 @@ use crate::machine::Host;
 use crate::program::HostCall;
 use crate::value::{Fuel, Value};
 
-/// The most messages, timers and writes of a server in a simulated second. Each kilobyte counts as one more. Without a
-/// limit, steps that all end could still keep a run from ending, for example with two messages for each one.
-const OUTPUT_MAX: usize = 20_000;
-
-/// A server's output in the current second.
-#[derive(Clone, Copy, Default)]
-pub(super) struct Output {
-    since: Instant,
-    count: usize,
-}
-
 pub(super) struct Step<'a, 'b> {
     pub(super) code: &'a Code,
     pub(super) cx: &'a mut Context<'b, Interpreted>,
-    pub(super) output: &'a mut Output,
+    pub(super) usage: &'a mut Usage,
+    /// The calls so far, if the program compares or records its steps.
+    pub(super) calls: Vec<Call>,
+    /// The disk before the first write, if the program compares its steps.
+    pub(super) disk_before: Option<Disk>,
 }
 
 impl Host for Step<'_, '_> {
     /// The first argument is the context or the disk; for a message, it says when that leaves.
-    fn call(&mut self, call: HostCall, arguments: &[Value], layout: &Layout, fuel: &mut Fuel) -> Trapping<Value> {
+    fn call(&mut self, kind: HostCall, arguments: &[Value], layout: &Arc<Layout>, fuel: &mut Fuel) -> Trapping<Value> {
         let cx = &mut *self.cx;
-        Ok(match (call, arguments) {
-            (HostCall::Me, _) => node_value(cx.me()),
-            (HostCall::Servers, _) => cx.servers().iter().copied().map(node_value).collect::<Vec<_>>().into(),
-            (HostCall::Options, _) => decode(&self.code.options, &cx.options().options).ok_or_else(Trap::invalid)?,
-            (HostCall::Incarnation, _) => Value::Number(cx.incarnation().into()),
-            (HostCall::Now, _) => newtype(cx.now().since(Instant::START).as_us()),
-            (HostCall::WallClock, _) => newtype(cx.wall_clock().as_us()),
+        let result = match (kind, arguments) {
             (HostCall::RandomBelow, [_, bound]) => Value::Number(cx.random_below(bound.to()?).into()),
             (HostCall::Rule, [_, rule, applies]) => {
-                self.code.compiled.rule(rule.to()?, applies.is_true(), cx).ok_or_else(Trap::invalid)?.into()
+                self.code.listing.compiled.rule(rule.to()?, applies.is_true(), cx).ok_or_else(Trap::invalid)?.into()
             }
-            (HostCall::Load, _) => {
-                let Some(Raw(bytes)) = cx.load() else { return Ok(None.into()) };
-                fuel.burn(bytes.len())?;
-                Some(decode(layout, &bytes).ok_or_else(|| Trap::panic("the value was saved with another type"))?).into()
-            }
-            (HostCall::Read, [_, file]) => {
-                let content = cx.disk().read(file.text()?);
-                fuel.burn(content.map_or(0, <[u8]>::len))?;
-                content.map(Value::of_bytes).into()
-            }
+            (HostCall::Load, _) => decode_saved(cx.load().map(|Raw(bytes)| bytes), layout, fuel)?,
+            (HostCall::Read, [_, file]) => read_file(cx.disk(), file, fuel)?,
+            _ if let Some(value) = look_up(kind, cx) => fuel.burn(value.parts().len()).map(|()| value)?,
             _ => {
-                let bytes = self.effect(call, arguments, layout, fuel)?;
-                self.count_output(bytes)?;
+                let before = fuel.left();
+                self.effect(kind, arguments, layout, fuel)?;
+                self.usage.count_output(before - fuel.left(), self.cx.now(), fuel)?;
                 Value::UNIT
             }
-        })
+        };
+        let program = &self.cx.options().program;
+        if program.records_steps || program.reference.is_some() {
+            self.calls.push(Call { kind, arguments: arguments.into(), layout: layout.clone(), result: result.clone() });
+        }
+        Ok(result)
     }
 }
 
 impl Step<'_, '_> {
-    /// Requests an effect. Returns the number of bytes that the simulator has to keep for it.
-    fn effect(&mut self, call: HostCall, arguments: &[Value], layout: &Layout, fuel: &mut Fuel) -> Trapping<usize> {
-        let (code, mut size) = (self.code, 0);
-        match (call, arguments) {
+    /// Requests an effect. It burns fuel for all that the simulator has to keep.
+    fn effect(&mut self, kind: HostCall, arguments: &[Value], layout: &Layout, fuel: &mut Fuel) -> Trapping<()> {
+        let code = self.code;
+        match (kind, arguments) {
             (HostCall::SendMessage, [leaves, to, message]) => {
                 let (to, message) = (self.server(to)?, code.message(message, fuel)?);
-                size = message.bytes.len();
                 self.leaving(leaves).send(to, message);
             }
             (HostCall::SendReply, [leaves, id, response]) => {
-                self.leaving(leaves)
-                    .reply(convert(&code.request_id, id, fuel)?, convert(&code.response, response, fuel)?);
+                let bytes = limits::encode(&code.response, response, SMALL_SIZE_MAX, "such a large reply", fuel)?;
+                let response = postcard::from_bytes(&bytes).map_err(|_| Trap::invalid())?;
+                self.leaving(leaves).reply(code.request_id.to_compiled(id, fuel)?, response);
             }
             (HostCall::SendRedirect, [leaves, id, to]) => {
                 let to = to.some().map(|to| self.server(&to)).transpose()?;
-                self.leaving(leaves).redirect(convert(&code.request_id, id, fuel)?, to);
+                self.leaving(leaves).redirect(code.request_id.to_compiled(id, fuel)?, to);
             }
             (HostCall::SetTimer, [_, timer, after]) => {
                 self.cx.set_timer(code.timer(timer, fuel)?, Span::from_us(after.part(0)?.to()?));
+                self.usage.start_timer(timer, fuel)?;
             }
-            (HostCall::CancelTimer, [_, timer]) => self.cx.cancel_timer(code.timer(timer, fuel)?),
-            (HostCall::Save, [_, state]) => self.cx.save(&Raw(layout.encode(state, fuel)?)),
-            (HostCall::Append, [_, file, bytes]) => {
-                size = bytes.parts().len();
-                self.cx
-                    .disk()
-                    .append(file.text()?, &bytes.parts().iter().map(Value::to).collect::<Trapping<Vec<_>>>()?);
+            (HostCall::CancelTimer, [_, timer]) => {
+                self.cx.cancel_timer(code.timer(timer, fuel)?);
+                self.usage.end_timer(timer, fuel);
             }
-            (HostCall::Remove, [_, file]) => self.cx.disk().remove(file.text()?),
-            (HostCall::Truncate, [_, file]) => self.cx.disk().truncate(file.text()?),
-            (HostCall::Rename, [_, from, to]) => self.cx.disk().rename(from.text()?, to.text()?),
-            (HostCall::Sync, [_, file]) => self.cx.disk().sync(file.text()?),
-            (HostCall::SyncDirectory, _) => self.cx.disk().sync_directory(),
-            _ => return Err(Trap::invalid()),
-        }
-        Ok(size)
-    }
-
-    fn count_output(&mut self, bytes: usize) -> Trapping<()> {
-        if self.cx.now().since(self.output.since) >= Span::from_secs(1) {
-            *self.output = Output { since: self.cx.now(), count: 0 };
-        }
-        self.output.count += 1 + bytes / 1024;
-        if self.output.count > OUTPUT_MAX {
-            return Err(Trap::panic("it floods the run with messages, timers or writes"));
+            (HostCall::Save, [_, state]) => {
+                self.cx.save(&Raw(limits::encode(layout, state, SIZE_MAX, "saving so much", fuel)?));
+            }
+            _ => {
+                if self.cx.options().program.reference.is_some() {
+                    self.disk_before.get_or_insert_with(|| self.cx.disk().clone());
+                }
+                write_file(self.cx.disk(), kind, arguments, fuel)?;
+            }
         }
         Ok(())
     }
@@ -133,6 +112,55 @@ impl Step<'_, '_> {
     }
 }
 
+/// Answers a call whose result is the same throughout a step. None for other calls.
+pub(super) fn look_up(kind: HostCall, cx: &Context<'_, Interpreted>) -> Option<Value> {
+    Some(match kind {
+        HostCall::Me => node_value(cx.me()),
+        HostCall::Servers => cx.servers().iter().copied().map(node_value).collect::<Vec<_>>().into(),
+        HostCall::Options => cx.options().options.clone(),
+        HostCall::Incarnation => Value::Number(cx.incarnation().into()),
+        HostCall::Now => newtype(cx.now().since(Instant::START).as_us()),
+        HostCall::WallClock => newtype(cx.wall_clock().as_us()),
+        _ => return None,
+    })
+}
+
+/// Returns the result of `cx.load()`.
+pub(super) fn decode_saved(bytes: Option<Vec<u8>>, layout: &Layout, fuel: &mut Fuel) -> Trapping<Value> {
+    let Some(bytes) = bytes else { return Ok(None.into()) };
+    fuel.burn(bytes.len())?;
+    let mut bytes = bytes.into_iter();
+    let value = layout.decode(&mut bytes, fuel);
+    // Decoding also fails when the fuel runs out.
+    fuel.burn(1)?;
+    match (value, bytes.next()) {
+        (value @ Some(_), None) => Ok(value.into()),
+        _ => Err(Trap::panic("the value was saved with another type")),
+    }
+}
+
+pub(super) fn read_file(disk: &Disk, file: &Value, fuel: &mut Fuel) -> Trapping<Value> {
+    let content = disk.read(file_name(file)?);
+    fuel.burn(content.map_or(0, <[u8]>::len))?;
+    Ok(content.map(Value::of_bytes).into())
+}
+
+pub(super) fn write_file(disk: &mut Disk, kind: HostCall, arguments: &[Value], fuel: &mut Fuel) -> Trapping<()> {
+    match (kind, arguments) {
+        (HostCall::Append, [_, file, bytes]) => {
+            fuel.burn(bytes.parts().len())?;
+            disk.append(file_name(file)?, &bytes.parts().iter().map(Value::to).collect::<Trapping<Vec<_>>>()?);
+        }
+        (HostCall::Remove, [_, file]) => disk.remove(file_name(file)?),
+        (HostCall::Truncate, [_, file]) => disk.truncate(file_name(file)?),
+        (HostCall::Rename, [_, from, to]) => disk.rename(file_name(from)?, file_name(to)?),
+        (HostCall::Sync, [_, file]) => disk.sync(file_name(file)?),
+        (HostCall::SyncDirectory, _) => disk.sync_directory(),
+        _ => return Err(Trap::invalid()),
+    }
+    limits::check_disk(disk, fuel)
+}
+
 fn newtype(number: u64) -> Value {
     Value::Data(0, [Value::Number(number.into())].into())
 }
@@ -146,11 +174,6 @@ pub(super) fn decode(layout: &Layout, bytes: &[u8]) -> Option<Value> {
     let mut bytes = bytes.iter().copied();
     let value = layout.decode(&mut bytes, &mut Fuel::full())?;
     bytes.next().is_none().then_some(value)
-}
-
-/// Returns the compiled counterpart of a value of the library.
-fn convert<T: DeserializeOwned>(layout: &Layout, value: &Value, fuel: &mut Fuel) -> Trapping<T> {
-    postcard::from_bytes(&layout.encode(value, fuel)?).map_err(|_| Trap::invalid())
 }
 
 /// Bytes that are encoded already. `postcard` writes a tuple without its length, and so leaves them as they are.

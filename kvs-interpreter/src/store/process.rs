@@ -1,5 +1,6 @@
 //! The [`Process`] that runs a text.
 
+use alloc::borrow::Cow;
 use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -7,7 +8,7 @@ use core::fmt;
 use core::ops::Range;
 
 use kvs_process::data::to_bytes;
-use kvs_process::invariant::{Checked, ClusterView, Facts, Invariant, violated, violated_at};
+use kvs_process::invariant::{self, Checked, ClusterView, Facts, Invariant, violated, violated_at};
 use kvs_process::op::KVSResponse;
 use kvs_process::process::{Context, Label, NodeId, PeerMessage, Process, Timer};
 use kvs_process::request::Request;
@@ -16,11 +17,13 @@ use kvs_process::zoo::AnyProtocol;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::compiled::State;
-use super::host::{Output, Step, decode, node_value};
+use super::host::{Step, decode, node_value};
+use super::limits::{self, SIZE_MAX, SMALL_SIZE_MAX, Usage};
+use super::program::Program;
+use super::record::{Event, Execution, StepId, StepRecord};
 use super::text::{Code, Listing, Mirrored};
-use crate::error::{Error, Position, Trap, Trapping};
-use crate::machine;
-use crate::program::FunctionId;
+use crate::error::{Position, Trap, Trapping};
+use crate::machine::{self, Outcome};
 use crate::value::{Fuel, Value};
 
 /// The invariant that a text breaks where the compiled program would panic or hang.
@@ -29,15 +32,28 @@ pub const PANIC: &str = "no panic";
 /// The invariant that a text breaks with a mistake that shows only when its line runs. It says nothing of the store.
 pub const ERROR: &str = "valid code";
 
+/// The invariant that a step breaks if it differs from that of the reference: see [`Program::failing_at_difference`].
+pub const DIFFERENCE: &str = "same as the reference";
+
 /// Returns the line that the sentence about a [`PANIC`] or an [`ERROR`] names.
 pub fn line_in(sentence: &str) -> Option<u32> {
     sentence.split_once("line ")?.1.split_once(':')?.0.parse().ok()
 }
 
 pub(super) struct Setup {
-    pub(super) code: Result<Arc<Code>, Error>,
-    /// The encoded options of the compiled process.
-    pub(super) options: Vec<u8>,
+    pub(super) program: Program,
+    /// The options of the compiled process.
+    pub(super) options: Value,
+    /// Whether each of its rules is on.
+    pub(super) rules: Vec<bool>,
+}
+
+impl Setup {
+    pub(super) fn new(program: &Program, protocol: &AnyProtocol) -> Self {
+        let compiled = program.code.listing.compiled;
+        let options = decode(&program.code.options, &compiled.encode_options(protocol)).unwrap_or(Value::UNSET);
+        Self { program: program.clone(), options, rules: compiled.rules(protocol) }
+    }
 }
 
 /// One server. After a trap, it keeps its last state, and does nothing.
@@ -47,29 +63,71 @@ pub(super) struct Interpreted {
     state: Value,
     /// None if it hasn't booted.
     shown: Option<Arc<dyn State>>,
-    output: Output,
+    usage: Usage,
+    /// The number of steps since the crash.
+    steps: u32,
+    /// The place in the reader's own lines that gets the blame if other code reaches a limit.
+    suspect: Option<Position>,
+    /// Whether a step has violated [`DIFFERENCE`].
+    has_differed: bool,
+    pub(super) last_step: Option<StepRecord>,
 }
 
 impl Interpreted {
-    fn step(&mut self, function: fn(&Code) -> FunctionId, arguments: Vec<Value>, cx: &mut Context<'_, Self>) {
-        let Ok(code) = self.code.clone() else { return };
-        let mut step = Step { code: &code, cx, output: &mut self.output };
-        let result = machine::run(&code.program, function(&code), arguments, &mut step);
-        if let Err(trap) = result.and_then(|state| self.keep(state, &code)) {
-            self.code = Err(trap);
+    fn step(&mut self, event: Event, cx: &mut Context<'_, Self>) {
+        if self.code.is_err() {
+            return;
+        }
+        let program = &cx.options().program;
+        let id = StepId { node: cx.me(), incarnation: cx.incarnation(), index: self.steps };
+        self.steps += 1;
+        let correction = program.correction(id);
+        let (code, before) = (correction.unwrap_or(&program.code).clone(), self.state.clone());
+
+        let (function, arguments) = code.handler(&before, &event);
+        let mut host = Step { code: &code, cx, usage: &mut self.usage, calls: Vec::new(), disk_before: None };
+        let outcome = machine::run(&code.program, function, arguments, &mut host);
+        let Step { calls, disk_before, .. } = host;
+        let ran_own_lines = correction.is_none() && outcome.own_place.is_some();
+        let own = Execution { after: self.finish(outcome, &code), code, before, event, calls };
+
+        let mut differing = None;
+        if let Some(reference) = &program.reference
+            && (ran_own_lines || (correction.is_none() && own.code.has_own_items))
+        {
+            program.count_comparison();
+            differing = Some(reference.repeat(&own, disk_before, cx)).filter(|theirs| !own.is_like(theirs));
+            self.has_differed |= program.fails_at_difference && differing.is_some();
+        }
+        if program.records_steps {
+            let trap = own.after.as_ref().err().map(|trap| (*trap.error).clone());
+            let (own, reference) = (correction.is_none().then(|| Arc::new(own)), differing.map(Arc::new));
+            self.last_step = Some(StepRecord { id, ran_own_lines, trap, own, reference });
         }
     }
 
-    fn keep(&mut self, state: Value, code: &Code) -> Trapping<()> {
-        let fuel = &mut Fuel::full();
+    /// Keeps the state after a step, or its trap, and returns it.
+    fn finish(&mut self, Outcome { result, mut fuel, own_place, .. }: Outcome, code: &Code) -> Trapping<Value> {
+        self.suspect = own_place.or(self.suspect);
+        let Err(mut trap) = result.and_then(|state| self.keep(state, code, &mut fuel)) else {
+            return Ok(self.state.clone());
+        };
+        if let Some(suspect) = self.suspect {
+            let is_by_chance = trap.is_limit && !code.program.own_lines.contains(trap.error.line);
+            trap = if is_by_chance { trap.moved_to(suspect) } else { trap.or_at(suspect) };
+        }
+        self.code = Err(trap.clone());
+        Err(trap)
+    }
+
+    fn keep(&mut self, state: Value, code: &Code, fuel: &mut Fuel) -> Trapping<()> {
         if self.shown.is_none() || state.compare(&self.state, fuel)?.is_ne() {
-            // This limits the size of the fields that the reader has added, too.
-            code.state.own.encode(&state, fuel)?;
-            let shown = code.state.encode_shown(&state, fuel).and_then(|bytes| code.compiled.state(&bytes));
+            let bytes = limits::encode(&code.state.own, &state, SIZE_MAX, "such a large state", fuel)?;
+            let shown = code.state.as_shown(&state, &bytes).and_then(|bytes| code.listing.compiled.state(&bytes));
             self.shown = Some(shown.ok_or_else(|| Trap::not_covered("a state with such large values"))?);
             self.state = state;
         }
-        Ok(())
+        self.usage.count_step(Fuel::full().left() - fuel.left())
     }
 }
 
@@ -79,33 +137,43 @@ impl Process for Interpreted {
     type Options = Setup;
 
     fn boot(cx: &mut Context<'_, Self>) -> Self {
-        let code = cx.options().code.clone().map_err(Trap::from);
-        let mut server = Self { code, state: Value::UNIT, shown: None, output: Output::default() };
-        server.step(|code| code.boot, Vec::new(), cx);
+        let code = cx.options().program.code.clone();
+        let mut server = Self {
+            suspect: code.program.own_lines.0.first().map(|lines| Position { line: lines.start, column: 1 }),
+            code: Ok(code),
+            state: Value::UNSET,
+            shown: None,
+            usage: Usage::default(),
+            steps: 0,
+            has_differed: false,
+            last_step: None,
+        };
+        server.step(Event::Boot, cx);
         server
     }
 
     fn on_request(&mut self, Request { id, op, called, context, .. }: Request, cx: &mut Context<'_, Self>) {
         let Ok(code) = &self.code else { return };
         match decode(&code.request, &to_bytes(&(id, op, called, context))) {
-            Some(request) => self.step(|code| code.on_request, vec![self.state.clone(), request], cx),
+            Some(request) => self.step(Event::Request(request), cx),
             None => cx.reply(id, KVSResponse::UNSUPPORTED),
         }
     }
 
     fn on_message(&mut self, from: NodeId, message: Self::Message, cx: &mut Context<'_, Self>) {
-        self.step(|code| code.on_message, vec![self.state.clone(), node_value(from), message.value], cx);
+        self.step(Event::Message { from: node_value(from), message: message.value }, cx);
     }
 
     fn on_timer(&mut self, timer: Self::Timer, cx: &mut Context<'_, Self>) {
-        self.step(|code| code.on_timer, vec![self.state.clone(), timer.value], cx);
+        self.usage.end_timer(&timer.value, &mut Fuel::full());
+        self.step(Event::Timer(timer.value), cx);
     }
 
     fn actions(&self) -> Vec<Self::Timer> {
         let (Ok(code), Some(shown)) = (&self.code, &self.shown) else { return Vec::new() };
         let fuel = &mut Fuel::full();
         let as_edited = |bytes: Vec<u8>| {
-            let bytes = code.action.encode_shown(&decode(&code.action.own, &bytes)?, fuel)?;
+            let bytes = code.action.as_shown(&decode(&code.action.own, &bytes)?, &bytes)?;
             code.timer(&decode(&code.timer.own, &bytes)?, fuel).ok()
         };
         shown.encoded_actions().into_iter().filter_map(as_edited).collect()
@@ -138,31 +206,37 @@ impl fmt::Debug for Interpreted {
 #[derive(Clone)]
 pub(super) struct Described<T> {
     value: Value,
-    pub(super) bytes: Vec<u8>,
+    bytes: Vec<u8>,
     /// Its compiled counterpart, or the name of a variant that the reader has added.
     shown: Result<T, String>,
 }
 
 impl Mirrored {
-    fn encode_shown(&self, value: &Value, fuel: &mut Fuel) -> Option<Vec<u8>> {
-        self.shown.as_ref()?.encode(value, fuel).ok()
+    /// Returns the encoding of the counterpart of a value whose own encoding is `bytes`.
+    fn as_shown<'a>(&self, value: &Value, bytes: &'a [u8]) -> Option<Cow<'a, [u8]>> {
+        if self.is_unchanged {
+            return Some(bytes.into());
+        }
+        Some(self.shown.as_ref()?.encode(value, &mut Fuel::full()).ok()?.into())
     }
 
-    fn describe<T>(&self, value: &Value, shown: Option<T>, fuel: &mut Fuel) -> Trapping<Described<T>> {
+    fn describe<T>(&self, value: &Value, bytes: Vec<u8>, shown: Option<T>) -> Described<T> {
         let shown = shown.ok_or_else(|| self.own.variant_name(value).unwrap_or("Other").into());
-        Ok(Described { value: value.clone(), bytes: self.own.encode(value, fuel)?, shown })
+        Described { value: value.clone(), bytes, shown }
     }
 }
 
 impl Code {
     pub(super) fn message(&self, value: &Value, fuel: &mut Fuel) -> Trapping<Described<PeerMessage>> {
-        let shown = self.message.encode_shown(value, fuel).and_then(|bytes| self.compiled.message(&bytes));
-        self.message.describe(value, shown, fuel)
+        let bytes = limits::encode(&self.message.own, value, SIZE_MAX, "such a large message", fuel)?;
+        let shown = self.message.as_shown(value, &bytes).and_then(|bytes| self.listing.compiled.message(&bytes));
+        Ok(self.message.describe(value, bytes, shown))
     }
 
     pub(super) fn timer(&self, value: &Value, fuel: &mut Fuel) -> Trapping<Described<Timer>> {
-        let shown = self.timer.encode_shown(value, fuel).and_then(|bytes| self.compiled.timer(&bytes));
-        self.timer.describe(value, shown, fuel)
+        let bytes = limits::encode(&self.timer.own, value, SMALL_SIZE_MAX, "such a large timer", fuel)?;
+        let shown = self.timer.as_shown(value, &bytes).and_then(|bytes| self.listing.compiled.timer(&bytes));
+        Ok(self.timer.describe(value, bytes, shown))
     }
 }
 
@@ -198,24 +272,39 @@ impl<'de> Deserialize<'de> for Described<PeerMessage> {
     }
 }
 
-/// Reports traps, and checks the compiled process's own invariant.
+/// Reports traps, and steps that differ.
 #[derive(Clone)]
-pub(super) struct TextInvariant {
+pub(super) struct StepInvariant;
+
+impl Invariant for StepInvariant {
+    fn on_step(&mut self, step: &invariant::Step<'_>) -> Checked {
+        match step.state.get::<Interpreted>() {
+            Some(Interpreted { code: Err(Trap { is_panic, error, .. }), .. }) => {
+                let has_line = error.line != Position::HIDDEN.line;
+                let what = if has_line { format!("it stops in {error}") } else { error.message.clone() };
+                violated_at(if *is_panic { PANIC } else { ERROR }, step.node, what)
+            }
+            Some(Interpreted { has_differed: true, .. }) => {
+                violated_at(DIFFERENCE, step.node, "its step differs from that of the reference".into())
+            }
+            _ => Ok(()),
+        }
+    }
+}
+
+/// Checks the compiled process's own invariant.
+#[derive(Clone)]
+pub(super) struct CompiledInvariant {
     pub(super) servers: Range<u32>,
     pub(super) listing: &'static Listing,
     pub(super) protocol: Arc<AnyProtocol>,
 }
 
-impl Invariant for TextInvariant {
+impl Invariant for CompiledInvariant {
     fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
         let mut states = Vec::new();
         for node in self.servers.clone().map(NodeId) {
             let Some(server) = cluster.node(node).get::<Interpreted>() else { continue };
-            if let Err(Trap { is_panic, error }) = &server.code {
-                let has_line = error.line != Position::HIDDEN.line;
-                let what = if has_line { format!("it stops in {error}") } else { error.message.clone() };
-                return violated_at(if *is_panic { PANIC } else { ERROR }, node, what);
-            }
             states.extend(server.shown.as_deref());
         }
         let result = self.listing.compiled.invariant(&self.protocol, &states);

@@ -1,20 +1,25 @@
 //! A listing, and the check of a reader's text against it.
 
+use alloc::boxed::Box;
+use alloc::string::String;
 use alloc::vec::Vec;
 
 use kvs_process::data::Data;
 use kvs_process::process::Process;
 use kvs_process::rules::SafetyRule;
 use kvs_process::zoo::ProcessOptions;
+use once_cell::race::OnceBox;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::compiled::{Compiled, Types};
+use super::record::Event;
 use crate::check::{Checker, library};
 use crate::error::{Position, Result};
 use crate::layout::Layout;
-use crate::program::{FunctionId, Program};
+use crate::program::{FunctionId, OwnLines, Program};
 use crate::syntax::{File, Origin};
+use crate::value::Value;
 
 /// The source code of a compiled [`Process`].
 pub struct Listing {
@@ -24,6 +29,41 @@ pub struct Listing {
     pub text: &'static str,
     modules: &'static [&'static str],
     pub(super) compiled: &'static dyn Compiled,
+    original: OnceBox<Result<Original>>,
+}
+
+/// The part of the check that all texts of a listing share.
+struct Original {
+    /// The library and the modules.
+    files: Vec<File>,
+    /// See [`File::compiled`].
+    compiled: Vec<(Position, String)>,
+    state: Layout,
+    message: Layout,
+    timer: Layout,
+    options: Layout,
+}
+
+impl Original {
+    fn new(listing: &Listing) -> Result<Self> {
+        let (mut files, main) = (library()?, File::parse(listing.text, Origin::Module)?);
+        for module in listing.modules {
+            files.push(File::parse(module, Origin::Module)?);
+        }
+        let mut checker = checker(&files, &main)?;
+        Ok(Self {
+            state: checker.layout_of("ProcessState")?,
+            message: checker.layout_of("ProcessMessage")?,
+            timer: checker.layout_of("ProcessTimer")?,
+            options: checker.layout_of("ProcessOptions")?,
+            compiled: main.compiled,
+            files,
+        })
+    }
+}
+
+fn checker<'a>(files: &'a [File], main: &'a File) -> Result<Checker<'a>> {
+    Checker::new(&files.iter().chain([main]).collect::<Vec<_>>())
 }
 
 impl Listing {
@@ -34,7 +74,7 @@ impl Listing {
         P: Process<Message: Data, Timer: Data, Options: ProcessOptions + Serialize> + DeserializeOwned,
         R: SafetyRule,
     {
-        Self { path, text, modules, compiled: &Types::<P, R>::NEW }
+        Self { path, text, modules, compiled: &Types::<P, R>::NEW, original: OnceBox::new() }
     }
 
     /// Checks the syntax, the names and the types of a changed text.
@@ -42,8 +82,12 @@ impl Listing {
     /// # Errors
     ///
     /// Returns the first mistake, or the first part that the interpreter doesn't cover.
-    pub fn check(&self, text: &str) -> Result<()> {
-        Code::new(self, text).map(drop)
+    pub fn check(&'static self, text: &str) -> Result<()> {
+        Code::new(self, text, OwnLines::default()).map(drop)
+    }
+
+    fn original(&self) -> Result<&Original> {
+        self.original.get_or_init(|| Box::new(Original::new(self))).as_ref().map_err(Clone::clone)
     }
 }
 
@@ -52,15 +96,26 @@ pub(super) struct Mirrored {
     pub(super) own: Layout,
     /// The [projection](Layout::project) onto the counterpart. None if the two have nothing in common.
     pub(super) shown: Option<Layout>,
+    /// Whether the reader has left the type as it is, so that both have one encoding.
+    pub(super) is_unchanged: bool,
+}
+
+impl Mirrored {
+    fn new(own: Layout, counterpart: &Layout) -> Self {
+        Self { shown: own.project(counterpart, false).ok(), is_unchanged: own.is_same(counterpart), own }
+    }
 }
 
 /// A checked text, with all that its servers need of it.
 pub(super) struct Code {
-    pub(super) compiled: &'static dyn Compiled,
-    pub(super) boot: FunctionId,
-    pub(super) on_request: FunctionId,
-    pub(super) on_message: FunctionId,
-    pub(super) on_timer: FunctionId,
+    pub(super) listing: &'static Listing,
+    text: String,
+    /// Whether an own line is outside the bodies of all functions, so that it may affect any step.
+    pub(super) has_own_items: bool,
+    boot: FunctionId,
+    on_request: FunctionId,
+    on_message: FunctionId,
+    on_timer: FunctionId,
     pub(super) state: Mirrored,
     pub(super) message: Mirrored,
     pub(super) timer: Mirrored,
@@ -70,47 +125,80 @@ pub(super) struct Code {
     pub(super) request: Layout,
     pub(super) request_id: Layout,
     pub(super) response: Layout,
+    pub(super) node: Layout,
+    pub(super) redirect: Layout,
     pub(super) program: Program,
+    traced: OnceBox<Option<Program>>,
 }
 
 impl Code {
-    pub(super) fn new(listing: &Listing, text: &str) -> Result<Self> {
-        Self::checked(listing, text).map_err(|error| error.or_at(Position::START))
+    pub(super) fn new(listing: &'static Listing, text: &str, own_lines: OwnLines) -> Result<Self> {
+        Self::checked(listing, text, own_lines, false).map_err(|error| error.or_at(Position::START))
     }
 
-    fn checked(listing: &Listing, text: &str) -> Result<Self> {
-        let (edited, original) = (File::parse(text, Origin::Reader)?, File::parse(listing.text, Origin::Module)?);
+    fn checked(listing: &'static Listing, text: &str, own_lines: OwnLines, is_traced: bool) -> Result<Self> {
+        let (edited, original) = (File::parse(text, Origin::Reader)?, listing.original()?);
         if let Some((at, _)) = edited.compiled.iter().find(|(_, own)| original.compiled.iter().all(|it| it.1 != *own)) {
             return Err(at.not_covered("a new `impl` of a trait, or a change to what describes or checks a server"));
         }
-        let mut files = library()?;
-        for module in listing.modules {
-            files.push(File::parse(module, Origin::Module)?);
-        }
-        let with = |main| Checker::new(&files.iter().chain([main]).collect::<Vec<_>>());
-        let (mut edited, mut original) = (with(&edited)?, with(&original)?);
-        let state = edited.layout_of("ProcessState")?;
-        let shown = Some(state.project(&original.layout_of("ProcessState")?, true)?);
+        let has_own_items =
+            own_lines.0.iter().cloned().flatten().any(|line| !edited.functions.iter().any(|it| it.encloses(line)));
+        let mut edited = checker(&original.files, &edited)?;
+        edited.observe(own_lines, is_traced);
+        let (state, timer) = (edited.layout_of("ProcessState")?, edited.layout_of("ProcessTimer")?);
+        // Unlike a message, each state must have a counterpart.
+        state.project(&original.state, true)?;
         Ok(Self {
-            compiled: listing.compiled,
+            listing,
+            text: text.into(),
+            has_own_items,
             boot: edited.entry("boot")?,
             on_request: edited.entry("on_request")?,
             on_message: edited.entry("on_message")?,
             on_timer: edited.entry("on_timer")?,
-            state: Mirrored { own: state, shown },
-            message: mirror("ProcessMessage", &mut edited, &mut original)?,
-            timer: mirror("ProcessTimer", &mut edited, &mut original)?,
-            action: mirror("ProcessTimer", &mut original, &mut edited)?,
-            options: original.layout_of("ProcessOptions")?,
+            state: Mirrored::new(state, &original.state),
+            message: Mirrored::new(edited.layout_of("ProcessMessage")?, &original.message),
+            action: Mirrored::new(original.timer.clone(), &timer),
+            timer: Mirrored::new(timer, &original.timer),
+            options: original.options.clone(),
             request: edited.layout_of("Request")?,
             request_id: edited.layout_of("RequestId")?,
             response: edited.layout_of("KVSResponse")?,
+            node: edited.layout_of("NodeId")?,
+            redirect: edited.layout_of("RedirectTarget")?,
             program: edited.finish()?,
+            traced: OnceBox::new(),
         })
+    }
+
+    /// Returns the program with probes. Its functions have the same numbers.
+    pub(super) fn traced(&self) -> Option<&Program> {
+        let traced = self.traced.get_or_init(|| {
+            let code = Self::checked(self.listing, &self.text, self.program.own_lines.clone(), true);
+            Box::new(code.ok().map(|code| code.program))
+        });
+        traced.as_ref()
+    }
+
+    /// Returns the function that takes a step, and its arguments.
+    pub(super) fn handler(&self, state: &Value, event: &Event) -> (FunctionId, Vec<Value>) {
+        match event.clone() {
+            Event::Boot => (self.boot, Vec::new()),
+            Event::Request(request) => (self.on_request, vec![state.clone(), request]),
+            Event::Message { from, message } => (self.on_message, vec![state.clone(), from, message]),
+            Event::Timer(timer) => (self.on_timer, vec![state.clone(), timer]),
+        }
+    }
+
+    pub(super) fn has_types_of(&self, other: &Self) -> bool {
+        self.state.own.is_same(&other.state.own)
+            && self.message.own.is_same(&other.message.own)
+            && self.timer.own.is_same(&other.timer.own)
     }
 }
 
-fn mirror(name: &str, from: &mut Checker<'_>, onto: &mut Checker<'_>) -> Result<Mirrored> {
-    let own = from.layout_of(name)?;
-    Ok(Mirrored { shown: own.project(&onto.layout_of(name)?, false).ok(), own })
+impl PartialEq for Code {
+    fn eq(&self, other: &Self) -> bool {
+        self.text == other.text && self.program.own_lines == other.program.own_lines
+    }
 }

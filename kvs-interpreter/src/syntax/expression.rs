@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 
 use super::lexer::{Kind, Token};
 use super::parser::Parser;
-use super::{Arm, Closure, Expr, ExprKind, Operator, Path, Root, Statement, TypeKind};
+use super::{Arm, BlockLines, Closure, Expr, ExprKind, Operator, Path, Root, Statement, TypeKind};
 use crate::error::{Position, Result};
 use crate::integer::Arithmetic;
 use crate::value::Comparison;
@@ -335,7 +335,7 @@ impl Parser<'_> {
             if !is_complete || self.is_at(",") {
                 self.comma('}')?;
             }
-            arms.push(Arm { pattern, guard, body });
+            arms.push(Arm { lines: Some(pattern.at.line..=self.previous_line()), pattern, guard, body });
         }
         Ok(arms)
     }
@@ -360,17 +360,20 @@ impl Parser<'_> {
     pub(super) fn block(&mut self) -> Result<Expr> {
         let at = self.at();
         self.expect("{")?;
-        let (mut statements, mut tail) = (Vec::new(), None);
+        let (mut statements, mut tail, mut lines) = (Vec::new(), None, Vec::new());
         while !self.eat("}") {
             let attributes = self.attributes()?;
             if self.eat(";") || self.nested(|parser| parser.item(attributes))? {
                 continue;
             }
+            let first_line = self.at().line;
             if self.eat("let") {
                 statements.push(self.nested(Self::let_statement)?);
+                lines.push(first_line..=self.previous_line());
                 continue;
             }
             let (expr, is_complete) = self.nested(Self::statement_expression)?;
+            lines.push(first_line..=self.previous_line());
             if self.is_at("}") {
                 tail = Some(expr);
             } else if is_complete || self.is_at(";") {
@@ -379,7 +382,13 @@ impl Parser<'_> {
                 return Err(self.expected("`;`"));
             }
         }
-        Ok(Expr::new(at, ExprKind::Block(statements, tail)))
+        let lines = BlockLines { inside: at.line + 1..self.previous_line(), statements: lines };
+        Ok(Expr::new(at, ExprKind::Block(statements, tail, lines)))
+    }
+
+    /// Returns the line of the token that was taken last.
+    fn previous_line(&self) -> u32 {
+        self.tokens[self.index - 1].at.line
     }
 
     fn let_statement(&mut self) -> Result<Statement> {

@@ -12,7 +12,7 @@ mod parser;
 use alloc::boxed::Box;
 use alloc::string::String;
 use alloc::vec::Vec;
-use core::ops::RangeInclusive;
+use core::ops::{Range, RangeInclusive};
 
 use crate::error::{Position, Result};
 use crate::integer::{Arithmetic, Integer};
@@ -104,6 +104,11 @@ pub(crate) struct Function {
 }
 
 impl Function {
+    /// Whether a line is between those of the braces of its body.
+    pub(crate) fn encloses(&self, line: u32) -> bool {
+        matches!(self.body.as_ref().map(|body| &*body.kind), Some(ExprKind::Block(.., lines)) if lines.inside.contains(&line))
+    }
+
     /// Returns the name of the type in whose `impl` it is.
     pub(crate) fn owner_name(&self) -> Option<&str> {
         if let TypeKind::Path(path) = &*self.owner.as_ref()?.ty.kind { Some(&path.last.name) } else { None }
@@ -236,7 +241,7 @@ pub(crate) enum ExprKind {
     Try(Expr),
     /// A `let` in a condition.
     Matches(Pattern, Expr),
-    Block(Vec<Statement>, Option<Expr>),
+    Block(Vec<Statement>, Option<Expr>, BlockLines),
     Labeled(String, Expr),
     If(Expr, Expr, Option<Expr>),
     Match(Expr, Vec<Arm>),
@@ -269,7 +274,16 @@ pub(crate) struct Closure {
     pub(crate) body: Expr,
 }
 
+pub(crate) struct BlockLines {
+    /// The lines between those of its braces.
+    pub(crate) inside: Range<u32>,
+    /// The lines of each statement, and then those of the tail.
+    pub(crate) statements: Vec<RangeInclusive<u32>>,
+}
+
 pub(crate) struct Arm {
+    /// None in the expansion of `matches!`.
+    pub(crate) lines: Option<RangeInclusive<u32>>,
     pub(crate) pattern: Pattern,
     pub(crate) guard: Option<Expr>,
     pub(crate) body: Expr,

@@ -60,7 +60,9 @@ fn rust_that_would_mean_something_else_is_refused() {
         "let mut r = 0..3; r.next()",
         "std::cmp::Ordering::Less as i8",
         "enum E { A = 3 }",
-        "format!(\"{:?}\", 1)",
+        "format!(\"{:5}\", 1)",
+        "format!(\"{:?}\", [1].iter())",
+        "format!(\"{:?}\", u8::try_from(300))",
         "std::fs::read(\"secret\");",
         "(0..5).step_by(2).rev().next()",
     ];

@@ -4,6 +4,7 @@ mod language;
 mod library;
 mod mistakes;
 
+use alloc::sync::Arc;
 use alloc::vec::Vec;
 use std::panic::catch_unwind;
 
@@ -21,7 +22,7 @@ const STORE: &str = "struct Server; impl Process for Server { type Message = ();
 struct NoHost;
 
 impl Host for NoHost {
-    fn call(&mut self, _: HostCall, _: &[Value], _: &Layout, _: &mut Fuel) -> Trapping<Value> {
+    fn call(&mut self, _: HostCall, _: &[Value], _: &Arc<Layout>, _: &mut Fuel) -> Trapping<Value> {
         panic!("these cases have no context")
     }
 }
@@ -34,7 +35,7 @@ fn interpret(statements: &str) -> Trapping<Vec<u8>> {
     // A function is added to its file after those inside it, and the reader's plain functions are checked first.
     let main = files.last().unwrap().functions.iter().filter(|it| it.generics.names.is_empty()).count() - 1;
     let program = Checker::new(&files.iter().collect::<Vec<_>>())?.finish()?;
-    run(&program, main, Vec::new(), &mut NoHost)?.parts().iter().map(Value::to).collect()
+    run(&program, main, Vec::new(), &mut NoHost).result?.parts().iter().map(Value::to).collect()
 }
 
 /// A text, and the compiled code that encodes its value.

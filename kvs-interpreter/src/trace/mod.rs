@@ -1,0 +1,141 @@
+//! The trace of a step: each expression of the reader's file that was evaluated, with its value.
+//!
+//! A traced program has a [`Probe`] around each expression. The machine notes a [`Visit`] of each, and `lines` picks
+//! the values that are worth showing.
+
+mod lines;
+
+use alloc::string::String;
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+use core::iter::successors;
+use core::ops::Range;
+
+pub use self::lines::{LineValues, Shown, ShownKind};
+use crate::layout::Layout;
+use crate::program::{FunctionId, Program};
+use crate::value::{Comparison, Fuel, Value};
+use crate::view::View;
+
+/// A place in the text whose values are traced.
+pub(crate) struct Probe {
+    pub(crate) role: Role,
+    pub(crate) line: u32,
+    pub(crate) function: FunctionId,
+    pub(crate) is_in_closure: bool,
+    pub(crate) layout: Arc<Layout>,
+}
+
+/// The kind of code in a [`Probe`].
+pub(crate) enum Role {
+    /// The body of the function with this name.
+    Function(String),
+    /// The body of a closure.
+    Closure,
+    /// One pass through the body of a loop.
+    Pass,
+    /// A statement, the tail of a block, or the body of an arm.
+    Statement {
+        last_line: u32,
+    },
+    /// The place at which control reaches the reader's own lines.
+    OwnLines,
+    /// A variable that a pattern has just set.
+    Binding(String),
+    Variable(String),
+    Field(String),
+    Call(String),
+    Method(String),
+    Comparison(Comparison),
+    /// `&&`, `||` or `!`.
+    Logic,
+    /// `matches!`, or a `let` in a condition.
+    Matches,
+    Assignment,
+    Block,
+    If,
+    Match,
+    Return,
+    Dbg,
+    /// `println!` or a relative. Its argument has a pair of a format and a value for each piece.
+    Print,
+    Other,
+}
+
+/// One evaluation of a [`Probe`].
+pub(crate) struct Visit {
+    pub(crate) probe: usize,
+    /// The index of the first visit that began after this one had ended.
+    pub(crate) end: usize,
+    /// The calls of the host during it, counted from the start of the step.
+    pub(crate) calls: Range<usize>,
+    /// [`Value::UNSET`] if control has left the expression early.
+    pub(crate) value: Value,
+    /// The address of the value, if the expression around it may change it.
+    pub(crate) address: Option<usize>,
+    /// The value at that address when the expression around it had ended.
+    pub(crate) value_after: Value,
+}
+
+/// Iterates over the visits directly inside one.
+pub(crate) fn children(visits: &[Visit], parent: usize) -> impl Iterator<Item = usize> {
+    successors(Some(parent + 1), |&child| Some(visits.get(child)?.end)).take_while(move |&it| it < visits[parent].end)
+}
+
+pub(crate) struct Trace<'a> {
+    pub(crate) program: &'a Program,
+    /// In the order in which they began.
+    pub(crate) visits: Vec<Visit>,
+    /// Whether it goes as far as the step did. If not, a line without a visit may have run.
+    pub(crate) is_complete: bool,
+}
+
+impl Trace<'_> {
+    fn probe(&self, visit: usize) -> &Probe {
+        &self.program.probes[self.visits[visit].probe]
+    }
+
+    fn role(&self, visit: usize) -> &Role {
+        &self.probe(visit).role
+    }
+
+    fn view(&self, visit: usize) -> View<'_> {
+        View::new(&self.visits[visit].value, &self.probe(visit).layout)
+    }
+
+    /// Returns a visit and all those inside it.
+    fn within(&self, visit: usize) -> Range<usize> {
+        visit..self.visits[visit].end
+    }
+
+    fn function_name(&self, visit: usize) -> Option<&str> {
+        if let Role::Function(name) = self.role(visit) { Some(name) } else { None }
+    }
+
+    fn calls_of(&self, name: Option<&str>) -> impl Iterator<Item = usize> {
+        (0..self.visits.len()).filter(move |&visit| self.function_name(visit) == name)
+    }
+
+    /// Returns the outermost calls that have reached own lines in their function.
+    pub(crate) fn own_calls(&self) -> Vec<usize> {
+        let (mut calls, mut visit) = (Vec::new(), 0);
+        while visit < self.visits.len() {
+            let function = self.probe(visit).function;
+            let is_own = |inner| matches!(self.role(inner), Role::OwnLines) && self.probe(inner).function == function;
+            if self.function_name(visit).is_some() && self.within(visit).any(is_own) {
+                calls.push(visit);
+                visit = self.visits[visit].end;
+            } else {
+                visit += 1;
+            }
+        }
+        calls
+    }
+
+    /// Returns the first of these calls whose result is unlike that of the same call in another trace.
+    pub(crate) fn first_unlike(&self, calls: &[usize], other: &Self) -> Option<usize> {
+        let (name, fuel) = (self.function_name(*calls.last()?), &mut Fuel::for_comparing());
+        let mut pairs = self.calls_of(name).zip(other.calls_of(name));
+        Some(pairs.find(|&(own, theirs)| !self.view(own).is_like(other.view(theirs), fuel) && calls.contains(&own))?.0)
+    }
+}

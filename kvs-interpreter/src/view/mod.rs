@@ -1,0 +1,160 @@
+//! A value together with its layout, which gives names to its parts.
+
+mod brief;
+mod debug;
+
+pub(crate) use self::brief::{Printer, WIDTH, shortened};
+use crate::error::Position;
+use crate::layout::{Layout, Variant, with_tag};
+use crate::value::{Fuel, Value};
+
+/// A value of a known type. Each `&mut` in it has been replaced by its target.
+#[derive(Clone, Copy)]
+pub(crate) struct View<'a> {
+    pub(crate) value: &'a Value,
+    pub(crate) layout: &'a Layout,
+}
+
+/// A kind of collection. The items of a map are pairs, and so are those of a set, whose values are `()`.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Collection {
+    List,
+    Map,
+    Set,
+}
+
+impl<'a> View<'a> {
+    /// Stands for a part that a value lacks.
+    pub(crate) const ABSENT: View<'static> = View { value: &Value::UNSET, layout: &Layout::Opaque };
+
+    pub(crate) fn new(value: &'a Value, layout: &'a Layout) -> Self {
+        match (value, layout) {
+            (Value::Handle(_), _) => View::ABSENT,
+            (_, Layout::Mutable(target)) => Self::new(value, target),
+            _ => Self { value, layout },
+        }
+    }
+
+    fn variant(self) -> Option<&'a Variant> {
+        match self.layout {
+            Layout::Struct(variant) => Some(variant),
+            Layout::Enum(variants) => with_tag(variants, self.value.number().ok()?),
+            _ => None,
+        }
+    }
+
+    /// Returns the name of its struct or variant. Other values have the empty name.
+    pub(crate) fn name(self) -> &'a str {
+        self.variant().map_or("", |variant| &variant.name)
+    }
+
+    /// Returns the name of its struct, unless the reader's file defines that.
+    pub(crate) fn library_struct(self) -> &'a str {
+        match self.layout {
+            Layout::Struct(variant) if variant.at == Position::HIDDEN => &variant.name,
+            _ => "",
+        }
+    }
+
+    /// Whether its type is the enum of the library that begins with this variant.
+    fn is_library_enum(self, first: &str) -> bool {
+        let Layout::Enum(variants) = self.layout else { return false };
+        variants.first().is_some_and(|variant| variant.at == Position::HIDDEN && variant.name == first)
+    }
+
+    pub(crate) fn is_bool(self) -> bool {
+        self.is_library_enum("false")
+    }
+
+    fn is_operation(self) -> bool {
+        self.is_library_enum("Put")
+    }
+
+    pub(crate) fn is_unit(self) -> bool {
+        self.variant().is_some_and(|variant| variant.name.is_empty() && variant.fields.is_empty())
+    }
+
+    pub(crate) fn is_opaque(self) -> bool {
+        matches!(self.layout, Layout::Opaque) || matches!(self.library_struct(), "Context" | "Disk" | "MapEntry")
+    }
+
+    /// Whether people read it as one word, although it has parts.
+    pub(crate) fn is_atom(self) -> bool {
+        const ATOMS: &str = "NodeId ClientId RequestId ReplicaId Dot Ballot Key Value Span Duration Instant Time";
+        self.is_operation() || ATOMS.split(' ').any(|name| name == self.library_struct())
+    }
+
+    fn number(self) -> i128 {
+        self.value.number().unwrap_or_default()
+    }
+
+    /// Returns the number of its fields or items.
+    pub(crate) fn len(self) -> usize {
+        self.value.parts().len()
+    }
+
+    pub(crate) fn part(self, index: usize) -> Self {
+        let layout = match self.layout {
+            Layout::List(item) => Some(&**item),
+            _ => self.variant().and_then(|variant| Some(&variant.fields.get(index)?.layout)),
+        };
+        self.value.parts().get(index).zip(layout).map_or(View::ABSENT, |(value, layout)| Self::new(value, layout))
+    }
+
+    pub(crate) fn parts(self) -> impl Iterator<Item = Self> {
+        (0..self.len()).map(move |index| self.part(index))
+    }
+
+    /// Returns the name of a field. None in a tuple or a list.
+    pub(crate) fn field_name(self, index: usize) -> Option<&'a str> {
+        let name = &self.variant()?.fields.get(index)?.name;
+        (!name.starts_with(|first: char| first.is_ascii_digit())).then_some(name)
+    }
+
+    /// Returns the part that stands for a part of `other`, whose type may be that of another text.
+    pub(crate) fn counterpart(self, other: View<'_>, index: usize) -> Self {
+        let name = other.field_name(index);
+        if self.name() != other.name() {
+            View::ABSENT
+        } else if self.field_name(index) == name {
+            self.part(index)
+        } else {
+            (0..self.len()).find(|&own| self.field_name(own) == name).map_or(View::ABSENT, |own| self.part(own))
+        }
+    }
+
+    /// Returns the kind of a collection, and the list of its items.
+    pub(crate) fn collection(self) -> Option<(Collection, Self)> {
+        match self.library_struct() {
+            "BTreeMap" => Some((Collection::Map, self.part(0))),
+            "BTreeSet" => Some((Collection::Set, self.part(0).part(0))),
+            "KeyValue" | "VectorClock" => self.part(0).collection(),
+            _ => matches!(self.layout, Layout::List(_)).then_some((Collection::List, self)),
+        }
+    }
+
+    /// Whether it equals `other`, apart from fields that only one of their types has. False if the fuel runs out.
+    pub(crate) fn is_like(self, other: View<'_>, fuel: &mut Fuel) -> bool {
+        match (self.layout, other.layout) {
+            _ if fuel.burn(1).is_err() => false,
+            (Layout::Integer(_), Layout::Integer(_)) | (Layout::Text, Layout::Text) => {
+                self.value.equals(other.value, fuel)
+            }
+            (Layout::List(_), Layout::List(_)) => self.len() == other.len() && self.has_parts_of(other, fuel),
+            (Layout::Struct(_), Layout::Struct(_)) | (Layout::Enum(_), Layout::Enum(_)) => {
+                let (wide, narrow) = if self.len() < other.len() { (other, self) } else { (self, other) };
+                self.name() == other.name() && wide.has_parts_of(narrow, fuel)
+            }
+            _ => false,
+        }
+    }
+
+    fn has_parts_of(self, other: View<'_>, fuel: &mut Fuel) -> bool {
+        core::ptr::eq(self.value.parts(), other.value.parts()) || other.next_difference(self, 0, fuel).is_none()
+    }
+
+    /// Returns the index of the first part from `start` on that is unlike its counterpart in `other`.
+    pub(crate) fn next_difference(self, other: View<'_>, start: usize, fuel: &mut Fuel) -> Option<usize> {
+        (start..self.len()).find(|&index| !other.counterpart(self, index).is_like(self.part(index), fuel))
+    }
+}
