@@ -2,6 +2,8 @@
 
 #![expect(clippy::unwrap_used, reason = "the helpers of tests")]
 
+mod steps;
+
 use std::cell::Cell;
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -112,7 +114,7 @@ fn a_step_that_would_panic_or_hang_fails_the_run_at_its_line() {
         ("while self.committed == 0 {}", "doesn't end"),
         ("cx.send(NodeId(99), (0, Message::Vote));", "is no server"),
         ("let _: Option<bool> = cx.load();", "saved with another type"),
-        ("loop { cx.cancel_timer(Timer::Election) }", "floods"),
+        ("loop { cx.cancel_timer(Timer::Election) }", "doesn't end"),
     ] {
         let (_, violation) = run(&raft_with(&[(LINE, code)]), 1);
         let sentence = panic_of(violation.as_ref()).unwrap();

@@ -88,6 +88,7 @@ impl<'a> Checker<'a> {
         }
         let (mut observed, last) = (Vec::new(), steps.len() - 1);
         let mut start = lines.inside.start;
+        let last_code = lines.statements.last().map_or(start, |statement| *statement.start());
         for (index, mut step) in steps.into_iter().enumerate() {
             if let Some(statement) = lines.statements.get(index) {
                 // The lines of the braces belong to the statement around the block.
@@ -97,7 +98,7 @@ impl<'a> Checker<'a> {
                 start = start.max(end);
             }
             if index == last
-                && let Some(mark) = self.mark(start..=lines.inside.end - 1, start)
+                && let Some(mark) = self.mark(start..=lines.inside.end - 1, last_code)
             {
                 let slot = self.new_slot();
                 observed.extend([Expr::set(slot, step), mark]);
@@ -109,16 +110,17 @@ impl<'a> Checker<'a> {
     }
 
     /// Returns a mark for those of these lines that are the reader's, unless an inner block has marked them all. It
-    /// names the one that is nearest to the line of the `code`.
+    /// names the line of the nearest `code` if that is the reader's, rather than a comment.
     fn mark(&mut self, lines: RangeInclusive<u32>, code: u32) -> Option<Expr> {
-        let mut nearest = None;
+        let mut first = None;
         for line in lines.filter(|&line| self.program.own_lines.contains(line)) {
             if let Err(index) = self.probing.marked.binary_search(&line) {
                 self.probing.marked.insert(index, line);
-                nearest = if line <= code { Some(line) } else { nearest.or(Some(line)) };
+                first.get_or_insert(line);
             }
         }
-        Some(self.probe(Role::OwnLines, nearest?, Expr::OwnLine(nearest?), &Type::unit()))
+        let named = if self.program.own_lines.contains(code) { code } else { first? };
+        Some(self.probe(Role::OwnLines, first?, Expr::OwnLine(named), &Type::unit()))
     }
 
     /// Completes the marks and probes of a function whose types are all known.

@@ -33,7 +33,7 @@ pub(crate) struct Outcome {
     pub(crate) result: Trapping<Value>,
     /// The fuel that is left.
     pub(crate) fuel: Fuel,
-    /// None if no own line has run. Otherwise the own loop that has burned most of the fuel, or the first own line.
+    /// None if no own line has run. Otherwise the own loop that has burned most of the fuel, or the last own line.
     pub(crate) own_place: Option<Position>,
     /// Empty unless the program is traced.
     pub(crate) visits: Vec<Visit>,
@@ -54,18 +54,18 @@ pub(crate) fn run(program: &Program, function: FunctionId, arguments: Vec<Value>
         addresses: Vec::new(),
         closures: Vec::new(),
         iterators: Vec::new(),
-        first_own_line: None,
+        last_own_line: None,
         costliest_loop: (Position::HIDDEN, 0),
         host_calls: 0,
         visits: Vec::new(),
     };
     let result = machine.call(function, 0);
-    let Machine { fuel, first_own_line, costliest_loop: (at, burned), visits, .. } = machine;
+    let Machine { fuel, last_own_line, costliest_loop: (at, burned), visits, .. } = machine;
     let is_loop_to_blame = 2 * burned > Fuel::full().left() - fuel.left();
     Outcome {
         result: result.map_err(|trap| if trap.is_limit && is_loop_to_blame { trap.moved_to(at) } else { trap }),
         fuel,
-        own_place: first_own_line.map(|line| if is_loop_to_blame { at } else { Position { line, column: 1 } }),
+        own_place: last_own_line.map(|line| if is_loop_to_blame { at } else { Position { line, column: 1 } }),
         visits,
     }
 }
@@ -89,7 +89,7 @@ struct Machine<'a> {
     addresses: Vec<Address>,
     closures: Vec<Captured<'a>>,
     iterators: Vec<Iter>,
-    first_own_line: Option<u32>,
+    last_own_line: Option<u32>,
     /// A loop of the reader, and the fuel that it has burned.
     costliest_loop: (Position, usize),
     /// The number of calls that the host has answered.
@@ -224,7 +224,7 @@ impl<'a> Machine<'a> {
                 return Err(Exit::Break(*label));
             }
             Expr::OwnLine(line) => {
-                self.first_own_line.get_or_insert(*line);
+                self.last_own_line = Some(*line);
                 Value::UNIT
             }
             Expr::Probe(probe, expr) => self.probe_value(*probe, expr)?,

@@ -324,12 +324,16 @@ impl Wording<'_> {
 
     fn writes(&mut self) -> Option<Pair> {
         let index = self.sides[0].first_other_write(&self.sides[1], &mut self.printer.fuel)?;
+        let acts = self.sides.each_ref().map(|side| side.writes.iter().map(|call| write(call)).collect::<Vec<_>>());
+        if let Some(extra) = acts[0].get(index).filter(|act| !acts[1].contains(act)) {
+            return Some([extra.clone(), "doesn't".into()]);
+        }
         Some(both(&mut |side, _| {
-            let writes = &self.sides[side].writes;
-            match (writes[..index].last().map(|it| write(it)), writes.get(index).map(|it| write(it))) {
+            let writes = &acts[side];
+            match (writes[..index].last(), writes.get(index)) {
                 (None, None) => "changes no file".into(),
                 (None, Some(first)) if writes.len() > 1 => format!("first {first}"),
-                (None, Some(only)) => only,
+                (None, Some(only)) => only.clone(),
                 (Some(last), None) => format!("{last}, and then leaves the disk alone"),
                 (Some(last), Some(next)) => format!("{last}, and then {next}"),
             }

@@ -9,8 +9,8 @@ use crate::error::{Position, Trap, Trapping};
 use crate::layout::Layout;
 use crate::value::{Fuel, Value};
 
-/// The fuel that a server may burn in each step on average.
-const FUEL_PER_STEP: usize = 20_000;
+/// The fuel for an average step of a server. Only the costliest steps of the book's stores need as much.
+const FUEL_PER_STEP: usize = 40_000;
 /// The fuel that it may burn beyond that.
 const DEBT_MAX: usize = 2_000_000;
 

@@ -106,7 +106,8 @@ pub(crate) struct Function {
 impl Function {
     /// Whether a line is between those of the braces of its body.
     pub(crate) fn encloses(&self, line: u32) -> bool {
-        matches!(self.body.as_ref().map(|body| &*body.kind), Some(ExprKind::Block(.., lines)) if lines.inside.contains(&line))
+        let Some(body) = &self.body else { return false };
+        matches!(&*body.kind, ExprKind::Block(.., lines) if lines.inside.contains(&line))
     }
 
     /// Returns the name of the type in whose `impl` it is.

@@ -87,3 +87,14 @@ same! { types_decide:
     { fn most<T: Ord + Clone>(v: &[T]) -> Option<T> { v.iter().max().cloned() } (most(&[1, 2]), most(&["b", "a"])) }
     { (None < Some(0), (1, 9) < (2, 0), vec![1] < vec![1, 0], vec![1] == [1], String::from("a") == "a") }
 }
+
+same! { debug_formats:
+    { let x = Some((1, "a\"\n", (), (true,))); format!("{x:?} {:#?} {{{}}}", x, -1) }
+    { #[derive(Debug)] struct A { b: Vec<B> } #[derive(Debug)] enum B { C, D(u8), E { f: i8 } }
+      let a = A { b: vec![B::C, B::D(1), B::E { f: -1 }] }; format!("{a:?}{a:#?}") }
+    { let mut m = std::collections::BTreeMap::new(); m.insert(1, vec![2]); let a = format!("{m:#?}");
+      (a, format!("{:?}", m.get_mut(&1))) }
+    { let s: std::collections::BTreeSet<_> = (1..3).collect(); format!("{s:?}{:?}", std::cmp::Reverse(1.cmp(&2))) }
+    { format!("{:?}", std::time::Duration::from_millis(1500)) }
+    { let mut n = 0; println!("{:?}", { n += 1; n }); println!(); dbg!(n, 2) }
+}

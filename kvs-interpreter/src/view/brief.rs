@@ -30,13 +30,14 @@ struct Detail {
 }
 
 /// The levels of detail, from the highest.
-const DETAILS: [Detail; 9] = [
+const DETAILS: [Detail; 10] = [
     Detail { has_ids: true, has_all_names: true, fields: 12, items: 12, depth: 9 },
     Detail { has_ids: false, has_all_names: true, fields: 12, items: 6, depth: 9 },
     Detail { has_ids: false, has_all_names: false, fields: 12, items: 6, depth: 9 },
     Detail { has_ids: false, has_all_names: false, fields: 12, items: 2, depth: 9 },
     Detail { has_ids: false, has_all_names: false, fields: 12, items: 1, depth: 9 },
     Detail { has_ids: false, has_all_names: false, fields: 12, items: 1, depth: 2 },
+    Detail { has_ids: false, has_all_names: false, fields: 4, items: 1, depth: 2 },
     Detail { has_ids: false, has_all_names: false, fields: 3, items: 1, depth: 2 },
     Detail { has_ids: false, has_all_names: false, fields: 2, items: 1, depth: 1 },
     Detail { has_ids: false, has_all_names: false, fields: 0, items: 1, depth: 0 },
