@@ -33,6 +33,7 @@ mod layout;
 mod machine;
 mod program;
 mod store;
+mod switches;
 mod syntax;
 #[cfg(test)]
 mod tests;
@@ -40,3 +41,4 @@ mod value;
 
 pub use error::Error;
 pub use store::{ERROR, Listing, PANIC, editable, line_in, listing};
+pub use switches::without_switches;

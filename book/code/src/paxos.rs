@@ -212,12 +212,14 @@ impl SmallPaxos {
     /// Tries to get the first waiting request into the first slot that this server hasn't learned.
     fn start_attempt(&mut self, cx: &mut Cx<'_>) {
         self.attempt = None;
-        let Some(own) = self.waiting.front().cloned() else { return cx.cancel_timer(()) };
+        if self.waiting.is_empty() {
+            return cx.cancel_timer(());
+        }
         let ballot = self.next_ballot(cx);
         if cx.rule(Rule::AskFirst, true) {
             self.start_phase(ballot, Phase::Preparing { reports: Vec::new() }, cx);
         } else {
-            self.start_phase(ballot, Phase::Proposing { entry: own }, cx);
+            self.start_phase(ballot, Phase::Proposing { entry: self.waiting[0].clone() }, cx);
         }
     }
 
