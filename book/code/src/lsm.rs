@@ -324,8 +324,8 @@ fn bits_of(key: &Key) -> u16 {
 // ANCHOR: filter_of
 fn filter_of(entries: &Entries, cx: &mut Cx<'_>) -> u16 {
     let mut filter = 0;
-    for (key, value) in entries {
-        if value.is_some() || cx.rule(Rule::FilterTombstones, true) {
+    for key in entries.keys() {
+        if entries[key].is_some() || cx.rule(Rule::FilterTombstones, true) {
             filter |= bits_of(key);
         }
     }
