@@ -38,6 +38,13 @@ pub fn take<T: Default>(place: &mut T) -> T { replace(place, T::default()) }
 pub fn swap<T>(one: &mut T, other: &mut T) { *one = replace(other, *one); }
 pub fn max<T: Ord>(one: T, other: T) -> T { one.max(other) }
 pub fn min<T: Ord>(one: T, other: T) -> T { one.min(other) }
+pub fn max_by<T>(one: T, other: T, f: fn(&T, &T) -> Ordering) -> T { if f(&one, &other).is_gt() { one } else { other } }
+pub fn min_by<T>(one: T, other: T, f: fn(&T, &T) -> Ordering) -> T { if f(&one, &other).is_gt() { other } else { one } }
+pub fn max_by_key<T, K: Ord>(one: T, other: T, f: fn(&T) -> K) -> T { if f(&other) < f(&one) { one } else { other } }
+pub fn min_by_key<T, K: Ord>(one: T, other: T, f: fn(&T) -> K) -> T { if f(&other) < f(&one) { other } else { one } }
+pub fn successors<T>(mut next: Option<T>, f: fn(&T) -> Option<T>) -> Iterator<T> {
+    from_fn(move || { let item = next?; next = f(&item); Some(item) })
+}
 pub fn from_fn<T>(next: fn() -> Option<T>) -> Iterator<T>;
 pub fn empty<T>() -> Iterator<T> { [].into_iter() }
 pub fn once<T>(item: T) -> Iterator<T> { [item].into_iter() }
@@ -97,6 +104,13 @@ impl<T: Integer> T {
     pub fn saturating_sub(self, other: T) -> T { self.checked_sub(other).unwrap_or(T::limit(other > 0)) }
     pub fn saturating_mul(self, other: T) -> T { self.checked_mul(other).unwrap_or(T::limit((self < 0) ^ (other < 0))) }
     pub fn div_ceil(self, other: T) -> T { self / other + (self % other > 0) as T }
+    pub fn checked_div(self, other: T) -> Option<T> {
+        if other == 0 || (self == T::MIN && other < 0 && other + 1 == 0) { None } else { Some(self / other) }
+    }
+    pub fn rem_euclid(self, other: T) -> T {
+        let rest = self % other;
+        if rest >= 0 { rest } else if other < 0 { rest - other } else { rest + other }
+    }
     pub fn is_multiple_of(self, other: T) -> bool { if other == 0 { self == 0 } else { self % other == 0 } }
     pub fn pow(self, exponent: u32) -> T { (0..exponent).fold(1, |power, _| power * self) }
     pub fn abs(self) -> T { if self < 0 { -self } else { self } }
@@ -110,6 +124,7 @@ impl u64 { pub fn abs_diff(self, other: Self) -> Self { self.max(other) - self.m
 impl usize { pub fn abs_diff(self, other: Self) -> Self { self.max(other) - self.min(other) } }
 
 impl bool {
+    pub fn not(self) -> bool { !self }
     pub fn then<T>(self, f: fn() -> T) -> Option<T> { if self { Some(f()) } else { None } }
     pub fn then_some<T>(self, value: T) -> Option<T> { if self { Some(value) } else { None } }
 }
@@ -142,6 +157,9 @@ impl<T> Option<T> {
     pub fn map_or<U>(self, other: U, f: fn(T) -> U) -> U { if let Some(value) = self { f(value) } else { other } }
     pub fn map_or_else<U>(self, other: fn() -> U, f: fn(T) -> U) -> U { self.map(f).unwrap_or_else(other) }
     pub fn ok_or<E>(self, error: E) -> Result<T, E> { self.map_or(Err(error), Ok) }
+    pub fn ok_or_else<E>(self, f: fn() -> E) -> Result<T, E> { self.map_or_else(|| Err(f()), Ok) }
+    pub fn inspect(self, f: fn(&T)) -> Self { f(&self?); self }
+    pub fn as_slice(&self) -> &[T] { &Vec::from_iter(*self) }
     pub fn and<U>(self, other: Option<U>) -> Option<U> { self?; other }
     pub fn and_then<U>(self, f: fn(T) -> Option<U>) -> Option<U> { f(self?) }
     pub fn filter(self, f: fn(&T) -> bool) -> Self { if f(&self?) { self } else { None } }
@@ -155,6 +173,7 @@ impl<T> Option<T> {
     pub fn insert(&mut self, value: T) -> &mut T { *self = Some(value); self.as_mut().unwrap() }
     pub fn get_or_insert(&mut self, value: T) -> &mut T { self.insert(self.unwrap_or(value)) }
     pub fn get_or_insert_with(&mut self, f: fn() -> T) -> &mut T { self.insert(self.unwrap_or_else(f)) }
+    pub fn get_or_insert_default(&mut self) -> &mut T where T: Default { self.get_or_insert_with(T::default) }
     pub fn into_iter(self) -> Iterator<T> { if let Some(value) = self { once(value) } else { empty() } }
     pub fn iter(&self) -> Iterator<&T> { self.as_ref().into_iter() }
     pub fn iter_mut(&mut self) -> Iterator<&mut T> { self.as_mut().into_iter() }
@@ -170,10 +189,28 @@ impl<T> Option<&T> {
     pub fn copied(self) -> Option<T> where T: Copy { identity(self) }
 }
 
+impl<T> Option<&mut T> {
+    pub fn cloned(self) -> Option<T> { Some(*self?) }
+    pub fn copied(self) -> Option<T> where T: Copy { Some(*self?) }
+}
+
+impl<A, B> Option<(A, B)> {
+    pub fn unzip(self) -> (Option<A>, Option<B>) { (self.map(|pair| pair.0), self.map(|pair| pair.1)) }
+}
+
+impl<T> Option<Vec<T>> { pub fn as_deref(&self) -> Option<&[T]> { identity(self) } }
+impl Option<String> { pub fn as_deref(&self) -> Option<&str> { identity(self) } }
 impl<T> Option<Option<T>> { pub fn flatten(self) -> Option<T> { self? } }
 
 impl<T, E> Result<T, E> {
     pub fn ok(self) -> Option<T> { if let Ok(value) = self { Some(value) } else { None } }
+    pub fn err(self) -> Option<E> { if let Err(error) = self { Some(error) } else { None } }
+    pub fn is_ok_and(self, f: fn(T) -> bool) -> bool { self.ok().is_some_and(f) }
+    pub fn is_err_and(self, f: fn(E) -> bool) -> bool { self.err().is_some_and(f) }
+    pub fn map_or<U>(self, other: U, f: fn(T) -> U) -> U { self.ok().map_or(other, f) }
+    pub fn map_err<F>(self, f: fn(E) -> F) -> Result<T, F> { self.map(Ok).unwrap_or_else(|error| Err(f(error))) }
+    pub fn and_then<U>(self, f: fn(T) -> Result<U, E>) -> Result<U, E> { f(self?) }
+    pub fn unwrap_or_default(self) -> T where T: Default { self.ok().unwrap_or_default() }
     pub fn is_ok(&self) -> bool { matches!(self, Ok(_)) }
     pub fn is_err(&self) -> bool { !self.is_ok() }
     pub fn map<U>(self, f: fn(T) -> U) -> Result<U, E> { Ok(f(self?)) }
@@ -189,6 +226,10 @@ impl str {
     pub fn len(&self) -> usize { self.as_bytes().len() }
     pub fn is_empty(&self) -> bool { self == "" }
     pub fn starts_with(&self, prefix: &str) -> bool { self.as_bytes().starts_with(prefix.as_bytes()) }
+    pub fn ends_with(&self, suffix: &str) -> bool { self.as_bytes().ends_with(suffix.as_bytes()) }
+    pub fn contains(&self, part: &str) -> bool {
+        part.is_empty() || self.as_bytes().windows(part.len()).any(|window| window == part.as_bytes())
+    }
     pub fn to_owned(&self) -> String { self.into() }
 }
 
@@ -229,6 +270,7 @@ impl usize {
 impl<T> Iterator<T> {
     pub fn next(&mut self) -> Option<T>;
     pub fn next_back(&mut self) -> Option<T>;
+    pub fn peek(&mut self) -> Option<&T>;
     pub fn map<U>(self, f: fn(T) -> U) -> Iterator<U>;
     pub fn filter(self, f: fn(&T) -> bool) -> Self;
     pub fn skip(self, count: usize) -> Self;
@@ -240,6 +282,9 @@ impl<T> Iterator<T> {
 
     pub fn len(&self) -> usize { self.remaining() }
     pub fn clone(&self) -> Self { self.duplicate() }
+    pub fn peekable(self) -> Self { self }
+    pub fn next_if(&mut self, f: fn(&T) -> bool) -> Option<T> { if f(self.peek()?) { self.next() } else { None } }
+    pub fn next_if_eq(&mut self, wanted: &T) -> Option<T> { self.next_if(|item| item == wanted) }
     pub fn by_ref(&mut self) -> &mut Self { self }
     pub fn zip<U>(self, other: impl IntoIterator<Item = U>) -> Iterator<(T, U)> { self.zipped(other.into_iter()) }
     pub fn chain(self, other: impl IntoIterator<Item = T>) -> Self { self.chained(other.into_iter()) }
@@ -281,6 +326,11 @@ impl<T> Iterator<T> {
     pub fn last(self) -> Option<T> { self.reduce(|_, item| item) }
     pub fn nth(&mut self, index: usize) -> Option<T> { self.skip(index).next() }
     pub fn sum<S: Integer>(self) -> S where T: Borrow<S> { self.fold(0, |sum, item| sum + item) }
+    pub fn product<S: Integer>(self) -> S where T: Borrow<S> { self.fold(1, |product, item| product * item) }
+    pub fn nth_back(&mut self, index: usize) -> Option<T> { self.rev().nth(index) }
+    pub fn is_sorted(mut self) -> bool where T: PartialOrd {
+        self.next().is_none_or(|mut last| self.all(|item| replace(&mut last, item) <= item))
+    }
     pub fn any(&mut self, f: fn(T) -> bool) -> bool { for item in self { if f(item) { return true; } } false }
     pub fn all(&mut self, f: fn(T) -> bool) -> bool { for item in self { if !f(item) { return false; } } true }
     pub fn find(&mut self, f: fn(&T) -> bool) -> Option<T> { self.filter(f).next() }
@@ -289,6 +339,14 @@ impl<T> Iterator<T> {
     pub fn position(&mut self, f: fn(T) -> bool) -> Option<usize> { Some(self.enumerate().find(|it| f(it.1))?.0) }
     pub fn rposition(&mut self, f: fn(T) -> bool) -> Option<usize> { Some(self.enumerate().rfind(|it| f(it.1))?.0) }
     pub fn eq(self, other: impl IntoIterator<Item = T>) -> bool { Vec::from_iter(self) == Vec::from_iter(other) }
+    pub fn ne(self, other: impl IntoIterator<Item = T>) -> bool { !self.eq(other) }
+    pub fn cmp(mut self, other: impl IntoIterator<Item = T>) -> Ordering where T: Ord {
+        let mut other = other.into_iter();
+        loop {
+            let (own, theirs) = (self.next(), other.next());
+            if own.is_none() || own != theirs { return own.cmp(&theirs); }
+        }
+    }
     pub fn max(self) -> Option<T> where T: Ord { self.reduce(max) }
     pub fn min(self) -> Option<T> where T: Ord { self.reduce(min) }
     // Of several equal items, the maximum is the last, and the minimum is the first.
@@ -353,6 +411,15 @@ impl<T> [T] {
     pub fn windows(&self, size: usize) -> Iterator<&[T]> {
         (size - 1..self.len()).map(|last| &self[last + 1 - size..=last])
     }
+    pub fn chunks(&self, size: usize) -> Iterator<&[T]> {
+        (0..self.len().div_ceil(size)).map(|index| &self[index * size..self.len().min((index + 1) * size)])
+    }
+    pub fn split_at_checked(&self, index: usize) -> Option<(&[T], &[T])> { self.get(..index).zip(self.get(index..)) }
+    pub fn strip_prefix(&self, part: &[T]) -> Option<&[T]> { self.starts_with(part).then(|| &self[part.len()..]) }
+    pub fn is_sorted(&self) -> bool where T: PartialOrd { self.iter().is_sorted() }
+    pub fn is_sorted_by_key<K: PartialOrd>(&self, f: fn(&T) -> K) -> bool { self.iter().map(f).is_sorted() }
+    pub fn rotate_left(&mut self, count: usize) { self.extend(self.drain(..count)); }
+    pub fn rotate_right(&mut self, count: usize) { self.rotate_left(self.len() - count); }
     pub fn contains(&self, wanted: &T) -> bool { for item in self { if item == wanted { return true; } } false }
     pub fn starts_with(&self, part: &[T]) -> bool { self.get(..part.len()) == Some(part) }
     pub fn ends_with(&self, part: &[T]) -> bool { &self[self.len().saturating_sub(part.len())..] == part }
@@ -373,9 +440,26 @@ impl<T> [T] {
         }
     }
     pub fn fill(&mut self, value: T) { for item in self { *item = value; } }
-    pub fn binary_search(&self, wanted: &T) -> Result<usize, usize> {
-        let index = self.partition_point(|item| item < wanted);
-        if self.get(index) == Some(wanted) { Ok(index) } else { Err(index) }
+    pub fn binary_search(&self, wanted: &T) -> Result<usize, usize> where T: Ord {
+        self.binary_search_by(|item| T::cmp(item, wanted))
+    }
+    pub fn binary_search_by_key<K: Ord>(&self, wanted: &K, f: fn(&T) -> K) -> Result<usize, usize> {
+        self.binary_search_by(|item| K::cmp(&f(item), wanted))
+    }
+    // Of several equal items, it finds the last, as `std` does today.
+    pub fn binary_search_by(&self, f: fn(&T) -> Ordering) -> Result<usize, usize> {
+        let end = self.partition_point(|item| f(item).is_le());
+        if end > 0 && f(&self[end - 1]).is_eq() { Ok(end - 1) } else { Err(end) }
+    }
+    pub fn select_nth_unstable(&mut self, index: usize) -> (&[T], &mut T, &[T]) where T: Ord {
+        self.select_nth_unstable_by(index, T::cmp)
+    }
+    pub fn select_nth_unstable_by_key<K: Ord>(&mut self, index: usize, f: fn(&T) -> K) -> (&[T], &mut T, &[T]) {
+        self.select_nth_unstable_by(index, |a, b| K::cmp(&f(a), &f(b)))
+    }
+    pub fn select_nth_unstable_by(&mut self, index: usize, f: fn(&T, &T) -> Ordering) -> (&[T], &mut T, &[T]) {
+        self.sort_by(f);
+        (&self[..index], &mut self[index], &self[index + 1..])
     }
     pub fn sort_unstable(&mut self) where T: Ord { self.sort(); }
     pub fn sort_unstable_by(&mut self, f: fn(&T, &T) -> Ordering) { self.sort_by(f); }
@@ -403,14 +487,24 @@ impl<T> [T] {
     pub fn retain_mut(&mut self, f: fn(&mut T) -> bool) {
         for mut item in self.drain(..) { if f(&mut item) { self.push(item); } }
     }
+    pub fn pop_if(&mut self, f: fn(&mut T) -> bool) -> Option<T> { if f(self.last_mut()?) { self.pop() } else { None } }
+    pub fn dedup_by_key<K: PartialEq>(&mut self, f: fn(&mut T) -> K) {
+        self.retain_mut(|item| self.last_mut().is_none_or(|last| f(item) != f(last)));
+    }
     pub fn dedup(&mut self) { self.retain(|item| self.last() != Some(item)); }
 }
+
+impl<T> [&[T]] { pub fn concat(&self) -> Vec<T> { self.iter().flat_map(|part| part.to_vec()).collect() } }
+impl<T> [Vec<T>] { pub fn concat(&self) -> Vec<T> { self.iter().cloned().flatten().collect() } }
 
 impl<T> Array<T> {
     pub fn map<U>(self, f: fn(T) -> U) -> Array<U> { identity(Vec::from_iter(self.into_iter().map(f))) }
 }
 
 impl<T> Vec<T> {
+    // A path such as `Vec::len` doesn't reach the methods of slices.
+    pub fn len(&self) -> usize;
+    pub fn is_empty(&self) -> bool { self.len() == 0 }
     pub fn new() -> Self { vec![] }
     pub fn with_capacity(capacity: usize) -> Self { vec![] }
     pub fn from_iter(items: impl IntoIterator<Item = T>) -> Self {
@@ -480,6 +574,9 @@ impl<K, V> BTreeMap<K, V> {
         for (key, mut value) in self.0.drain(..) { if f(&key, &mut value) { self.0.push((key, value)); } }
     }
     pub fn split_off(&mut self, key: &K) -> Self { Self(self.0.split_off(search_key(&self.0, key).0)) }
+    pub fn append(&mut self, other: &mut Self) { self.extend(take(other)); }
+    pub fn get_key_value(&self, key: &K) -> Option<(&K, &V)> { Some((key, self.get(key)?)) }
+    pub fn remove_entry(&mut self, key: &K) -> Option<(K, V)> { Some((*key, self.remove(key)?)) }
     pub fn first_key_value(&self) -> Option<(&K, &V)> { self.iter().next() }
     pub fn last_key_value(&self) -> Option<(&K, &V)> { self.iter().next_back() }
     pub fn pop_first(&mut self) -> Option<(K, V)> { if self.is_empty() { None } else { Some(self.0.remove(0)) } }
@@ -536,6 +633,10 @@ impl<T> BTreeSet<T> {
     pub fn into_iter(self) -> Iterator<T> { self.0.into_keys() }
     pub fn iter(&self) -> Iterator<&T> { self.0.keys() }
     pub fn range<B: Borrow<T>>(&self, items: Range<B>) -> Iterator<&T> { self.0.range(items).map(|pair| pair.0) }
+    pub fn get(&self, item: &T) -> Option<&T> { self.contains(item).then_some(item) }
+    pub fn take(&mut self, item: &T) -> Option<T> { self.remove(item).then_some(*item) }
+    pub fn append(&mut self, other: &mut Self) { self.0.append(&mut other.0); }
+    pub fn split_off(&mut self, item: &T) -> Self { Self(self.0.split_off(item)) }
     pub fn is_subset(&self, other: &Self) -> bool { self.difference(other).next().is_none() }
     pub fn is_disjoint(&self, other: &Self) -> bool { self.intersection(other).next().is_none() }
     pub fn is_superset(&self, other: &Self) -> bool { other.is_subset(self) }

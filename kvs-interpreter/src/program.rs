@@ -177,6 +177,7 @@ pub(crate) enum Native {
     Skip,
     Next,
     NextBack,
+    Peek,
     Remaining,
     Duplicate,
 }

@@ -26,6 +26,11 @@ pub(super) enum Iter {
         inner: usize,
         count: usize,
     },
+    /// An iterator whose next item is taken already. `item` is that `Option`.
+    Peeked {
+        inner: usize,
+        item: Value,
+    },
     Rev(usize),
     Zip(usize, usize),
     Chain(usize, usize),
@@ -88,6 +93,10 @@ impl Machine<'_> {
                     None
                 }
             }
+            Iter::Peeked { inner, ref item } => {
+                let item = item.some();
+                self.next_after_peek(handle, inner, item, end)?
+            }
             Iter::Rev(inner) => self.next(inner, if end == End::Front { End::Back } else { End::Front })?,
             Iter::Zip(left, right) => self.next_pair(left, right, end)?,
             Iter::Chain(front, back) => {
@@ -99,6 +108,32 @@ impl Machine<'_> {
             }
         };
         self.depth -= 1;
+        Ok(item)
+    }
+
+    /// Returns the `Option` that the next call of `next` will return.
+    pub(super) fn peek_item(&mut self, handle: usize) -> Trapping<Value> {
+        let item = Value::from(self.next(handle, End::Front)?);
+        let rest = self.iterator(handle)?.clone();
+        let inner = self.new_iterator(rest).handle()?;
+        *self.iterator(handle)? = Iter::Peeked { inner, item: item.clone() };
+        Ok(item)
+    }
+
+    fn next_after_peek(
+        &mut self,
+        handle: usize,
+        inner: usize,
+        item: Option<Value>,
+        end: End,
+    ) -> Trapping<Option<Value>> {
+        if end == End::Back
+            && item.is_some()
+            && let Some(last) = self.next(inner, end)?
+        {
+            return Ok(Some(last));
+        }
+        *self.iterator(handle)? = self.iterator(inner)?.clone();
         Ok(item)
     }
 
@@ -133,6 +168,7 @@ impl Machine<'_> {
             Iter::Numbers(ref numbers) => numbers.end - numbers.start,
             Iter::Map { inner, .. } | Iter::Rev(inner) => self.remaining(inner)?,
             Iter::Skip { inner, count } => self.remaining(inner)? - count as i128,
+            Iter::Peeked { inner, ref item } => i128::from(item.some().is_some()) + self.remaining(inner)?,
             Iter::Zip(left, right) => self.remaining(left)?.min(self.remaining(right)?),
             Iter::FromFn(_) | Iter::Filter { .. } | Iter::Chain(..) => {
                 return Err(Trap::not_covered("the length of this iterator: `collect` it first"));
@@ -147,7 +183,11 @@ impl Machine<'_> {
         let mut copy = self.iterator(handle)?.clone();
         match &mut copy {
             Iter::Items(..) | Iter::Numbers(_) => {}
-            Iter::Map { inner, .. } | Iter::Filter { inner, .. } | Iter::Skip { inner, .. } | Iter::Rev(inner) => {
+            Iter::Map { inner, .. }
+            | Iter::Filter { inner, .. }
+            | Iter::Skip { inner, .. }
+            | Iter::Peeked { inner, .. }
+            | Iter::Rev(inner) => {
                 *inner = self.duplicate(*inner)?;
             }
             Iter::Zip(one, other) | Iter::Chain(one, other) => {

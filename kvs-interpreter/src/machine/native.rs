@@ -70,6 +70,7 @@ impl Machine<'_> {
             Native::Chained => self.new_iterator(Iter::Chain(first.handle()?, second.handle()?)),
             Native::Next => self.next(self.load(first.handle()?)?.handle()?, End::Front)?.into(),
             Native::NextBack => self.next(self.load(first.handle()?)?.handle()?, End::Back)?.into(),
+            Native::Peek => self.peek_item(self.load(first.handle()?)?.handle()?)?,
             Native::Remaining => Value::Number(self.remaining(first.handle()?)?),
             Native::Duplicate => Value::Handle(self.duplicate(first.handle()?)?),
         })

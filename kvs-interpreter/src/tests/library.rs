@@ -15,7 +15,7 @@ use super::same;
 
 #[test]
 fn each_public_function_is_in_a_case() {
-    let cases = include_str!("library.rs");
+    let cases = concat!(include_str!("library.rs"), include_str!("idioms.rs"));
     let mut missing = vec![];
     for function in crate::check::library().unwrap().into_iter().flat_map(|file| file.functions) {
         let owner = function.owner_name();
