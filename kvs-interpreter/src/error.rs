@@ -18,6 +18,10 @@ pub struct Error {
 pub(crate) type Result<T> = core::result::Result<T, Error>;
 
 impl Error {
+    pub(crate) fn position(&self) -> Position {
+        Position { line: self.line, column: self.column }
+    }
+
     /// Moves an error in code that the reader can't see to the place where the reader's code calls it.
     pub(crate) fn or_at(self, caller: Position) -> Self {
         if self.line == Position::HIDDEN.line { caller.error(self.message) } else { self }
@@ -25,7 +29,7 @@ impl Error {
 }
 
 /// A place in the reader's text.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Position {
     pub(crate) line: u32,
     pub(crate) column: u32,
@@ -43,6 +47,19 @@ impl Position {
     /// Refuses something that may well be Rust.
     pub(crate) fn not_covered(self, what: &str) -> Error {
         self.error(format!("this page doesn't cover {what}"))
+    }
+}
+
+/// A part of the reader's text, up to just before `end`.
+#[derive(Clone, Copy)]
+pub(crate) struct Span {
+    pub(crate) start: Position,
+    pub(crate) end: Position,
+}
+
+impl Span {
+    pub(crate) fn contains(self, at: Position) -> bool {
+        self.start <= at && at < self.end
     }
 }
 

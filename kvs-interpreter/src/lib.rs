@@ -15,6 +15,7 @@
 //! - Values are copied on write. A `&T` is a copy of the value, because nothing can change while it is borrowed. A
 //!   `&mut T` is the address of a variable, or of a part of one.
 //! - The folder `library` has the covered parts of `std` and of `kvs-zoo`, in the Rust that this crate interprets.
+//! - `assist` has the editor's completions, and finds the fix that an error names.
 //! - `store` converts states and messages into the compiled types. So statuses, labels and invariants exist once.
 
 #![no_std]
@@ -26,6 +27,7 @@ extern crate alloc;
 #[cfg(test)]
 extern crate std;
 
+mod assist;
 mod check;
 mod error;
 mod integer;
@@ -39,6 +41,7 @@ mod syntax;
 mod tests;
 mod value;
 
+pub use assist::{Completion, CompletionKind};
 pub use error::Error;
 pub use store::{ERROR, Listing, PANIC, editable, line_in, listing};
 pub use switches::without_switches;

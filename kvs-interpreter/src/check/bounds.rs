@@ -79,6 +79,12 @@ impl<'a> Checker<'a> {
         Ok(())
     }
 
+    /// Whether no obligation is known to fail.
+    pub(super) fn may_meet_obligations(&mut self) -> bool {
+        self.solve().is_ok()
+            && self.body.obligations.iter().all(|it| self.implements(&self.types.deep(&it.ty), it.name))
+    }
+
     /// Returns false if the obligation has to wait.
     fn discharge(&mut self, Obligation { ty, name, argument, at }: &Obligation<'a>) -> Result<bool> {
         let (ty, at) = (self.types.shallow(ty), *at);
@@ -145,8 +151,16 @@ impl<'a> Checker<'a> {
             return Ok(());
         }
         let is_sure = self.items.is_own(self.peeled(&ty).head) && DERIVES.contains(&name);
-        let doubt = if is_sure { "" } else { ", or this page doesn't cover that" };
-        Err(at.error(format!("`{}` doesn't implement `{name}`{doubt}", self.show(&ty))))
+        let is_struct = self.items.definition(self.peeled(&ty).head).is_some_and(|definition| !definition.is_enum);
+        let rest = match name {
+            _ if !is_sure => ", or this page doesn't cover that",
+            // A derived order would depend on the order of the fields, which is seldom the one that is meant.
+            "PartialOrd" | "Ord" if is_struct => ": compare its fields, one by one or as a tuple",
+            "PartialEq" if is_struct => ": compare its fields, or derive it",
+            "PartialEq" => ": use `matches!`, or derive it",
+            _ => "",
+        };
+        Err(at.error(format!("`{}` doesn't implement `{name}`{rest}", self.show(&ty))))
     }
 
     /// Whether a type may implement a trait, as far as it is known. Traits without an effect here always hold.

@@ -3,6 +3,7 @@
 use alloc::vec::Vec;
 
 use super::items::Item;
+use super::names::Namespace;
 use super::place::{Access, Typed};
 use super::types::{BOOL, Head, ITERATOR, MUTABLE, OPTION, RANGE, RESULT, SHARED, Type};
 use super::{Checker, Instance};
@@ -13,7 +14,7 @@ use crate::syntax::{
 };
 
 /// The traits whose functions a path can name, as in `Default::default()`.
-const TRAITS: [&str; 6] = ["Clone", "Default", "From", "Into", "Ord", "PartialOrd"];
+const TRAITS: [&str; 8] = ["Clone", "Default", "From", "Into", "Ord", "PartialEq", "PartialOrd", "ToOwned"];
 
 /// A function or a constructor, with the types of one call.
 pub(super) struct Callee<'a> {
@@ -38,7 +39,7 @@ impl Callee<'_> {
 }
 
 /// Whether a function is in an `impl<T> T`, with which the library stands in for a trait.
-fn is_blanket(function: &Function) -> bool {
+pub(super) fn is_blanket(function: &Function) -> bool {
     function.generics.names.iter().any(|name| Some(name.as_str()) == function.owner_name())
 }
 
@@ -46,6 +47,11 @@ fn is_blanket(function: &Function) -> bool {
 impl<'a> Checker<'a> {
     pub(super) fn resolve(&mut self, path: &Path, at: Position) -> Result<Callee<'a>> {
         let (name, scope) = (path.last.name.as_str(), self.body.scope.clone());
+        if path.as_name().is_some()
+            && let Some(variant) = self.imported_variant(name, at)?
+        {
+            return Ok(variant);
+        }
         let owner = match (&path.owner, name) {
             (Some(owner), _) if TRAITS.contains(&owner.name.as_str()) => self.types.fresh(),
             (Some(owner), _) => self.named_type(owner, path.root, &scope, at, 0)?,
@@ -60,7 +66,10 @@ impl<'a> Checker<'a> {
             self.apply_turbofish(&owner.arguments, &path.last)?;
             return self.constructor(owner, variant);
         }
-        let callee = self.associated_function(&owner, name, at)?.ok_or_else(|| self.lacks(&owner, name, at))?;
+        let Some(callee) = self.associated_function(&owner, name, at)? else {
+            self.note_unknown(name, path.last.at, Namespace::Associated(&owner));
+            return Err(self.lacks(&owner, name, at));
+        };
         self.with_turbofish(callee, &path.last)
     }
 
@@ -83,16 +92,17 @@ impl<'a> Checker<'a> {
             return self.constructor(ty, &definition.variants[0]);
         }
         if *root == Root::Variables {
+            self.note_unknown(name, last.at, Namespace::Scope);
             return Err(at.error(format!("nothing has the name `{name}` here")));
         }
         Err(at.error(format!("there is no `{name}`, or this page doesn't cover it")))
     }
 
-    fn constructor(&mut self, result: Type, variant: &'a Variant) -> Result<Callee<'a>> {
+    pub(super) fn constructor(&mut self, result: Type, variant: &'a Variant) -> Result<Callee<'a>> {
         Ok(Callee { kind: CalleeKind::Constructor(variant), parameters: self.field_types(&result, variant)?, result })
     }
 
-    fn callee(&mut self, instance: Instance<'a>) -> Result<Callee<'a>> {
+    pub(super) fn callee(&mut self, instance: Instance<'a>) -> Result<Callee<'a>> {
         let scope = self.scope_of(&instance)?;
         let (parameters, result) = self.signature(instance.function.syntax, &scope)?;
         self.demand_bounds(instance.function.syntax, &scope, instance.at)?;
@@ -124,6 +134,7 @@ impl<'a> Checker<'a> {
     /// of its `self`, or else with the type of its block.
     fn candidates(&mut self, name: &str, by_receiver: bool, at: Position) -> Result<Vec<(Instance<'a>, Type)>> {
         let mut candidates = Vec::new();
+        self.types.charge_for_search(self.items.functions.len());
         for function in self.items.functions(name).collect::<Vec<_>>() {
             let Function { owner: Some(owner), kind, parameters, generics, is_public, .. } = function.syntax else {
                 continue;
@@ -219,9 +230,8 @@ impl<'a> Checker<'a> {
     }
 
     pub(super) fn arguments(&mut self, given: &'a [syntax::Expr], types: &[Type], at: Position) -> Result<Vec<Expr>> {
-        if given.len() != types.len() {
-            let plural = if types.len() == 1 { "" } else { "s" };
-            return Err(at.error(format!("this takes {} argument{plural}, not {}", types.len(), given.len())));
+        if given.len() != types.len() && !self.is_completing() {
+            return Err(self.wrong_arguments(given, types, at));
         }
         let arguments =
             given.iter().zip(types).map(|(argument, ty)| self.check(argument, ty)).collect::<Result<_>>()?;
@@ -254,18 +264,21 @@ impl<'a> Checker<'a> {
 
     pub(super) fn method_call(
         &mut self,
-        receiver: &'a syntax::Expr,
+        written: &'a syntax::Expr,
         method: &Segment,
         given: &'a [syntax::Expr],
         hint: &Type,
         at: Position,
     ) -> Result<Typed<'a>> {
-        let receiver = self.infer(receiver)?;
+        let receiver = self.infer(written)?;
         let owner = self.known(&self.peeled(&receiver.ty), at)?;
         if method.name == "into_iter" && given.is_empty() && !self.items.is_own(owner.head) {
             return self.iterator_over(receiver, at);
         }
-        let (callee, receiver) = self.method(receiver, &method.name, at)?;
+        let (callee, receiver) = self.method(receiver, &method.name, at).inspect_err(|_| {
+            self.guess_method(written, &owner, method);
+            self.note_unknown(&method.name, at, Namespace::Members(&owner));
+        })?;
         let callee = self.with_turbofish(callee, method)?;
         self.take_hint(&callee.result, hint);
         let mut arguments = self.arguments(given, &callee.parameters[1..], at)?;
@@ -307,7 +320,7 @@ impl<'a> Checker<'a> {
 
     /// Finds a method, and returns it with its `self` (The Rust Reference, "Method-call expressions"). It tries the
     /// receiver, a `&` and a `&mut` to it, and then the same with its target.
-    fn method(&mut self, mut receiver: Typed<'a>, name: &str, at: Position) -> Result<(Callee<'a>, Expr)> {
+    pub(super) fn method(&mut self, mut receiver: Typed<'a>, name: &str, at: Position) -> Result<(Callee<'a>, Expr)> {
         let candidates = self.candidates(name, true, at)?;
         let (mut owner, mut is_range_in_place) = (None, false);
         loop {

@@ -7,7 +7,8 @@ use super::pattern::{has_choice, has_ref_mut};
 use super::place::Typed;
 use super::types::{BOOL, Head, ITERATOR, MUTABLE, OPTION, RESULT, Type};
 use super::{Checker, Variable};
-use crate::error::{Position, Result};
+use crate::assist::Fix;
+use crate::error::{Error, Position, Result, Span};
 use crate::program::{Arm, Closure, Expr, Pattern, RETURN, Slot};
 use crate::syntax::{self, Mutability, PatternKind, Statement, TypeKind};
 
@@ -45,18 +46,28 @@ impl<'a> Checker<'a> {
         at: Position,
     ) -> Result<Expr> {
         let outer = self.body.variables.len();
-        let mut steps = statements.iter().map(|statement| self.statement(statement)).collect::<Result<Vec<_>>>()?;
+        let mut steps = Vec::new();
+        for statement in statements {
+            let step = self.statement(statement);
+            steps.push(self.recover(step, Expr::UNIT)?);
+        }
         steps.push(match tail {
             Some(tail) => self.check(tail, expected)?,
             None if self.body.diverges || self.types.unify(expected, &Type::unit()) => Expr::UNIT,
-            None => {
-                let at = if let Some(Statement::Expr { expr, .. }) = statements.last() { expr.at } else { at };
-                let ty = self.show(expected);
-                return Err(at.error(format!("this block must end with a value of `{ty}`, without a `;` after it")));
-            }
+            None if self.is_completing() => Expr::UNIT,
+            None => return Err(self.missing_value(statements.last(), expected, at)),
         });
         self.body.variables.truncate(outer);
         Ok(if steps.len() == 1 { steps.remove(0) } else { Expr::Block(steps) })
+    }
+
+    fn missing_value(&mut self, last: Option<&Statement>, expected: &Type, mut at: Position) -> Error {
+        if let Some(Statement::Expr { expr, .. }) = last {
+            let semicolon = Span { start: expr.span.end, end: syntax::after(expr.span.end, ";") };
+            self.guess(Fix { advice: ": remove the `;`", ..Fix::new(semicolon, "") });
+            at = expr.at;
+        }
+        at.error(format!("this block must end with a value of `{}`", self.show(expected)))
     }
 
     fn statement(&mut self, statement: &'a Statement) -> Result<Expr> {
@@ -125,7 +136,7 @@ impl<'a> Checker<'a> {
         expected: &Type,
         at: Position,
     ) -> Result<Expr> {
-        if otherwise.is_none() && !self.types.unify(expected, &Type::unit()) {
+        if otherwise.is_none() && !self.is_completing() && !self.types.unify(expected, &Type::unit()) {
             return Err(at.error(format!("this `if` needs an `else` with a value of `{}`", self.show(expected))));
         }
         let outer = self.body.variables.len();
@@ -247,8 +258,18 @@ impl<'a> Checker<'a> {
         self.leave(label, value)
     }
 
-    pub(super) fn leave_function(&mut self, value: &'a syntax::Expr) -> Result<Expr> {
-        self.leave(RETURN, value)
+    pub(super) fn leave_function(&mut self, value: &'a syntax::Expr, whole: &syntax::Expr) -> Result<Expr> {
+        let result = self.body.targets[RETURN].ty.clone();
+        self.leave(RETURN, value).map_err(|error| match &*value.kind {
+            syntax::ExprKind::Tuple(parts) if parts.is_empty() => whole
+                .at
+                .error(format!("the result here is `{}`: write such a value after `return`", self.show(&result))),
+            syntax::ExprKind::Path(_) | syntax::ExprKind::Integer(..) => {
+                self.guess(Fix { advice: ": write `…` without a value", ..Fix::new(whole.span, "return") });
+                error
+            }
+            _ => error,
+        })
     }
 
     fn leave(&mut self, label: usize, value: &'a syntax::Expr) -> Result<Expr> {
@@ -290,12 +311,12 @@ impl<'a> Checker<'a> {
         result: &Type,
     ) -> Result<Expr> {
         let (outer, first) = (self.body.variables.len(), self.body.slots);
-        let outer_targets = replace(&mut self.body.targets, vec![Target::unnamed(result)]);
         self.body.slots += parameters.len();
         let mut steps = Vec::new();
         for (index, ((pattern, _), ty)) in parameters.iter().zip(types).enumerate() {
             steps.extend(self.declare(pattern, first + index, ty)?);
         }
+        let outer_targets = replace(&mut self.body.targets, vec![Target::unnamed(result)]);
         steps.push(self.branch(body, result)?.0);
         self.body.targets = outer_targets;
         self.body.variables.truncate(outer);
@@ -307,7 +328,8 @@ impl<'a> Checker<'a> {
         let result = self.written(&closure.result)?;
         types.push(result.clone());
         let ty = Head::Function.of(&types);
-        self.expect(&ty, expected, at)?;
+        let fits = self.expect(&ty, expected, at);
+        self.recover(fits, ())?;
 
         let first_slot = self.body.slots;
         self.body.closures.push(ClosureScope { first_slot, is_move: closure.is_move, captures: Some(Vec::new()) });

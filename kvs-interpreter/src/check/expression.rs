@@ -9,7 +9,7 @@ use super::place::Typed;
 use super::types::{ARRAY, BOOL, Head, SHARED, STR, Type};
 use crate::error::{Position, Result};
 use crate::program::Expr;
-use crate::syntax::{self, ExprKind, Path, Variant};
+use crate::syntax::{self, ExprKind, Operator, Path, Variant};
 use crate::value::Value;
 
 /// The deepest expression. Chains of operators can make a tree deeper than the parser's recursion.
@@ -19,7 +19,7 @@ impl<'a> Checker<'a> {
     /// Checks an expression that must have a type.
     pub(super) fn check(&mut self, expr: &'a syntax::Expr, expected: &Type) -> Result<Expr> {
         let value = self.expression(expr, expected)?;
-        self.coerce(value, expected, expr.at)
+        self.coerce_written(value, expected, expr)
     }
 
     /// Checks an expression that may have any type.
@@ -30,13 +30,14 @@ impl<'a> Checker<'a> {
 
     /// `expected` reaches the branches of an `if` and the parameters of a closure. The result may have another type.
     fn expression(&mut self, expr: &'a syntax::Expr, expected: &Type) -> Result<Typed<'a>> {
-        if self.body.depth >= DEPTH_MAX {
-            return Err(expr.at.not_covered("code that is nested so deeply"));
-        }
         self.body.depth += 1;
-        let value = self.expression_inner(expr, expected);
+        let value = if self.body.depth > DEPTH_MAX {
+            Err(expr.at.not_covered("code that is nested so deeply"))
+        } else {
+            self.expression_inner(expr, expected)
+        };
         self.body.depth -= 1;
-        value
+        self.recover(value, Typed::value(Expr::UNIT, expected.clone()))
     }
 
     fn expression_inner(&mut self, expr: &'a syntax::Expr, expected: &Type) -> Result<Typed<'a>> {
@@ -68,6 +69,11 @@ impl<'a> Checker<'a> {
             }
             ExprKind::Deref(reference) => self.star(reference, at),
             ExprKind::Not(operand) => self.not(operand),
+            ExprKind::Binary(Operator::Assign, left, _)
+                if self.types.head(expected) == BOOL && !self.is_completing() =>
+            {
+                Err(self.assignment_as_condition(left, at))
+            }
             ExprKind::Binary(operator, left, right) => self.binary(*operator, left, right, at),
             ExprKind::Cast(operand, ty) => self.cast(operand, ty, at),
             ExprKind::Try(operand) => self.question_mark(operand, at),
@@ -85,7 +91,7 @@ impl<'a> Checker<'a> {
             ExprKind::Loop { label, items, body } => self.repeat(label.as_deref(), items.as_ref(), body, at),
             ExprKind::Break(label, value) => self.leave_loop(label.as_deref(), Some(value), at).map(as_expected),
             ExprKind::Continue(label) => self.leave_loop(label.as_deref(), None, at).map(as_expected),
-            ExprKind::Return(value) => self.leave_function(value).map(as_expected),
+            ExprKind::Return(value) => self.leave_function(value, expr).map(as_expected),
         }
     }
 

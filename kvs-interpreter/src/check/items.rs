@@ -3,11 +3,15 @@
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
+use super::names::Namespace;
 use super::types::{ARRAY, DEQUE, DefinitionId, Head, ITERATOR, MUTABLE, SHARED, SLICE, STR, STRING, Type, VEC};
 use super::{Checker, Instance};
 use crate::error::{Error, Position, Result};
 use crate::layout::{self, Layout};
-use crate::syntax::{self, Definition, File, Function, Origin, Root, Segment, TypeKind, Variant};
+use crate::syntax::{self, Definition, File, Function, Import, Origin, Root, Segment, TypeKind, Variant};
+
+/// The most types in a file. Each lookup goes through all of them.
+const TYPES_MAX: usize = 200;
 
 pub(super) struct Item<'a, T> {
     pub(super) syntax: &'a T,
@@ -27,8 +31,10 @@ impl<T> Copy for Item<'_, T> {}
 #[derive(Default)]
 pub(super) struct Items<'a> {
     pub(super) definitions: Vec<Item<'a, Definition>>,
-    aliases: Vec<Item<'a, (String, syntax::Type)>>,
-    functions: Vec<Item<'a, Function>>,
+    pub(super) aliases: Vec<Item<'a, (String, syntax::Type)>>,
+    pub(super) functions: Vec<Item<'a, Function>>,
+    /// Those of the reader's file.
+    pub(super) imports: &'a [Import],
 }
 
 /// The names of types at some place.
@@ -36,7 +42,7 @@ pub(super) struct Items<'a> {
 pub(super) struct Scope<'a> {
     pub(super) is_library: bool,
     /// The type parameters and `Self`.
-    parameters: Vec<(&'a str, Type)>,
+    pub(super) parameters: Vec<(&'a str, Type)>,
 }
 
 impl<'a> Scope<'a> {
@@ -58,7 +64,13 @@ impl<'a> Items<'a> {
             items.definitions.extend(file.types.iter().map(|syntax| Item { syntax, is_library }));
             items.aliases.extend(file.aliases.iter().map(|syntax| Item { syntax, is_library }));
             items.functions.extend(file.functions.iter().map(|syntax| Item { syntax, is_library }));
+            if file.origin == Origin::Reader {
+                items.imports = &file.imports;
+            }
             if !is_library {
+                if file.types.len() + file.aliases.len() > TYPES_MAX {
+                    return Err(Position::START.not_covered("so many types"));
+                }
                 names.extend(file.types.iter().map(|it| (None, &it.name, it.at)));
                 names.extend(file.aliases.iter().map(|(name, ty)| (None, name, ty.at)));
                 names.extend(file.functions.iter().map(|it| (it.owner_name(), &it.name, it.at)));
@@ -143,7 +155,7 @@ impl<'a> Checker<'a> {
 
     pub(super) fn named_type(
         &mut self,
-        Segment { name, arguments }: &Segment,
+        Segment { at: name_at, name, arguments }: &Segment,
         root: Root,
         scope: &Scope<'_>,
         at: Position,
@@ -161,7 +173,12 @@ impl<'a> Checker<'a> {
         {
             return self.ty(ty, &Scope::new(is_library, &[], &[]), depth + 1);
         }
-        let id = id.ok_or_else(|| unknown_type(name, at))?;
+        let Some(id) = id else {
+            if root == Root::Variables {
+                self.note_unknown(name, *name_at, Namespace::Types);
+            }
+            return Err(unknown_type(name, at));
+        };
         let count = self.items.definitions[id].syntax.parameters.len();
         match arguments.len() {
             0 => Ok(Head::Named(id).of(&self.types.several(count))),
@@ -189,6 +206,7 @@ impl<'a> Checker<'a> {
     pub(super) fn field_types(&mut self, owner: &Type, variant: &Variant) -> Result<Vec<Type>> {
         let names = self.items.definition(owner.head).map_or(&[][..], |definition| &definition.parameters);
         let scope = Scope::new(!self.items.is_own(owner.head), names, &owner.arguments);
+        self.types.charge_for_search(variant.fields.len() * self.items.definitions.len());
         variant.fields.iter().map(|field| self.ty(&field.ty, &scope, 0)).collect()
     }
 
@@ -215,7 +233,7 @@ impl<'a> Checker<'a> {
 
     /// Returns the layout of a type of the library.
     pub(crate) fn layout_of(&mut self, name: &str) -> Result<Layout> {
-        let (name, at) = (Segment { name: name.into(), arguments: Vec::new() }, self.items.process_position());
+        let (name, at) = (Segment::new(Position::HIDDEN, name), self.items.process_position());
         let ty = self.named_type(&name, Root::Library, &Scope::default(), at, 0).map_err(|error| error.or_at(at))?;
         self.layout(&ty, 0)
     }

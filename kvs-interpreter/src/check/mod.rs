@@ -7,8 +7,11 @@
 mod bounds;
 mod call;
 mod control;
+mod examine;
 mod expression;
+mod imports;
 mod items;
+mod names;
 mod operator;
 mod pattern;
 mod place;
@@ -18,6 +21,7 @@ use alloc::vec::Vec;
 
 use self::bounds::Obligation;
 use self::control::{ClosureScope, Target};
+pub(crate) use self::examine::{Findings, Purpose};
 use self::items::{Item, Items, Scope};
 use self::types::{BOOL, Head, Type, Unifier};
 use crate::error::{Position, Result};
@@ -42,6 +46,8 @@ pub(crate) struct Checker<'a> {
     instances: Vec<Instance<'a>>,
     program: Program,
     body: Body<'a>,
+    purpose: Purpose,
+    findings: Findings,
 }
 
 /// A function with a choice of its types.
@@ -85,8 +91,9 @@ struct Variable<'a> {
 impl<'a> Checker<'a> {
     /// Checks the types of these files, of which the [`library`] is first.
     pub(crate) fn new(files: &[&'a File]) -> Result<Self> {
-        let (types, program, body) = Default::default();
-        let mut checker = Self { items: Items::new(files)?, types, instances: Vec::new(), program, body };
+        let (types, program, body, purpose, findings) = Default::default();
+        let mut checker =
+            Self { items: Items::new(files)?, types, instances: Vec::new(), program, body, purpose, findings };
         checker.check_definitions()?;
         // Mistakes are reported in the order of the text, also in functions that nothing calls.
         for file in files.iter().rev().filter(|file| file.origin != Origin::Library) {

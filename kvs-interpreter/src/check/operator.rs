@@ -70,8 +70,10 @@ impl<'a> Checker<'a> {
     ) -> Result<Typed<'a>> {
         match operator {
             Operator::Arithmetic(operator) => {
-                let (left, right) = (self.operand(left)?, self.operand(right)?);
-                self.arithmetic(operator, left, right, at)
+                let (one, other) = (self.operand(left)?, self.operand(right)?);
+                let types = (one.ty.clone(), other.ty.clone());
+                self.arithmetic(operator, one, other, at)
+                    .inspect_err(|_| self.guess_operands((left, &types.0), (right, &types.1)))
             }
             Operator::Compare(comparison) => self.comparison(comparison, left, right, at),
             Operator::And | Operator::Or => {
@@ -123,6 +125,7 @@ impl<'a> Checker<'a> {
         right: &'a syntax::Expr,
         at: Position,
     ) -> Result<Typed<'a>> {
+        let sides = (left, right);
         let (mut left, mut right) = (self.infer(left)?, self.infer(right)?);
         let written = (left.ty.clone(), right.ty.clone());
         self.types.unify(&left.ty, &right.ty);
@@ -130,7 +133,8 @@ impl<'a> Checker<'a> {
         // A `Vec` can be compared with an array or a `&[T]`, and a `String` with a `&str`.
         let is_mixed = left.ty.head != right.ty.head && (self.dereference(&mut left) | self.dereference(&mut right));
         if (references.0 != references.1 && !is_mixed) || !self.types.unify(&left.ty, &right.ty) {
-            self.expect_same(&written.0, &written.1, at)?;
+            self.expect_same(&written.0, &written.1, at)
+                .inspect_err(|_| self.guess_operands((sides.0, &written.0), (sides.1, &written.1)))?;
         }
         if let Comparison::Eq | Comparison::Ne = comparison {
             self.demand(&left.ty, "PartialEq", at);
@@ -146,6 +150,9 @@ impl<'a> Checker<'a> {
 
     fn assignee(&mut self, place: &'a syntax::Expr) -> Result<Typed<'a>> {
         let assignee = self.infer(place)?;
+        if self.is_completing() {
+            return Ok(assignee);
+        }
         if assignee.access == Access::Temporary {
             return Err(place
                 .at
@@ -185,11 +192,14 @@ impl<'a> Checker<'a> {
         operand: &'a syntax::Expr,
         at: Position,
     ) -> Result<Typed<'a>> {
-        let (place, operand) = (self.assignee(place)?, self.operand(operand)?);
+        let (written, place, operand) = (operand, self.assignee(place)?, self.operand(operand)?);
         let (address, right) = (self.new_slot(), self.new_slot());
         let target = || Expr::Deref(Expr::Variable(address).into());
-        let (old, change) = (Typed::value(target(), place.ty.clone()), Typed::value(Expr::Variable(right), operand.ty));
-        let new = self.arithmetic(operator, old, change, at)?;
+        let (old, change) =
+            (Typed::value(target(), place.ty.clone()), Typed::value(Expr::Variable(right), operand.ty.clone()));
+        let new = self
+            .arithmetic(operator, old, change, at)
+            .inspect_err(|_| self.guess_conversion(written, &operand.ty, &place.ty))?;
         let steps = vec![
             Expr::set(right, operand.expr),
             Expr::set(address, Expr::Borrow(place.expr.into())),

@@ -159,7 +159,12 @@ impl<'a> Checker<'a> {
     }
 
     fn constant_pattern(&mut self, path: &Path, ty: &Type, at: Position) -> Result<Pattern> {
-        let (callee, name) = (self.resolve(path, at)?, &path.last.name);
+        let (callee, name) = (self.resolve(path, at), &path.last.name);
+        if name == syntax::CURSOR {
+            // Any other name would be a new variable.
+            self.findings.completions.retain(|completion| completion.label.starts_with(char::is_uppercase));
+        }
+        let callee = callee?;
         if !callee.is_constant() {
             return Err(at.error(format!("`{name}` has fields: write `{name} {{ .. }}`")));
         }
@@ -182,7 +187,7 @@ impl<'a> Checker<'a> {
     ) -> Result<Pattern> {
         let rest = parts.iter().position(is_rest);
         let given = parts.len() - usize::from(rest.is_some());
-        if given > types.len() || (given < types.len() && rest.is_none()) {
+        if given > types.len() || (given < types.len() && rest.is_none() && !self.is_completing()) {
             return Err(at.error(format!("the number of fields here is {}, not {given}", types.len())));
         }
         let mut fields = Vec::new();

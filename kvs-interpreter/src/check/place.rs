@@ -4,10 +4,14 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 use super::Checker;
-use super::types::{ARRAY, DEQUE, Head, ITERATOR, MUTABLE, RANGE, SHARED, SLICE, STR, STRING, Type, USIZE, VEC};
-use crate::error::{Error, Position, Result};
+use super::names::Namespace;
+use super::types::{
+    ARRAY, DEQUE, Head, ITERATOR, MUTABLE, OPTION, RANGE, SHARED, SLICE, STR, STRING, Type, USIZE, VEC,
+};
+use crate::assist::Fix;
+use crate::error::{Error, Position, Result, Span};
 use crate::program::{Expr, Slot};
-use crate::syntax::{self, Mutability, Variant};
+use crate::syntax::{self, ExprKind, Mutability, Variant};
 
 /// A checked expression.
 pub(super) struct Typed<'a> {
@@ -132,14 +136,40 @@ impl<'a> Checker<'a> {
         Ok(value.expr)
     }
 
+    /// Coerces the value of an expression of the text.
+    pub(super) fn coerce_written(&mut self, value: Typed<'a>, expected: &Type, expr: &syntax::Expr) -> Result<Expr> {
+        let found = value.ty.clone();
+        let coerced =
+            self.coerce(value, expected, expr.at).inspect_err(|_| self.guess_conversion(expr, &found, expected));
+        self.recover(coerced, Expr::UNIT)
+    }
+
     pub(super) fn field(&mut self, owner: &'a syntax::Expr, name: &str, at: Position) -> Result<Typed<'a>> {
-        let mut owner = self.infer(owner)?;
+        let value = self.infer(owner).inspect_err(|_| {
+            if let ExprKind::Path(_) = *owner.kind {
+                let fix = Fix::new(Span { end: syntax::after(at, name), ..owner.span }, &format!("…::{name}"));
+                self.guess(Fix { kept: owner.span, ..fix });
+            }
+        })?;
+        let ty = if value.access == Access::Behind(Mutability::Shared) {
+            SHARED.around(&value.ty)
+        } else {
+            value.ty.clone()
+        };
+        self.select(value, name, at).inspect_err(|_| self.note_unknown(name, at, Namespace::Members(&ty)))
+    }
+
+    fn select(&mut self, mut owner: Typed<'a>, name: &str, at: Position) -> Result<Typed<'a>> {
         self.follow_references(&mut owner)?;
         let ty = self.known(&owner.ty, at)?;
         let (index, ty) = match (self.items.definition(ty.head), name.parse::<usize>()) {
             (Some(definition), _) if !definition.is_enum => self.field_of(&ty, &definition.variants[0], name, at)?,
             (_, Ok(index)) if ty.head == Head::Tuple && index < ty.arguments.len() => {
                 (index, ty.arguments[index].clone())
+            }
+            _ if ty.head == OPTION && self.fields(ty.inner()).iter().any(|(inner, _)| inner == name) => {
+                let ty = self.show(&ty);
+                return Err(at.error(format!("this `{ty}` may be `None`: get at `{name}` with `if let Some(…)`")));
             }
             _ => return Err(self.no_field(&ty, name, "", at)),
         };
@@ -148,15 +178,15 @@ impl<'a> Checker<'a> {
 
     /// Returns the index and the type of a field.
     pub(super) fn field_of(&mut self, ty: &Type, variant: &Variant, name: &str, at: Position) -> Result<(usize, Type)> {
-        let mut others: Vec<String> = Vec::new();
-        for (index, field) in variant.fields.iter().enumerate() {
-            if field.is_public || self.body.scope.is_library {
-                if field.name == name {
-                    return Ok((index, self.field_types(ty, variant)?.swap_remove(index)));
-                }
-                others.push(format!("`{}`", field.name));
-            }
+        let is_library = self.body.scope.is_library;
+        let visible = || variant.fields.iter().enumerate().filter(|(_, field)| field.is_public || is_library);
+        if let Some((index, _)) = visible().find(|(_, field)| field.name == name) {
+            return Ok((index, self.field_types(ty, variant)?.swap_remove(index)));
         }
+        if self.is_completing() {
+            self.note_unknown(name, at, Namespace::Fields(ty, variant));
+        }
+        let others: Vec<String> = visible().map(|(_, field)| format!("`{}`", field.name)).collect();
         Err(self.no_field(ty, name, &others.join(", "), at))
     }
 
@@ -166,12 +196,12 @@ impl<'a> Checker<'a> {
     }
 
     pub(super) fn index(&mut self, list: &'a syntax::Expr, index: &'a syntax::Expr, at: Position) -> Result<Typed<'a>> {
-        let (mut list, index_at, index) = (self.infer(list)?, index.at, self.infer(index)?);
+        let (mut list, written, index) = (self.infer(list)?, index, self.infer(index)?);
         self.follow_references(&mut list)?;
         self.dereference(&mut list);
         let is_list = self.known(&list.ty, at)?.head == SLICE;
         if is_list && self.types.head(&index.ty) != RANGE {
-            let expr = Expr::Index([list.expr, self.coerce(index, &USIZE.plain(), index_at)?].into(), at);
+            let expr = Expr::Index([list.expr, self.coerce_written(index, &USIZE.plain(), written)?].into(), at);
             return Ok(Typed { expr, ty: list.ty.inner().clone(), access: list.access });
         }
         let mut item = self.operator_call(list, "index", Some(index), at)?;

@@ -115,6 +115,16 @@ impl Unifier {
         self.work.set(self.work.get().saturating_add(work));
     }
 
+    /// Counts the search for a name in a list of this length.
+    pub(super) fn charge_for_search(&self, length: usize) {
+        self.charge(u32::try_from(length / 4).unwrap_or(WORK_MAX));
+    }
+
+    /// Leaves a tenth of the work of a program, because the editor checks a function several times.
+    pub(super) fn limit_to_one_function(&self) {
+        self.work.set(WORK_MAX - WORK_MAX / 10);
+    }
+
     /// Counts a look at a type at this depth. Once a limit is passed, all results are meaningless.
     pub(super) fn may_visit(&self, depth: u32) -> bool {
         self.charge(if depth > DEPTH_MAX { WORK_MAX } else { 1 });
@@ -165,14 +175,23 @@ impl Unifier {
 
     /// Makes two types equal, and returns true; or changes nothing.
     pub(super) fn unify(&mut self, one: &Type, other: &Type) -> bool {
-        let start = self.trail.len();
+        let start = self.mark();
         let is_equal = self.equate(one, other, 0);
         if !is_equal {
-            for index in self.trail.drain(start..) {
-                self.values[index] = None;
-            }
+            self.undo(start);
         }
         is_equal
+    }
+
+    pub(super) fn mark(&self) -> usize {
+        self.trail.len()
+    }
+
+    /// Forgets all that was inferred since a [`mark`](Self::mark).
+    pub(super) fn undo(&mut self, mark: usize) {
+        for index in self.trail.drain(mark..) {
+            self.values[index] = None;
+        }
     }
 
     fn equate(&mut self, one: &Type, other: &Type, depth: u32) -> bool {

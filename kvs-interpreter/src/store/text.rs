@@ -6,10 +6,12 @@ use kvs_process::data::Data;
 use kvs_process::process::Process;
 use kvs_process::rules::SafetyRule;
 use kvs_process::zoo::ProcessOptions;
+use once_cell::race::OnceBox;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::compiled::{Compiled, Types};
+use crate::assist::{self, Completion};
 use crate::check::{Checker, library};
 use crate::error::{Position, Result};
 use crate::layout::Layout;
@@ -23,6 +25,8 @@ pub struct Listing {
     /// The file that has `impl Process`. A reader's text replaces it.
     pub text: &'static str,
     modules: &'static [&'static str],
+    /// The parsed library and modules, which the editor needs at each key.
+    other_files: OnceBox<Vec<File>>,
     pub(super) compiled: &'static dyn Compiled,
 }
 
@@ -34,7 +38,7 @@ impl Listing {
         P: Process<Message: Data, Timer: Data, Options: ProcessOptions + Serialize> + DeserializeOwned,
         R: SafetyRule,
     {
-        Self { path, text, modules, compiled: &Types::<P, R>::NEW }
+        Self { path, text, modules, other_files: OnceBox::new(), compiled: &Types::<P, R>::NEW }
     }
 
     /// Checks the syntax, the names and the types of a changed text.
@@ -44,6 +48,24 @@ impl Listing {
     /// Returns the first mistake, or the first part that the interpreter doesn't cover.
     pub fn check(&self, text: &str) -> Result<()> {
         Code::new(self, text).map(drop)
+    }
+
+    /// Returns the names that can stand at the byte `offset` of an unfinished text, where a word begins.
+    ///
+    /// There are none in a comment or a string, outside of a function, or after a value whose type is unknown.
+    pub fn complete(&self, text: &str, offset: usize) -> Vec<Completion> {
+        self.other_files().ok().and_then(|files| assist::complete(files, text, offset)).unwrap_or_default()
+    }
+
+    fn other_files(&self) -> Result<&[File]> {
+        let files = self.other_files.get_or_try_init(|| -> Result<_> {
+            let mut files = library()?;
+            for module in self.modules {
+                files.push(File::parse(module, Origin::Module)?);
+            }
+            Ok(files.into())
+        })?;
+        Ok(files)
     }
 }
 
@@ -75,17 +97,17 @@ pub(super) struct Code {
 
 impl Code {
     pub(super) fn new(listing: &Listing, text: &str) -> Result<Self> {
-        Self::checked(listing, text).map_err(|error| error.or_at(Position::START))
+        let files = listing.other_files()?;
+        Self::checked(listing, files, text).map_err(|mut error| {
+            error.message += &assist::advice(files, text, &error).unwrap_or_default();
+            error.or_at(Position::START)
+        })
     }
 
-    fn checked(listing: &Listing, text: &str) -> Result<Self> {
+    fn checked(listing: &Listing, files: &[File], text: &str) -> Result<Self> {
         let (edited, original) = (File::parse(text, Origin::Reader)?, File::parse(listing.text, Origin::Module)?);
         if let Some((at, _)) = edited.compiled.iter().find(|(_, own)| original.compiled.iter().all(|it| it.1 != *own)) {
             return Err(at.not_covered("a new `impl` of a trait, or a change to what describes or checks a server"));
-        }
-        let mut files = library()?;
-        for module in listing.modules {
-            files.push(File::parse(module, Origin::Module)?);
         }
         let with = |main| Checker::new(&files.iter().chain([main]).collect::<Vec<_>>());
         let (mut edited, mut original) = (with(&edited)?, with(&original)?);

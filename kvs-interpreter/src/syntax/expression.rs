@@ -78,12 +78,13 @@ impl Parser<'_> {
     /// Parses an expression whose operators bind more tightly than `floor`.
     fn above(&mut self, floor: Precedence, brace: Brace) -> Result<Expr> {
         self.nested(|parser| {
-            let first = parser.prefixed(brace)?;
-            parser.infixed(first, floor, brace)
+            let (start, first) = (parser.at(), parser.prefixed(brace)?);
+            parser.infixed(parser.spanning(start, first), floor, brace)
         })
     }
 
     fn infixed(&mut self, mut left: Expr, floor: Precedence, brace: Brace) -> Result<Expr> {
+        let start = left.span.start;
         loop {
             let Token { text, at, .. } = self.peek();
             left = if floor < Precedence::Cast && self.eat("as") {
@@ -98,6 +99,7 @@ impl Parser<'_> {
             } else {
                 return Ok(left);
             };
+            left.span = self.since(start);
             self.descend()?;
         }
     }
@@ -143,7 +145,9 @@ impl Parser<'_> {
     }
 
     fn postfixed(&mut self, mut operand: Expr) -> Result<Expr> {
+        let start = operand.at;
         loop {
+            operand.span = self.since(start);
             let at = self.at();
             operand = if self.eat("?") {
                 Expr::new(at, ExprKind::Try(operand))
@@ -202,7 +206,7 @@ impl Parser<'_> {
             Ok(ExprKind::Break(self.lifetime(), self.operand_or_unit(at, brace)?))
         } else if self.eat("continue") {
             Ok(ExprKind::Continue(self.lifetime()))
-        } else if self.is_at_name() {
+        } else if self.is_at_name() || self.is_at_gap() {
             self.named(brace)
         } else if matches!(text, "<" | "::" | "const") {
             Err(at.not_covered(&format!("an expression that begins with `{text}`")))
@@ -321,7 +325,7 @@ impl Parser<'_> {
         } else {
             return self.block();
         };
-        Ok(Expr::new(at, kind))
+        Ok(self.spanning(at, Expr::new(at, kind)))
     }
 
     fn arms(&mut self) -> Result<Vec<Arm>> {
@@ -361,6 +365,7 @@ impl Parser<'_> {
         let at = self.at();
         self.expect("{")?;
         let (mut statements, mut tail) = (Vec::new(), None);
+        let outer_imports = core::mem::take(&mut self.open_imports);
         while !self.eat("}") {
             let attributes = self.attributes()?;
             if self.eat(";") || self.nested(|parser| parser.item(attributes))? {
@@ -373,13 +378,15 @@ impl Parser<'_> {
             let (expr, is_complete) = self.nested(Self::statement_expression)?;
             if self.is_at("}") {
                 tail = Some(expr);
-            } else if is_complete || self.is_at(";") {
+            } else if is_complete || self.is_at(";") || self.has_cursor {
                 statements.push(Statement::Expr { expr, has_semicolon: self.eat(";") });
             } else {
                 return Err(self.expected("`;`"));
             }
         }
-        Ok(Expr::new(at, ExprKind::Block(statements, tail)))
+        self.close_imports(at);
+        self.open_imports = outer_imports;
+        Ok(self.spanning(at, Expr::new(at, ExprKind::Block(statements, tail))))
     }
 
     fn let_statement(&mut self) -> Result<Statement> {

@@ -4,15 +4,16 @@ use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
 use super::lexer::Kind;
-use super::parser::Parser;
+use super::parser::{LIBRARY_MODULES, Parser};
 use super::{
-    Definition, Field, File, Function, FunctionKind, Generics, Impl, Origin, Pattern, PatternKind, Type, TypeKind,
-    Variant, is_handler,
+    Definition, Field, File, Function, FunctionKind, Generics, Impl, Import, Origin, Pattern, PatternKind, Root,
+    Segment, Type, TypeKind, Variant, is_handler,
 };
-use crate::error::Result;
+use crate::error::{Position, Result};
 use crate::value::{REVERSE, Tag};
 
 const GENERICS_MAX: usize = 16;
+const IMPORTS_MAX: usize = 32;
 
 /// Whether a method only describes or checks a server. Then the compiled store answers for it.
 fn is_compiled(method: &str, is_process: bool) -> bool {
@@ -31,6 +32,7 @@ impl Parser<'_> {
         loop {
             let attributes = self.attributes()?;
             if self.peek().kind == Kind::End {
+                self.close_imports(Position::START);
                 return self.finish();
             }
             if !self.item(attributes)? {
@@ -95,12 +97,13 @@ impl Parser<'_> {
         Ok(true)
     }
 
-    /// Skips a `use`, since all names are known everywhere. One that would give a name a new meaning is refused.
+    /// Skips a `use`, since all names but those of variants are known everywhere. One that renames is refused.
     fn import(&mut self) -> Result<()> {
+        let root = if LIBRARY_MODULES.contains(&self.ahead(1).text) { Root::Library } else { Root::Store };
         while !self.is_at(";") && self.peek().kind != Kind::End {
             let token = self.advance();
-            if token.text.starts_with(char::is_uppercase) && self.is_at("::") {
-                return Err(token.at.not_covered(&format!("importing variants: write `{}::` before each", token.text)));
+            if token.text.starts_with(char::is_uppercase) && self.eat("::") {
+                self.import_variants(root, &Segment::new(token.at, token.text))?;
             }
             self.imports.push(token.text);
             if matches!(token.text, "as" | "btree_map") {
@@ -108,6 +111,34 @@ impl Parser<'_> {
             }
         }
         self.expect(";")
+    }
+
+    /// Parses the `*`, the name or the list after `use Enum::`.
+    fn import_variants(&mut self, root: Root, owner: &Segment) -> Result<()> {
+        let is_list = self.eat("{");
+        while !(is_list && self.eat("}")) {
+            let variant = if self.eat("*") { None } else { Some(self.name()?) };
+            if self.is_at("as") {
+                return Err(self.at().not_covered("`use` with `as`"));
+            }
+            if self.file.imports.len() + self.open_imports.len() >= IMPORTS_MAX {
+                return Err(owner.at.not_covered("so many imports of variants"));
+            }
+            let index = if variant.is_some() { 0 } else { self.open_imports.len() };
+            self.open_imports
+                .insert(index, Import { root, owner: owner.clone(), variant, scope: self.since(owner.at) });
+            if !is_list {
+                break;
+            }
+            self.comma('}')?;
+        }
+        Ok(())
+    }
+
+    /// Ends the scope of the imports of the block or the file that has begun at `start`.
+    pub(super) fn close_imports(&mut self, start: Position) {
+        let scope = self.since(start);
+        self.file.imports.extend(self.open_imports.drain(..).map(|import| Import { scope, ..import }));
     }
 
     /// Reads `rules!` as a plain enum, and `options!` as a plain struct.
@@ -289,6 +320,9 @@ impl Parser<'_> {
             if !(self.file.origin == Origin::Library && self.eat(";")) {
                 function.body = Some(self.block()?);
             }
+        }
+        if self.depth == 0 && self.is_at_gap() {
+            self.index += 1;
         }
         self.file.functions.push(function);
         Ok(())

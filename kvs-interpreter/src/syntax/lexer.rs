@@ -33,6 +33,13 @@ pub(super) struct Token<'a> {
 
 /// Returns the tokens, of which the last is the end.
 pub(super) fn tokens(text: &str, origin: Origin) -> Result<Vec<Token<'_>>> {
+    let tokens = split(text, origin)?;
+    check_brackets(&tokens)?;
+    Ok(tokens)
+}
+
+/// Returns the [`tokens`], whether or not their brackets match.
+pub(super) fn split(text: &str, origin: Origin) -> Result<Vec<Token<'_>>> {
     if text.len() > LENGTH_MAX {
         return Err(Position::START.not_covered("a file of more than 64 KB"));
     }
@@ -55,12 +62,12 @@ pub(super) fn tokens(text: &str, origin: Origin) -> Result<Vec<Token<'_>>> {
         }
         rest = &rest[length..];
     }
-    check_brackets(&tokens)?;
     tokens.push(Token { kind: Kind::End, text: "", at });
     Ok(tokens)
 }
 
-pub(super) fn after(mut at: Position, text: &str) -> Position {
+/// Returns the place after a text that begins at `at`.
+pub(crate) fn after(mut at: Position, text: &str) -> Position {
     for sign in text.chars() {
         at.column += 1;
         if sign == '\n' {
@@ -123,35 +130,52 @@ fn comment_length(text: &str) -> Option<usize> {
     Some(index)
 }
 
+fn partner(bracket: &str) -> &'static str {
+    match bracket {
+        "(" => ")",
+        ")" => "(",
+        "[" => "]",
+        "]" => "[",
+        "{" => "}",
+        _ => "{",
+    }
+}
+
 /// One missing brace lets all later ones close the wrong block. So the culprit is the first pair whose lines are
-/// indented differently.
+/// indented differently. After a condition of several lines, the `}` is indented like the first of them.
 fn check_brackets(tokens: &[Token<'_>]) -> Result<()> {
-    let unclosed = |token: &Token<'_>| token.at.error(format!("this `{}` is never closed", token.text));
-    let unopened = |token: &Token<'_>| token.at.error(format!("this `{}` closes nothing", token.text));
-    let mut open: Vec<(&Token<'_>, u32)> = Vec::new();
+    let unclosed = |token: &Token<'_>| {
+        token.at.error(format!("this `{}` is never closed: add its `{}`", token.text, partner(token.text)))
+    };
+    let unopened = |token: &Token<'_>| {
+        token.at.error(format!("this `{}` closes nothing: remove it, or add its `{}`", token.text, partner(token.text)))
+    };
+    let mut open: Vec<(&Token<'_>, [u32; 2])> = Vec::new();
     let (mut line_start, mut suspects) = (Position::HIDDEN, None);
+    let (mut statement_indent, mut previous) = (1, ";");
     for token in tokens {
         if token.at.line != line_start.line {
             line_start = token.at;
         }
+        if matches!(core::mem::replace(&mut previous, token.text), ";" | "{" | "}") {
+            statement_indent = line_start.column;
+        }
         let partner = match token.text {
-            ")" => "(",
-            "]" => "[",
-            "}" => "{",
+            ")" | "]" | "}" => partner(token.text),
             "(" | "[" | "{" => {
-                open.push((token, line_start.column));
+                open.push((token, [line_start.column, statement_indent]));
                 continue;
             }
             _ => continue,
         };
-        let Some((opening, indent)) = open.pop() else {
+        let Some((opening, indents)) = open.pop() else {
             return Err(unopened(suspects.map_or(token, |(_, closing)| closing)));
         };
         if opening.text != partner {
             let is_awaited = open.iter().any(|(outer, _)| outer.text == partner);
             return Err(if is_awaited { unclosed(opening) } else { unopened(token) });
         }
-        if partner == "{" && indent != line_start.column {
+        if partner == "{" && !indents.contains(&line_start.column) {
             suspects.get_or_insert((opening, token));
         }
     }

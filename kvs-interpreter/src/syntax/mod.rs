@@ -3,6 +3,7 @@
 //! The parser is our own because it is a tenth of the download of `syn`, limits its depth, and can say in a reader's
 //! words what is missing. It drops lifetimes, and expands macros, ranges and `while`.
 
+mod cursor;
 mod expression;
 mod item;
 mod lexer;
@@ -14,7 +15,9 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::ops::RangeInclusive;
 
-use crate::error::{Position, Result};
+pub(crate) use self::cursor::CURSOR;
+pub(crate) use self::lexer::after;
+use crate::error::{Position, Result, Span};
 use crate::integer::{Arithmetic, Integer};
 use crate::value::{Comparison, Tag};
 
@@ -40,15 +43,36 @@ pub(crate) struct File {
     /// Those of `impl Process` have names such as `Process::Message`.
     pub(crate) aliases: Vec<(String, Type)>,
     pub(crate) functions: Vec<Function>,
+    /// In the order in which they hide each other.
+    pub(crate) imports: Vec<Import>,
     /// The tokens of each item for which the compiled store stands in, such as `fn status`.
     pub(crate) compiled: Vec<(Position, String)>,
 }
 
 impl File {
     pub(crate) fn parse(text: &str, origin: Origin) -> Result<Self> {
-        let file = Self { origin, types: Vec::new(), aliases: Vec::new(), functions: Vec::new(), compiled: Vec::new() };
-        parser::Parser::new(lexer::tokens(text, origin)?, file).file()
+        parser::Parser::new(lexer::tokens(text, origin)?, Self::new(origin)).file()
     }
+
+    fn new(origin: Origin) -> Self {
+        let (types, aliases, functions, imports, compiled) = Default::default();
+        Self { origin, types, aliases, functions, imports, compiled }
+    }
+
+    /// Returns the index of the innermost function whose body has this place.
+    pub(crate) fn function_at(&self, at: Position) -> Option<usize> {
+        self.functions.iter().position(|function| function.body.as_ref().is_some_and(|body| body.span.contains(at)))
+    }
+}
+
+/// A `use` of variants.
+pub(crate) struct Import {
+    pub(crate) root: Root,
+    pub(crate) owner: Segment,
+    /// None for `*`.
+    pub(crate) variant: Option<String>,
+    /// The block or the file that has the `use`.
+    pub(crate) scope: Span,
 }
 
 /// An enum, or a struct, which has one variant.
@@ -123,12 +147,14 @@ pub(crate) enum FunctionKind {
 #[derive(Clone)]
 pub(crate) struct Node<T> {
     pub(crate) at: Position,
+    /// All of an expression that is written in the text. Empty for other nodes.
+    pub(crate) span: Span,
     pub(crate) kind: Box<T>,
 }
 
 impl<T> Node<T> {
     fn new(at: Position, kind: T) -> Self {
-        Self { at, kind: kind.into() }
+        Self { at, span: Span { start: at, end: at }, kind: kind.into() }
     }
 }
 
@@ -157,13 +183,20 @@ pub(crate) enum Root {
 
 #[derive(Clone)]
 pub(crate) struct Segment {
+    pub(crate) at: Position,
     pub(crate) name: String,
     pub(crate) arguments: Vec<Type>,
 }
 
+impl Segment {
+    pub(crate) fn new(at: Position, name: &str) -> Self {
+        Self { at, name: name.into(), arguments: Vec::new() }
+    }
+}
+
 impl Path {
     fn new(root: Root, name: &str) -> Self {
-        Self { root, owner: None, last: Segment { name: name.into(), arguments: Vec::new() } }
+        Self { root, owner: None, last: Segment::new(Position::HIDDEN, name) }
     }
 
     /// Returns the name if it could be that of a variable or a type parameter.

@@ -4,8 +4,10 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 use super::lexer::{Kind, Token, after};
-use super::{ExprKind, File, Generics, Mutability, Path, Pattern, PatternKind, Root, Segment, Type, TypeKind};
-use crate::error::{Error, Position, Result};
+use super::{
+    Expr, ExprKind, File, Generics, Import, Mutability, Path, Pattern, PatternKind, Root, Segment, Type, TypeKind,
+};
+use crate::error::{Error, Position, Result, Span};
 use crate::integer::Integer;
 
 /// The limit of the parser's recursion, and of a chain of operators.
@@ -15,7 +17,7 @@ const TYPE_TOKENS_MAX: usize = 100;
 const KEYWORDS: &str = "as break const continue else enum fn for if impl in let loop match mod move mut pub ref return \
                         struct type use where while";
 const KEYWORDS_NOT_COVERED: [&str; 8] = ["async", "await", "dyn", "extern", "macro_rules", "static", "trait", "unsafe"];
-const LIBRARY_MODULES: [&str; 8] = ["std", "core", "alloc", "cmp", "iter", "mem", "kvs_zoo", "postcard"];
+pub(super) const LIBRARY_MODULES: [&str; 8] = ["std", "core", "alloc", "cmp", "iter", "mem", "kvs_zoo", "postcard"];
 
 pub(super) struct Parser<'a> {
     pub(super) tokens: Vec<Token<'a>>,
@@ -25,12 +27,25 @@ pub(super) struct Parser<'a> {
     pub(super) generics: Option<Generics>,
     /// The words of all `use` items.
     pub(super) imports: Vec<&'a str>,
-    depth: u32,
+    /// The imports of variants in the current block.
+    pub(super) open_imports: Vec<Import>,
+    /// Whether the reader is typing in this text. Then a `;` may be missing.
+    pub(super) has_cursor: bool,
+    pub(super) depth: u32,
 }
 
 impl<'a> Parser<'a> {
     pub(super) fn new(tokens: Vec<Token<'a>>, file: File) -> Self {
-        Self { tokens, index: 0, file, generics: None, imports: Vec::new(), depth: 0 }
+        Self {
+            tokens,
+            index: 0,
+            file,
+            generics: None,
+            imports: Vec::new(),
+            open_imports: Vec::new(),
+            has_cursor: false,
+            depth: 0,
+        }
     }
 
     pub(super) fn ahead(&self, distance: usize) -> Token<'a> {
@@ -46,7 +61,18 @@ impl<'a> Parser<'a> {
     }
 
     pub(super) fn is_at(&self, text: &str) -> bool {
-        self.peek().text == text
+        self.peek().text == text || (self.is_at_gap() && matches!(text, ")" | "]" | "}" | ";"))
+    }
+
+    /// Returns the text from `start` to the end of the last token that was taken.
+    pub(super) fn since(&self, start: Position) -> Span {
+        let last = self.tokens[self.index.saturating_sub(1)];
+        Span { start, end: after(last.at, if last.kind == Kind::Sign { &last.text[..1] } else { last.text }) }
+    }
+
+    /// Notes that an expression has begun at `start`, and has just ended.
+    pub(super) fn spanning(&self, start: Position, expr: Expr) -> Expr {
+        Expr { span: self.since(start), ..expr }
     }
 
     pub(super) fn advance(&mut self) -> Token<'a> {
@@ -71,11 +97,12 @@ impl<'a> Parser<'a> {
     pub(super) fn eat_sign(&mut self, sign: char) -> bool {
         let is_there = self.peek().text.starts_with(sign);
         self.index += usize::from(is_there);
-        is_there
+        is_there || (self.is_at_gap() && matches!(sign, ')' | ']' | '}' | '>' | '|'))
     }
 
     pub(super) fn expect(&mut self, text: &str) -> Result<()> {
-        if self.eat(text) { Ok(()) } else { Err(self.expected(&format!("`{text}`"))) }
+        let is_optional = self.is_at_gap() || (self.has_cursor && text == ";");
+        if self.eat(text) || is_optional { Ok(()) } else { Err(self.expected(&format!("`{text}`"))) }
     }
 
     pub(super) fn expected(&self, what: &str) -> Error {
@@ -83,11 +110,34 @@ impl<'a> Parser<'a> {
         if KEYWORDS_NOT_COVERED.contains(&found.text) {
             return found.at.not_covered(&format!("`{}`", found.text));
         }
+        if let Some(error) = self.foreign_syntax() {
+            return error;
+        }
         let is_unfinished_line = previous.at.line < found.at.line && !matches!(previous.text, ";" | "{" | ",");
         if is_unfinished_line || found.kind == Kind::End {
             return after(previous.at, previous.text).error(format!("expected {what} at the end of this line"));
         }
         found.at.error(format!("expected {what}, not `{}`", found.text))
+    }
+
+    /// Returns an error if the parser has stopped at the syntax of another language.
+    fn foreign_syntax(&self) -> Option<Error> {
+        let [earlier, previous] = [2, 1].map(|distance| self.tokens[self.index.saturating_sub(distance)]);
+        let found = self.peek();
+        let (at, foreign, rust) = match (earlier.text, previous.text, found.text) {
+            (.., "and") => (found.at, "and", "&&"),
+            (.., "or") => (found.at, "or", "||"),
+            (_, "not", _) => (previous.at, "not", "!(…)"),
+            (_, "elif", _) => (previous.at, "elif", "else if"),
+            (_, "var", _) if found.at.line == previous.at.line => (previous.at, "var", "let mut"),
+            ("==", "==", "=") => (earlier.at, "===", "=="),
+            ("!=", "==", "=") => (earlier.at, "!==", "!="),
+            (_, "<", ">") => (previous.at, "<>", "!="),
+            (_, "+", "+") => (previous.at, "++", "+= 1"),
+            ("-", "-", ";") => (earlier.at, "--", "-= 1"),
+            _ => return None,
+        };
+        Some(at.error(format!("Rust has no `{foreign}`: write `{rust}`")))
     }
 
     /// Counts a level of the tree, until the end of the [`nested`](Self::nested) around it.
@@ -106,7 +156,7 @@ impl<'a> Parser<'a> {
 
     /// Takes the comma after an item of a list. The last one needs none.
     pub(super) fn comma(&mut self, closing: char) -> Result<()> {
-        if self.eat(",") || self.peek().text.starts_with(closing) {
+        if self.eat(",") || self.peek().text.starts_with(closing) || self.is_at_gap() {
             return Ok(());
         }
         Err(self.expected(&format!("`,` or `{closing}`")))
@@ -145,7 +195,11 @@ impl<'a> Parser<'a> {
     }
 
     pub(super) fn name(&mut self) -> Result<String> {
-        if self.is_at_name() { Ok(self.advance().text.into()) } else { Err(self.expected("a name")) }
+        if self.is_at_name() || self.is_at_gap() {
+            Ok(self.advance().text.into())
+        } else {
+            Err(self.expected("a name"))
+        }
     }
 
     pub(super) fn lifetime(&mut self) -> Option<String> {
@@ -176,7 +230,7 @@ impl Parser<'_> {
     }
 
     pub(super) fn segment(&mut self, is_type: bool) -> Result<Segment> {
-        let (name, mut arguments) = (self.name()?, Vec::new());
+        let (at, name, mut arguments) = (self.at(), self.name()?, Vec::new());
         let is_turbofish = self.ahead(2).text == "<" && self.eat("::");
         if (is_type || is_turbofish) && self.eat("<") {
             while !self.eat_sign('>') {
@@ -189,7 +243,7 @@ impl Parser<'_> {
                 self.comma('>')?;
             }
         }
-        Ok(Segment { name, arguments })
+        Ok(Segment { at, name, arguments })
     }
 
     pub(super) fn ty(&mut self) -> Result<Type> {

@@ -1,5 +1,7 @@
 //! Compares the interpreter with rustc: each case is compiled, and its text is interpreted.
 
+mod editor;
+mod idioms;
 mod language;
 mod library;
 mod mistakes;

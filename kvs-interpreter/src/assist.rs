@@ -1,0 +1,108 @@
+//! Help for the reader while she types: completions, and the fix for a slip.
+//!
+//! Both check only the function that she is in. The checker guesses fixes from names and types. A guess becomes advice
+//! only if the text gets past the error with it.
+
+use alloc::string::String;
+use alloc::vec::Vec;
+
+use serde::{Deserialize, Serialize};
+
+use crate::check::{Checker, Findings, Purpose};
+use crate::error::{Error, Position, Span};
+use crate::syntax::{File, Origin, after};
+
+/// The most guesses that are tried for one error.
+const GUESSES_MAX: usize = 4;
+/// Advice shortens longer code to `…`.
+const QUOTE_MAX: usize = 50;
+
+/// A name that can stand at the cursor.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Completion {
+    /// The name.
+    pub label: String,
+    /// The kind of thing that it names.
+    pub kind: CompletionKind,
+    /// Its type, or its signature without `self`. For a type: `struct`, `enum` or `type`.
+    pub detail: String,
+}
+
+/// The kinds of completions, in the order in which they are offered.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum CompletionKind {
+    /// A field of a struct, a variant or a tuple.
+    Field,
+    /// A variable or a parameter.
+    Variable,
+    /// A variant of an enum.
+    Variant,
+    /// A function with `self`.
+    Method,
+    /// A function without `self`.
+    Function,
+    /// A `const`.
+    Constant,
+    /// A struct, an enum or an alias.
+    Type,
+}
+
+/// A change of the text that may mend an error.
+pub(crate) struct Fix {
+    pub(crate) replaced: Span,
+    /// The new code, in which `…` stands for the code at `kept`.
+    pub(crate) template: String,
+    pub(crate) kept: Span,
+    /// The end of the error's sentence, in which `…` stands for the new code.
+    pub(crate) advice: &'static str,
+}
+
+impl Fix {
+    pub(crate) fn new(replaced: Span, template: &str) -> Self {
+        Self { replaced, template: template.into(), kept: replaced, advice: ": write `…`" }
+    }
+}
+
+/// Returns the names that can begin at a byte of the text. `files` are the library and the store's other files.
+pub(crate) fn complete(files: &[File], text: &str, offset: usize) -> Option<Vec<Completion>> {
+    let (before, rest) = text.split_at_checked(offset)?;
+    let file = File::parse_around_cursor(before, rest)?;
+    let function = file.function_at(after(Position::START, before))?;
+    Some(Checker::examine(files, &file, function, Purpose::Complete)?.completions)
+}
+
+/// Returns the words to add to an error of the text, if a small change mends it.
+pub(crate) fn advice(files: &[File], text: &str, error: &Error) -> Option<String> {
+    let file = File::parse(text, Origin::Reader).ok()?;
+    let function = file.function_at(error.position())?;
+    let findings = Checker::examine(files, &file, function, Purpose::Advise)?;
+    if findings.error.as_ref() != Some(error) {
+        return None;
+    }
+    findings.fixes.iter().take(GUESSES_MAX).find_map(|fix| {
+        let ([before, _, rest], [_, kept, _]) = (split(text, fix.replaced)?, split(text, fix.kept)?);
+        let new = fix.template.replace('…', kept);
+        let changed = [before, &new, rest].concat();
+        let next = Checker::examine(files, &File::parse(&changed, Origin::Reader).ok()?, function, Purpose::Advise)?;
+        let untouched = rest.len().min(text.len() - offset(text, error.position())?);
+        let is_short = kept.len() <= QUOTE_MAX && !kept.contains('\n');
+        gets_past(&next, after(Position::START, changed.get(..changed.len() - untouched)?))
+            .then(|| fix.advice.replace('…', if is_short { &new } else { &fix.template }))
+    })
+}
+
+/// Whether a check has got past a place. An error later in the same line must look like a slip of its own.
+fn gets_past(Findings { error, fixes, .. }: &Findings, at: Position) -> bool {
+    error.as_ref().is_none_or(|next| next.line > at.line || (next.position() > at && !fixes.is_empty()))
+}
+
+/// Returns the text before, in and after a span. None for the empty span of code that a macro has made.
+fn split(text: &str, span: Span) -> Option<[&str; 3]> {
+    let (start, end) = (offset(text, span.start)?, offset(text, span.end)?);
+    (start < end).then(|| [&text[..start], &text[start..end], &text[end..]])
+}
+
+fn offset(text: &str, Position { line, column }: Position) -> Option<usize> {
+    let start: usize = text.split_inclusive('\n').take(line.checked_sub(1)? as usize).map(str::len).sum();
+    Some(start + text[start..].char_indices().nth(column as usize - 1)?.0)
+}
