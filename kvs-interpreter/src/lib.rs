@@ -15,6 +15,7 @@
 //! - Values are copied on write. A `&T` is a copy of the value, because nothing can change while it is borrowed. A
 //!   `&mut T` is the address of a variable, or of a part of one.
 //! - The folder `library` has the covered parts of `std` and of `kvs-zoo`, in the Rust that this crate interprets.
+//! - `assist` has the editor's completions, and finds the fix that an error names.
 //! - `store` converts states and messages into the compiled types. So statuses, labels and invariants exist once.
 //! - `trace` picks the values to show beside each line of a step, and `view` writes them.
 
@@ -27,6 +28,7 @@ extern crate alloc;
 #[cfg(test)]
 extern crate std;
 
+mod assist;
 mod check;
 mod error;
 mod integer;
@@ -34,6 +36,7 @@ mod layout;
 mod machine;
 mod program;
 mod store;
+mod switches;
 mod syntax;
 #[cfg(test)]
 mod tests;
@@ -41,8 +44,10 @@ mod trace;
 mod value;
 mod view;
 
+pub use assist::{Completion, CompletionKind};
 pub use error::Error;
 pub use store::{
     DIFFERENCE, Difference, ERROR, Listing, PANIC, Program, StepId, StepRecord, editable, last_step, line_in, listing,
 };
+pub use switches::without_switches;
 pub use trace::{LineValues, Shown, ShownKind};

@@ -212,6 +212,7 @@ pub(crate) enum Native {
     Skip,
     Next,
     NextBack,
+    Peek,
     Remaining,
     Duplicate,
 }

@@ -7,8 +7,11 @@
 mod bounds;
 mod call;
 mod control;
+mod examine;
 mod expression;
+mod imports;
 mod items;
+mod names;
 mod operator;
 mod pattern;
 mod place;
@@ -19,6 +22,7 @@ use alloc::vec::Vec;
 
 use self::bounds::Obligation;
 use self::control::{ClosureScope, Target};
+pub(crate) use self::examine::{Findings, Purpose};
 use self::items::{Item, Items, Scope};
 use self::probe::Probing;
 use self::types::{BOOL, Head, Type, Unifier};
@@ -45,6 +49,8 @@ pub(crate) struct Checker<'a> {
     program: Program,
     body: Body<'a>,
     probing: Probing<'a>,
+    purpose: Purpose,
+    findings: Findings,
 }
 
 /// A function with a choice of its types.
@@ -88,8 +94,9 @@ struct Variable<'a> {
 impl<'a> Checker<'a> {
     /// Checks the types of these files, of which the [`library`] is first.
     pub(crate) fn new(files: &[&'a File]) -> Result<Self> {
-        let (types, program, body, probing) = Default::default();
-        let mut checker = Self { items: Items::new(files)?, types, instances: Vec::new(), program, body, probing };
+        let (types, program, body, probing, purpose, findings) = Default::default();
+        let mut checker =
+            Self { items: Items::new(files)?, types, instances: Vec::new(), program, body, probing, purpose, findings };
         checker.check_definitions()?;
         // Mistakes are reported in the order of the text, also in functions that nothing calls.
         for file in files.iter().rev().filter(|file| file.origin != Origin::Library) {

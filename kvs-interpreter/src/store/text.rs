@@ -14,6 +14,7 @@ use serde::de::DeserializeOwned;
 
 use super::compiled::{Compiled, Types};
 use super::record::Event;
+use crate::assist::{self, Completion};
 use crate::check::{Checker, library};
 use crate::error::{Position, Result};
 use crate::layout::Layout;
@@ -89,6 +90,13 @@ impl Listing {
     fn original(&self) -> Result<&Original> {
         self.original.get_or_init(|| Box::new(Original::new(self))).as_ref().map_err(Clone::clone)
     }
+
+    /// Returns the names that can stand at the byte `offset` of an unfinished text, where a word begins.
+    ///
+    /// There are none in a comment or a string, outside of a function, or after a value whose type is unknown.
+    pub fn complete(&self, text: &str, offset: usize) -> Vec<Completion> {
+        self.original().ok().and_then(|original| assist::complete(&original.files, text, offset)).unwrap_or_default()
+    }
 }
 
 /// One of the reader's types that has a compiled counterpart.
@@ -133,7 +141,11 @@ pub(super) struct Code {
 
 impl Code {
     pub(super) fn new(listing: &'static Listing, text: &str, own_lines: OwnLines) -> Result<Self> {
-        Self::checked(listing, text, own_lines, false).map_err(|error| error.or_at(Position::START))
+        let files = &listing.original()?.files;
+        Self::checked(listing, text, own_lines, false).map_err(|mut error| {
+            error.message += &assist::advice(files, text, &error).unwrap_or_default();
+            error.or_at(Position::START)
+        })
     }
 
     fn checked(listing: &'static Listing, text: &str, own_lines: OwnLines, is_traced: bool) -> Result<Self> {
