@@ -234,6 +234,7 @@ impl str {
         part.is_empty() || self.as_bytes().windows(part.len()).any(|window| window == part.as_bytes())
     }
     pub fn to_owned(&self) -> String { self.into() }
+    pub fn repeat(&self, count: usize) -> String { concat(repeated(self.to_owned(), count)) }
 }
 
 impl String {

@@ -1,7 +1,7 @@
-//! Help for the reader while she types: completions, and the fix for a slip.
+//! Help for a reader who types: completions, and the fix for a slip.
 //!
-//! Both check only the function that she is in. The checker guesses fixes from names and types. A guess becomes advice
-//! only if the text gets past the error with it.
+//! Both check only the function at the cursor or the error. The checker guesses fixes from names and types. A guess
+//! becomes advice only if the text gets past the error with it.
 
 use alloc::string::String;
 use alloc::vec::Vec;

@@ -47,7 +47,8 @@ mod view;
 pub use assist::{Completion, CompletionKind};
 pub use error::Error;
 pub use store::{
-    DIFFERENCE, Difference, ERROR, Listing, PANIC, Program, StepId, StepRecord, editable, last_step, line_in, listing,
+    DIFFERENCE, Difference, ERROR, Listing, PANIC, Program, StepId, StepRecord, editable, has_differed, last_step,
+    listing,
 };
 pub use switches::without_switches;
 pub use trace::{LineValues, Shown, ShownKind};

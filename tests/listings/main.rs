@@ -9,7 +9,7 @@ use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use kvs_core::zoo::Architecture;
-use kvs_interpreter::{PANIC, line_in, listing};
+use kvs_interpreter::{PANIC, Program, listing};
 use kvs_sim::check::Violation;
 use kvs_sim::explore::{Hunt, RandomRun, first_violation};
 use kvs_sim::{Recording, TraceHash};
@@ -34,11 +34,15 @@ fn assert_same(one: &(u64, Option<Violation>), other: &(u64, Option<Violation>),
 }
 
 fn edited(name: &str, edit: impl FnOnce(&mut String)) -> Architecture {
-    let mut store = kvs_book::stores().iter().find(|store| store.name == name).unwrap().architecture();
+    let store = kvs_book::stores().iter().find(|store| store.name == name).unwrap().architecture();
     let mut text = listing(&store).unwrap().text.to_owned();
     edit(&mut text);
-    store.protocol.set_source(&text);
-    store
+    Program::new(listing(&store).unwrap(), &text, &[]).unwrap().install(&store)
+}
+
+/// Returns the line that the sentence about a trap names.
+fn line_in(sentence: &str) -> Option<u32> {
+    sentence.split_once("line ")?.1.split_once(':')?.0.parse().ok()
 }
 
 /// Returns the sentence about a panic of a text.
@@ -152,7 +156,8 @@ fn a_text_cannot_hide_from_the_checks() {
         ("voted_for: Option<NodeId>,", "vote: Option<NodeId>,", "read `voted_for`"),
         ("enum Role {", "enum Role { Secret,", "a new variant"),
     ] {
-        let error = raft_with(&[(old, new)]).validate().unwrap_err().to_string();
+        let raft = listing(&raft_with(&[])).unwrap();
+        let error = raft.check(&raft.text.replacen(old, new, 1)).unwrap_err().to_string();
         assert!(error.contains(words), "{error}");
     }
 }

@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use kvs_core::zoo::{Architecture, Names};
-use kvs_interpreter::{DIFFERENCE, ERROR, PANIC, Program, StepRecord, last_step, line_in, listing};
+use kvs_interpreter::{DIFFERENCE, ERROR, PANIC, Program, StepRecord, last_step, listing};
 use kvs_sim::TraceHash;
 use kvs_sim::check::Violation;
 use kvs_sim::explore::{Hunt, RandomRun};
@@ -201,6 +201,6 @@ fn a_text_that_takes_too_much_stops_at_its_own_line() {
         let edit = Edit::new("small-raft", LINE, &format!("{LINE}\n{}", own.replace("LARGE", large)), &changes);
         let violation = edit.run(&edit.program).0.unwrap();
         assert!(violation.what.contains(words), "{own}: {}", violation.what);
-        assert_eq!((violation.name(), line_in(&violation.what)), (invariant, Some(edit.own.start + 1)), "{own}");
+        assert_eq!((violation.name(), crate::line_in(&violation.what)), (invariant, Some(edit.own.start + 1)), "{own}");
     }
 }

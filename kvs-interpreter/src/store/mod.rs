@@ -25,7 +25,7 @@ use kvs_process::zoo::{
 
 pub use self::difference::Difference;
 use self::process::{CompiledInvariant, Interpreted, Setup, StepInvariant};
-pub use self::process::{DIFFERENCE, ERROR, PANIC, line_in};
+pub use self::process::{DIFFERENCE, ERROR, PANIC, has_differed};
 pub use self::program::Program;
 pub use self::record::{StepId, StepRecord, last_step};
 pub use self::text::Listing;

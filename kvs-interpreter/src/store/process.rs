@@ -10,7 +10,7 @@ use core::ops::Range;
 use kvs_process::data::to_bytes;
 use kvs_process::invariant::{self, Checked, ClusterView, Facts, Invariant, violated, violated_at};
 use kvs_process::op::KVSResponse;
-use kvs_process::process::{Context, Label, NodeId, PeerMessage, Process, Timer};
+use kvs_process::process::{Context, Label, NodeId, PeerMessage, Process, Server, Timer};
 use kvs_process::request::Request;
 use kvs_process::status::{ServerStatus, ServerValues};
 use kvs_process::zoo::AnyProtocol;
@@ -35,9 +35,9 @@ pub const ERROR: &str = "valid code";
 /// The invariant that a step breaks if it differs from that of the reference: see [`Program::failing_at_difference`].
 pub const DIFFERENCE: &str = "same as the reference";
 
-/// Returns the line that the sentence about a [`PANIC`] or an [`ERROR`] names.
-pub fn line_in(sentence: &str) -> Option<u32> {
-    sentence.split_once("line ")?.1.split_once(':')?.0.parse().ok()
+/// Whether a step of a server has violated [`DIFFERENCE`] since its last crash.
+pub fn has_differed(server: &Server) -> bool {
+    server.get::<Interpreted>().is_some_and(|server| server.has_differed)
 }
 
 pub(super) struct Setup {
@@ -88,6 +88,7 @@ impl Interpreted {
         let mut host = Step { code: &code, cx, usage: &mut self.usage, calls: Vec::new(), disk_before: None };
         let outcome = machine::run(&code.program, function, arguments, &mut host);
         let Step { calls, disk_before, .. } = host;
+        program.count_step(Fuel::full().left() - outcome.fuel.left());
         let ran_own_lines = correction.is_none() && outcome.own_place.is_some();
         let own = Execution { after: self.finish(outcome, &code), code, before, event, calls };
 

@@ -22,6 +22,7 @@ pub struct Program {
     pub(super) records_steps: bool,
     corrected_step: Option<StepId>,
     compared_steps: Arc<AtomicU32>,
+    work: Arc<AtomicU32>,
 }
 
 /// The text with which a program is compared.
@@ -47,6 +48,7 @@ impl Program {
             records_steps: false,
             corrected_step: None,
             compared_steps: Arc::default(),
+            work: Arc::default(),
         })
     }
 
@@ -81,6 +83,12 @@ impl Program {
         self.compared_steps.load(Ordering::Relaxed)
     }
 
+    /// Returns the work of those programs since the last call, in operations. It grows with the time that their runs
+    /// take, but is the same on each machine.
+    pub fn take_work(&self) -> u32 {
+        self.work.swap(0, Ordering::Relaxed)
+    }
+
     /// Returns the store with servers that run this program. One that isn't [`editable`](super::editable) with the
     /// program's listing stays as it is.
     pub fn install(&self, store: &Architecture) -> Architecture {
@@ -91,6 +99,12 @@ impl Program {
             store.protocol = AnyProtocol::new(Editable { program: Some(self.clone()), ..editable.clone() });
         }
         store
+    }
+
+    pub(super) fn count_step(&self, operations: usize) {
+        /// The simulator's share of a step.
+        const OVERHEAD: usize = 500;
+        self.work.fetch_add(u32::try_from(operations + OVERHEAD).unwrap_or(u32::MAX), Ordering::Relaxed);
     }
 
     pub(super) fn count_comparison(&self) {

@@ -13,6 +13,7 @@ same! { imported_variants:
     { enum A { X, Y } enum B { Y, X } use A::*; (X as u8, { use B::*; X as u8 }, X as u8) }
     { enum A { X, Y } enum B { Y, X } use A::*; use B::X; (X as u8, Y as u8) }
     { struct Put { n: u8 } enum M { Put(Put) } let m = M::Put(Put { n: 1 }); { use M::*; let Put(p) = m; p.n } }
+    { ("ab".repeat(3).len(), "ab".repeat(0).is_empty()) }
     { enum Vote { Yes, No, None } use Vote::*; None as u8 }
 }
 

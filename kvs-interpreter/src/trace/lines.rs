@@ -33,7 +33,7 @@ pub struct LineValues {
 pub struct Shown {
     /// Where it comes from.
     pub kind: ShownKind,
-    /// Up to about 70 characters, such as `1 < 1 is false`.
+    /// A line or two, such as `1 < 1 is false`.
     pub text: String,
     /// A longer form for a tooltip. Empty if `text` leaves nothing out.
     pub full: String,
@@ -143,7 +143,7 @@ impl Notes<'_> {
         if self.line(line).values.len() >= VALUES_MAX {
             return;
         }
-        let text = shortened(&write(&mut self.printer, WIDTH), 2 * WIDTH);
+        let text = shortened(&write(&mut self.printer, WIDTH), 3 * WIDTH);
         let full = shortened(&write(&mut self.printer, FULL_WIDTH), FULL_WIDTH);
         let line = self.line(line);
         line.has_run = true;
@@ -188,7 +188,10 @@ impl<'a> Notes<'a> {
         let (line, value, around) = (trace.probe(visit).line, trace.view(visit), trace.role(parent));
         match (trace.role(visit), operands) {
             (Role::Binding(name), _) if !matches!(around, Role::Closure) => {
-                self.labeled(line, &format!("{name}: "), value)
+                // A rule decides on these, so each may take two lines.
+                if self.is_telling(value) {
+                    self.show(line, ShownKind::Value, &|it, width| labeled(it, &format!("{name}: "), value, 2 * width));
+                }
             }
             (Role::Variable(name) | Role::Field(name), _)
                 if value.is_bool() && matches!(around, Role::If | Role::Logic) =>
