@@ -142,11 +142,11 @@ impl<'de> Deserialize<'de> for Store {
     }
 }
 
-/// The protocol of an architecture as it is encoded: its name, the values of its options, and its source code.
-type EncodedProtocol = (String, Vec<(String, String)>, Option<String>);
+/// The protocol of an architecture as it is encoded: its name, and the values of its options.
+type EncodedProtocol = (String, Vec<(String, String)>);
 
 /// Returns the protocol of this store, or of an unnamed one, that has been encoded like this.
-fn decode_protocol(store: Option<&Store>, (name, values, source): &EncodedProtocol) -> Option<AnyProtocol> {
+fn decode_protocol(store: Option<&Store>, (name, values): &EncodedProtocol) -> Option<AnyProtocol> {
     let chosen = store.and_then(|store| (store.protocols?.protocol)(name));
     let named =
         || stores().iter().map(|store| store.architecture().protocol).find(|protocol| protocol.part().name == name);
@@ -154,9 +154,6 @@ fn decode_protocol(store: Option<&Store>, (name, values, source): &EncodedProtoc
     for option in protocol.specs() {
         let (_, text) = values.iter().find(|(name, _)| name == option.name)?;
         protocol.set(option.name, option.kind.parse(text)?);
-    }
-    if let Some(source) = source {
-        protocol.set_source(source);
     }
     Some(protocol)
 }

@@ -425,15 +425,7 @@ impl Player {
                 self.replace(Recording::new(architecture, seed))
             }
             Command::Reseed(seed) => self.replace(Recording::new(self.architecture().clone(), seed)),
-            Command::Choose(kind) => {
-                let mut architecture = catalog::get(kind).page_architecture();
-                if let Some(source) =
-                    self.architecture().protocol.source().filter(|_| self.architecture().name() == kind)
-                {
-                    architecture.protocol.set_source(source);
-                }
-                self.compose(architecture)
-            }
+            Command::Choose(kind) => self.compose(catalog::get(kind).page_architecture()),
             Command::Compose(architecture) => {
                 architecture.validate()?;
                 self.compose(*architecture)

@@ -81,16 +81,6 @@ pub trait StoreProtocol: Options + ErasedOptions {
         let _ = store;
         Ok(())
     }
-
-    /// Returns the source code that the servers run, if it is a setting. It is encoded with the options.
-    fn source(&self) -> Option<&str> {
-        None
-    }
-
-    /// Replaces the [source code](Self::source).
-    fn set_source(&mut self, source: &str) {
-        let _ = source;
-    }
 }
 
 impl StoreProtocol for () {
@@ -297,13 +287,13 @@ impl Debug for AnyProtocol {
     }
 }
 
-/// Writes the name, the value of each option as text, and the source code. To be read back, the protocol must be in the
+/// Writes the name, and the value of each option as text. To be read back, the protocol must be in the
 /// [catalog](crate::catalog).
 impl Serialize for AnyProtocol {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let value = |spec: &'static OptionSpec| Some((spec.name, self.get(spec.name)?.to_string()));
         let values: Vec<(&str, String)> = self.specs().into_iter().filter_map(value).collect();
-        (self.part().name, values, self.source()).serialize(serializer)
+        (self.part().name, values).serialize(serializer)
     }
 }
 
