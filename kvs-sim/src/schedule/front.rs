@@ -84,15 +84,24 @@ pub struct Listing {
     pub hole: Option<Hole>,
 }
 
-/// Lines of a function that the reader replaces. They have the rules that are off in the scene's store.
+/// Some lines of a function.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Hole {
+pub struct Excerpt {
     /// The name of the function.
     pub function: String,
     /// The beginning of the first line. None for the first line of the function's body.
     pub from: Option<String>,
     /// The beginning of the line after the last one. None for the end of the function.
     pub until: Option<String>,
+}
+
+/// Lines of a function that the reader replaces. They have the rules that are off in the scene's store.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Hole {
+    /// The lines.
+    pub lines: Excerpt,
+    /// Other lines that are folded away, each with the label that stands for them.
+    pub folds: Vec<(Excerpt, String)>,
     /// The instruction.
     pub text: String,
     /// The lines with which the reader begins. They do what the scene's store does.
@@ -121,6 +130,11 @@ impl Front {
     pub const CARD: [&str; 4] = ["term", "log", "values", "disk"];
     /// The most settings and dials of a scene.
     pub const CONTROLS_MAX: usize = 2;
+
+    /// Returns the part of the listing that the reader writes.
+    pub fn hole(&self) -> Option<&Hole> {
+        self.listing.as_ref()?.hole.as_ref()
+    }
 }
 
 /// A button that executes statements.

@@ -32,7 +32,9 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 pub use error::{ParseError, ParseProblem};
-pub use front::{Allowed, Button, Control, Dial, Front, Hole, Idea, Listing, Order, QuizAnswer, Setting, Task};
+pub use front::{
+    Allowed, Button, Control, Dial, Excerpt, Front, Hole, Idea, Listing, Order, QuizAnswer, Setting, Task,
+};
 use kvs_process::choice::Probability;
 use kvs_process::message::Call;
 use kvs_process::op::{Key, Value};

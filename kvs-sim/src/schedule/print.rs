@@ -13,8 +13,8 @@ use kvs_process::zoo::{Names, OptionValue};
 
 use super::tokens::fate_word;
 use super::{
-    Allowed, Button, Control, Dial, Expected, Front, Hole, Idea, Line, Listing, Order, Schedule, Setting, Statement,
-    Task,
+    Allowed, Button, Control, Dial, Excerpt, Expected, Front, Hole, Idea, Line, Listing, Order, Schedule, Setting,
+    Statement, Task,
 };
 use crate::{Input, Links, Pattern};
 
@@ -57,15 +57,22 @@ fn lines(lines: &[Line], names: &Names, f: &mut fmt::Formatter<'_>) -> fmt::Resu
     lines.iter().try_for_each(|line| writeln!(f, "{}", NamedStatement { statement: &line.statement, names }))
 }
 
-impl fmt::Display for Hole {
+impl fmt::Display for Excerpt {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "hole {}", self.function)?;
+        f.write_str(&self.function)?;
         for (word, line) in [("from", &self.from), ("until", &self.until)] {
             if let Some(line) = line {
                 write!(f, " {word} {}", in_quotes(line))?;
             }
         }
-        writeln!(f, ": {}", in_quotes(&self.text))?;
+        Ok(())
+    }
+}
+
+impl fmt::Display for Hole {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(f, "hole {}: {}", self.lines, in_quotes(&self.text))?;
+        self.folds.iter().try_for_each(|(lines, label)| writeln!(f, "fold {lines}: {}", in_quotes(label)))?;
         self.code.iter().try_for_each(|line| writeln!(f, "| {line}"))?;
         for Idea { answer, code, changes } in &self.ideas {
             writeln!(f, "idea {answer}")?;

@@ -5,15 +5,15 @@ use alloc::vec::Vec;
 
 use kvs_process::zoo::{GivenNames, Guarantee};
 
-use super::super::{Allowed, Figure, Front, Hole, Idea, Listing, Order, QuizAnswer, Statement};
+use super::super::{Allowed, Excerpt, Figure, Front, Hole, Idea, Listing, Order, QuizAnswer, Statement};
 use super::ParseProblem;
 use super::cursor::{Cursor, Parsed};
 use crate::{Automatic, Sim};
 
 /// The first words of header lines.
-pub(super) const HEAD: [&str; 20] = [
+pub(super) const HEAD: [&str; 21] = [
     "zoo", "seed", "names", "title", "rule", "figure", "hide", "show", "speed", "button", "setting", "dial", "listing",
-    "hole", "idea", "also", "order", "card", "allow", "auto",
+    "hole", "fold", "idea", "also", "order", "card", "allow", "auto",
 ];
 
 /// A line that belongs to the statement above it.
@@ -160,14 +160,19 @@ impl Cursor<'_> {
         Ok(Listing { file, functions, hole: None })
     }
 
-    /// Parses `on_vote from "let votes" until "self.role": "Write the rule."`. The function must be a listed one.
-    fn hole(&mut self, listed: &[String]) -> Parsed<Hole> {
+    /// Parses `on_vote from "let votes" until "self.role":`. The function must be a listed one.
+    fn excerpt(&mut self, listed: &[String]) -> Parsed<Excerpt> {
         let function = self.meaning("a function of the listing", |word| listed.iter().find(|name| *name == word))?;
         let from = if self.take_word("from") { Some(self.text("the beginning of a line")?) } else { None };
         let until = if self.take_word("until") { Some(self.text("the beginning of a line")?) } else { None };
         self.sign(":")?;
-        let text = self.words("an instruction")?;
-        Ok(Hole { function: function.clone(), from, until, text, code: Vec::new(), ideas: Vec::new() })
+        Ok(Excerpt { function: function.clone(), from, until })
+    }
+
+    /// Parses `on_vote: "Write the rule."`.
+    fn hole(&mut self, listed: &[String]) -> Parsed<Hole> {
+        let (lines, text) = (self.excerpt(listed)?, self.words("an instruction")?);
+        Ok(Hole { lines, folds: Vec::new(), text, code: Vec::new(), ideas: Vec::new() })
     }
 
     /// Parses `wrong "count the votes": "Why."`.
@@ -238,7 +243,7 @@ impl Cursor<'_> {
             "setting" | "dial" if front.controls.len() == Front::CONTROLS_MAX => {
                 return self.fail(ParseProblem::TooManyControls);
             }
-            "show" | "button" | "setting" | "dial" | "idea" | "also" | "order" | "allow" | "auto" => false,
+            "show" | "button" | "setting" | "dial" | "fold" | "idea" | "also" | "order" | "allow" | "auto" => false,
             _ => return Ok(false),
         };
         if is_there {
@@ -262,6 +267,12 @@ impl Cursor<'_> {
             "hole" => match &mut front.listing {
                 Some(listing) => listing.hole = Some(self.hole(&listing.functions)?),
                 None => return self.expected("a `listing` above this line"),
+            },
+            "fold" => match &mut front.listing {
+                Some(Listing { functions, hole: Some(hole), .. }) => {
+                    hole.folds.push((self.excerpt(functions)?, self.words("a label")?));
+                }
+                _ => return self.expected("a `hole` above this line"),
             },
             "idea" => match hole_of(front) {
                 Some(hole) => hole.ideas.push(self.idea()?),
