@@ -14,7 +14,7 @@ use crate::explore::{Counterexample, first_violation};
 use crate::{Fate, Input};
 
 /// A request of the story, with the person who sends it.
-type Request = (NodeId, KVSOperation);
+pub(super) type Request = (NodeId, KVSOperation);
 
 /// The most ways to give the story's requests to an attack that are tried, and that are kept.
 const CASTS_MAX: usize = 120;
@@ -86,7 +86,7 @@ fn is_open<'a>((_, op): &Request, mut moves: impl Iterator<Item = &'a Move>) -> 
         || !moves.any(|made| matches!(&made.action, Action::Input(Input::Call { call, .. }) if call.op == *op))
 }
 
-fn send((client, op): &Request, to: Option<NodeId>) -> Action {
+pub(super) fn send((client, op): &Request, to: Option<NodeId>) -> Action {
     Action::Input(Input::Call { client: *client, call: Call { op: op.clone(), to }.into() })
 }
 
@@ -138,7 +138,7 @@ fn draw(play: &Play, story: &[Request], random: &mut Stream) -> Option<(NodeId, 
     Some((server, send(request, Some(server))))
 }
 
-fn pick<T>(mut items: Vec<T>, random: &mut Stream) -> Option<T> {
+pub(super) fn pick<T>(mut items: Vec<T>, random: &mut Stream) -> Option<T> {
     let count = u32::try_from(items.len()).ok().filter(|count| *count > 0)?;
     Some(items.swap_remove(random.choose(count) as usize))
 }

@@ -6,6 +6,7 @@
 mod convert;
 mod harm;
 mod reduce;
+mod vary;
 
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -22,6 +23,7 @@ use kvs_process::time::Time;
 use kvs_process::zoo::{Architecture, Guarantee};
 pub use reduce::{needed_moves, reduce};
 use serde::{Deserialize, Serialize};
+pub use vary::variation;
 use xxhash_rust::xxh64::xxh64;
 
 use crate::check::{Judge, Run};
