@@ -94,7 +94,8 @@ impl Counterexample {
     /// Like [`Self::what`], with the name of the property, and a line for each operation of the evidence.
     pub fn describe(&self) -> String {
         let mut text = match self.violation.property {
-            Property::Progress => self.what(),
+            // It names the request that waits.
+            Property::Progress => return self.what(),
             Property::Invariant(name) => format!("invariant \"{name}\" is violated: {}", self.what()),
             Property::Claim(guarantee) | Property::Goal(guarantee) => {
                 format!("not {}: {}", guarantee.title().to_lowercase(), self.what())

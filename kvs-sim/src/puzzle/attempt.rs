@@ -31,6 +31,8 @@ pub enum Turn {
     Hint,
     /// Replaces the reader's moves by the author's.
     ShowMe,
+    /// Replaces the reader's moves by those of an earlier visit.
+    Restore(Vec<Move>),
     /// Shows the moment after this many moves, with those of the set-up.
     Show(usize),
 }
@@ -197,6 +199,7 @@ impl Attempt {
             Turn::Undo(moves) => self.own_moves(&next, shown.saturating_sub(moves)),
             Turn::Reset => Vec::new(),
             Turn::ShowMe => self.puzzle.solution.clone(),
+            Turn::Restore(moves) => moves,
         };
         self.weak_point = None;
         self.switch(&store);

@@ -35,8 +35,7 @@ use crate::story::Story;
 /// The least number of clients, unless the user has set one. Many races need a third.
 pub const CLIENTS: u32 = 3;
 
-/// A mistake of safety can stall a store, too, and a wrong reply then says more. So this many further seeds are tried
-/// after a stall.
+/// The usual value of [`Search::runs_after_stall`].
 const RUNS_AFTER_STALL: u32 = 100;
 
 /// A search through the random runs of a store.
@@ -48,6 +47,8 @@ pub struct Search {
     pub first_seed: u64,
     /// The most runs.
     pub runs: u32,
+    /// The most runs after a stall. A mistake of safety can stall a store, too, and a wrong reply then says more.
+    pub runs_after_stall: u32,
     /// Whether a failure is shrunk.
     pub shrinks: bool,
 }
@@ -95,6 +96,8 @@ impl Search {
             store.clients = store.clients.max(CLIENTS);
         }
         Self {
+            // With a safety rule off, the user wants to see the wrong reply, however rare it is.
+            runs_after_stall: if store.rules_off().is_empty() { RUNS_AFTER_STALL } else { u32::MAX },
             hunt: Hunt::new(store).with_target(target).varying_all_but(&fixed),
             first_seed: 1,
             runs: 500,
@@ -152,8 +155,7 @@ impl Search {
             }
             _ => {}
         }
-        // With a safety rule off, the user wants to see the wrong reply, however rare it is.
-        Ok(Driver::new(self.runs, if store.rules_off().is_empty() { RUNS_AFTER_STALL } else { self.runs }))
+        Ok(Driver::new(self.runs, self.runs_after_stall))
     }
 
     /// Simulates the seeds of a batch, up to the first that violates safety.

@@ -41,7 +41,7 @@ pub(super) fn counterexample(trial: &Trial, stall: &Stall) -> Counterexample {
     let before = replay.world().clone();
     replay.advance_to(runner.now(), &mut lately);
 
-    let mut lines = vec![format!("no progress: {waits}"), situation(trial, &names)];
+    let mut lines = vec![format!("no progress: {waits}"), situation(trial, stall, &names)];
     lines.push(format!("{details} In the last {WATCHED}:"));
     for server in &trial.healthy {
         let mut state = state(*server, &before, runner.world());
@@ -68,21 +68,23 @@ pub(super) fn counterexample(trial: &Trial, stall: &Stall) -> Counterexample {
     }
     let mut recording = runner.recording().clone();
     recording.truncate(at.into());
-    Counterexample::with_history(
-        Violation::new(Property::Progress, lines.join("\n  ")),
-        recording,
-        at,
-        runner.history(),
-    )
+    let mut violation = Violation::new(Property::Progress, lines.join("\n  "));
+    if let Stall::Requests { failed, .. } = stall {
+        violation.operations.push(failed[0]);
+    }
+    Counterexample::with_history(violation, recording, at, runner.history())
 }
 
-fn situation(Trial { victims, healthy, .. }: &Trial, names: &Names) -> String {
+fn situation(Trial { victims, healthy, .. }: &Trial, stall: &Stall, names: &Names) -> String {
     let mut losses = Vec::new();
     for (servers, how) in [(&victims.down, "down"), (&victims.cut_off, "cut off")] {
         if !servers.is_empty() {
             let verb = if servers.len() == 1 { "is" } else { "are" };
             losses.push(format!("{} {verb} {how}", names_of(servers, names)));
         }
+    }
+    if losses.is_empty() && matches!(stall, Stall::Requests { first_reply: FirstReply::IsLost, .. }) {
+        return "All servers are up, and only the first reply is lost.".into();
     }
     if losses.is_empty() {
         return "All servers are up, and no fault is going on.".into();

@@ -6,6 +6,7 @@ use alloc::vec::Vec;
 use kvs_check::transactions::Phenomenon;
 use kvs_process::op::Key;
 use kvs_process::time::Span;
+use kvs_process::zoo::Guarantee;
 
 use super::values;
 use crate::check::explain::contradiction::{earlier_read, found, knew, shows, write_of};
@@ -22,6 +23,12 @@ impl Explanation {
         let subject = self.anomaly.subject;
         let what = match &self.contradiction {
             Contradiction::Missed { key, write, known } => self.missed(key, *write, *known),
+            // These allow siblings, but not all.
+            Contradiction::Siblings(key)
+                if matches!(self.anomaly.guarantee, Guarantee::ReadYourWrites | Guarantee::MonotonicReads) =>
+            {
+                format!("{}, which breaks the guarantee “{}”", self.read(subject, key), self.anomaly.guarantee.title())
+            }
             Contradiction::Siblings(key) => format!("{}: several values for one key", self.read(subject, key)),
             Contradiction::Refused(key, write) => {
                 format!(
