@@ -8,7 +8,7 @@ use kvs_sim::puzzle::{Attempt, Hint, Puzzle};
 use kvs_sim::story::{Culprit, Report};
 
 use crate::command::Command;
-use crate::figure::{self, Circle, Controls, Drawing, Figure, Moves, View};
+use crate::figure::{self, Circle, Controls, Drawing, Figure, Moves, Tone, View};
 use crate::player::Player;
 
 /// The words at a circle if no rule is known to be missing.
@@ -145,6 +145,6 @@ fn circle(Culprit { step, node, deed }: Culprit, instants: &[Time], is_prevented
         at: *instants.get(step)?,
         node,
         words: if is_prevented { None } else { deed.or(Some(WITHOUT_DEED.into())) },
-        is_prevented,
+        tone: if is_prevented { Tone::Good } else { Tone::Bad },
     })
 }

@@ -4,6 +4,7 @@ use kvs_core::choice::{Choose, Purpose, Stream};
 use kvs_core::process::NodeId;
 use kvs_draw::board::Board;
 use kvs_draw::figure::Drawing;
+use kvs_draw::scene::Script;
 use kvs_sim::Fate;
 use kvs_sim::moves::Action;
 use kvs_sim::puzzle::{Attempt, Hint, Puzzle, Turn};
@@ -82,6 +83,18 @@ fn cards_have_the_terms_of_raft_and_each_delivery_has_its_arrow() {
         }
         assert_eq!(drawn.into_iter().map(|(_, link)| link).collect::<Vec<_>>(), delivered);
     }
+}
+
+#[test]
+fn a_card_counts_all_entries_that_it_has_no_room_for() {
+    let puts = "C1: put x=1 expect ok\n".repeat(20);
+    let script = Script::new(&parse_schedule(&format!("zoo raft replicas=1\nrun 2s\n{puts}")).unwrap()).unwrap();
+    let (recording, end) = script.first_run();
+    let drawing = Board::of_steps(recording.clone(), vec![end], None, 1).draw(1_000.0, 440.0);
+    let small = texts(&drawing, "f-small");
+    let left_out: usize = small.iter().find_map(|text| text.strip_prefix('+')?.parse().ok()).unwrap();
+    // The leader begins with a no-op.
+    assert_eq!(left_out + small.iter().filter(|text| **text == "term 1").count(), 21, "{small:?}");
 }
 
 #[test]

@@ -19,7 +19,7 @@ mod versions;
 mod votes;
 
 use canvas::Canvas;
-pub use diagram::{Axis, Circle, Controls, Moves, is_plain};
+pub use diagram::{Axis, Circle, Controls, Cursor, Moves, Stop, Tone, is_plain};
 use kvs_process::op::Outcome;
 use kvs_process::process::NodeId;
 use kvs_process::status::LogEntry;
@@ -42,7 +42,7 @@ const WIDTH_MIN: f64 = 300.0;
 const RECENT: usize = 200;
 
 /// The room for a figure, and what it leaves out.
-#[derive(Clone, Copy, Debug, PartialEq)]
+#[derive(Clone, Copy)]
 pub struct View<'a> {
     /// The width in pixels.
     pub width: f64,
@@ -62,6 +62,8 @@ pub struct View<'a> {
     pub circle: Option<&'a Circle>,
     /// If the run is made of moves: how the space-time diagram shows them. Its time is logical then.
     pub moves: Option<&'a Moves>,
+    /// In a debugger: the step that the space-time diagram points at.
+    pub cursor: Option<&'a Cursor<'a>>,
 }
 
 impl View<'_> {
@@ -77,6 +79,7 @@ impl View<'_> {
             card: &[],
             circle: None,
             moves: None,
+            cursor: None,
         }
     }
 }
@@ -174,6 +177,11 @@ impl<'a> Run<'a> {
         self.player.names().name(node)
     }
 
+    /// Returns the run at the moment that the cards show. None if there are no cards.
+    fn for_cards(self) -> Option<Self> {
+        self.view.cursor.map_or(Some(self), |cursor| Some(Self { world: cursor.world?, ..self }))
+    }
+
     fn hides(self, node: NodeId) -> bool {
         self.view.hidden.iter().any(|name| self.player.names().node(name) == Some(node))
     }
@@ -248,7 +256,7 @@ pub(crate) fn count(number: f64) -> usize {
 }
 
 /// Formats microseconds for a label: `35 ms`, `2.45 s`.
-fn duration(us: u64) -> String {
+pub fn duration(us: u64) -> String {
     match us / 1_000 {
         ms @ ..1_000 => format!("{ms} ms"),
         ms => format!("{} s", (ms / 10) as f64 / 100.0),

@@ -7,7 +7,7 @@ use kvs_process::clock::VectorClock;
 use kvs_process::crdt::Stored;
 use kvs_process::message::Message;
 use kvs_process::node::Node;
-use kvs_process::process::NodeId;
+use kvs_process::process::{NodeId, Server};
 use kvs_process::status::{Field, StatusSnapshot, StorageRef};
 use kvs_process::time::{Span, Time};
 use kvs_sim::check::Anomaly;
@@ -231,7 +231,7 @@ fn note_state(all: &mut Vec<ServerState>, replay: &Replay, node: NodeId, from: O
     let world = replay.sim().world();
     let is_up = world.is_up(node);
     let running = is_up.then(|| world.node(node));
-    let (held, status) = running.map(|node| (Held::all(node), node.status().snapshot())).unwrap_or_default();
+    let (held, status) = running.map(|node| (Held::one_by_one(node), node.status().snapshot())).unwrap_or_default();
     let fields = running.map(|node| node.status().into_fields()).unwrap_or_default();
     let differs =
         |last: &ServerState| (last.is_up, &last.held, &last.status, &last.fields) != (is_up, &held, &status, &fields);
@@ -267,6 +267,15 @@ impl Held {
             Self { key: key.to_string(), value: read.to_string(), siblings, clock, stamp }
         };
         server.storage().keys().iter().take(KEYS_MAX).map(entry).collect()
+    }
+
+    /// Like [`Self::all`], with an entry for each sibling that a process shows.
+    pub(crate) fn one_by_one(node: &Node) -> Vec<Self> {
+        let Some(siblings) = node.as_server().and_then(Server::siblings) else { return Self::all(node) };
+        siblings
+            .iter()
+            .map(|(key, value)| Self { key: key.to_string(), value: value.to_string(), ..Self::default() })
+            .collect()
     }
 
     /// Returns `x = 1`.

@@ -38,7 +38,7 @@ pub struct Script {
     pub puzzle: Option<Rc<Puzzle>>,
     /// The requests of its people, with which a failure of its listing is told.
     pub requests: Vec<(NodeId, KVSOperation)>,
-    /// The schedule as text, if the scene has a listing. Workers and links get it with the reader's code.
+    /// The schedule as text, if the scene has a hole. Workers get it with the reader's code.
     pub text: Option<String>,
 }
 
@@ -128,7 +128,7 @@ impl Script {
         }
         let games = games(schedule, parts[0].last())?;
         let (puzzle, requests) = (Puzzle::new(schedule)?.map(Rc::new), requests_of(schedule));
-        let text = schedule.front.listing.is_some().then(|| schedule.to_string());
+        let text = schedule.front.hole().map(|_| schedule.to_string());
         Ok(Self { front: schedule.front.clone(), key: only_key(schedule), parts, games, puzzle, requests, text })
     }
 

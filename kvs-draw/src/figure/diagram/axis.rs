@@ -2,6 +2,7 @@
 
 use kvs_process::time::Time;
 
+use super::Stop;
 use crate::figure::faults::Stamp;
 
 /// Logical time is squeezed to this part of its natural length before its beginning is cut off, and stretched to this.
@@ -79,6 +80,11 @@ impl Axis {
     /// Returns the position of an instant.
     pub fn x_of(&self, time: Time) -> f64 {
         self.x((time, usize::MAX))
+    }
+
+    /// Returns the position of a stop of the cursor.
+    pub fn x_of_stop(&self, stop: &Stop) -> f64 {
+        self.x(stop.stamp())
     }
 
     pub(super) fn x(&self, stamp: Stamp) -> f64 {

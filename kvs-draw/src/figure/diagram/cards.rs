@@ -1,14 +1,13 @@
 //! The card of a server at the present: its name, its role, and the fields that the scene is about.
 
-use kvs_process::node::Node;
 use kvs_process::process::{NodeId, Server};
 use kvs_process::status::{EntryState, Field, FieldValue, LogEntry, ServerRole, Term};
 use kvs_sim::story::field_words;
 
 use super::lines::{entry_words, value_words};
 use crate::colors::hue_of_term;
-use crate::figure::Run;
 use crate::figure::canvas::{Canvas, END, MARGIN, MIDDLE, START, breadth, fitted};
+use crate::figure::{Run, Tone};
 use crate::geometry::{Area, Point, point};
 use crate::player::Held;
 
@@ -117,7 +116,12 @@ fn fields(run: Run<'_>, node: NodeId) -> Vec<(&'static str, Content)> {
         "term" => Some(("term", server.status().term.map_or(Content::none("none"), Content::term))),
         "log" => {
             let log = server.status().snapshot().map(|status| status.log).unwrap_or_default();
-            Some(("log", Content::cells(log.iter().map(|entry| Cell::of_entry(run, entry)).collect())))
+            let mut content = Content::cells(log.iter().map(|entry| Cell::of_entry(run, entry)).collect());
+            // A snapshot has only the end of a long log.
+            if let Content::Cells(_, left_out) = &mut content {
+                *left_out = server.status().log.map_or(0, |whole| whole.count() - log.len());
+            }
+            Some(("log", content))
         }
         "values" if server.as_server().is_some_and(Server::hides_values) => None,
         "values" => {
@@ -125,7 +129,7 @@ fn fields(run: Run<'_>, node: NodeId) -> Vec<(&'static str, Content)> {
                 let hue = run.hue_of_value(&held.key, &held.value);
                 Cell { words: value_words(run, held), below: String::new(), hue, is_final: true }
             };
-            Some(("values", Content::cells(values(server).iter().map(cell).collect())))
+            Some(("values", Content::cells(Held::one_by_one(server).iter().map(cell).collect())))
         }
         "disk" if disk.last_write() > disk.durable() => {
             Some(("disk", Content::Text("behind".into(), "bold bad".into())))
@@ -144,15 +148,6 @@ fn fields(run: Run<'_>, node: NodeId) -> Vec<(&'static str, Content)> {
     term.into_iter()
         .chain(offered.iter().map(of_offered))
         .chain(named(if has_log { "log" } else { "values" }))
-        .collect()
-}
-
-/// Returns the values of a server, with each sibling on its own.
-fn values(server: &Node) -> Vec<Held> {
-    let Some(siblings) = server.as_server().and_then(Server::siblings) else { return Held::all(server) };
-    siblings
-        .iter()
-        .map(|(key, value)| Held { key: key.to_string(), value: value.to_string(), ..Held::default() })
         .collect()
 }
 
@@ -181,9 +176,20 @@ pub(super) fn height(run: Run<'_>, servers: &[NodeId], width: f64) -> f64 {
     servers.iter().map(|server| layout(run, *server, width).1).fold(HEAD + LABEL + CELL + MARGIN, f64::max)
 }
 
+fn row_pitch(run: Run<'_>, servers: &[NodeId], width: f64) -> f64 {
+    let share = width / servers.len().max(1) as f64;
+    if run.view.cursor.is_some() { share } else { share.min(WIDTH) }
+}
+
+/// Returns the room for a row of cards at the present. It doesn't depend on a cursor, so the lines above hold still.
+pub(super) fn row_height(run: Run<'_>, servers: &[NodeId], width: f64) -> f64 {
+    run.for_cards().map_or(0.0, |_| height(run, servers, row_pitch(run, servers, width) - MARGIN) + MARGIN)
+}
+
 /// Draws cards side by side across the figure. Returns their height.
 pub(super) fn draw_row(run: Run<'_>, canvas: &mut Canvas, servers: &[NodeId], top: f64) -> f64 {
-    let pitch = (canvas.width / servers.len().max(1) as f64).min(WIDTH);
+    let Some(run) = run.for_cards() else { return 0.0 };
+    let pitch = row_pitch(run, servers, canvas.width);
     let height = height(run, servers, pitch - MARGIN);
     for (index, server) in servers.iter().enumerate() {
         let corner = point(index as f64 * pitch + MARGIN / 2.0, top);
@@ -199,7 +205,8 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas, node: NodeId, area: Area) 
 
 /// Draws the outline of a card. That of the culprit is red.
 pub(super) fn frame(run: Run<'_>, canvas: &mut Canvas, node: NodeId, area: Area) {
-    let is_culprit = run.view.circle.is_some_and(|it| it.node == node && !it.is_prevented && it.at <= run.world.now());
+    let is_culprit =
+        run.view.circle.is_some_and(|it| it.node == node && it.tone == Tone::Bad && it.at <= run.world.now());
     canvas.rounded(if is_culprit { "outline thick bad" } else { "outline muted" }, area, 10.0);
 }
 

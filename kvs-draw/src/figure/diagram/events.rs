@@ -46,7 +46,7 @@ pub(super) struct Flight<'a> {
     pub(super) loss: Option<Loss>,
     /// Whether the network has made it as a copy of another message.
     pub(super) is_duplicate: bool,
-    /// Whether its receiver's data or role changes when it arrives.
+    /// Whether its receiver's data or role changes when it arrives, or a debugger circles that step.
     pub(super) is_news: bool,
     is_routine: bool,
     /// The number of inputs and operations before it.
@@ -208,6 +208,8 @@ impl<'a> Events<'a> {
             if let Some(ended) = flight.ended {
                 let later = &changes[changes.partition_point(|state| state.stamp() < ended)..];
                 flight.is_news = later.iter().take_while(|state| state.stamp() == ended).any(|state| state.node == to);
+                let circled = run.view.cursor.and_then(|cursor| cursor.circled);
+                flight.is_news |= circled.is_some_and(|stop| (stop.stamp(), stop.marked) == (ended, Some(to)));
             }
             let is_worth = match flight.loss {
                 _ if message.as_request().is_some() || message.as_response().is_some() => true,
@@ -278,6 +280,11 @@ impl<'a> Events<'a> {
 /// Returns the part of the trace that has about `most` requests around the present.
 fn window(run: Run<'_>, most: usize) -> (usize, usize) {
     let (trace, present) = (run.player.whole_trace(), run.player.trace().len());
+    if let Some(first) = run.view.cursor.and_then(|cursor| cursor.stops.first()) {
+        // The message that arrives at the first stop has been sent by then.
+        let lead = run.store.links.latency_max;
+        return (trace[..present].partition_point(|entry| entry.time + lead < first.at), present);
+    }
     let (first, last) = (present.saturating_sub(ENTRIES_MAX), trace.len().min(present + ENTRIES_MAX));
     let is_call = |index: &usize| matches!(trace[*index].what, TraceEvent::Told { message: Message::Called(_), .. });
     let calls: Vec<usize> = (first..last).filter(is_call).collect();

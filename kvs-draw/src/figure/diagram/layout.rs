@@ -2,14 +2,19 @@
 
 use kvs_process::process::NodeId;
 
+use super::axis::SCALES;
 use super::inbox::{self, Controls};
 use super::{cards, names_width};
 use crate::figure::Run;
 use crate::figure::canvas::{MARGIN, NOTE, breadth};
 use crate::geometry::{Area, point};
 
-/// In a narrower figure, time runs downwards.
-pub(super) const ACROSS_MIN: f64 = 700.0;
+/// In a narrower figure, time runs downwards. One with a cursor has no inboxes, and needs less.
+const ACROSS_MIN: f64 = 700.0;
+const CURSOR_ACROSS_MIN: f64 = 460.0;
+/// With a cursor: the least and the greatest distance between lines, and the room for labels beyond the outer ones.
+const CURSOR_PITCH: (f64, f64) = (44.0, 130.0);
+const EDGE: f64 = 46.0;
 /// The natural distance between columns, if time runs to the right and if it runs downwards.
 pub(super) const COLUMN: (f64, f64) = (30.0, 27.0);
 /// The room before the first line, and after the last one for the numbers of the moves.
@@ -74,6 +79,21 @@ impl Layout {
         Self { span, first, pitch, inbox, card, buttons, are_buttons_stacked, height }
     }
 
+    /// Lays out lines that take the whole width, and leaves room for a row of cards below them.
+    pub(super) fn for_cursor(run: Run<'_>, width: f64, rows: &[NodeId], servers: &[NodeId], length: f64) -> Self {
+        let (room, lines) = (run.view.height - cards::row_height(run, servers, width), rows.len() as f64);
+        let (span, first, pitch, height) = if runs_down(run, width) {
+            let (pitch, end) = (width / lines, room.max(ABOVE + SCALES.0 * length + 2.0 * COLUMN.1));
+            ((ABOVE, end - 2.0 * MARGIN), pitch / 2.0, pitch, end)
+        } else {
+            let pitch = ((room - 2.0 * EDGE - BELOW) / (lines - 1.0).max(1.0)).clamp(CURSOR_PITCH.0, CURSOR_PITCH.1);
+            let height = 2.0 * EDGE + pitch * (lines - 1.0) + BELOW;
+            ((names_width(run, rows), width - MARGIN), EDGE, pitch, height)
+        };
+        let none = Area::around(point(0.0, 0.0), 0.0, 0.0);
+        Self { span, first, pitch, inbox: none, card: none, buttons: none, are_buttons_stacked: false, height }
+    }
+
     /// Lays out lines that run downwards, with inboxes and cards below them. `length` is the natural one of the lines.
     pub(super) fn down(
         run: Run<'_>,
@@ -100,6 +120,11 @@ impl Layout {
         let (first, height) = (pitch / 2.0, end + after);
         Self { span: (ABOVE, end), first, pitch, inbox, card, buttons, are_buttons_stacked: false, height }
     }
+}
+
+/// Whether time runs downwards.
+pub(super) fn runs_down(run: Run<'_>, width: f64) -> bool {
+    width < if run.view.cursor.is_some() { CURSOR_ACROSS_MIN } else { ACROSS_MIN }
 }
 
 /// Says what the culprit does. Between lines that run downwards, these words would cover arrows. So they take the place

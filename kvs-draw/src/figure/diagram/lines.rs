@@ -9,7 +9,7 @@ use kvs_process::process::NodeId;
 use kvs_process::status::{FieldValue, LogEntry, StatusSnapshot};
 use kvs_sim::story::{field_words, token_words};
 
-use super::{BESIDE, Diagram};
+use super::{BESIDE, Diagram, Tone};
 use crate::colors::hue_of_term;
 use crate::figure::Run;
 use crate::figure::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, breadth, fitted};
@@ -168,7 +168,8 @@ fn of_values(run: Run<'_>, before: &[Held], state: &ServerState) -> Vec<Shape> {
         shapes.push(Shape::Stored(value_words(run, new), run.hue_of_value(&new.key, &new.value)));
     }
     // A value that is overwritten is news only where the run goes wrong.
-    let is_culprit = run.view.circle.is_some_and(|it| (it.at, it.node) == (state.time, state.node) && !it.is_prevented);
+    let is_culprit =
+        run.view.circle.is_some_and(|it| (it.at, it.node) == (state.time, state.node) && it.tone == Tone::Bad);
     let is_overwritten = |old: &Held| after.iter().any(|held| held.key == old.key);
     for gone in before.iter().filter(|old| !old.is_among(after) && (is_culprit || !is_overwritten(old))) {
         shapes.push(Shape::Dropped(value_words(run, gone)));

@@ -8,6 +8,7 @@ mod arrows;
 mod axis;
 pub(super) mod bar;
 mod cards;
+mod cursor;
 mod events;
 mod inbox;
 mod layout;
@@ -18,6 +19,7 @@ mod real_time;
 mod values;
 
 pub use axis::Axis;
+pub use cursor::{Cursor, Stop};
 pub use events::is_plain;
 use events::{Events, Flight};
 pub use inbox::Controls;
@@ -51,8 +53,19 @@ pub struct Circle {
     pub node: NodeId,
     /// The label beside the circle, if it has one.
     pub words: Option<String>,
-    /// Whether a rule prevents the failure there.
-    pub is_prevented: bool,
+    /// Its meaning, and so its color.
+    pub tone: Tone,
+}
+
+/// The meaning of a [`Circle`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Tone {
+    /// The run goes wrong here.
+    Bad,
+    /// A rule prevents the failure here.
+    Good,
+    /// The step is worth a look.
+    Neutral,
 }
 
 struct Diagram<'a> {
@@ -196,11 +209,12 @@ impl Diagram<'_> {
 
     /// Circles the culprit, and returns the middle of the circle. None unless its step has been taken by now.
     fn circle(&self, canvas: &mut Canvas, events: &Events<'_>) -> Option<Point> {
-        let Circle { at, node, words, is_prevented } = self.run.view.circle?;
+        let Circle { at, node, words, tone } = self.run.view.circle?;
         let is_of_rule = |mark: Mark| Some(mark.0) == words.as_deref();
         // A move can take several steps. That of the rule has a mark.
         let marks = events.marks.iter().filter(|(stamp, marked, _)| (stamp.0, marked) == (*at, node));
         let stamp = marks.min_by_key(|(.., mark)| !is_of_rule(*mark)).map_or((*at, usize::MAX), |(stamp, ..)| *stamp);
+        let stamp = self.run.view.cursor.and_then(|cursor| cursor.circled).map_or(stamp, |stop| stop.stamp());
         if *at > self.now.0 || stamp <= self.axis.start() {
             return None;
         }
@@ -213,7 +227,12 @@ impl Diagram<'_> {
             if others.len() < Culprit::SUSPECTS_MAX {
                 others.iter().for_each(|middle| canvas.dot("stroke dashed bad", *middle, CIRCLE));
             }
-            canvas.dot(if *is_prevented { "stroke thick good" } else { "stroke thick bad" }, middle, CIRCLE);
+            let look = match tone {
+                Tone::Bad => "stroke thick bad",
+                Tone::Good => "stroke thick good",
+                Tone::Neutral => "stroke thick now",
+            };
+            canvas.dot(look, middle, CIRCLE);
         });
         if !self.axis.runs_down {
             // Later labels stay off the circle. The sign in its middle has room.

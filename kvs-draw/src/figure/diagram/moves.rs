@@ -9,14 +9,14 @@ use kvs_sim::{Fate, Input};
 use super::axis::SCALES;
 use super::events::{self, Events, Flight};
 use super::inbox::Controls;
-use super::layout::{ACROSS_MIN, BELOW, COLUMN, LEGEND, Layout, has_buttons, legend};
+use super::layout::{BELOW, COLUMN, LEGEND, Layout, has_buttons, legend, runs_down};
 use super::lines::{self, SIGN, Shape, Sign};
 use super::{Axis, BESIDE, Diagram, cards, state_at};
 use crate::colors::hue_of_term;
-use crate::figure::Run;
 use crate::figure::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START};
 use crate::figure::faults::{Stamp, clock_words};
 use crate::figure::labels::{Spot, spot};
+use crate::figure::{Run, Tone};
 use crate::geometry::{Area, Point, Segment};
 use crate::player::ServerState;
 
@@ -51,7 +51,7 @@ struct Arrow {
 
 pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas, states: &[ServerState], moves: &Moves) -> Axis {
     let (events, controls) = (Events::new(run, canvas.width, &[]), moves.controls.as_ref());
-    let (rows, runs_down) = (rows(run, &events, moves), canvas.width < ACROSS_MIN);
+    let (rows, runs_down) = (rows(run, &events, moves), runs_down(run, canvas.width));
     let servers: Vec<NodeId> = rows.iter().copied().filter(|node| run.store.is_server(*node)).collect();
     let has_arrow = |flight: &&Flight<'_>| {
         flight.from != flight.to && flight.ended.is_some() && rows.contains(&flight.from) && rows.contains(&flight.to)
@@ -59,15 +59,17 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas, states: &[ServerState], mo
     let arrows: Vec<&Flight<'_>> = events.flights.iter().filter(has_arrow).collect();
     let signs = signs(run, &events, states, &servers, &rows);
     let columns = columns(run, moves, &arrows, &signs, runs_down);
-    let layout = match runs_down {
-        true => Layout::down(run, canvas.width, &rows, &servers, controls, columns.last().map_or(0.0, |last| last.1)),
-        false => Layout::across(run, canvas.width, &rows, &servers, controls),
+    let (cursor, length) = (run.view.cursor, columns.last().map_or(0.0, |last| last.1));
+    let layout = match cursor {
+        Some(_) => Layout::for_cursor(run, canvas.width, &rows, &servers, length),
+        None if runs_down => Layout::down(run, canvas.width, &rows, &servers, controls, length),
+        None => Layout::across(run, canvas.width, &rows, &servers, controls),
     };
 
     let now = (run.world.now(), run.player.inputs_done());
     let (start, end) = layout.span;
     let tail = if runs_down { 1.1 * COLUMN.1 } else { 1.5 * COLUMN.0 };
-    let axis = Axis::logical(&columns, now, (start, end - tail), run.view.is_file);
+    let axis = Axis::logical(&columns, now, (start, end - tail), run.view.is_file || cursor.is_some());
     let is_last = columns.last().is_none_or(|(last, _)| *last <= now);
     let now_at = if is_last { end } else { (axis.x(now) + 1.4 * SIGN).min(end) };
     let axis = Axis { height: layout.height, runs_down, ..axis };
@@ -76,7 +78,11 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas, states: &[ServerState], mo
 
     diagram.rules(canvas, layout.span, &events);
     diagram.ruler(canvas, moves);
-    diagram.ends_of_lines(canvas, &layout, controls, &events);
+    let mut height = layout.height;
+    match cursor {
+        Some(_) => height += cards::draw_row(run, canvas, &servers, height),
+        None => diagram.ends_of_lines(canvas, &layout, controls, &events),
+    }
     let bands: Vec<_> = servers.iter().map(|server| diagram.bands(canvas, *server, states)).collect();
     let states: Vec<&ServerState> = states.iter().collect();
     let mut arrows: Vec<Arrow> =
@@ -87,6 +93,9 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas, states: &[ServerState], mo
     // Labels that come first get the best places.
     let circled = diagram.circle(canvas, &events);
     diagram.signs(canvas, &signs);
+    if let Some(cursor) = cursor {
+        diagram.cursor(canvas, cursor, if runs_down { canvas.width - HANDLE } else { layout.height - BELOW - MARGIN });
+    }
     if runs_down && let Some(words) = legend(run, controls) {
         if run.view.circle.is_some_and(|circle| circle.at <= now.0) {
             canvas.note(LEGEND, layout.inbox.top - MARGIN / 2.0, &words);
@@ -104,7 +113,7 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas, states: &[ServerState], mo
     // Long words say the most, and have the fewest spots.
     arrows.sort_by_key(|arrow| arrow.words.len());
     arrows.iter().rev().for_each(|arrow| diagram.label_on_arrow(canvas, arrow));
-    diagram.axis
+    Axis { height, ..diagram.axis }
 }
 
 /// Returns the nodes that get a line: the first person, the servers, and the other people.
@@ -119,7 +128,10 @@ fn rows(run: Run<'_>, events: &Events<'_>, moves: &Moves) -> Vec<NodeId> {
 fn signs(run: Run<'_>, events: &Events<'_>, states: &[ServerState], servers: &[NodeId], rows: &[NodeId]) -> Vec<Sign> {
     let mut signs: Vec<Sign> =
         servers.iter().flat_map(|server| lines::signs_of_changes(run, *server, states)).collect();
-    for &(at, node, is_idle) in events.timers.iter().filter(|(_, node, _)| servers.contains(node)) {
+    // A timer without delay can set the next one. The first stands for all of its move.
+    let mut timers = events.timers.clone();
+    timers.dedup();
+    for &(at, node, is_idle) in timers.iter().filter(|(_, node, _)| servers.contains(node)) {
         signs.push(Sign { at, node, shape: if is_idle { Shape::Heartbeat } else { Shape::Timeout } });
     }
     let inputs = run.player.recording().inputs();
@@ -176,11 +188,11 @@ fn columns(run: Run<'_>, moves: &Moves, arrows: &[&Flight<'_>], signs: &[Sign], 
 impl Diagram<'_> {
     /// Draws the present, the numbers of the moves, and the end of the set-up.
     fn ruler(&self, canvas: &mut Canvas, moves: &Moves) {
-        let (runs_down, is_file) = (self.axis.runs_down, self.run.view.is_file);
+        let (runs_down, has_handle) = (self.axis.runs_down, !self.run.view.is_file && self.run.view.cursor.is_none());
         let far = if runs_down { canvas.width - HANDLE - 2.0 } else { self.axis.height - BELOW / 2.0 };
         let (numbers, anchor) = if runs_down { (MARGIN, START) } else { (far, MIDDLE) };
         let shown = moves.instants.partition_point(|instant| *instant <= self.now.0);
-        if !is_file {
+        if has_handle {
             self.present(canvas, far, shown, moves.instants.len());
         }
         if self.axis.start() > Stamp::default() {
@@ -204,7 +216,7 @@ impl Diagram<'_> {
                 canvas.label("small muted", "the set-up", &[spot(border - 2.0 * MARGIN, (LINE + MARGIN) / 2.0, END)]);
             }
         }
-        if !is_file && !runs_down {
+        if has_handle && !runs_down {
             canvas.label("small muted", "drag to go back", &[spot(self.now_at - 2.0 * HANDLE, far, END)]);
         }
     }
@@ -363,7 +375,7 @@ impl Diagram<'_> {
             let has_room = at.0 >= first && (self.run.view.is_file || !self.axis.runs_down);
             // The circle says what a rule that is off would have done.
             let is_culprit =
-                self.run.view.circle.is_some_and(|it| (it.at, it.node) == (at.0, node) && !it.is_prevented);
+                self.run.view.circle.is_some_and(|it| (it.at, it.node) == (at.0, node) && it.tone == Tone::Bad);
             if !self.shows(at) || is_culprit || !(is_subject || has_room) || self.run.store.rule_of(mark).is_some() {
                 continue;
             }

@@ -1,7 +1,7 @@
 //! The lines of people: each request is a bar from its call to its reply.
 
 use super::events::Bar;
-use super::{BAR, BESIDE, Diagram};
+use super::{BAR, BESIDE, Diagram, Tone};
 use crate::figure::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, breadth};
 use crate::figure::labels::spot;
 use crate::figure::{culprit, outcome_words};
@@ -33,7 +33,7 @@ impl Diagram<'_> {
         let (tone, words) =
             outcome_words(bar.operation, if has_ended { self.run.outcome(bar.operation) } else { None });
         // A store may allow a stale read. Among moves, one is wrong only if the attack succeeds.
-        let is_judged = self.run.view.moves.is_none() || self.run.view.circle.is_some_and(|it| !it.is_prevented);
+        let is_judged = self.run.view.moves.is_none() || self.run.view.circle.is_some_and(|it| it.tone == Tone::Bad);
         (if is_judged && culprit::is_wrong(self.run, bar.number) { "bad" } else { tone }, words)
     }
 

@@ -4,7 +4,7 @@ use kvs_process::process::NodeId;
 
 use super::arrows::Arrow;
 use super::events::Events;
-use super::{Axis, BAR, BESIDE, Diagram, cards, lines};
+use super::{Axis, BAR, BESIDE, CIRCLE, Diagram, Stop, cards, lines};
 use crate::figure::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, breadth};
 use crate::figure::faults::{Fault, Place, Stamp, faults};
 use crate::figure::labels::{Spot, spot};
@@ -42,12 +42,14 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas, states: &[ServerState], ch
 
     let least = if run.view.is_file { PITCH_MIN.1 } else { PITCH_MIN.0 };
     let gaps = (rows.len() as f64 - 1.0).max(0.0);
-    let pitch = ((run.view.height - ABOVE - BELOW) / gaps.max(1.0)).clamp(least, PITCH_MAX);
+    let cursor = run.view.cursor;
+    let room = run.view.height - cursor.map_or(0.0, |_| cards::row_height(run, &servers, canvas.width));
+    let pitch = ((room - ABOVE - BELOW) / gaps.max(1.0)).clamp(least, PITCH_MAX);
     // The lines show values themselves. Cards are for what else a server has.
     let has_bands = servers.iter().any(|server| lines::has_bands(states, *server));
     let has_more = !run.view.card.is_empty() || (has_bands && !run.view.is_file);
     let card_height = cards::height(run, &servers, cards::WIDTH);
-    let has_cards = has_more && canvas.width >= WITH_CARDS_MIN && card_height <= pitch;
+    let has_cards = has_more && cursor.is_none() && canvas.width >= WITH_CARDS_MIN && card_height <= pitch;
     let top = if has_cards && rows.first() == servers.first() { ABOVE.max(card_height / 2.0 + 1.0) } else { ABOVE };
     let start = super::names_width(run, &rows);
     let end = canvas.width - if has_cards { cards::WIDTH + 3.0 * MARGIN } else { MARGIN };
@@ -69,7 +71,7 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas, states: &[ServerState], ch
     }
     diagram.contents(canvas, &events, states, changes);
     // The band of a line shows the first field.
-    if !has_cards && run.view.card.len() > usize::from(has_bands) {
+    if cursor.is_some() || (!has_cards && run.view.card.len() > usize::from(has_bands)) {
         diagram.axis.height += cards::draw_row(run, canvas, &servers, diagram.axis.height);
     }
     diagram.axis
@@ -89,10 +91,17 @@ fn axis(
     stamps.extend(events.bars.iter().flat_map(|bar| [bar.called, bar.ended.unwrap_or(bar.called)]));
     stamps.extend(events.flights.iter().flat_map(|flight| [flight.sent, flight.ended.unwrap_or(flight.sent)]));
     stamps.extend(faults.iter().map(|fault| fault.from.max(events.since)));
-    let start = if is_trimmed { stamps.iter().copied().min().unwrap_or_default() } else { Stamp::default() };
+    stamps.extend(run.view.cursor.iter().flat_map(|cursor| cursor.stops).map(Stop::stamp));
+    let start = match run.view.cursor {
+        Some(_) => events.since,
+        None if is_trimmed => stamps.iter().copied().min().unwrap_or_default(),
+        None => Stamp::default(),
+    };
     stamps.push(events.since);
     let mut axis = Axis::new(start, stamps, (left, right), height);
-    if run.view.is_file {
+    if run.view.cursor.is_some() {
+        axis.stretch(right - CIRCLE);
+    } else if run.view.is_file {
         axis.stretch(right);
     }
     axis
@@ -228,7 +237,10 @@ impl Diagram<'_> {
     fn clock(&self, canvas: &mut Canvas) {
         let y = self.axis.height - 2.0 * MARGIN;
         let foot = y - 2.5 * MARGIN;
-        if !self.run.view.is_file || self.now.0 < self.run.player.horizon() {
+        if let Some(cursor) = self.run.view.cursor {
+            self.cursor(canvas, cursor, foot - MARGIN);
+            canvas.text("", point(self.axis.x_of_stop(&cursor.chosen), y), MIDDLE, &duration(cursor.chosen.at.as_us()));
+        } else if !self.run.view.is_file || self.now.0 < self.run.player.horizon() {
             canvas.line("stroke now", &[point(self.now_at, MARGIN / 2.0), point(self.now_at, foot)]);
             canvas.dot("solid now", point(self.now_at, foot), MARGIN);
             canvas.text("", point(self.now_at, y), MIDDLE, &duration(self.now.0.as_us()));

@@ -1,0 +1,68 @@
+//! The diagram in a debugger. It shows the run up to its end, and a cursor points at one step.
+
+use kvs_process::process::NodeId;
+use kvs_process::time::Time;
+use kvs_sim::world::World;
+use serde::{Deserialize, Serialize};
+
+use super::lines::SIGN;
+use super::{CIRCLE, Diagram};
+use crate::figure::canvas::{Canvas, MARGIN};
+use crate::figure::faults::Stamp;
+use crate::geometry::{Area, point};
+
+/// The side of the square on a marked step.
+const SQUARE: f64 = 10.0;
+
+/// A step at which the cursor can stop.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Stop {
+    /// Its instant.
+    pub at: Time,
+    /// The number of inputs up to its end. It orders the steps of one instant.
+    pub inputs: usize,
+    /// The server on whose line the step gets a square, if any.
+    pub marked: Option<NodeId>,
+}
+
+impl Stop {
+    pub(super) fn stamp(&self) -> Stamp {
+        (self.at, self.inputs)
+    }
+}
+
+/// The steps of a run in a debugger, and the one that is chosen.
+#[derive(Clone, Copy)]
+pub struct Cursor<'a> {
+    /// All stops, in order. A run in real time is drawn from shortly before the first.
+    pub stops: &'a [Stop],
+    /// The chosen stop.
+    pub chosen: Stop,
+    /// The stop that has the circle.
+    pub circled: Option<Stop>,
+    /// The world after the chosen stop, for the cards. None for no cards.
+    pub world: Option<&'a World>,
+}
+
+impl Diagram<'_> {
+    /// Draws the cursor up to `far` across the axis, fades what follows it, and marks the steps.
+    pub(super) fn cursor(&self, canvas: &mut Canvas, cursor: &Cursor<'_>, far: f64) {
+        let along = self.axis.x(cursor.chosen.stamp());
+        canvas.line("stroke", &[self.at(along, MARGIN), self.at(along, far)]);
+        canvas.in_foreground(|canvas| {
+            if along + CIRCLE < self.now_at {
+                let (corner, opposite) = (self.at(along + CIRCLE, 0.0), self.at(self.now_at + MARGIN, far));
+                let later = Area { left: corner.x, top: corner.y, right: opposite.x, bottom: opposite.y };
+                canvas.rounded("veil", later, 0.0);
+            }
+            for stop in cursor.stops {
+                let Some(on_line) = stop.marked.and_then(|node| self.point_of(node, stop.stamp())) else { continue };
+                // The line itself may have a token or a crown there.
+                let aside = if self.axis.runs_down { point(SIGN, -SIGN) } else { point(0.0, SIGN + 1.0) };
+                let square = Area::around(on_line + aside, SQUARE, SQUARE);
+                canvas.rounded("marked", square, 2.5);
+                canvas.reserve_area(square);
+            }
+        });
+    }
+}
