@@ -8,7 +8,7 @@
 
 // scripts/excerpts makes this when the page is built.
 import { files, rules } from "excerpts";
-import { functionOf, holeOf, rulesIn } from "./listing.js";
+import { rulesIn } from "./listing.js";
 import { around, colorOf, tokens } from "./rust.js";
 
 function element(name, className, ...children) {
@@ -142,154 +142,35 @@ class KvsCode extends HTMLElement {
   }
 }
 
-/** The page gets a text when the reader hasn't typed for this long. */
-const PAUSE_MS = 700;
-
 /**
- * The element <kvs-listing>, which shows functions with a switch at each rule, and lets the reader edit their hole or
- * their whole file. A switch is a checkbox with the rule's name. After an edit, the element itself sends `change`, and
- * its `value` is the file. The page sets these attributes:
+ * The element <kvs-listing>, which shows functions with a switch at each rule. A switch is a checkbox with the rule's
+ * name. The page sets these attributes:
  *
  * file, functions  the end of the file's path, and the names of the functions
  * rules            the store's rules, each in a line: `name=1` or `name=0`, a space, and its label
- * text             the file, if it can be edited
- * changes          how many changes an idea has made outside the hole
- * error            `LINE:COLUMN`, a space, and a sentence
  * line             the number of the line that has just run
  */
 class KvsListing extends HTMLElement {
-  static observedAttributes = ["file", "functions", "rules", "text", "changes", "error", "line"];
-
-  value = "";
-  #path = element("span", "");
-  #toggle = element("button", "quiet");
-  #above = element("div", "");
-  /** Has the hole or the whole file. Until the reader wants to type, it only shows the hole's code. */
-  #place = element("div", "");
-  #error = element("p", "error");
-  #below = element("div", "");
-  #editor;
-  #isWhole = false;
-  /** Is set while the page lacks the last edit. */
-  #timer;
+  static observedAttributes = ["file", "functions", "rules", "line"];
 
   connectedCallback() {
     this.translate = false;
-    this.#error.role = "status";
-    this.#toggle.onclick = () => this.#edit(!this.#isWhole);
-    const head = element("p", "file", this.#path, this.#toggle);
-    this.replaceChildren(head, this.#above, this.#place, this.#error, this.#below);
-    // Any button must act on what the reader has typed.
-    for (const type of ["click", "pagehide"]) addEventListener(type, this.#send, true);
     this.#show();
   }
 
-  disconnectedCallback() {
-    for (const type of ["click", "pagehide"]) removeEventListener(type, this.#send, true);
-    this.#close();
-  }
-
-  attributeChangedCallback(name, _, value) {
-    // The page returns each text a moment after it got it. That must not undo what the reader has typed since.
-    if (name === "text" && !this.#timer) this.value = value ?? "";
+  attributeChangedCallback(name) {
     if (!this.hasChildNodes()) return;
     if (name === "line") this.#mark();
     else this.#show();
   }
 
-  #send = () => {
-    if (!this.#timer) return;
-    this.#timer = clearTimeout(this.#timer);
-    this.dispatchEvent(new Event("change", { bubbles: true }));
-  };
-
-  /** Opens the editor for the whole file or for the hole, with its cursor at a point of the window. */
-  async #edit(isWhole, point) {
-    const { RustEditor } = await import("./playground_editor.js").catch(() => ({}));
-    if (!RustEditor) return this.#error.replaceChildren("The editor could not be loaded. Try to reload the page.");
-    this.#close();
-    this.#isWhole = isWhole;
-    const hole = holeOf(this.value);
-    if (!isWhole && !hole) return this.#show();
-    const onChange = (text) => {
-      this.value = isWhole ? text : (holeOf(this.value) ?? hole).fill(text);
-      clearTimeout(this.#timer);
-      this.#timer = setTimeout(this.#send, PAUSE_MS);
-    };
-    const onRun = () => this.closest(".scene-search").querySelector(".scene-result > button").click();
-    this.#editor = new RustEditor(this.#place, isWhole ? this.value : hole.code, { isFile: isWhole, onChange, onRun });
-    this.#show();
-    const line = this.#parseError()?.line ?? hole?.above ?? this.#functions()[0].first ?? 1;
-    this.#editor.focus(isWhole ? { line } : { point });
-  }
-
-  /** Closes the editor. Its element is replaced, because a shadow root can't be removed. */
-  #close() {
-    this.#editor?.close();
-    const place = element("div", "");
-    this.#place.replaceWith(place);
-    [this.#editor, this.#place, this.#isWhole] = [undefined, place, false];
-  }
-
-  /** Returns the functions to show. One that the file lacks has only a name. */
-  #functions() {
-    const { functions = [] } = fileOf(this.getAttribute("file"));
-    const find = (name) =>
-      this.hasAttribute("text") ? functionOf(this.value, name) : functions.find((each) => each.name === name);
-    const names = this.getAttribute("functions").split(" ");
-    return names.map((name) => find(name) ?? { name });
-  }
-
-  #parseError() {
-    const [, line, column, message] = /^(\d+):(\d+) (.*)$/s.exec(this.getAttribute("error")) ?? [];
-    return message && { line: Number(line), column: Number(column), message };
-  }
-
   #show() {
-    const { path, missing } = fileOf(this.getAttribute("file"));
-    const [hole, changes] = [holeOf(this.value), Number(this.getAttribute("changes"))];
-    this.#path.textContent = missing ?? `${path}: this code runs in the servers.`;
-    this.#toggle.hidden = !this.hasAttribute("text");
-    this.#toggle.textContent = this.#isWhole ? "Close the file" : hole ? "Whole file" : "Edit the file";
-    if (changes && !this.#isWhole) this.#toggle.append(` · ${changes} more change${changes > 1 ? "s" : ""}`);
-
-    const focused = this.querySelector("input:focus")?.name;
-    const lines = this.#isWhole ? [] : this.#functions().flatMap((each) => this.#linesOf(each));
-    const indexOf = (number) => lines.findIndex((line) => Number(line.dataset.line) === number);
-    const [start, end] = [indexOf(hole?.above), indexOf(hole?.below)];
-    const hasHole = start >= 0 && end >= 0;
-    this.#above.replaceChildren(...(hasHole ? lines.slice(0, start) : lines));
-    this.#below.replaceChildren(...(hasHole ? lines.slice(end + 1) : []));
+    const { path, missing, functions = [] } = fileOf(this.getAttribute("file"));
+    const [names, focused] = [this.getAttribute("functions").split(" "), this.querySelector("input:focus")?.name];
+    const lines = names.flatMap((name) => this.#linesOf(functions.find((each) => each.name === name) ?? { name }));
+    this.replaceChildren(element("p", "file", missing ?? `${path}: this code runs in the servers.`), ...lines);
     this.querySelector(`[name="${focused}"]`)?.focus();
-
-    this.#place.className = this.#isWhole ? "whole" : "hole";
-    this.#place.hidden = !this.#isWhole && !hasHole;
-    if (hasHole) this.#showHole(hole, lines[start]);
-    if (this.#isWhole) this.#editor.setText(this.value);
-    this.#showError(hasHole ? hole : undefined);
     this.#mark();
-  }
-
-  /** Shows the code of the hole, with the indentation and the number of the line that it replaces. */
-  #showHole({ code }, { style, dataset }) {
-    this.#place.style.cssText = style.cssText;
-    this.#place.dataset.line = dataset.line;
-    if (this.#editor) return this.#editor.setText(code);
-    const colored = tokens(code).map((token) => element("span", `rust-${colorOf(token) || "plain"}`, token.text));
-    const button = element("button", "", ...(code ? colored : [element("i", "", "Type your code here.")]));
-    button.title = "Edit this code";
-    // A click by a key has no point.
-    button.onclick = ({ detail, clientX: x, clientY: y }) => this.#edit(false, detail ? { x, y } : undefined);
-    this.#place.replaceChildren(button);
-  }
-
-  #showError(hole) {
-    const error = this.#parseError();
-    const isInHole = hole?.above < error?.line && error.line < hole.below;
-    const words = !error ? "" : isInHole ? error.message : `Line ${error.line} of the file: ${error.message}`;
-    if (this.#error.textContent !== words) this.#error.textContent = words;
-    const { above = 0, indent = 0 } = hole ?? {};
-    this.#editor?.mark(error && { ...error, line: error.line - above, column: error.column - indent });
   }
 
   #linesOf(excerpt) {

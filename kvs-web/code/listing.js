@@ -1,10 +1,6 @@
-// Finds the parts of a listing in its text: the functions, the hole, and the rules. It goes by indentation, as rustfmt
-// leaves it, so a brace that is missing in the hole doesn't change what is shown around it.
+// Finds the functions and the rules in the text of a listing. It goes by indentation, as rustfmt leaves it.
 
 import { tokens } from "./rust.js";
-
-/** The lines before and after a hole, as `model/scene/draft.rs` writes them. */
-const MARKS = ["// Your code begins here.", "// Your code ends here."];
 
 export const indentOf = (line) => line.length - line.trimStart().length;
 
@@ -23,21 +19,6 @@ export function functionOf(file, name) {
   const end = endOfBlock(lines, start);
   while (lines[start - 1]?.trimStart().startsWith("///")) start -= 1;
   return { name, first: start + 1, text: lines.slice(start, end + 1).join("\n") };
-}
-
-/**
- * Returns the hole of a file: the numbers of the lines with its marks, their indentation, the code between them without
- * that, and a function that returns the file with other code. Undefined if a mark is missing.
- */
-export function holeOf(file) {
-  const lines = file.split("\n");
-  const [above, below] = MARKS.map((mark) => lines.findIndex((line) => line.trim() === mark) + 1);
-  if (above === 0 || below < above) return undefined;
-  const indent = indentOf(lines[above - 1]);
-  const inner = lines.slice(above, below - 1).map((line) => line.slice(Math.min(indent, indentOf(line))));
-  const indented = (code) => (code ? code.split("\n").map((line) => " ".repeat(indent) + line) : []);
-  const fill = (code) => lines.toSpliced(above, inner.length, ...indented(code)).join("\n");
-  return { above, below, indent, code: inner.join("\n"), fill };
 }
 
 /**

@@ -4,7 +4,7 @@
 const KINDS = Object.entries({
   space: /\s+/y,
   comment: /\/\/.*|\/\*/y,
-  string: /[bc]?r(#*)"[^]*?"\1|[bc]?"(?:[^"\\]|\\[^])*"|b?'(?:[^'\\]|\\u\{\w+\}|\\x..|\\.)'/uy,
+  string: /[bc]?r(#*)"[^]*?(?:"\1|$)|[bc]?"(?:[^"\\]|\\[^])*"?|b?'(?:[^'\\]|\\u\{\w+\}|\\x..|\\.)'/uy,
   lifetime: /'\w+/y,
   number: /\d\w*/y,
   word: /(?:r#)?[\p{L}_][\p{L}\d_]*/uy,

@@ -6,7 +6,7 @@ const query = new URLSearchParams(location.search);
 warnOfMistakes(query.keys());
 // Only these: with others, such as `onclick`, a link to this page could run a script.
 for (const name of ATTRIBUTES) if (query.has(name)) element.setAttribute(name, query.get(name));
-if (location.hash.length > 1) element.setAttribute("run", location.hash.slice(1));
+if (/^#(?!answer=)./.test(location.hash)) element.setAttribute("run", location.hash.slice(1));
 document.body.style.margin = "0";
 document.body.append(element);
 

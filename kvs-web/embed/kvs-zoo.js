@@ -90,6 +90,7 @@ export class KvsZoo extends HTMLElement {
       }
       for (const element of KvsZoo.#connected) element.#crashed(crash);
     });
+    addEventListener("hashchange", () => KvsZoo.#connected.forEach((element) => element.#followAnswer()));
   }
 
   #run;
@@ -236,12 +237,27 @@ export class KvsZoo extends HTMLElement {
       "has-question": /^\s*ask\s/m.test(schedule.replace(/^\s*task\s[^]*?(?=^\s*fix\s|(?![^]))/gm, "")),
       "has-figure": figure === undefined ? has("figure") : figure !== "network",
       "has-diagram": figure === undefined ? has("figure\\s+time") : figure === "time",
-      "has-code": this.code || has("listing"),
+      "has-code": this.code || (has("listing") && !has("hole")),
+      "has-hole": has("hole"),
       "has-puzzle": has("puzzle"),
     };
     for (const [name, isThere] of Object.entries(parts)) this.#still.classList.toggle(name, isThere);
     this.#still.replaceChildren();
     this.#still.hidden = false;
+    this.toggleAttribute("data-workbench", has("hole"));
+    // After a reload or Back, the reader may have been elsewhere.
+    if (performance.getEntriesByType("navigation")[0]?.type === "navigate") this.#followAnswer();
+  }
+
+  /** Scrolls here if the address has an answer for this scene, as `model/workbench/link.rs` writes it. */
+  async #followAnswer() {
+    if (!this.hasAttribute("data-workbench")) return;
+    const { schedule = "" } = await this.#options();
+    const words = /^\s*title\s+"(.*)"/m.exec(schedule)?.[1].match(/[a-z\d]+/gi) ?? [];
+    if (!location.hash.startsWith(`#answer=${words.join("-").toLowerCase()}.`)) return;
+    // The scenes above get their heights while this one loads.
+    await this.load().catch(() => {});
+    this.scrollIntoView({ behavior: "instant" });
   }
 
   async #begin() {
@@ -283,8 +299,9 @@ export class KvsZoo extends HTMLElement {
     if (![null, "none"].includes(controls))
       throw new Error(`\`controls\` must be \`none\` or absent, not \`${controls}\`.`);
     const start = await this.#options();
-    // Here, bundlers find this script. If it can't be loaded, the program tries again, and tells the reader.
+    // Here, bundlers find these scripts. If one can't be loaded, the program tries again, and tells the reader.
     if (this.code) await import("./playground_code.js").catch(() => {});
+    if (/^\s*hole\s/m.test(start.schedule)) import("./playground_editor.js").catch(() => {});
     // Nothing moves by itself for readers who prefer reduced motion.
     if (matchMedia("(prefers-reduced-motion: reduce)").matches) delete start.autoplay;
     return start;

@@ -209,7 +209,6 @@ fn invalid_links_are_rejected_with_a_clear_error() {
         ("compare?store=replicated&replicas=9000&store=raft", "must be a number"),
         ("compare?store=replicated&replicas=200&store=raft", "this link needs 200"),
         ("compare?store=replicated&fanout=9&store=raft", "fanout (9) must not exceed"),
-        ("compare?store=raft&code=AAAA&store=local", "`code=AAAA`"),
         ("compare?nonsense", "`nonsense`"),
     ] {
         let sentence = ComparisonLink::decode(fragment).expect_err(fragment).to_string();

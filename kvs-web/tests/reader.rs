@@ -12,7 +12,7 @@ use kvs_sim::schedule::{Button, Control, Line, Schedule, Statement, Task};
 use kvs_sim::{Input, Links};
 use kvs_web::model::embed::Start;
 use kvs_web::model::guide::{GuideStep, GuidedPlayer};
-use kvs_web::model::scene::{Phase, Referee, Scene, SceneStep, Script, Sheet, Success, Trial, TrialStep};
+use kvs_web::model::scene::{Phase, Referee, Scene, SceneStep, Script, Sheet, Success};
 
 pub(crate) const FRAME_MS: u32 = 40;
 /// The real time between two clicks.
@@ -274,14 +274,13 @@ fn check_puzzle(start: &Start) -> Checked {
     if !reader.attempt().is_won() {
         return Err("the solution doesn't meet all goals".into());
     }
-    let solution = reader.scene().trial().and_then(Trial::solution);
     let flipped = |control| {
         Some(SceneStep::Move { control, position: 1 - reader.scene().position(control, &reader.run.player)? })
     };
-    let fix = solution.map(|version| SceneStep::Trial(TrialStep::Choose(version))).or_else(|| flipped(0));
-    match fix {
+    match flipped(0) {
         Some(fix) => reader.step(fix),
-        None if reader.attempt().culprit().is_none() => return Ok(()),
+        // The tests of the workbench try the ideas.
+        None if reader.attempt().culprit().is_none() || reader.script().front.hole().is_some() => return Ok(()),
         None => return Err("a puzzle that breaks its store needs a `setting` or an `idea` that repairs it".into()),
     }
     if reader.attempt().is_repelled() { Ok(()) } else { Err("the attack also wins with the fix".into()) }

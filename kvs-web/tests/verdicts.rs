@@ -50,7 +50,15 @@ fn a_search_can_break_a_guarantee_that_the_store_does_not_give() {
     let mut architecture = catalog::find("raft").expect("a store").architecture();
     architecture.set("reads", "local").expect("an option");
     let run = share::encode(&Recording::new(architecture, 1), Time::ZERO);
-    let order = |goal, runs| Search { run: run.clone(), seed: 1, runs, goal, watches_inside: false, story: Vec::new() };
+    let order = |goal, runs| Search {
+        run: run.clone(),
+        seed: 1,
+        runs,
+        goal,
+        watches_inside: false,
+        story: Vec::new(),
+        code: None,
+    };
     let last = |order: &Search| {
         let mut last = None;
         order.execute(&mut |report| last = Some(report));

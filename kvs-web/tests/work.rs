@@ -30,8 +30,15 @@ fn reports(order: &Search) -> Vec<Report> {
 fn a_search_reports_its_progress_and_the_smallest_run_it_found() {
     let run = run("local", &[("dedupe", "off"), ("duplication", "25%"), ("journal", "off")]);
     for watches_inside in [true, false] {
-        let mut reports =
-            reports(&Search { run: run.clone(), seed: 1, runs: 500, goal: None, watches_inside, story: Vec::new() });
+        let mut reports = reports(&Search {
+            run: run.clone(),
+            seed: 1,
+            runs: 500,
+            goal: None,
+            watches_inside,
+            story: Vec::new(),
+            code: None,
+        });
         let Some(Report::Found(found)) = reports.pop() else { panic!("nothing was found") };
         let searching = reports.iter().filter(|report| matches!(report, Report::Searching(_))).count();
         assert_eq!(searching, found.runs as usize);
@@ -51,7 +58,15 @@ fn the_replay_of_a_found_run_pauses_where_it_breaks_the_guarantee() {
     // A client can get a stale answer shortly before, and a wiped disk can lose a write that need not be kept.
     let mut replayed = 0;
     for seed in (0..20).map(|nth| nth * 1_000) {
-        let order = Search { run: run.clone(), seed, runs: 100, goal: None, watches_inside: false, story: Vec::new() };
+        let order = Search {
+            run: run.clone(),
+            seed,
+            runs: 100,
+            goal: None,
+            watches_inside: false,
+            story: Vec::new(),
+            code: None,
+        };
         let Some(Report::Found(found)) = reports(&order).pop() else { panic!("nothing was found") };
         let (recording, before) = found.replay().expect("it is one of ours");
         // The player doesn't look for lost deletes.
@@ -78,8 +93,15 @@ fn the_replay_of_a_found_run_pauses_where_it_breaks_the_guarantee() {
 
 #[test]
 fn a_search_without_a_result_reports_the_number_of_runs() {
-    let order =
-        Search { run: run("replicated", &[]), seed: 7, runs: 5, goal: None, watches_inside: true, story: Vec::new() };
+    let order = Search {
+        run: run("replicated", &[]),
+        seed: 7,
+        runs: 5,
+        goal: None,
+        watches_inside: true,
+        story: Vec::new(),
+        code: None,
+    };
     let mut reports = reports(&order);
     assert!(matches!(reports.pop(), Some(Report::Nothing(5, _))));
     assert_eq!(reports, [1, 2, 3, 4, 5].map(Report::Searching));
@@ -87,7 +109,15 @@ fn a_search_without_a_result_reports_the_number_of_runs() {
 
 #[test]
 fn a_search_rejects_an_invalid_run() {
-    let order = Search { run: "zab?v=1".into(), seed: 1, runs: 5, goal: None, watches_inside: true, story: Vec::new() };
+    let order = Search {
+        run: "zab?v=1".into(),
+        seed: 1,
+        runs: 5,
+        goal: None,
+        watches_inside: true,
+        story: Vec::new(),
+        code: None,
+    };
     assert!(matches!(&reports(&order)[..], [Report::Refused(why)] if why.contains("zab")));
 }
 

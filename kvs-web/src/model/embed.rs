@@ -31,8 +31,6 @@ pub struct Start {
     pub steps_back: u32,
     /// The scene. The run is then the author's own of its first part.
     pub scene: Option<Rc<Script>>,
-    /// A reader's work on the listing of the scene, which is searched at once.
-    pub answer: Option<share::Answer>,
     /// The playback speed.
     pub speed: Speed,
     /// Whether the run plays without a click.
@@ -187,7 +185,6 @@ impl Start {
             at,
             steps_back: 0,
             scene: None,
-            answer: None,
             speed: Speed::default(),
             autoplay: false,
             figure: None,

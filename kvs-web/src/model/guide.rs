@@ -87,7 +87,7 @@ impl GuidedPlayer {
 
     /// Takes the scene and the direction of the pictures from a start.
     pub fn direct(&mut self, start: &Start) {
-        self.scene = start.scene.clone().map(|script| Scene::new(script).with_answer(start.answer.clone()));
+        self.scene = start.scene.clone().map(Scene::new);
         self.opening = if self.scene.is_none() { Opening::told_by(&start.recording) } else { None };
         self.hidden.clone_from(&start.hidden);
         (self.figure, self.shows_code) = (start.figure, start.shows_code);

@@ -25,6 +25,7 @@ pub mod snippet;
 pub mod texts;
 pub mod transcript;
 pub mod work;
+pub mod workbench;
 
 /// Sets the list of stores for a program that shows them as the page does: with plain names, such as Alice and Berlin.
 pub fn install(stores: Vec<kvs_core::zoo::Store>) -> Result<(), kvs_core::catalog::InstallError> {

@@ -5,7 +5,6 @@
 //! | empty | the front page |
 //! | `stores` | the tables of all stores |
 //! | `schedule/…` | a scene, as encoded by [`share::encode_schedule`] |
-//! | `answer/…` | a scene with a reader's code, as encoded by [`share::encode_answer`] |
 //! | `compare`, `compare?store=raft&…` | several stores side by side, as encoded by [`ComparisonLink`] |
 //! | `search/raft` | a store with its options and the search for a counterexample |
 //! | `replicated` | a store, with its [`Opening`] |
@@ -73,10 +72,6 @@ impl Route {
             |text: &str| Start::parse([("schedule", text)]).map_err(|error| RouteError::Scene(error.to_string()));
         match fragment.split_once('/') {
             Some(("schedule", code)) => scene(&share::decode_schedule(code)?),
-            Some(("answer", code)) => {
-                let (text, answer) = share::decode_answer(code)?;
-                Ok(Start { answer: Some(answer), ..scene(&text)? })
-            }
             Some(("search", link)) => Ok(Start { searches: true, ..Start::link(link)? }),
             None if let Some(store) = catalog::find(fragment)
                 && let Some(opening) = Opening::of(store.name) =>

@@ -1,30 +1,29 @@
 //! Encodes a run as a link: the address fragment carries the store, options, seed, moment and inputs.
 //!
-//! Example: `replicated?v=1&seed=42&replicas=5&at=1.25s&run=…&sum=…`. Everything but `run` and `code` is readable.
+//! Example: `replicated?v=1&seed=42&replicas=5&at=1.25s&run=…&sum=…`. Everything but `run` is readable.
 //! `run` holds the inputs, each as (time since the previous input, events at that instant, input), encoded with
-//! postcard, deflated if that is shorter, in base64url. `code` is the reader's listing, deflated in the same way.
+//! postcard, deflated if that is shorter, in base64url.
 //! `back`, `figure` and `hide` are the [`Presentation`]. `sum` is a checksum of everything before it, so that a
 //! damaged link is rejected instead of showing another run.
 
 use std::fmt::Write;
-use std::rc::Rc;
 
 use base64ct::{Base64UrlUnpadded, Encoding};
 use kvs_core::catalog;
 use kvs_core::time::{Span, Time};
-use kvs_core::zoo::{Architecture, DistinctOptions, GivenNames, OptionError, Store, parse_span};
+use kvs_core::zoo::{DistinctOptions, GivenNames, OptionError, Store, parse_span};
 use kvs_draw::figure::Figure;
-use kvs_sim::moves::Move;
 use kvs_sim::world::Moment;
 use kvs_sim::{Input, Recording, Sim};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 use xxhash_rust::xxh64::xxh64;
 
 const VERSION: &str = "1";
 /// The longest link accepted, in bytes.
 pub(super) const LENGTH_MAX: usize = 750_000;
-/// The most bytes that a listing may decompress to. The interpreter accepts fewer.
-const CODE_MAX: usize = 100_000;
+/// The most bytes that a reader's work may decompress to. The editor accepts fewer.
+const DATA_MAX: usize = 200_000;
 /// The most bytes that the inputs may decompress to.
 const UNPACKED_MAX: usize = 4_000_000;
 /// The longest schedule in a link, in bytes.
@@ -114,9 +113,6 @@ pub fn encode_presented(recording: &Recording, at: Time, presentation: &Presenta
     if !architecture.names.is_empty() {
         add(GivenNames::OPTION, &architecture.names.to_string());
     }
-    if let Some(code) = encode_source(architecture) {
-        add("code", &code);
-    }
     if at > Time::ZERO {
         add("at", &at.to_string());
     }
@@ -144,10 +140,10 @@ pub fn encode_schedule(text: &str) -> String {
     format!("{SCHEDULE}{}{}", checksum(text), Base64UrlUnpadded::encode_string(&deflated(text.as_bytes())))
 }
 
-/// Reverses [`encode_schedule`], for the part of the fragment after `schedule/`.
+/// Reverses [`encode_schedule`], for the part of the fragment after `schedule/`. Other parts may follow an `&`.
 pub fn decode_schedule(code: &str) -> Result<String, ShareError> {
     let read = || {
-        let (sum, code) = code.split_at_checked(4)?;
+        let (sum, code) = code.split('&').next()?.split_at_checked(4)?;
         let packed = Base64UrlUnpadded::decode_vec(code).ok().filter(|_| code.len() <= LENGTH_MAX)?;
         let text = String::from_utf8(inflated(&packed, SCHEDULE_MAX).ok()?).ok()?;
         (checksum(&text) == sum).then_some(text)
@@ -155,34 +151,17 @@ pub fn decode_schedule(code: &str) -> Result<String, ShareError> {
     read().ok_or(ShareError::Damaged)
 }
 
-/// A reader's work on a listing. Searches are deterministic, so it also stands for the failure that it leads to.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Answer {
-    /// The whole file.
-    pub text: Rc<str>,
-    /// Whether each of the listing's switches is on.
-    pub switches: Vec<bool>,
-    /// The moves with which the reader has won the scene's puzzle.
-    pub moves: Vec<Move>,
-}
-
-/// Returns the address fragment of a scene with an answer: both deflated, after a checksum.
-pub fn encode_answer(schedule: &str, answer: &Answer) -> String {
+/// Returns a reader's work as a text for a link or for the browser's storage: deflated, after a checksum.
+pub fn encode_data(data: &impl Serialize) -> String {
     // Serializing plain data into memory can't fail.
-    let plain = postcard::to_allocvec(&(schedule, answer)).unwrap_or_default();
-    let code = Base64UrlUnpadded::encode_string(&deflated(&plain));
-    format!("answer/{}{code}", checksum(&code))
+    let code = Base64UrlUnpadded::encode_string(&deflated(&postcard::to_allocvec(data).unwrap_or_default()));
+    checksum(&code) + &code
 }
 
-/// Reverses [`encode_answer`], for the part of the fragment after `answer/`.
-pub fn decode_answer(code: &str) -> Result<(String, Answer), ShareError> {
-    match code.split_at_checked(4) {
-        Some((sum, code)) if code.len() <= LENGTH_MAX && checksum(code) == sum => {
-            let packed = Base64UrlUnpadded::decode_vec(code).map_err(|_| ShareError::Damaged)?;
-            postcard::from_bytes(&inflated(&packed, SCHEDULE_MAX)?).map_err(|_| ShareError::Damaged)
-        }
-        _ => Err(ShareError::Damaged),
-    }
+/// Reverses [`encode_data`]. None if the text is damaged or too long.
+pub fn decode_data<T: DeserializeOwned>(text: &str) -> Option<T> {
+    let (_, code) = text.split_at_checked(4).filter(|(sum, code)| checksum(code) == *sum)?;
+    postcard::from_bytes(&inflated(&Base64UrlUnpadded::decode_vec(code).ok()?, DATA_MAX).ok()?).ok()
 }
 
 /// Parses an address fragment. The input is untrusted: every part is checked.
@@ -207,9 +186,6 @@ pub fn decode(fragment: &str) -> Result<(Recording, Time), ShareError> {
             "v" | "back" | "figure" | "hide" => {}
             "seed" => recording.seed = value.parse().map_err(|_| ShareError::BadPart("seed"))?,
             "at" => at = parse_span(&value).map(|span| Time::ZERO + span).ok_or(ShareError::BadPart("at"))?,
-            "code" if takes_code(&recording.architecture) => {
-                recording.architecture.protocol.set_source(&decode_source(&value)?);
-            }
             "run" => run = Some(Base64UrlUnpadded::decode_vec(&value).map_err(|_| ShareError::Damaged)?),
             "sum" => {
                 let before = fragment.rfind("&sum=").map_or("", |end| &fragment[..end]);
@@ -241,23 +217,6 @@ pub fn decode(fragment: &str) -> Result<(Recording, Time), ShareError> {
         recording.record(moment, input);
     }
     Ok((recording, at))
-}
-
-/// Whether a reader can write the code of a store.
-pub(super) fn takes_code(store: &Architecture) -> bool {
-    kvs_interpreter::listing(store).is_some()
-}
-
-/// Returns the reader's code, as links contain it. None if the compiled store runs.
-pub(super) fn encode_source(architecture: &Architecture) -> Option<String> {
-    let code = architecture.protocol.source()?;
-    Some(Base64UrlUnpadded::encode_string(&deflated(code.as_bytes())))
-}
-
-/// Reverses [`encode_source`].
-pub(super) fn decode_source(code: &str) -> Result<String, ShareError> {
-    let code = Base64UrlUnpadded::decode_vec(code).map_err(|_| ShareError::Damaged)?;
-    String::from_utf8(inflated(&code, CODE_MAX)?).map_err(|_| ShareError::Damaged)
 }
 
 fn checksum(text: &str) -> String {
@@ -461,12 +420,10 @@ mod tests {
     }
 
     #[test]
-    fn code_that_is_damaged_too_long_or_for_a_built_in_store_is_rejected() {
-        let spaces = |count| Base64UrlUnpadded::encode_string(&deflated(&vec![b' '; count]));
-        assert_eq!(decode_source(&spaces(CODE_MAX)), Ok(" ".repeat(CODE_MAX)));
-        assert_eq!(decode_source(&spaces(CODE_MAX + 1)), Err(ShareError::Damaged));
-        assert_eq!(decode_source("AAAA%"), Err(ShareError::Damaged));
-        assert!(decode("raft?code=AAAA").is_err(), "its servers are built in");
+    fn a_readers_work_inflates_only_up_to_a_limit() {
+        let round_trip = |length| decode_data::<String>(&encode_data(&"a".repeat(length))).map(|text| text.len());
+        assert_eq!(round_trip(DATA_MAX - 10), Some(DATA_MAX - 10));
+        assert_eq!(round_trip(DATA_MAX), None);
     }
 
     #[test]

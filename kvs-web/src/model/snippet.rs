@@ -12,11 +12,6 @@ pub fn scene(schedule: &str) -> String {
     format!("{SCRIPT}\n<div><kvs-zoo schedule='\n{schedule}\n'>Write a caption here.</kvs-zoo></div>")
 }
 
-/// Returns an element that shows the run of an address fragment, which can contain a reader's code.
-pub fn run(fragment: &str) -> String {
-    format!("{SCRIPT}\n<div><kvs-zoo run=\"{}\">Write a caption here.</kvs-zoo></div>", in_attribute(fragment))
-}
-
 /// Returns an `<iframe>` with the run or scene of an address fragment. It is for sites that can't host files, so it
 /// names the playground whose address is `page`.
 pub fn frame(page: &str, fragment: &str) -> String {

@@ -1,6 +1,7 @@
 //! Fetches the [texts](crate::model::texts) and the scripts that lie beside the program.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
+use std::rc::Rc;
 
 use js_sys::{Function, Promise};
 use wasm_bindgen::prelude::*;
@@ -21,9 +22,18 @@ extern "C" {
 }
 
 thread_local! {
-    /// How often loading the script of `<kvs-code>` has failed.
+    /// How often loading the script of an element has failed.
     static FAILURES: Cell<u32> = const { Cell::new(0) };
+    static ATTACKS: RefCell<Rc<[String]>> = RefCell::default();
 }
+
+/// A custom element `<kvs-NAME>`, whose script is the part `NAME.js` of this program.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub struct LazyElement(&'static str);
+
+/// Its script also defines `<kvs-listing>`, and has the source code of the stores.
+pub(crate) const CODE: LazyElement = LazyElement("code");
+pub(crate) const EDITOR: LazyElement = LazyElement("editor");
 
 /// Returns the URL of a part of this program: `NAME_PART` belongs to `NAME.js`. The name contains a checksum of all
 /// parts, so a program never gets those of another release.
@@ -42,8 +52,12 @@ pub async fn texts() -> Result<(), &'static str> {
 
 /// Fetches the schedules of the book's scenes that break a store. If that fails, there are none: a pass says how many
 /// attacks it has met.
-pub(super) async fn attacks() -> Vec<String> {
-    download("attacks.txt").await.unwrap_or_default().split_terminator('\x0c').map(String::from).collect()
+pub(super) async fn attacks() -> Rc<[String]> {
+    if ATTACKS.with_borrow(|attacks| attacks.is_empty()) {
+        let text = download("attacks.txt").await.unwrap_or_default();
+        ATTACKS.set(text.split_terminator('\x0c').map(String::from).collect());
+    }
+    ATTACKS.with_borrow(Rc::clone)
 }
 
 async fn download(part: &str) -> Option<String> {
@@ -55,23 +69,22 @@ async fn download(part: &str) -> Option<String> {
     JsFuture::from(answer.text().ok()?).await.ok()?.as_string()
 }
 
-/// Whether the element `<kvs-code>` is defined.
-pub(crate) fn has_code() -> bool {
-    !custom_element("kvs-code").is_undefined()
+/// Whether an element is defined.
+pub(crate) fn is_defined(LazyElement(name): LazyElement) -> bool {
+    !custom_element(&format!("kvs-{name}")).is_undefined()
 }
 
-/// Loads the script that defines `<kvs-code>`, and has the source code of the stores. The error is a message to show to
-/// the user.
-pub(crate) async fn code() -> Result<(), &'static str> {
-    let loaded = Promise::new(&mut |done, failed| add_code_script(&done, &failed));
+/// Loads the script that defines an element. The error is a message to show to the user.
+pub(crate) async fn define(element: LazyElement) -> Result<(), &'static str> {
+    let loaded = Promise::new(&mut |done, failed| add_script(element, &done, &failed));
     JsFuture::from(loaded).await.map(drop).map_err(|_| {
         FAILURES.set(FAILURES.get() + 1);
         "The code could not be loaded. Is there a connection to the network?"
     })
 }
 
-/// Adds the script of `<kvs-code>` to the page. Calls `done` when it has run.
-fn add_code_script(done: &Function, failed: &Function) {
+/// Adds the script of an element to the page. Calls `done` when it has run.
+fn add_script(LazyElement(name): LazyElement, done: &Function, failed: &Function) {
     let add = || {
         let document = web_sys::window()?.document()?;
         let script: HtmlScriptElement = document.create_element("script").ok()?.dyn_into().ok()?;
@@ -80,7 +93,7 @@ fn add_code_script(done: &Function, failed: &Function) {
             0 => String::new(),
             failures => format!("?{failures}"),
         };
-        script.set_src(&address_of(&format!("code.js{attempt}")));
+        script.set_src(&address_of(&format!("{name}.js{attempt}")));
         script.set_type("module");
         script.set_onload(Some(done));
         script.set_onerror(Some(failed));

@@ -32,7 +32,7 @@ impl InputDevice {
 /// If a control vanishes, the nearest of these around it gets the focus.
 const PANELS: &str = "section, article, main, dialog, [role=group], [popover]";
 /// Dialogs, menus and other parts that open over the page. When one closes, the focus returns to where it was.
-const OVERLAYS: &str = "dialog, [popover], .popover, .drawer";
+const OVERLAYS: &str = "dialog, [popover], .popover, .drawer, .bench-drawer";
 
 /// The focused element, and the elements that may take the focus after it, best first.
 type FocusTrail = Rc<RefCell<Vec<Element>>>;

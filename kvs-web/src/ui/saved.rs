@@ -4,7 +4,7 @@ use web_sys::Storage;
 use yew::prelude::*;
 
 /// The browser's local storage; None if it is missing or blocked.
-fn memory() -> Option<Storage> {
+pub(super) fn memory() -> Option<Storage> {
     web_sys::window()?.local_storage().ok()?
 }
 
@@ -17,18 +17,6 @@ pub fn recall(name: &str) -> Option<bool> {
 pub fn remember(name: &str, is_on: bool) {
     if let Some(memory) = memory() {
         let _refused = memory.set_item(&format!("kvs-zoo/setting/{name}"), if is_on { "1" } else { "0" });
-    }
-}
-
-/// Loads the text that the reader has typed into a listing.
-pub fn recall_code(name: &str) -> Option<String> {
-    memory()?.get_item(&format!("kvs-zoo/listing/{name}")).ok()?
-}
-
-/// Saves the text of a listing. Does nothing if local storage is blocked or full.
-pub fn remember_code(name: &str, text: &str) {
-    if let Some(memory) = memory() {
-        let _refused = memory.set_item(&format!("kvs-zoo/listing/{name}"), text);
     }
 }
 

@@ -2,7 +2,7 @@
 //!
 //! `compare?scenario=partition&seed=3&store=replicated&replicas=5&store=raft&at=4.2s`.
 //!
-//! Options belong to the `store` before them, and so does `code`, a reader's text of its listing.
+//! Options belong to the `store` before them.
 
 use std::fmt::Write;
 
@@ -112,9 +112,6 @@ impl ComparisonLink {
             for (option, value) in store.changes_since(&store.with_page_options()) {
                 add(option.name, &value.to_string());
             }
-            if let Some(code) = share::encode_source(store) {
-                add("code", &code);
-            }
         }
         text
     }
@@ -136,7 +133,6 @@ impl ComparisonLink {
             match name {
                 "store" => of_stores.push(DistinctOptions::default()),
                 "scenario" | "seed" | "at" => of_link.take(name, &value)?,
-                "code" => of_link.take(&format!("code of store {}", of_stores.len()), &value)?,
                 option => of_stores.last_mut().ok_or_else(bad)?.take(option, &value)?,
             }
             match name {
@@ -149,10 +145,6 @@ impl ComparisonLink {
                 "store" => {
                     let info = catalog::find(&value).ok_or_else(|| ComparisonError::UnknownStore(short(&value)))?;
                     link.stores.push(info.page_architecture());
-                }
-                "code" => {
-                    let store = link.stores.last_mut().filter(|store| share::takes_code(store)).ok_or_else(bad)?;
-                    store.protocol.set_source(&share::decode_source(&value).map_err(|_| bad())?);
                 }
                 option => link.stores.last_mut().ok_or_else(bad)?.set(option, &value)?,
             }

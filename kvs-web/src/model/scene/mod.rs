@@ -2,7 +2,6 @@
 //!
 //! A [`Script`] has the author's runs. A [`Scene`] is the reader's place in it, and moves the player.
 
-mod draft;
 mod goals;
 mod miss;
 mod sheet;
@@ -11,7 +10,6 @@ mod trial;
 
 use std::rc::Rc;
 
-pub use draft::{Draft, Version, program};
 pub use goals::Referee;
 use kvs_core::process::NodeId;
 use kvs_core::time::{Span, Time};
@@ -25,12 +23,11 @@ pub use kvs_draw::scene::{Question, Script};
 use kvs_draw::stage::Direction;
 use kvs_sim::puzzle::{Attempt, Turn};
 use kvs_sim::schedule::{Control, Dial, Statement};
-use kvs_sim::{Input, Links, Recording};
+use kvs_sim::{Input, Links, Recording, moves};
 pub use sheet::Sheet;
 pub use texts::{Foot, Head, feet, heads};
-pub use trial::{Outcome, RUNS, Trial, TrialStep};
+pub use trial::{Outcome, Trial, TrialStep};
 
-use crate::model::share::Answer;
 use crate::model::work::Report;
 
 /// With reduced motion, a jump waits this long for something to happen.
@@ -69,7 +66,7 @@ pub enum SceneStep {
     Next,
     /// Goes back to the first part.
     Back,
-    /// Restarts the part. A task keeps the reader's settings, and a listing keeps the typed code.
+    /// Restarts the part. A task keeps the reader's settings, and a listing keeps its switches.
     Again,
     /// Plays the author's solution of the task.
     ShowMe,
@@ -113,10 +110,10 @@ pub struct Scene {
     referee: Referee,
     /// Whether the goals have to be judged anew, because a setting has repeated the run.
     is_repeated: bool,
-    /// The reader's work on the listing, if the scene has one.
+    /// The switches and the search, if the scene has a listing without a hole.
     trial: Option<Trial>,
-    /// The answer that a link has brought, until the scene begins.
-    linked: Option<Answer>,
+    /// The moves with which the reader has last won the puzzle.
+    attack: Vec<moves::Move>,
     /// The game that is shown in place of the stage, with its index.
     game: Option<(usize, Game)>,
     /// The puzzle that is shown in place of the stage. The player then stays at the end of the author's run.
@@ -141,17 +138,11 @@ impl Scene {
             referee: Referee::default(),
             is_repeated: false,
             trial: Trial::new(&script),
-            linked: None,
+            attack: Vec::new(),
             puzzle,
             game: script.games.first().cloned().map(|game| (0, game)),
             script,
         }
-    }
-
-    /// Returns a scene that begins with the search of this answer.
-    #[must_use]
-    pub fn with_answer(self, linked: Option<Answer>) -> Self {
-        Self { linked, ..self }
     }
 
     // ---- queries
@@ -177,9 +168,14 @@ impl Scene {
         !matches!(self.phase, Phase::Turn | Phase::End) || self.sheet().is_some()
     }
 
-    /// The reader's work on the listing, if the scene has one.
+    /// The switches and the search, if the scene has a listing without a hole.
     pub fn trial(&self) -> Option<&Trial> {
         self.trial.as_ref()
+    }
+
+    /// The moves with which the reader has last won the puzzle, after those of the set-up.
+    pub fn attack(&self) -> &[moves::Move] {
+        &self.attack
     }
 
     /// Returns the game that is shown in place of the stage, and whether it is the last one.
@@ -318,12 +314,8 @@ impl Scene {
         if std::mem::replace(&mut self.has_begun, true) {
             return Ok(Changes::default());
         }
-        let ((recording, end), linked) = (self.script.first_run(), self.linked.take());
-        let changes = if self.puzzle.is_some() { show(recording, end, player)? } else { self.restart(0, 1, player)? };
-        let (Some(trial), Some(answer)) = (&mut self.trial, linked) else { return Ok(changes) };
-        trial.resume(&answer)?;
-        let store = trial.store().clone();
-        Ok(changes.and(self.repeat_with(store, player)?))
+        let (recording, end) = self.script.first_run();
+        if self.puzzle.is_some() { show(recording, end, player) } else { self.restart(0, 1, player) }
     }
 
     /// Carries out an action in the frame. Does nothing if it is not offered now.
@@ -387,14 +379,14 @@ impl Scene {
             (SceneStep::Turn(turn), Some(Sheet::Moves(attempt))) => {
                 let by = match turn {
                     Turn::ShowMe => Some(Success::Author),
-                    Turn::Move(_) | Turn::Exchange(_) => Some(Success::Reader),
+                    Turn::Move(_) | Turn::Exchange(_) | Turn::Restore(_) => Some(Success::Reader),
                     _ => success,
                 };
                 attempt.take(turn);
                 if attempt.is_won() {
                     self.success = by;
-                    if let (Some(trial), Some(Success::Reader)) = (&mut self.trial, by) {
-                        trial.attack = attempt.play().moves().skip(attempt.set_up()).cloned().collect();
+                    if by == Some(Success::Reader) {
+                        self.attack = attempt.play().moves().skip(attempt.set_up()).cloned().collect();
                     }
                 }
             }

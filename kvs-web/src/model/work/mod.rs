@@ -2,7 +2,6 @@
 //!
 //! Runs are sent in the format of links.
 
-pub mod attacks;
 pub mod check;
 pub mod explain;
 pub mod load;
@@ -10,16 +9,16 @@ pub mod search;
 pub mod survey;
 pub mod team;
 
-pub use attacks::{Attacker, Attacks};
 pub use check::{Beginning, Check, Checked, Checker, GuaranteeResult, Verdicts};
 pub use explain::Explain;
 use kvs_sim::search::{Batch, Driver, SeedResult};
 pub use load::LoadCurve;
-pub use search::{FoundRun, FoundStep, Search};
+pub use search::{FoundRun, FoundStep, RUNS, Search};
 use serde::{Deserialize, Serialize};
 pub use survey::Measured;
 
 use crate::model::anomaly::Explained;
+use crate::model::workbench::{Reply, Task};
 
 /// A job for the worker.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -28,8 +27,8 @@ pub enum Job {
     Simulate(Search, Batch),
     /// Give the verdict on the runs of a search.
     Conclude(Search, Box<Driver>),
-    /// Test the code of a listing.
-    Attacks(Attacks),
+    /// Check, test or draw a reader's code.
+    Workbench(Task),
     /// Judge the guarantees of a run up to a moment. The worker keeps its state, because another check of the same run
     /// may follow.
     Check(Check),
@@ -45,7 +44,11 @@ impl Job {
         match self {
             Self::Simulate(order, batch) => report(order.simulate(&batch)),
             Self::Conclude(order, driver) => order.conclude(*driver, report),
-            Self::Attacks(order) => order.execute(report),
+            Self::Workbench(task) => {
+                if let Err(why) = task.execute(&mut |reply| report(Report::Workbench(reply))) {
+                    report(Report::Refused(why));
+                }
+            }
             Self::Load(stores) => load::load_curves(&stores, report),
             Self::Check(order) => report(Checker::check(checker, &order)),
             Self::Explain(order) => report(order.execute()),
@@ -69,10 +72,8 @@ pub enum Report {
     },
     /// The smallest run found.
     Found(FoundRun),
-    /// A known attack has failed.
-    Repelled(Attacker),
-    /// A known attack has broken the store.
-    Beaten(Attacker, FoundRun),
+    /// News about a reader's code.
+    Workbench(Reply),
     /// No violation found. The number of runs that have passed, and what they have tested.
     Nothing(u32, String),
     /// The results of some runs of a search.

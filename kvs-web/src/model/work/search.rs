@@ -18,7 +18,12 @@ use super::Report;
 use crate::model::code::place_of;
 use crate::model::share;
 use crate::model::share::ShareError;
+use crate::model::workbench::{Reply, Submission, Tester};
 use kvs_draw::player::violations;
+use kvs_draw::scene::Script;
+
+/// How many random runs the search of a scene tries.
+pub const RUNS: u32 = 1_000;
 
 /// A job: which architecture to search, and how long.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -35,9 +40,24 @@ pub struct Search {
     pub watches_inside: bool,
     /// In a scene: the requests of its people. A failure is told with these if it can be.
     pub story: Vec<(NodeId, KVSOperation)>,
+    /// A reader's code, which the servers run in place of the compiled store.
+    pub code: Option<Submission>,
 }
 
 impl Search {
+    /// Returns the search of a scene's listing.
+    pub fn of_scene(script: &Script, store: &Architecture, code: Option<Submission>) -> Self {
+        Self {
+            run: share::encode(&Recording::new(store.clone(), 1), Time::ZERO),
+            seed: u32::try_from(script.first_run().0.seed).unwrap_or(u32::MAX),
+            runs: RUNS,
+            goal: None,
+            watches_inside: true,
+            story: script.requests.clone(),
+            code,
+        }
+    }
+
     /// Executes the whole job. Calls `report` with the progress and the result.
     pub fn execute(&self, report: &mut impl FnMut(Report)) {
         self.report_on(report, search::Search::run);
@@ -53,10 +73,23 @@ impl Search {
         self.report_on(report, |search, may_go_on| search.conclude(driver, may_go_on));
     }
 
-    pub(super) fn prepare(&self) -> Result<search::Search, String> {
+    fn prepare(&self) -> Result<search::Search, String> {
+        let mut search = self.without_code()?;
+        if let Some(code) = &self.code {
+            Tester::of_valid(code)?.install(&mut search);
+        }
+        Ok(search)
+    }
+
+    /// Returns the search as far as the main thread may know it.
+    pub(super) fn without_code(&self) -> Result<search::Search, String> {
         let (recording, _) = share::decode(&self.run).map_err(|error| error.to_string())?;
         let mut search = search::Search::new(recording.architecture, self.goal.into(), &[]);
         search.hunt.watches_inside = self.watches_inside;
+        if self.code.is_some() {
+            // The workbench shows the cause of a stall, too.
+            search.runs_after_stall = 0;
+        }
         Ok(search::Search { first_seed: self.seed.into(), runs: self.runs, ..search })
     }
 
@@ -72,26 +105,33 @@ impl Search {
         let verdict = work(&search, &mut |progress| {
             report(match progress {
                 Progress::Searching(runs) => Report::Searching(runs),
-                Progress::Shrinking(_, found, _) if is_error_in_code(found) => return false,
                 Progress::Shrinking(.., shrinking) => {
                     Report::Shrinking { tried: shrinking.tried, inputs: shrinking.inputs }
                 }
             });
             true
         });
-        report(match verdict {
+        let result = match verdict {
             // A run whose check has run out of budget has not passed.
             Verdict::Passed(summary) => Report::Nothing(summary.runs - summary.undecided, tested(&summary)),
             Verdict::Failed { counterexample, runs, nondeterminism: Some(why), .. } => Report::Refused(format!(
                 "run {runs} fails: {}. It can't be shown, because {why}",
                 counterexample.describe()
             )),
+            Verdict::Failed { counterexample, .. } if let Some(code) = &self.code => match Tester::of_valid(code) {
+                Ok(tester) => {
+                    let verdict = tester.explain(*counterexample, &mut |reply| report(Report::Workbench(reply)));
+                    Report::Workbench(Reply::Tested(verdict))
+                }
+                Err(why) => Report::Refused(why),
+            },
             Verdict::Failed { counterexample, runs, .. } => {
                 let varied = search.hunt.varied_in(&counterexample);
                 Report::Found(FoundRun { varied, ..retell(&counterexample, &self.story, runs) })
             }
             Verdict::Invalid(why) => Report::Refused(why),
-        });
+        };
+        report(result);
     }
 }
 
@@ -174,7 +214,7 @@ impl From<Step> for FoundStep {
 const WATCHED: Span = Span::from_ms(150);
 
 impl FoundRun {
-    pub(super) fn new(counterexample: &Counterexample, attack: Option<&(Play, Counterexample)>, runs: u32) -> Self {
+    fn new(counterexample: &Counterexample, attack: Option<&(Play, Counterexample)>, runs: u32) -> Self {
         let Counterexample { violation, recording, at, .. } = counterexample;
         let Story { steps, culprit, .. } = Story::new(counterexample);
         Self {
@@ -204,19 +244,9 @@ impl FoundRun {
     }
 }
 
-/// Whether typed code has an error. The reader then gets only its line, and not the run.
-pub(super) fn is_error_in_code(found: &Counterexample) -> bool {
-    found.violation.name() == kvs_interpreter::ERROR
-}
-
 /// Tells a shrunk run with the requests of a story.
-pub(super) fn retell(shrunk: &Counterexample, story: &[(NodeId, KVSOperation)], runs: u32) -> FoundRun {
-    if is_error_in_code(shrunk) {
-        return FoundRun::new(shrunk, None, runs);
-    }
+fn retell(shrunk: &Counterexample, story: &[(NodeId, KVSOperation)], runs: u32) -> FoundRun {
     let best = &with_plain_data(shrunk);
-    // After a panic, the run must not go on to a harm: the reader needs its line.
-    let story = if best.violation.name() == kvs_interpreter::PANIC { &[] } else { story };
     let attack = reduce(best).map(|attack| in_story(attack, story));
     FoundRun::new(best, attack.as_ref(), runs)
 }

@@ -6,6 +6,8 @@ use super::{Job, Search};
 
 /// The number of runs of a job. With fewer, workers would mostly wait for the page.
 const BATCH_SIZE: u32 = 20;
+/// The same for a reader's code, which is slower.
+const INTERPRETED_BATCH_SIZE: u32 = 1;
 
 /// Hands out the jobs of a search.
 pub struct Dispatcher {
@@ -17,7 +19,7 @@ pub struct Dispatcher {
 impl Dispatcher {
     /// Begins a search. The error says why it makes no sense.
     pub fn new(order: Search) -> Result<Self, String> {
-        Ok(Self { driver: Some(order.prepare()?.start()?), order })
+        Ok(Self { driver: Some(order.without_code()?.start()?), order })
     }
 
     /// Takes the results of a worker's last job, none at first, and returns its next one. None if it has no more.
@@ -27,7 +29,8 @@ impl Dispatcher {
         if driver.is_over() {
             return Some(Job::Conclude(self.order.clone(), Box::new(self.driver.take()?)));
         }
-        Some(Job::Simulate(self.order.clone(), driver.next_batch(BATCH_SIZE)?))
+        let size = if self.order.code.is_some() { INTERPRETED_BATCH_SIZE } else { BATCH_SIZE };
+        Some(Job::Simulate(self.order.clone(), driver.next_batch(size)?))
     }
 
     /// Returns the number of runs that have passed. None once all runs have ended.

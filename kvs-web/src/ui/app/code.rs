@@ -5,8 +5,9 @@ use yew::prelude::*;
 use super::turns::PanelGroup;
 use super::{App, Drawer, Msg};
 use crate::model::code;
+use crate::ui::fetch::CODE;
 use crate::ui::panels::transport::clock;
-use crate::ui::panels::with_texts::WithCode;
+use crate::ui::panels::with_texts::WithElement;
 use kvs_draw::Selection;
 
 impl App {
@@ -42,7 +43,9 @@ impl App {
             <section class={classes!("frame", "code", follows.then_some("follows"))} aria-label="Code" tabindex="-1"
                 data-testid="code">
                 if is_on_page { <button class="quiet close" aria-label="Close: Code" {onclick}>{ "✕" }</button> }
-                <WithCode><kvs-code {place} {says} {rules} playing={is_playing.then_some("")} /></WithCode>
+                <WithElement element={CODE}>
+                    <kvs-code {place} {says} {rules} playing={is_playing.then_some("")} />
+                </WithElement>
             </section>
         })
     }

@@ -3,6 +3,7 @@
 use kvs_core::zoo::Kind;
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
+use kvs_sim::puzzle::Turn;
 use kvs_sim::schedule::{Button, Control, Setting, Statement};
 use yew::prelude::*;
 
@@ -14,6 +15,7 @@ use crate::model::guide::{GuideStep, GuidedPlayer};
 use crate::model::scene::{Phase, Scene, SceneStep, Success, Trial, clock_reading};
 use crate::ui::panels::emphasis::with_people;
 use crate::ui::panels::scene_texts::{Reserved, foot, head};
+use crate::ui::panels::workbench::WorkbenchView;
 use crate::ui::panels::{listing, notice, order, puzzle, trial, value_of};
 
 impl App {
@@ -41,51 +43,62 @@ impl App {
             _ if scene.waits_for_action(player) => "Time stands still until you act.",
             _ => "",
         };
+        let body = html! {
+            if let Some((game, is_last)) = scene.game() {
+                { order::frame(game, is_last, &clients, &on_step) }
+            } else if let Some(sheet) = scene.sheet() {
+                <div class="scene-box scene-board">{ puzzle::frame(
+                    sheet, None, scene.success(), settings(scene, player, false, &on_step), &clients,
+                    &on_step.reform(SceneStep::Turn),
+                ) }</div>
+            } else if script.front.listing.is_some() {
+                <div class="scene-box">
+                    <header>
+                        <div class="scene-texts"><div>{ head(scene.head(), &clients) }</div></div>
+                        <div class="scene-verbs">
+                            <button data-testid="scene-again" onclick={on_step.reform(|_| SceneStep::Again)}>
+                                { "Again" }
+                            </button>
+                            { pause(ctx, run, scene) }
+                        </div>
+                    </header>
+                    { self.stage(ctx) }
+                </div>
+            } else { <div class="scene-box">
+                <header>
+                    <div class="scene-texts">
+                        <div aria-live="polite" data-testid="scene-head">{ head(scene.head(), &clients) }</div>
+                        { reserved(true) }
+                    </div>
+                    { verbs(ctx, run, scene, &on_step) }
+                </header>
+                { self.stage(ctx) }
+                <p class="scene-time" role="status" data-testid="scene-time">{ time }</p>
+                { controls(scene, player, &clients, &on_step) }
+                <div class="scene-texts">
+                    <div class="scene-foot" aria-live="polite" tabindex="-1" data-testid="scene-foot">
+                        { foot(scene.foot(), &clients, Some(&on_step.reform(SceneStep::Answer))) }
+                    </div>
+                    { reserved(false) }
+                </div>
+                if run.figure.is_some() { { self.figure_frame(ctx) } }
+            </div> }
+        };
         html! {
             <section class="scene" aria-label={script.front.title.clone().unwrap_or_else(|| "Scene".into())}
                 data-testid="scene" data-phase={phase} data-success={success}
                 data-captioned={scene.fits_caption().then_some("")}
                 data-stroke={scene.awaits_stroke(player).then_some("")}>
                 { notice::notice(self.notice.as_ref(), ctx.link().callback(|()| Msg::Notice(None))) }
-                if let Some((game, is_last)) = scene.game() {
-                    { order::frame(game, is_last, &clients, &on_step) }
-                } else if let Some(sheet) = scene.sheet() {
-                    <div class="scene-box scene-board">{ puzzle::frame(
-                        sheet, None, scene.success(), settings(scene, player, false, &on_step), &clients,
-                        &on_step.reform(SceneStep::Turn),
-                    ) }</div>
-                } else if scene.trial().is_some() {
-                    <div class="scene-box">
-                        <header>
-                            <div class="scene-texts"><div>{ head(scene.head(), &clients) }</div></div>
-                            <div class="scene-verbs">
-                                <button data-testid="scene-again" onclick={on_step.reform(|_| SceneStep::Again)}>
-                                    { "Again" }
-                                </button>
-                                { pause(ctx, run, scene) }
-                            </div>
-                        </header>
-                        { self.stage(ctx) }
-                    </div>
-                } else { <div class="scene-box">
-                    <header>
-                        <div class="scene-texts">
-                            <div aria-live="polite" data-testid="scene-head">{ head(scene.head(), &clients) }</div>
-                            { reserved(true) }
-                        </div>
-                        { verbs(ctx, run, scene, &on_step) }
-                    </header>
-                    { self.stage(ctx) }
-                    <p class="scene-time" role="status" data-testid="scene-time">{ time }</p>
-                    { controls(scene, player, &clients, &on_step) }
-                    <div class="scene-texts">
-                        <div class="scene-foot" aria-live="polite" tabindex="-1" data-testid="scene-foot">
-                            { foot(scene.foot(), &clients, Some(&on_step.reform(SceneStep::Answer))) }
-                        </div>
-                        { reserved(false) }
-                    </div>
-                    if run.figure.is_some() { { self.figure_frame(ctx) } }
-                </div> }
+                if script.front.hole().is_some() {
+                    <WorkbenchView script={script.clone()} clients={clients.clone()} attack={scene.attack().to_vec()}
+                        is_finished={scene.is_finished()} on_reveal={ctx.link().callback(|()| Msg::Redraw)}
+                        on_restore={on_step.reform(|moves| SceneStep::Turn(Turn::Restore(moves)))}>
+                        { body }
+                    </WorkbenchView>
+                } else {
+                    { body }
+                }
                 { scene.trial().map(|trial| code_and_search(ctx, run, (scene, trial), &clients)) }
                 { self.code(ctx) }
                 { self.scene_links(ctx, scene, &on_step) }
@@ -140,10 +153,9 @@ fn code_and_search(
         Some(sheet) => sheet.missing_rule(),
         None => latest(run).and_then(|latest| place_of(latest.line)),
     };
-    let page = ctx.props().embedded().map(|embedded| embedded.page.clone());
     html! {
         <div class="scene-box scene-search">
-            { listing::listing(scene.script(), trial, place.as_deref(), page, &on_step) }
+            { listing::listing(scene.script(), trial, place.as_deref(), &on_step) }
             { trial::trial(trial, clients, &on_step) }
             if let Some(job) = trial.job().cloned() { <trial::Searcher {job} {on_report} /> }
         </div>

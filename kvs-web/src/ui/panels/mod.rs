@@ -39,6 +39,7 @@ pub mod transport;
 pub mod trial;
 pub mod verdict;
 pub mod with_texts;
+pub mod workbench;
 
 use wasm_bindgen::JsCast;
 use web_sys::{Event, HtmlInputElement, HtmlSelectElement, HtmlTextAreaElement, KeyboardEvent};

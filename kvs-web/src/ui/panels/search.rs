@@ -66,7 +66,8 @@ pub fn SearchPanel(props: &SearchProps) -> Html {
             let earlier = last.take().filter(|(asked, _)| *asked == question);
             let seed = earlier.map_or(1, |(_, seed): (_, u32)| seed.wrapping_add(RUNS_MAX));
             last.replace(Some((question, seed)));
-            let order = Search { run, seed, runs: RUNS_MAX, goal, watches_inside: inside, story: Vec::new() };
+            let order =
+                Search { run, seed, runs: RUNS_MAX, goal, watches_inside: inside, story: Vec::new(), code: None };
             let on_report = {
                 let stage = stage.clone();
                 move |report| {

@@ -32,14 +32,8 @@ pub fn SharePanel(props: &SharePanelProps) -> Html {
     let (chosen, _, has_stage, has_figure) = *choice;
     let figure = has_figure.then(|| props.store.guided(GuidedPlayer::shown_figure));
     let (fragment, schedule) = props.store.guided(|run| (run.link(), run.schedule(figure).to_string()));
-    let has_code = props.store.read(|player| player.architecture().protocol.source().is_some());
     let link = format!("{}#{fragment}", address());
-    // A schedule has no room for a reader's code.
-    let (element, frame) = if has_code {
-        (snippet::run(&fragment), snippet::frame(&address(), &fragment))
-    } else {
-        (snippet::scene(&schedule), snippet::frame(&address(), &share::encode_schedule(&schedule)))
-    };
+    let (element, frame) = (snippet::scene(&schedule), snippet::frame(&address(), &share::encode_schedule(&schedule)));
     let copy = |text: String, what: &'static str| copy_text.reform(move |_: MouseEvent| (text.clone(), what));
     let choose = move |event: Event| {
         choice.set(PICTURES.into_iter().find(|(name, ..)| *name == value_of(&event)).unwrap_or(PICTURES[0]));

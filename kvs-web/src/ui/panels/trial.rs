@@ -1,23 +1,17 @@
 //! The search of a listing: its button, its progress, its result, and the failure that it has found.
 
-use std::cell::OnceCell;
 use std::cmp::Ordering;
 use std::rc::Rc;
 
 use web_sys::Element;
-use yew::platform::spawn_local;
 use yew::prelude::*;
 
 use super::emphasis::with_people;
 use super::puzzle;
-use crate::model::scene::{Outcome, RUNS, Trial, TrialStep};
+use crate::model::scene::{Outcome, Trial, TrialStep};
 use crate::model::sentence;
-use crate::model::work::{Attacker, Attacks, Job, Report};
-use crate::ui::fetch;
-use crate::ui::worker::Worker;
-
-/// Most mistakes show within this many runs. A whole search of typed code can take a minute, so readers may read on.
-const RUNS_SO_FAR: u32 = 50;
+use crate::model::work::{RUNS, Report, Search};
+use crate::ui::worker::Team;
 
 /// Renders the button that begins a search, and what that has found.
 pub fn trial(trial: &Trial, clients: &[String], on_step: &Callback<TrialStep>) -> Html {
@@ -44,48 +38,21 @@ pub fn trial(trial: &Trial, clients: &[String], on_step: &Callback<TrialStep>) -
 }
 
 fn words(trial: &Trial) -> Html {
-    let repelled = match trial.repelled().first() {
-        Some(Attacker::Reader) => "Your attack fails now. ",
-        Some(Attacker::Scene) => "The scene's attack fails now. ",
-        _ => "",
-    };
-    // With a rule off, an idea can fail for another reason than its own.
-    let remark = |has_passed: bool| match trial.idea() {
-        Some(idea) if idea.answer.is_right == has_passed && trial.store().rules_off().is_empty() => &*idea.answer.why,
-        _ => "",
-    };
-    let failed = |words: &str| {
-        let words = if repelled.is_empty() { sentence(words) } else { format!("But {words}.") };
-        html! { <><b class="trouble">{ words }{ " " }</b>{ remark(false) }</> }
-    };
     let result = match trial.outcome() {
         None if trial.failure().is_some() => "The search found the run below before your last change.".into(),
         None => "The search tries this code in random runs, with crashes and lost messages.".into(),
         Some(Outcome::Searching(runs)) => {
-            let so_far =
-                if *runs < RUNS_SO_FAR { String::new() } else { format!("No failure so far. {} ", remark(true)) };
-            html! { <>{ so_far }{ "Searching…" }<span aria-hidden="true">{ format!(" {runs} runs") }</span></> }
+            html! { <>{ "Searching…" }<span aria-hidden="true">{ format!(" {runs} runs") }</span></> }
         }
         Some(Outcome::Shrinking(_)) => "A run fails. Making it smaller…".into(),
-        Some(Outcome::Found(run)) => failed(&format!("run {run} fails")),
-        Some(Outcome::Beaten(Attacker::Reader)) => failed("your attack breaks this code"),
-        Some(Outcome::Beaten(Attacker::Scene)) => failed("the scene's attack breaks this code"),
-        Some(Outcome::Beaten(Attacker::Other(title))) => failed(&format!("the attack “{title}” breaks this code")),
-        Some(Outcome::Nothing(runs, tested)) => {
-            let attacks = match trial.repelled().len() {
-                0 => String::new(),
-                1 => "1 known attack, and ".into(),
-                count => format!("{count} known attacks, and "),
-            };
-            html! { <>
-                <b class="fine" data-testid="passed">{ format!("✓ No failure in {runs} random runs. ") }</b>
-                { remark(true) }<small>{ format!("Tested: {attacks}{tested} That is no proof.") }</small>
-            </> }
-        }
-        Some(Outcome::Mistake) => return html! { <p class="trouble">{ "The code has an error: see above." }</p> },
+        Some(Outcome::Found(run)) => html! { <b class="trouble">{ format!("Run {run} fails.") }</b> },
+        Some(Outcome::Nothing(runs, tested)) => html! { <>
+            <b class="fine" data-testid="passed">{ format!("✓ No failure in {runs} random runs. ") }</b>
+            <small>{ format!("Tested: {tested} That is no proof.") }</small>
+        </> },
         Some(Outcome::Refused(why)) => html! { <span class="trouble">{ sentence(why) }</span> },
     };
-    html! { <p><b class="fine">{ repelled }</b>{ result }</p> }
+    html! { <p>{ result }</p> }
 }
 
 /// Renders what is wrong. A stall has further lines, which say what the servers do meanwhile.
@@ -109,8 +76,7 @@ fn RevealFailure() -> Html {
             && let Some(height) = web_sys::window().and_then(|window| window.inner_height().ok()?.as_f64())
         {
             let bounds = listing.get_bounding_client_rect();
-            // A link leads to a page with nothing but this scene.
-            if (bounds.top() < height && bounds.bottom() > 0.0) || around(".scene-page").is_some() {
+            if bounds.top() < height && bounds.bottom() > 0.0 {
                 trial.scroll_into_view();
             }
         }
@@ -124,7 +90,7 @@ fn grid_of_runs(outcome: &Outcome) -> Html {
     let (passed, has_failed) = match outcome {
         Outcome::Searching(runs) | Outcome::Nothing(runs, _) => (*runs, false),
         Outcome::Shrinking(run) | Outcome::Found(run) => (run - 1, true),
-        Outcome::Beaten(_) | Outcome::Mistake | Outcome::Refused(_) => return Html::default(),
+        Outcome::Refused(_) => return Html::default(),
     };
     let cell = |index: u32| match index.cmp(&(passed / RUNS_IN_CELL)) {
         Ordering::Less => html! { <i class="passed" /> },
@@ -137,7 +103,7 @@ fn grid_of_runs(outcome: &Outcome) -> Html {
 #[derive(Properties)]
 pub struct SearcherProps {
     /// The search that should run now.
-    pub job: Rc<Attacks>,
+    pub job: Rc<Search>,
     pub on_report: Callback<Report>,
 }
 
@@ -148,24 +114,15 @@ impl PartialEq for SearcherProps {
     }
 }
 
-/// Runs a search in a worker, until it gets another job, even an equal one. It shows nothing.
+/// Runs a search in workers, until it gets another job, even an equal one. It shows nothing.
 #[component]
 pub fn Searcher(props: &SearcherProps) -> Html {
-    let (mut job, on_report) = (Attacks::clone(&props.job), props.on_report.clone());
+    let (job, on_report) = (props.job.clone(), props.on_report.clone());
     use_effect(move || {
-        let worker = Rc::new(OnceCell::new());
-        let wanted = Rc::downgrade(&worker);
-        spawn_local(async move {
-            if job.scene.is_some() {
-                job.others = fetch::attacks().await;
-            }
-            let Some(worker) = wanted.upgrade() else { return };
-            let report = on_report.clone();
-            if let Err(why) = worker.get_or_init(|| Worker::start(Job::Attacks(job), move |said| report.emit(said))) {
-                on_report.emit(Report::Refused(why.clone()));
-            }
-        });
-        move || drop(worker)
+        let report = on_report.clone();
+        let team =
+            Team::search(&job, move |said| report.emit(said)).map_err(|why| on_report.emit(Report::Refused(why)));
+        move || drop(team)
     });
     Html::default()
 }

@@ -1,11 +1,8 @@
-use std::future::Future;
-use std::pin::Pin;
-
 use yew::platform::spawn_local;
 use yew::prelude::*;
 
 use crate::model::texts;
-use crate::ui::fetch;
+use crate::ui::fetch::{self, LazyElement};
 
 #[derive(Properties, PartialEq)]
 pub struct WithTextsProps {
@@ -17,47 +14,37 @@ pub struct WithTextsProps {
 #[component]
 pub fn WithTexts(props: &WithTextsProps) -> Html {
     html! {
-        <Loaded is_waiting={!texts::are_here()} words="Loading the texts …" load={load_texts as TextsState}>
+        <Loaded is_waiting={!texts::are_here()} words="Loading the texts …">
             { props.children.clone() }
         </Loaded>
     }
 }
 
-/// Shows its content once the element `<kvs-code>` is defined.
+#[derive(Properties, PartialEq)]
+pub struct WithElementProps {
+    pub element: LazyElement,
+    pub children: Html,
+}
+
+/// Shows its content once a custom element is defined.
 #[component]
-pub fn WithCode(props: &WithTextsProps) -> Html {
+pub fn WithElement(props: &WithElementProps) -> Html {
     html! {
-        <Loaded is_waiting={!fetch::has_code()} words="Loading the code …" load={load_code as TextsState}>
+        <Loaded is_waiting={!fetch::is_defined(props.element)} words="Loading the code …" element={props.element}>
             { props.children.clone() }
         </Loaded>
     }
 }
 
-type Loading = Pin<Box<dyn Future<Output = Result<(), &'static str>>>>;
-type TextsState = fn() -> Loading;
-
-fn load_texts() -> Loading {
-    Box::pin(fetch::texts())
-}
-
-fn load_code() -> Loading {
-    Box::pin(fetch::code())
-}
-
-#[derive(Properties)]
+#[derive(Properties, PartialEq)]
 struct LoadedProps {
     is_waiting: bool,
     /// Says what is being loaded.
     words: &'static str,
-    load: TextsState,
+    /// None for the texts.
+    #[prop_or_default]
+    element: Option<LazyElement>,
     children: Html,
-}
-
-impl PartialEq for LoadedProps {
-    fn eq(&self, other: &Self) -> bool {
-        // Leaves out `load`, which never changes while the component exists.
-        (self.is_waiting, self.words, &self.children) == (other.is_waiting, other.words, &other.children)
-    }
 }
 
 #[component]
@@ -66,11 +53,15 @@ fn Loaded(props: &LoadedProps) -> Html {
     let trouble = use_state(|| None::<&'static str>);
     let is_ready = use_state(|| false);
     {
-        let (trouble, is_ready, load) = (trouble.clone(), is_ready.clone(), props.load);
+        let (trouble, is_ready, element) = (trouble.clone(), is_ready.clone(), props.element);
         use_effect_with((props.is_waiting, *attempt), move |(is_waiting, _)| {
             if *is_waiting {
                 spawn_local(async move {
-                    match load().await {
+                    let loaded = match element {
+                        Some(element) => fetch::define(element).await,
+                        None => fetch::texts().await,
+                    };
+                    match loaded {
                         Ok(()) => is_ready.set(true),
                         Err(why) => trouble.set(Some(why)),
                     }

@@ -17,11 +17,12 @@ pub struct Team {
 }
 
 impl Team {
-    /// Starts a worker for each processor core but one, which the page needs. Passes their joint progress to `report`.
+    /// Starts a worker for each processor core but one, which the page needs, and at least two. Passes their
+    /// joint progress to `report`.
     pub fn search(order: &Search, report: impl Fn(Report) + 'static) -> Result<Self, String> {
         let cores = web_sys::window().map_or(1.0, |window| window.navigator().hardware_concurrency());
-        #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "it is between 1 and 8")]
-        let count = (cores - 1.0).clamp(1.0, WORKERS_MAX) as usize;
+        #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "it is between 2 and 8")]
+        let count = (cores - 1.0).clamp(2.0, WORKERS_MAX) as usize;
         let dispatcher = Rc::new(RefCell::new(Dispatcher::new(order.clone())?));
         let workers = Rc::<RefCell<Vec<Worker>>>::default();
         let (report, told_ms) = (Rc::new(report), Rc::new(Cell::new(0.0)));

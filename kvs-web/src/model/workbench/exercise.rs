@@ -1,0 +1,216 @@
+//! A file with a hole, and a reader's changes to it.
+
+use std::ops::Range;
+
+use diffy::{DiffOptions, Line, Patch};
+use kvs_core::zoo::Architecture;
+use kvs_draw::scene::Script;
+use kvs_interpreter::{Listing, without_switches};
+use kvs_sim::schedule::{Excerpt, Hole, Idea};
+use serde::{Deserialize, Serialize};
+
+/// The line that stands for the hole in the rest of a file. Nobody types it.
+const PLACEHOLDER: &str = "//\0\n";
+/// The most bytes of a scene. It may come from a link, and its code goes into the editor.
+const SCENE_MAX: usize = 20_000;
+
+/// The text in the editor.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Draft {
+    /// The lines before the hole, each with its line break.
+    pub before: String,
+    /// The lines of the hole, without the last line break.
+    pub code: String,
+    /// The lines after the hole.
+    pub after: String,
+}
+
+impl Draft {
+    /// Returns the whole file.
+    pub fn text(&self) -> String {
+        [&self.before, &self.code, "\n", &self.after].concat()
+    }
+
+    /// Returns the numbers of the hole's lines, from 1.
+    pub fn hole(&self) -> Range<u32> {
+        let first = line_breaks(&self.before) + 1;
+        first..first + line_breaks(&self.code) + 1
+    }
+
+    fn without_hole(&self) -> String {
+        [&self.before, PLACEHOLDER, &self.after].concat()
+    }
+
+    fn around(code: String, rest: &str) -> Option<Self> {
+        let (before, after) = rest.split_once(PLACEHOLDER)?;
+        Some(Self { before: before.into(), code, after: after.into() })
+    }
+}
+
+/// A reader's changes, as they are saved and shared. They still fit if a release changes other parts of the file.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Answer {
+    /// The lines of the hole.
+    pub code: String,
+    /// The changes outside of the hole, as a unified diff. Empty if there are none.
+    pub patch: String,
+}
+
+/// The file of a scene's store as plain Rust, with a hole.
+pub struct Exercise {
+    pub(super) listing: &'static Listing,
+    /// The author's instruction and ideas.
+    pub hole: Hole,
+    /// The scene's store with all rules on, because the reader's code takes their place.
+    pub store: Architecture,
+    /// The text with which the reader begins.
+    pub start: Draft,
+    /// The texts that are folded away, each with its label.
+    pub folds: Vec<(String, String)>,
+    /// The index of the idea that is the book's answer.
+    pub solution: usize,
+    indent: &'static str,
+}
+
+impl Exercise {
+    /// Reads the hole of a scene. The error tells the author what is missing.
+    pub fn new(script: &Script) -> Result<Self, String> {
+        if script.text.as_ref().is_some_and(|text| text.len() > SCENE_MAX) {
+            return Err(format!("a scene with a hole may have at most {SCENE_MAX} bytes"));
+        }
+        let hole = script.front.hole().ok_or("this scene has no hole")?.clone();
+        let listing = kvs_interpreter::listing(script.store()).ok_or("the file of this store can't be edited")?;
+        let solution = hole.ideas.iter().position(|idea| idea.answer.is_right).ok_or("a hole needs an `idea right`")?;
+        let Range { start, end } = find(&hole.lines, listing.text)?;
+        let indent = indent_of(&listing.text[start..]);
+        let plain = without_switches(&[&listing.text[..start], indent, "// HOLE\n", &listing.text[end..]].concat());
+        let (before, after) = plain.split_once(&format!("{indent}// HOLE\n")).ok_or("the hole never runs")?;
+        let start = Draft { before: before.into(), code: indented(&hole.code, indent), after: after.into() };
+
+        let (whole, mut folds) = (without_switches(listing.text), Vec::new());
+        for (lines, label) in &hole.folds {
+            folds.push((whole[find(lines, &whole)?].trim().into(), label.clone()));
+        }
+        Ok(Self { listing, hole, store: with_all_rules(script.store()), start, folds, solution, indent })
+    }
+
+    /// Returns the book's file with these lines in its hole.
+    pub fn with_code(&self, lines: &[String]) -> Draft {
+        Draft { code: indented(lines, self.indent), ..self.start.clone() }
+    }
+
+    /// Returns the file with an idea of the author.
+    pub fn with_idea(&self, idea: &Idea) -> Draft {
+        let mut draft = self.with_code(&idea.code);
+        for (old, new) in &idea.changes {
+            let part = if draft.before.contains(old) { &mut draft.before } else { &mut draft.after };
+            *part = part.replacen(old, new, 1);
+        }
+        draft
+    }
+
+    /// Returns the file with a reader's changes. A patch that no longer fits follows the code as a comment.
+    pub fn with_answer(&self, Answer { code, patch }: &Answer) -> Draft {
+        let patched = || diffy::apply(&self.start.without_hole(), &Patch::from_str(patch).ok()?).ok();
+        patched().and_then(|rest| Draft::around(code.clone(), &rest)).unwrap_or_else(|| {
+            let changes = patch.lines().filter(|line| line.starts_with(['+', '-'])).skip(2);
+            let mut comment = vec!["// These changes of yours no longer fit the book's file:".into()];
+            comment.extend(changes.map(|line| format!("// {line}")));
+            Draft { code: format!("{code}\n{}", indented(&comment, self.indent)), ..self.start.clone() }
+        })
+    }
+
+    /// Returns the changes that lead to a draft.
+    pub fn answer(&self, draft: &Draft) -> Answer {
+        let (old, new) = (self.start.without_hole(), draft.without_hole());
+        let patch = if old == new { String::new() } else { diff(&old, &new).to_string() };
+        Answer { code: draft.code.clone(), patch }
+    }
+
+    /// Returns the numbers of the lines that are the reader's: the hole, new lines, and the neighbors of deleted ones.
+    pub fn own_lines(&self, draft: &Draft) -> Vec<Range<u32>> {
+        let (old, new) = (Draft { code: draft.code.clone(), ..self.start.clone() }.text(), draft.text());
+        let mut own = vec![draft.hole()];
+        for hunk in diff(&old, &new).hunks() {
+            let [start, end] = [hunk.new_range().start(), hunk.new_range().end()].map(line_number);
+            let context = u32::from(hunk.lines().iter().any(|line| matches!(line, Line::Insert(_))));
+            own.push(start + context..end - context);
+        }
+        own
+    }
+
+    /// Returns the name and the text of a program that compiles a draft, and searches it.
+    pub fn program(&self, draft: &Draft) -> Option<(String, String)> {
+        let (folder, module) = self.listing.path.strip_suffix(".rs")?.rsplit_once('/')?;
+        let mut program = format!(
+            "// Put this file into {folder}/bin of the repository, and run:\n//\n\
+             //     cargo run -p kvs-book --bin my_{module}\n\n"
+        );
+        for line in draft.text().lines() {
+            if let Some(name) = line.strip_prefix("mod ").and_then(|rest| rest.strip_suffix(';')) {
+                program += &format!("#[path = \"../{module}/{name}.rs\"]\n");
+            }
+            program.extend([line, "\n"]);
+        }
+        program += "\nfn main() -> Result<(), Error> {\n    let servers = server()";
+        for (option, value) in self.store.changes() {
+            program += &format!(".option(\"{}\", \"{value}\")", option.name);
+        }
+        program += ";\n";
+        for claim in self.store.own_claims() {
+            program += &format!("    println!(\"{{}}\", hunt(&servers).check(Guarantee::{:?})?);\n", claim.guarantee);
+        }
+        Some((format!("my_{module}.rs"), program + "    Ok(())\n}\n"))
+    }
+}
+
+pub(super) fn with_all_rules(store: &Architecture) -> Architecture {
+    let mut mended = store.clone();
+    for rule in store.rules_off() {
+        let switched = mended.set(rule.name, "on");
+        debug_assert!(switched.is_ok(), "a rule is a switch");
+    }
+    mended
+}
+
+fn diff<'a>(old: &'a str, new: &'a str) -> Patch<'a, str> {
+    DiffOptions::new().set_context_len(1).create_patch(old, new)
+}
+
+/// Returns the bytes of some lines, in a file that rustfmt has formatted.
+fn find(Excerpt { function, from, until }: &Excerpt, file: &str) -> Result<Range<usize>, String> {
+    let lines: Vec<&str> = file.split_inclusive('\n').collect();
+    let head = format!("fn {function}(");
+    let start = lines.iter().position(|line| line.contains(&head)).ok_or(format!("the file has no `fn {function}`"))?;
+    let last_line = format!("{}}}", indent_of(lines[start]));
+    let mut found =
+        start + 1..(start..lines.len()).find(|&index| lines[index].trim_end() == last_line).unwrap_or(start);
+    let line_with = |beginning: &str, mut among: Range<usize>| {
+        let index = among.find(|&index| lines[index].trim_start().starts_with(beginning));
+        index.ok_or(format!("no line of `{function}` begins with `{beginning}`"))
+    };
+    if let Some(from) = from {
+        found.start = line_with(from, found.clone())?;
+    }
+    if let Some(until) = until {
+        found.end = line_with(until, found.start + 1..found.end)?;
+    }
+    let offset = |index: usize| lines[..index].iter().map(|line| line.len()).sum();
+    Ok(offset(found.start)..offset(found.end.max(found.start)))
+}
+
+fn indented(lines: &[String], indent: &str) -> String {
+    indent.to_owned() + &lines.join(&format!("\n{indent}"))
+}
+
+fn indent_of(line: &str) -> &str {
+    &line[..line.len() - line.trim_start_matches(' ').len()]
+}
+
+fn line_breaks(text: &str) -> u32 {
+    line_number(text.matches('\n').count())
+}
+
+pub(super) fn line_number(count: usize) -> u32 {
+    u32::try_from(count).unwrap_or(u32::MAX)
+}

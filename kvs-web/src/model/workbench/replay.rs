@@ -1,0 +1,260 @@
+//! Turns a counterexample into what the debugger shows: its steps with their values, and the reader's mistake.
+
+use std::cmp::Reverse;
+use std::iter::zip;
+
+use kvs_core::process::NodeId;
+use kvs_core::time::{Span, Time};
+use kvs_core::zoo::Names;
+use kvs_draw::figure::{Stop, duration};
+use kvs_interpreter::{DIFFERENCE, Error, LineValues, PANIC, Program, StepId, StepRecord, last_step};
+use kvs_sim::check::Property;
+use kvs_sim::explore::{Counterexample, first_violation};
+use kvs_sim::moves::Play;
+use kvs_sim::story::Story;
+use kvs_sim::{Recording, Runner, Trace, TraceEvent};
+use serde::{Deserialize, Serialize};
+
+use super::tester::is_about_code;
+use super::{Run, Tester, Verdict};
+use crate::model::sentence;
+
+/// The most steps that are tried as the cause of a failure.
+const SUSPECTS_MAX: usize = 8;
+/// The most steps of a stall among which the one is sought that repeats.
+const REPEATS_MAX: usize = 40;
+/// Of a run in real time whose story has more steps, only the part around the mistake is shown.
+const TOLD_MAX: usize = 20;
+/// Of a run in real time, at most this many steps with the reader's lines are shown on each side of the mistake.
+const NEIGHBORS_MAX: usize = 12;
+/// The same for a run of moves, which has as many only if the code floods it with messages.
+const NEIGHBORS_IN_MOVES_MAX: usize = 100;
+/// How much of a long run is shown around the mistake, and around a request that stalls.
+const ROUND: Span = Span::from_ms(500);
+
+/// A run of the reader's code, as plain data. The page shows it without running that code.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Replay {
+    /// The violation, in a sentence or two. Empty if the code only differs from the book's.
+    pub headline: String,
+    /// The steps, one for each stop of the run. Never empty.
+    pub steps: Vec<Step>,
+    /// The run, for its picture.
+    pub run: Run,
+    /// The line at which the code panics, if it does.
+    pub panic: Option<Error>,
+}
+
+/// A step of a [`Replay`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Step {
+    /// Its place in the run: `in move 3`, or `at 1.2 s`.
+    pub place: String,
+    /// The event, in a sentence or two.
+    pub caption: String,
+    /// The name of the server, if the reader's lines have run.
+    pub server: Option<String>,
+    /// The values of the lines.
+    pub values: Vec<LineValues>,
+    /// If they differ: the action of the reader's code and that of the book's, as predicates.
+    pub difference: Option<(String, String)>,
+}
+
+/// A counterexample, with its moves if it is made of some.
+pub(super) struct Case {
+    pub(super) found: Counterexample,
+    pub(super) play: Option<Play>,
+}
+
+/// A step in which the reader's lines have run, or in which the reader's code has stopped.
+struct Visit {
+    node: NodeId,
+    record: StepRecord,
+    stop: Stop,
+    progress: u64,
+    event: Option<TraceEvent>,
+}
+
+impl Case {
+    pub(super) fn verdict(&self, tester: &Tester) -> Verdict {
+        let visits = visits(&self.found, tester);
+        match (self.found.violation.name(), visits.last().and_then(|visit| visit.record.trap.clone())) {
+            (DIFFERENCE, _) => Verdict::Differs(self.replay(&visits, tester).into()),
+            // That includes a server that has stopped during the check of progress, and so seems to stall.
+            (name, Some(error)) if name != PANIC => Verdict::Error(error),
+            _ => Verdict::Fails(self.replay(&visits, tester).into()),
+        }
+    }
+
+    fn replay(&self, visits: &[Visit], tester: &Tester) -> Replay {
+        let Counterexample { recording, at, .. } = &self.found;
+        let names = Names::new(&recording.architecture);
+        let mistake = self.mistake(visits, &names, tester);
+        let story = self.play.as_ref().map_or_else(|| Story::new(&self.found), |play| Story::of_moves(play, 0));
+        let instants: Vec<Time> = story.steps.iter().map(|step| step.at.time).take_while(|time| time <= at).collect();
+        let move_at = |time: Time| self.play.as_ref().and_then(|_| instants.binary_search(&time).ok());
+        let place = |time: Time| match move_at(time) {
+            Some(index) => format!("in move {}", index + 1),
+            None if time == Time::ZERO => "at the start".into(),
+            None => format!("at {}", duration(time.as_us())),
+        };
+        let (since, until) = self.window(mistake.map(|index| visits[index].stop.at), &story);
+
+        let neighbors = if self.play.is_some() { NEIGHBORS_IN_MOVES_MAX } else { NEIGHBORS_MAX };
+        let mut steps: Vec<(u64, Stop, Step)> = Vec::new();
+        for (index, Visit { node, record, stop, progress, event }) in visits.iter().enumerate() {
+            let is_near = index.abs_diff(mistake.unwrap_or(visits.len())) <= neighbors;
+            if is_near && (since..=until).contains(&stop.at) {
+                let server = names.name(*node);
+                let of_move = move_at(stop.at).map(|index| story.steps[index].text.clone());
+                let step = Step {
+                    place: place(stop.at),
+                    caption: of_move.unwrap_or_else(|| describe(event.as_ref(), server, &names)),
+                    server: Some(server.into()),
+                    values: record.values(&names),
+                    difference: record.difference(&names).map(|it| (it.own, it.reference)),
+                };
+                steps.push((*progress, *stop, step));
+            }
+        }
+        let visited: Vec<Time> = steps.iter().map(|(_, stop, _)| stop.at).collect();
+        let mut add_plain = |progress: u64, at: Time, caption: &str| {
+            let inputs = recording.inputs().partition_point(|(moment, _)| moment.time <= at);
+            let step =
+                Step { place: place(at), caption: caption.into(), server: None, values: Vec::new(), difference: None };
+            steps.push((progress, Stop { at, inputs, marked: None }, step));
+        };
+        if since == Time::ZERO && !visited.contains(&since) {
+            add_plain(0, since, "The servers start.");
+        }
+        for told in story.steps.iter().filter(|it| (since..=until).contains(&it.at.time)) {
+            if !visited.contains(&told.at.time) {
+                add_plain(told.progress, told.at.time, &told.text);
+            }
+        }
+        steps.sort_by_key(|(progress, ..)| *progress);
+
+        let mistake = mistake.map(|index| &visits[index]);
+        let run = Run {
+            recording: recording.clone(),
+            until: until.min(*at),
+            holds_clients: self.play.as_ref().is_some_and(|play| play.network().holds_clients(&recording.architecture)),
+            moves: self.play.as_ref().map(|_| instants.clone()),
+            stops: steps.iter().map(|(progress, stop, _)| (*progress, *stop)).collect(),
+            mistake: mistake.and_then(|it| steps.iter().position(|step| (step.0, step.1) == (it.progress, it.stop))),
+            has_failed: self.found.violation.name() != DIFFERENCE,
+        };
+        Replay {
+            headline: if run.has_failed { self.headline() } else { String::new() },
+            steps: steps.into_iter().map(|(.., step)| step).collect(),
+            panic: mistake.and_then(|visit| visit.record.trap.clone()),
+            run,
+        }
+    }
+
+    fn headline(&self) -> String {
+        // The report of a stall goes on with statistics.
+        let outcome = self.found.outcome();
+        outcome.lines().take(2).map(|line| sentence(line.trim())).collect::<Vec<_>>().join(" ")
+    }
+
+    /// Returns the index of the step in which the reader's code goes wrong. None if it acts like the book's throughout.
+    fn mistake(&self, visits: &[Visit], names: &Names, tester: &Tester) -> Option<usize> {
+        if let Some(index) = visits.iter().position(|visit| visit.record.trap.is_some()) {
+            return Some(index);
+        }
+        let suspects: Vec<usize> = (0..visits.len()).filter(|&index| visits[index].record.differs()).collect();
+        if let Some(asked) = self.waits_since() {
+            // The cause of a stall repeats, unless nothing happens at all.
+            let later: Vec<usize> = suspects.iter().copied().filter(|&index| visits[index].stop.at >= asked).collect();
+            let differences: Vec<_> =
+                later.iter().take(REPEATS_MAX).map(|&it| visits[it].record.difference(names)).collect();
+            let repeats = |difference| differences.iter().filter(|other| *other == difference).count();
+            let most_repeated = zip(later, &differences).min_by_key(|(_, difference)| Reverse(repeats(*difference)));
+            return most_repeated.map(|(index, _)| index).or(suspects.last().copied());
+        }
+        if is_about_code(&self.found) || suspects.len() == 1 {
+            return suspects.first().copied();
+        }
+        // A difference can be harmless. The cause is the first one without which the run doesn't fail.
+        let is_needed = |&&index: &&usize| !self.fails_with(&tester.compared.corrected_at(visits[index].record.id));
+        suspects.iter().take(SUSPECTS_MAX).find(is_needed).or(suspects.first()).copied()
+    }
+
+    fn fails_with(&self, program: &Program) -> bool {
+        let mut recording = running(program, &self.found.recording);
+        if let Some(play) = &self.play {
+            let again = Play::new(&recording.architecture, recording.seed, play.network().clone()).after(play.moves());
+            recording = again.runner().recording().clone();
+        }
+        let watches_inside = self.found.violation.property.guarantee().is_none();
+        first_violation(&recording, self.found.at, watches_inside).is_some()
+    }
+
+    /// Returns when the first request that stalls is sent. None if the run is no stall.
+    fn waits_since(&self) -> Option<Time> {
+        let Counterexample { violation, evidence, at, .. } = &self.found;
+        (violation.property == Property::Progress).then(|| evidence.first().map_or(*at, |request| request.called))
+    }
+
+    /// Returns the beginning and the end of the part of the run that is shown.
+    fn window(&self, mistake: Option<Time>, story: &Story) -> (Time, Time) {
+        let is_long = self.play.is_none() && story.steps.len() > TOLD_MAX;
+        match self.waits_since().or(if is_long { mistake } else { None }).zip(mistake) {
+            Some((asked, mistake)) => {
+                (Time::ZERO + asked.min(mistake).since(Time::ZERO + ROUND), asked.max(mistake) + ROUND)
+            }
+            None => (Time::ZERO, self.found.at),
+        }
+    }
+}
+
+/// Returns the same run with another program.
+pub(super) fn running(program: &Program, recording: &Recording) -> Recording {
+    let mut recording = recording.clone();
+    recording.architecture = program.install(&recording.architecture);
+    recording
+}
+
+fn visits(found: &Counterexample, tester: &Tester) -> Vec<Visit> {
+    let mut trace = Trace::default();
+    let mut runner = Runner::new(running(&tester.compared.recording_steps(), &found.recording), &mut trace);
+    let mut seen: Vec<(NodeId, Option<StepId>)> = runner.architecture().server_ids().map(|id| (id, None)).collect();
+    let mut visits = Vec::new();
+    loop {
+        for (node, last) in &mut seen {
+            if let Some(record) = runner.world().node(*node).as_server().and_then(last_step)
+                && last.replace(record.id) != Some(record.id)
+                && (record.ran_own_lines || record.differs() || record.trap.is_some())
+            {
+                let is_cause =
+                    |event: &&TraceEvent| matches!(event, TraceEvent::Delivered { .. } | TraceEvent::Fired { .. });
+                visits.push(Visit {
+                    node: *node,
+                    record: record.clone(),
+                    stop: Stop { at: runner.now(), inputs: runner.inputs().len(), marked: Some(*node) },
+                    progress: runner.replay().progress(),
+                    event: trace.entries().iter().map(|entry| &entry.what).find(is_cause).cloned(),
+                });
+            }
+        }
+        let has_stopped = visits.last().is_some_and(|visit: &Visit| visit.record.trap.is_some());
+        if has_stopped || !runner.has_step_by(found.at) {
+            return visits;
+        }
+        trace = Trace::default();
+        runner.step(&mut trace);
+    }
+}
+
+/// Says what has caused a step of a server.
+fn describe(event: Option<&TraceEvent>, server: &str, names: &Names) -> String {
+    match event {
+        Some(TraceEvent::Delivered { from, message, .. }) => {
+            let what = message.as_request().map_or_else(|| message.kind().into(), |request| request.op.to_string());
+            format!("{server} gets `{what}` from {}.", names.name(*from))
+        }
+        Some(TraceEvent::Fired { timer, .. }) => format!("{server}'s timer `{}` fires.", timer.name()),
+        _ => format!("{server} starts."),
+    }
+}

@@ -1,0 +1,127 @@
+//! The messages between the workbench and its workers.
+
+use kvs_core::catalog;
+use kvs_interpreter::{Completion, Error, Listing};
+use kvs_sim::moves::Move;
+use serde::{Deserialize, Serialize};
+
+use super::{Draft, Picture, Replay, Run, Tester};
+
+/// A reader's code for a scene.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Submission {
+    /// The schedule of the scene.
+    pub scene: String,
+    /// The file.
+    pub draft: Draft,
+}
+
+/// Work on a reader's text. None of it may run on the main thread.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Task {
+    /// Look for an error in a text.
+    Check {
+        /// The name of the store.
+        store: String,
+        /// The file.
+        text: String,
+    },
+    /// List the words that can follow.
+    Complete {
+        /// The name of the store.
+        store: String,
+        /// The file up to the word.
+        before: String,
+        /// The rest of the file.
+        after: String,
+    },
+    /// Give the first verdict.
+    Test {
+        /// The code.
+        code: Submission,
+        /// The moves with which the reader has won the puzzle, if any.
+        attack: Vec<Move>,
+        /// The schedules of the book's scenes. Those of other stores are skipped.
+        scenes: Vec<String>,
+    },
+    /// Draw a run.
+    Draw {
+        /// The code that the servers run.
+        code: Submission,
+        /// The run.
+        run: Box<Run>,
+        /// The index of the step at the cursor.
+        step: usize,
+        /// The width and the height of the room, in pixels.
+        size: (u32, u32),
+    },
+}
+
+/// The parts of a test, in their order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Stage {
+    /// The reader's own attack.
+    Attack,
+    /// The runs of the book's scenes.
+    Scenes,
+    /// Random runs.
+    Search,
+}
+
+/// The result of a test.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Verdict {
+    /// The code can't run.
+    Error(Error),
+    /// This run fails.
+    Fails(Box<Replay>),
+    /// In the last step of this run, the code acts unlike the book's. That is no failure.
+    Differs(Box<Replay>),
+    /// No run has failed, and the code has acted like the book's in this many steps.
+    ActsAlike(u32),
+}
+
+/// A worker's reply to a [`Task`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Reply {
+    /// A text, and its first error.
+    Checked(String, Option<Error>),
+    /// The text up to a word, and the words that can follow.
+    Completed(String, Vec<Completion>),
+    /// A stage of a test has passed, with this many runs.
+    Passed(Stage, u32),
+    /// The verdict, with a run that is yet to be made smaller.
+    Preview(Verdict),
+    /// The verdict.
+    Tested(Verdict),
+    /// The picture of a run.
+    Drawn(Picture),
+}
+
+impl Task {
+    /// Executes the task. The error says why its scene or its store makes no sense.
+    pub fn execute(self, reply: &mut dyn FnMut(Reply)) -> Result<(), String> {
+        let last = match self {
+            Self::Check { store, text } => {
+                let error = listing_of(&store)?.check(&text).err();
+                Reply::Checked(text, error)
+            }
+            Self::Complete { store, before, after } => {
+                let words = listing_of(&store)?.complete(&[&*before, &after].concat(), before.len());
+                Reply::Completed(before, words)
+            }
+            Self::Test { code, attack, scenes } => Reply::Tested(match Tester::of(&code)? {
+                Ok(tester) => tester.test(&attack, &scenes, reply)?,
+                Err(error) => Verdict::Error(error),
+            }),
+            Self::Draw { code, run, step, size } => Reply::Drawn(run.draw(&*Tester::of_valid(&code)?, step, size)),
+        };
+        reply(last);
+        Ok(())
+    }
+}
+
+fn listing_of(store: &str) -> Result<&'static Listing, String> {
+    let listing = catalog::find(store).and_then(|store| kvs_interpreter::listing(&store.architecture()));
+    listing.ok_or_else(|| format!("the file of the store {store} can't be edited"))
+}

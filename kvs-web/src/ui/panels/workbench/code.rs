@@ -1,0 +1,160 @@
+//! The side with the code: the instruction, the editor, the ideas, and the ways to take the code along.
+
+use yew::prelude::*;
+
+use super::editor::{Editor, EditorEvent, EditorState};
+use super::{Drawer, Frame, Msg, Tab, address};
+use crate::model::sentence;
+use crate::model::workbench::{Answer, Origin, Shared};
+use crate::ui::fetch::EDITOR;
+use crate::ui::panels::clipboard::{download, use_copied};
+use crate::ui::panels::emphasis::with_terms;
+use crate::ui::panels::with_texts::WithElement;
+
+/// The most characters with which a version is listed.
+const PREVIEW_MAX: usize = 200;
+
+impl Frame {
+    pub(super) fn code(&self) -> Html {
+        let (exercise, shown) = (self.bench.exercise(), self.shown());
+        let state = EditorState {
+            draft: self.bench.draft().clone(),
+            revision: self.revision,
+            functions: self.script.front.listing.iter().flat_map(|listing| listing.functions.clone()).collect(),
+            is_whole: self.is_whole_file,
+            folds: exercise.folds.clone(),
+            values: shown.map(|_| self.bench.values()).unwrap_or_default(),
+            error: self.bench.error(),
+            completions: self.completions.clone(),
+        };
+        let whose = shown.map(|(replay, step)| &replay.steps[step]).map(|step| match &step.server {
+            Some(server) => format!("The values are those of {server} {}.", step.place),
+            None => format!("Your lines don't run {}.", step.place),
+        });
+        let prompt = match self.tab {
+            Tab::Scene => "The servers run this code. The marked lines will be yours.",
+            Tab::Code | Tab::Run => &exercise.hole.text,
+        };
+        let error = self.bench.error().map(|error| format!("Line {}: {}", error.line, sentence(&error.message)));
+        let toggle = |drawer: Drawer, testid: &'static str, label: &'static str| {
+            html! {
+                <button aria-expanded={(self.drawer == Some(drawer)).to_string()} data-testid={testid}
+                    onclick={self.on(move || Msg::Toggle(drawer))}>{ label }</button>
+            }
+        };
+        let open = self.drawer;
+        let onkeydown = self
+            .link
+            .batch_callback(move |event: KeyboardEvent| (event.key() == "Escape").then_some(Msg::Toggle(open?)));
+        html! { <>
+            <p class="bench-prompt">{ with_terms(prompt) }<small>{ whose }</small></p>
+            <WithElement element={EDITOR}><Editor {state} on_event={self.link.callback(Msg::Editor)} /></WithElement>
+            <p class="bench-error" role="status" data-testid="code-error">
+                { error.as_deref().map(with_terms) }
+                if let Some(notice) = &self.notice { <span>{ notice }</span> }
+            </p>
+            // A missing sibling would make Yew create the editor anew.
+            { self.origin().unwrap_or_default() }
+            <footer {onkeydown}>
+                <button class="primary" data-testid="test-code" aria-keyshortcuts="Control+Enter"
+                    onclick={self.on(|| Msg::Editor(EditorEvent::Test))}>{ "Test it" }</button>
+                <span class="bench-key" aria-hidden="true">{ "Ctrl+Enter" }</span>
+                { toggle(Drawer::Ideas, "ideas", "Give me ideas") }
+                if self.drawer == Some(Drawer::Ideas) { { self.ideas() } }
+                { toggle(Drawer::More, "more", "More") }
+                if self.drawer == Some(Drawer::More) { { self.more() } }
+            </footer>
+        </> }
+    }
+
+    /// Says whose code this is, unless it is the reader's, and offers the way back.
+    fn origin(&self) -> Option<Html> {
+        let own = self.versions.latest_first().first().copied().cloned();
+        let words = match self.bench.origin() {
+            Origin::Reader => return None,
+            Origin::Start => own.as_ref().map(|_| "The scene begins with this code.".into())?,
+            Origin::Link => "This code has come with a link.".into(),
+            Origin::Idea(_) => format!("The idea: {}.", self.bench.idea()?.answer.text),
+        };
+        Some(html! {
+            <p class="bench-origin">
+                { words }
+                if self.bench.has_changes_outside() && !self.is_whole_file {
+                    <button class="quiet" onclick={self.on(|| Msg::ToggleWholeFile)}>
+                        { "It changes other lines, too" }
+                    </button>
+                }
+                if let Some(own) = own {
+                    <button class="quiet" data-testid="own-code" onclick={self.on(move || Msg::Restore(own.clone()))}>
+                        { "Back to my code" }
+                    </button>
+                }
+            </p>
+        })
+    }
+
+    fn ideas(&self) -> Html {
+        let (ideas, solution) = (&self.bench.exercise().hole.ideas, self.bench.exercise().solution);
+        html! {
+            <div class="bench-drawer">
+                // A single idea is the answer.
+                if ideas.len() > 1 {
+                    <p>{ "Not all of these work. Your own code is kept." }</p>
+                    for (index, idea) in ideas.iter().enumerate() {
+                        <button data-testid="idea" onclick={self.on(move || Msg::TryIdea(index))}>
+                            { &idea.answer.text }
+                        </button>
+                    }
+                }
+                <button class="quiet" data-testid="show-code" onclick={self.on(move || Msg::TryIdea(solution))}>
+                    { "Show the book's answer" }
+                </button>
+            </div>
+        }
+    }
+
+    fn more(&self) -> Html {
+        let (exercise, draft, versions) = (self.bench.exercise(), self.bench.draft(), self.versions.latest_first());
+        let link =
+            Shared { answer: exercise.answer(draft), attack: self.attack.clone() }.link(&address(), &self.script);
+        let version = |answer: &Answer| {
+            let words = answer.code.split_whitespace().flat_map(|word| word.chars().chain([' ']));
+            let more = if answer.patch.is_empty() { "" } else { "// and other lines" };
+            let (preview, answer) = (words.take(PREVIEW_MAX).collect::<String>() + more, answer.clone());
+            html! {
+                <button class="bench-version" data-testid="version"
+                    onclick={self.on(move || Msg::Restore(answer.clone()))}>
+                    { if preview.is_empty() { "// nothing" } else { &preview } }
+                </button>
+            }
+        };
+        html! {
+            <div class="bench-drawer">
+                <button data-testid="whole-file" onclick={self.on(|| Msg::ToggleWholeFile)}>
+                    { if self.is_whole_file { "Close the file" } else { "Edit the whole file" } }
+                </button>
+                <button data-testid="reset-code" onclick={self.on(|| Msg::Reset)}>{ "Start over" }</button>
+                if let Some((name, program)) = exercise.program(draft) {
+                    <button data-testid="download-code" onclick={move |_| download(&name, &program)}>
+                        { "Download" }
+                    </button>
+                }
+                <ShareButton {link} />
+                if !versions.is_empty() { <p>{ "Your versions, the latest first:" }</p> }
+                { for versions.into_iter().map(version) }
+            </div>
+        }
+    }
+}
+
+#[derive(PartialEq, Properties)]
+struct ShareProps {
+    link: String,
+}
+
+#[component]
+fn ShareButton(props: &ShareProps) -> Html {
+    let ((copied, copy), link) = (use_copied(), props.link.clone());
+    let onclick = copy.reform(move |_: MouseEvent| (link.clone(), "The link is copied."));
+    html! { <><button data-testid="share-code" {onclick}>{ "Copy a link" }</button>{ copied }</> }
+}
