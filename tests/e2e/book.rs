@@ -213,8 +213,10 @@ async fn every_chapter_has_a_live_cluster_within_two_screens_which_rests_out_of_
                 let mut findings = Vec::new();
                 for chapter in chapters() {
                     open(&page, &chapter).await;
-                    let fits = "const { scrollWidth, clientWidth } = document.querySelector('#mdbook-content');
-                        return scrollWidth <= clientWidth";
+                    // A workbench may reach into the margins of the content, if these show it.
+                    let fits = "const content = document.querySelector('#mdbook-content');
+                        const box = getComputedStyle(content).overflowX === 'visible' ? document.body : content;
+                        return box.scrollWidth <= box.clientWidth";
                     let (screens, in_sight, out_of_sight): (f64, bool, bool) =
                         serde_json::from_value(page.script("return reader.first()").await).expect("three values");
                     assert_eq!((in_sight, out_of_sight), (true, false), "whether {chapter} asks for frames");

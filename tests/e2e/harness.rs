@@ -17,6 +17,7 @@ use fantoccini::actions::{
     ActionSequence, InputSource, KeyAction, KeyActions, MOUSE_BUTTON_LEFT, MouseActions, PointerAction, TouchActions,
 };
 use fantoccini::elements::Element;
+use fantoccini::key::Key;
 use fantoccini::wd::{WebDriverCompatibleCommand, WindowHandle};
 use fantoccini::{Client, ClientBuilder, Locator};
 use hyper_util::client::legacy::connect::HttpConnector;
@@ -411,6 +412,15 @@ impl Page {
         let value = key.into();
         let keys = KeyActions::new("keyboard".into()).then(KeyAction::Down { value }).then(KeyAction::Up { value });
         self.client.perform_actions(keys).await.expect("the key is pressed");
+    }
+
+    /// Presses a key while Ctrl is down.
+    pub(crate) async fn press_with_control(&self, key: impl Into<char>) {
+        let (control, key) = (Key::Control.into(), key.into());
+        let down = [control, key].map(|value| KeyAction::Down { value });
+        let up = [key, control].map(|value| KeyAction::Up { value });
+        let keys = down.into_iter().chain(up).fold(KeyActions::new("keyboard".into()), KeyActions::then);
+        self.client.perform_actions(keys).await.expect("the keys are pressed");
     }
 
     /// Runs a script in the page.

@@ -24,6 +24,7 @@ mod share;
 mod stage;
 mod verdicts;
 mod versioned;
+mod workbench;
 
 use harness::{NARROW, Page, Screen, WIDE, browse, read, read_empty};
 use serde_json::Value;

@@ -323,7 +323,7 @@ window.reader = (() => {
     /** Returns what doesn't fit on the screen, what a listing lacks, and the texts that overlap or are cut off. */
     flaws() {
       const flaws = [];
-      const ofBox = ".scene > .scene-box > :is(header, .stage, .board, .scene-controls)";
+      const ofBox = ":is(.scene, .bench-scene) > .scene-box > :is(header, .stage, .board, .scene-controls)";
       const parts = this.all(`${ofBox}, [data-testid=scene-answer]`);
       const boxes = parts.map((part) => part.getBoundingClientRect());
       const height = Math.max(...boxes.map(({ bottom }) => bottom)) - boxes[0].top;

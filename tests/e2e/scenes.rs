@@ -157,57 +157,6 @@ async fn the_search_of_a_listing_shows_a_failure_in_steps() {
     .await;
 }
 
-#[tokio::test]
-async fn a_rule_is_typed_into_a_hole_and_survives_a_reload_and_a_link() {
-    const HOLE: &str = include_str!("../../book/src/scenes/one_server/old_ids.kvs");
-    browse(WIDE, |page| {
-        Box::pin(async move {
-            let type_in = async |text: &str| {
-                for key in text.chars() {
-                    page.press(key).await;
-                }
-            };
-            open_scene(&page, HOLE).await;
-            page.shows(".hole > button").await;
-            let has_editor = "return performance.getEntriesByType('resource').some(({ name }) => /_editor/.test(name))";
-            assert_eq!(page.script(has_editor).await, false);
-            page.script("document.querySelector('.hole > button').focus()").await;
-            page.press(Key::Enter).await;
-            page.until("the editor is there", "return !!document.querySelector('.hole').shadowRoot?.activeElement")
-                .await;
-            type_in(" let mine = idd;").await;
-            page.says("kvs-listing .error", "`idd`").await;
-            page.press(Key::Backspace).await;
-            page.press(Key::Backspace).await;
-            type_in(";").await;
-            page.shows("kvs-listing[text*='mine = id;'] .error:empty").await;
-            page.click("[data-testid=scene-search]").await;
-            page.says("[data-testid=trial]", "The scene's attack breaks this code.").await;
-            crate::access::assert_clean(&page, "a hole with a failure").await;
-
-            let clipboard = "{ value: { writeText: async (text) => { window.link = text; } } }";
-            page.script(&format!("Object.defineProperty(navigator, 'clipboard', {clipboard})")).await;
-            page.click("[data-testid=share-code]").await;
-            page.says(".scene-keep", "copied").await;
-            let link = page.script("return window.link").await;
-            page.reload().await;
-            page.says(".hole > button", "let mine = id;").await;
-            page.script("localStorage.clear()").await;
-            page.go(link.as_str().expect("a link")).await;
-            page.says("[data-testid=failure]", "Rome").await;
-
-            page.click("[data-testid=show-code]").await;
-            // Each wait ends after a few runs, however slow the machine is.
-            for cell in 1..=200 {
-                page.shows(&format!(".scene-runs > .passed:nth-child({cell})")).await;
-            }
-            page.says("[data-testid=trial]", "Each ID is executed at most once.").await;
-            page.says("[data-testid=trial] small", "known attacks").await;
-        })
-    })
-    .await;
-}
-
 /// A stale read, with one game for each guarantee.
 const ORDERS: &str = r#"zoo replicated values=lww
 order linearizable "On the bars.": "It is stale."

@@ -26,6 +26,7 @@ mod stalls;
 mod time;
 mod transactions;
 mod which_store;
+mod workbench;
 
 use std::sync::Once;
 

@@ -1,0 +1,310 @@
+//! The holes of the book: the verdicts on their ideas and on the answers of `answers.txt`, and what the reader sees.
+//!
+//! `KVS_SCENES=raft/,promise` selects scenes by their paths. With `--nocapture`, the tests print each verdict.
+
+use std::rc::Rc;
+
+use kvs_draw::scene::Script;
+use kvs_interpreter::{Program, listing};
+use kvs_sim::explore::{Hunt, RandomRun};
+use kvs_sim::moves::Move;
+use kvs_sim::schedule::Schedule;
+use kvs_sim::{Recording, Runner};
+use kvs_web::model::work::{Job, RUNS, Report, Search};
+use kvs_web::model::workbench::{Answer, Draft, Replay, Reply, Shared, Stage, Step, Task, Verdict, Workbench, name_of};
+
+use crate::effort::effort;
+use crate::scenes::reader::{Checked, check_all};
+use crate::scenes::{ROOT, scenes_with, text_of};
+
+/// A workbench, and what the page and its workers do for it.
+struct Page {
+    script: Rc<Script>,
+    bench: Workbench,
+    scenes: Vec<String>,
+    attack: Vec<Move>,
+}
+
+impl Page {
+    fn open(name: &str) -> Self {
+        crate::install_stores();
+        let script = Rc::new(Script::new(&Schedule::parse(&text_of(name.trim_end_matches(".kvs"))).unwrap()).unwrap());
+        let folder = std::fs::read_dir(format!("{ROOT}/book/src/scenes/{}", name.split('/').next().unwrap()));
+        let mut paths: Vec<_> = folder.unwrap().map(|entry| entry.unwrap().path()).collect();
+        paths.sort();
+        let scenes = paths.iter().map(|path| std::fs::read_to_string(path).unwrap());
+        let scenes = scenes.filter(|text| text.contains("=off")).collect();
+        Self { bench: Workbench::new(&script).unwrap(), script, scenes, attack: Vec::new() }
+    }
+
+    fn write(&mut self, code: &str) -> &mut Self {
+        self.bench.edit(self.bench.exercise().with_code(&code.lines().map(String::from).collect::<Vec<_>>()));
+        self
+    }
+
+    /// Takes a report as it comes from a worker: encoded.
+    fn receive(&mut self, report: &Report) {
+        match postcard::from_bytes(&postcard::to_allocvec(report).unwrap()).unwrap() {
+            Report::Workbench(reply) => self.bench.receive(reply),
+            Report::Refused(why) => panic!("{why}"),
+            _ => {}
+        }
+    }
+
+    /// Tests the code. After a difference, searches this many runs.
+    fn test(&mut self, runs: u32) -> &Verdict {
+        let code = self.bench.begin_test();
+        let task = Task::Test { code: code.clone(), attack: self.attack.clone(), scenes: self.scenes.clone() };
+        Job::Workbench(task).execute(&mut None, &mut |report| self.receive(&report));
+        if let Verdict::Differs(_) = self.verdict() {
+            let search = Search { runs, ..Search::of_scene(&self.script, &self.bench.exercise().store, Some(code)) };
+            search.execute(&mut |report| self.receive(&report));
+        }
+        self.verdict()
+    }
+
+    fn verdict(&self) -> &Verdict {
+        self.bench.test().and_then(|test| test.verdict.as_ref()).expect("a verdict")
+    }
+
+    fn replay(&self) -> &Replay {
+        self.bench.test().unwrap().replay().expect("a run")
+    }
+
+    fn step(&self) -> &Step {
+        &self.replay().steps[self.bench.test().unwrap().step]
+    }
+
+    fn picture(&self) -> String {
+        let mut replies = Vec::new();
+        self.bench.draw((640, 400)).unwrap().execute(&mut |reply| replies.push(reply)).unwrap();
+        let [Reply::Drawn(picture)] = &replies[..] else { panic!("{replies:?}") };
+        picture.svg.clone()
+    }
+
+    /// Returns the values beside the first line that has these words. None if it hasn't run.
+    fn values_at(&self, words: &str) -> Option<String> {
+        let line = (1..).zip(self.bench.draft().text().lines()).find(|(_, line)| line.contains(words)).unwrap().0;
+        let found = self.bench.values().into_iter().find(|values| values.line == line && values.has_run)?;
+        Some(found.values.iter().map(|value| &*value.text).collect::<Vec<_>>().join("; "))
+    }
+
+    /// Tests the code. Its verdict must be one of these, and a run must have a circle and a picture.
+    fn check(&mut self, expected: &[&str], words: &str) -> Checked {
+        let (verdict, has_run) = match self.test(if expected == ["fails"] { 300 } else { effort(4, 100) }) {
+            Verdict::Fails(_) => ("fails", true),
+            Verdict::Differs(_) => ("differs", true),
+            Verdict::ActsAlike(steps) if *steps > 0 => ("alike", false),
+            other => return Err(format!("{other:?}")),
+        };
+        let code = self.bench.draft().code.split_whitespace().collect::<Vec<_>>().join(" ");
+        println!("{verdict}: {code}");
+        if !expected.contains(&verdict) {
+            return Err(format!("{verdict}, and not {expected:?}: {code}"));
+        }
+        if !has_run {
+            return Ok(());
+        }
+        let (Replay { headline, steps, panic, .. }, Step { place, difference, .. }) = (self.replay(), self.step());
+        println!("    {headline}\n    {} steps; {place}: {difference:?}", steps.len());
+        if panic.is_none() && !difference.as_ref().is_some_and(|(own, book)| own != book && own.contains(words)) {
+            return Err(format!("the circled step has {difference:?}: {code}"));
+        }
+        if self.picture().contains("r=\"22\"") { Ok(()) } else { Err(format!("the picture has no circle: {code}")) }
+    }
+}
+
+fn check_holes(check: &dyn Fn(Page) -> Checked) {
+    check_all(&scenes_with("hole"), &|name, _| check(Page::open(name)));
+}
+
+fn all_problems(results: impl Iterator<Item = Checked>) -> Checked {
+    let problems: Vec<String> = results.filter_map(Result::err).collect();
+    if problems.is_empty() { Ok(()) } else { Err(problems.join("\n")) }
+}
+
+#[test]
+#[ignore = "slow: the second tier runs it"]
+fn each_idea_gets_its_verdict() {
+    check_holes(&|mut page| {
+        page.check(&["fails"], "")?;
+        all_problems(page.bench.exercise().hole.ideas.clone().iter().map(|idea| {
+            page.bench.edit(page.bench.exercise().with_idea(idea));
+            assert!(idea.changes.iter().all(|(_, new)| page.bench.draft().text().contains(new)));
+            page.check(if idea.answer.is_right { &["alike", "differs"] } else { &["fails"] }, "")
+        }))
+    });
+}
+
+#[test]
+#[ignore = "slow: the second tier runs it"]
+fn each_typed_answer_gets_its_verdict() {
+    let text = include_str!("answers.txt").replace("\n    ", " ");
+    let sections = text.split("\n[").skip(1).map(|section| section.split_once("]\n").unwrap());
+    let selected = scenes_with("hole");
+    let sections = sections.map(|(name, answers)| (format!("{name}.kvs"), answers.into()));
+    let sections: Vec<_> = sections.filter(|(name, _)| selected.iter().any(|(other, _)| other == name)).collect();
+    check_all(&sections, &|name, answers| {
+        let mut page = Page::open(name);
+        all_problems(answers.lines().map(|line| {
+            let (head, code) = line.split_once(": ").unwrap();
+            let (verdict, words) = head.split_once(' ').unwrap_or((head, ""));
+            page.write(code).check(&[verdict], words.trim_matches('"'))
+        }))
+    });
+}
+
+#[test]
+#[ignore = "slow: the second tier runs it"]
+fn a_hole_begins_as_the_scenes_store_and_its_answer_is_the_store_with_all_rules() {
+    check_holes(&|Page { script, bench, .. }| {
+        let exercise = bench.exercise();
+        let answer = exercise.with_idea(&exercise.hole.ideas[exercise.solution]);
+        for (store, draft) in [(script.store(), &exercise.start), (&exercise.store, &answer)] {
+            let program = Program::new(listing(store).unwrap(), &draft.text(), &[]).map_err(|it| it.to_string())?;
+            for seed in 1..=effort(2, 8) {
+                let (hunt, mut observer) = (Hunt::new(store.clone()), ());
+                let mut run = RandomRun::new(&hunt, seed, &mut observer);
+                let _may_break = run.faults();
+                let (mut recording, end) = (run.runner().recording().clone(), run.runner().now());
+                let play = |recording: &Recording| {
+                    let runner = Runner::until(recording.clone(), end);
+                    (runner.world().events(), runner.history().operations().to_vec())
+                };
+                let compiled = play(&recording);
+                recording.architecture = program.install(&exercise.store);
+                if play(&recording) != compiled {
+                    return Err(format!("the runs of seed {seed} differ with {}", draft.code));
+                }
+            }
+        }
+        Ok(())
+    });
+}
+
+#[test]
+fn each_hole_is_plain_rust_and_has_a_name_of_its_own() {
+    let mut names = Vec::new();
+    for (name, _) in scenes_with("hole") {
+        let Page { script, bench, .. } = Page::open(&name);
+        let text = bench.draft().text();
+        assert!(["cx.rule", "by_mistake", "ANCHOR"].iter().all(|word| !text.contains(word)), "{name}");
+        assert!(bench.exercise().folds.iter().all(|(lines, _)| text.matches(lines).count() == 1), "{name}");
+        assert!(!names.contains(&name_of(&script)), "{name}");
+        names.push(name_of(&script));
+    }
+}
+
+#[test]
+fn the_cursor_is_on_the_vote_for_an_old_log_and_its_values_follow_an_edit() {
+    let code = "let mine = self.end();\nif theirs.length < mine.length {\n    return; // No.\n}";
+    let mut page = Page::open("raft/who_may_lead");
+    assert!(matches!(page.write(code).test(0), Verdict::Fails(_)));
+    let (own, book) = page.step().difference.clone().unwrap();
+    assert!(own.starts_with("sends `Vote` to ") && book == "sends nothing", "{own}; {book}");
+    assert!(page.replay().run.mistake < Some(page.replay().steps.len() - 1), "the harm comes later");
+    assert_eq!(page.values_at("if theirs.length").unwrap(), "1 < 1 is false");
+    assert_eq!(page.values_at("// No."), None);
+
+    let vote = page.values_at("Message::Vote, cx").unwrap();
+    page.write(&code.replace("length {", "length\n|| true {"));
+    assert_eq!((page.values_at("if theirs.length"), page.values_at("Message::Vote, cx")), (None, Some(vote)));
+    page.bench.show(0);
+    assert_eq!(page.bench.values(), []);
+}
+
+#[test]
+fn a_harmless_difference_before_the_mistake_is_not_blamed() {
+    let mut page = Page::open("raft/two_votes");
+    // Each request for a vote differs in this, also the first.
+    page.write("cx.disk().append(\"notes\", &[0]);").test(0);
+    let differing: Vec<&Step> = page.replay().steps.iter().filter(|step| step.difference.is_some()).collect();
+    assert_eq!(differing.len(), 2);
+    assert_eq!(page.step(), differing[1]);
+}
+
+#[test]
+fn the_picture_says_that_a_sibling_is_dropped_only_if_it_is() {
+    let mut page = Page::open("time/who_has_seen");
+    for replaces in [true, false] {
+        page.write(&replaces.to_string()).test(0);
+        assert_eq!(page.picture().contains(">drops "), replaces);
+    }
+}
+
+#[test]
+#[ignore = "slow: the second tier runs it"]
+fn a_harmless_difference_fails_in_no_hole() {
+    check_holes(&|mut page| {
+        let exercise = page.bench.exercise();
+        let code = exercise.hole.ideas[exercise.solution].code.join("\n");
+        // This differs from the book's answer, and harms nobody.
+        let code = page.write(&format!("cx.disk().append(\"notes\", &[0]);\n{code}")).bench.begin_test();
+        Task::Test { code, attack: Vec::new(), scenes: Vec::new() }.execute(&mut |reply| page.bench.receive(reply))?;
+        if let Verdict::Differs(_) = page.verdict() {
+            Ok(())
+        } else {
+            Err(format!("{:.300}", format!("{:?}", page.verdict())))
+        }
+    });
+}
+
+#[test]
+fn the_readers_attack_comes_first() {
+    let mut page = Page::open("raft/two_votes");
+    page.attack = page.script.puzzle.as_ref().unwrap().solution.clone();
+    page.test(0);
+    assert_eq!(page.bench.test().unwrap().passed, []);
+    page.write("if self.saved.voted_for.is_some() { return; }").test(1);
+    assert_eq!(page.bench.test().unwrap().passed[0], (Stage::Attack, 1));
+}
+
+#[test]
+fn an_error_a_panic_and_a_hostile_text_are_shown_at_the_readers_line() {
+    let mut page = Page::open("raft/commit");
+    for code in [
+        "if self.voted { return; }",
+        "if self.saved.log[7].term > 0 { return; }",
+        "self.commit(length + 9, cx);",
+        "while self.committed < length { self.replicate(cx); }",
+        "for _ in 0..100_000 {} self.replicate(cx);",
+        "self.try_commit(length, cx);",
+        "let mut s = String::from(\"x\"); for _ in 0..19 { s = format!(\"{s}{s}\"); } \
+         loop { cx.disk().append(&s, &[0]); }",
+    ] {
+        page.write(code).test(RUNS);
+        assert_eq!(page.bench.error().map(|error| error.line), Some(page.bench.draft().hole().start), "{code}");
+    }
+}
+
+#[test]
+fn a_link_carries_only_the_changes() {
+    let Page { script, bench, .. } = Page::open("raft/two_votes");
+    let exercise = bench.exercise();
+    for (idea, most) in exercise.hole.ideas.iter().zip([650, 200, 200]) {
+        let shared = Shared { answer: exercise.answer(&exercise.with_idea(idea)), attack: Vec::new() };
+        let link = shared.link("raft.html#votes", &script);
+        assert!(link.len() < most, "{link}");
+        assert_eq!(shared.link(&link, &script), link);
+        let opened = Shared::from_link(&link, &script).unwrap().unwrap();
+        assert_eq!(exercise.with_answer(&opened.answer), exercise.with_idea(idea));
+        assert!(Shared::from_link(&link[..link.len() - 4], &script).unwrap().is_err());
+        assert_eq!(Shared::from_link(&link, &Page::open("raft/voter").script), None);
+    }
+}
+
+#[test]
+fn changes_that_no_longer_fit_the_file_are_kept_as_a_comment() {
+    let page = Page::open("raft/two_votes");
+    let exercise = page.bench.exercise();
+    let Answer { code, patch } = exercise.answer(&exercise.with_idea(&exercise.hole.ideas[0]));
+    let Draft { before, code: kept, .. } =
+        exercise.with_answer(&Answer { code: code.clone(), patch: patch.replace("role: Role", "job: Job") });
+    assert_eq!(before, exercise.start.before);
+    assert!(kept.starts_with(&code) && kept.contains("// +    my_vote: Option<NodeId>,"), "{kept}");
+    // A link can have any text there.
+    for lines in ["0,0 +0,0 @@\n", "4294967295,0 +4294967295 @@\n+a\n", "1 +1 @@\n\\\n", "1,9 +é @@"] {
+        let answer = Answer { code: code.clone(), patch: format!("--- a\n+++ b\n@@ -{lines}") };
+        assert!(exercise.with_answer(&answer).code.starts_with(&code));
+    }
+}
