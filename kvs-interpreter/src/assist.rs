@@ -6,62 +6,15 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use serde::{Deserialize, Serialize};
-
 use crate::check::{Checker, Findings, Purpose};
 use crate::error::{Error, Position, Span};
+use crate::suggestion::Completion;
 use crate::syntax::{File, Origin, after};
 
 /// The most guesses that are tried for one error.
 const GUESSES_MAX: usize = 4;
 /// Advice shortens longer code to `…`.
 const QUOTE_MAX: usize = 50;
-
-/// A name that can stand at the cursor.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Completion {
-    /// The name.
-    pub label: String,
-    /// The kind of thing that it names.
-    pub kind: CompletionKind,
-    /// Its type, or its signature without `self`. For a type: `struct`, `enum` or `type`.
-    pub detail: String,
-}
-
-/// The kinds of completions, in the order in which they are offered.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum CompletionKind {
-    /// A field of a struct, a variant or a tuple.
-    Field,
-    /// A variable or a parameter.
-    Variable,
-    /// A variant of an enum.
-    Variant,
-    /// A function with `self`.
-    Method,
-    /// A function without `self`.
-    Function,
-    /// A `const`.
-    Constant,
-    /// A struct, an enum or an alias.
-    Type,
-}
-
-/// A change of the text that may mend an error.
-pub(crate) struct Fix {
-    pub(crate) replaced: Span,
-    /// The new code, in which `…` stands for the code at `kept`.
-    pub(crate) template: String,
-    pub(crate) kept: Span,
-    /// The end of the error's sentence, in which `…` stands for the new code.
-    pub(crate) advice: &'static str,
-}
-
-impl Fix {
-    pub(crate) fn new(replaced: Span, template: &str) -> Self {
-        Self { replaced, template: template.into(), kept: replaced, advice: ": write `…`" }
-    }
-}
 
 /// Returns the names that can begin at a byte of the text. `files` are the library and the store's other files.
 pub(crate) fn complete(files: &[File], text: &str, offset: usize) -> Option<Vec<Completion>> {

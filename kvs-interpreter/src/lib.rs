@@ -36,6 +36,7 @@ mod layout;
 mod machine;
 mod program;
 mod store;
+mod suggestion;
 mod switches;
 mod syntax;
 #[cfg(test)]
@@ -44,11 +45,11 @@ mod trace;
 mod value;
 mod view;
 
-pub use assist::{Completion, CompletionKind};
 pub use error::Error;
 pub use store::{
     DIFFERENCE, Difference, ERROR, Listing, PANIC, Program, StepId, StepRecord, editable, has_differed, last_step,
     listing,
 };
+pub use suggestion::{Completion, CompletionKind};
 pub use switches::without_switches;
 pub use trace::{LineValues, Shown, ShownKind};

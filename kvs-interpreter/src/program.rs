@@ -1,6 +1,7 @@
 //! A checked program. Its names have become indexes, and its borrows and dereferences are explicit.
 
 use alloc::boxed::Box;
+use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::ops::{Range, RangeInclusive};
@@ -10,7 +11,6 @@ use strum::EnumString;
 use crate::error::Position;
 use crate::integer::{Arithmetic, Integer};
 use crate::layout::Layout;
-use crate::trace::Probe;
 use crate::value::{Comparison, Tag, Value};
 
 /// The index of a variable in the frame of its function. The arguments come first.
@@ -136,6 +136,51 @@ impl Expr {
     pub(crate) fn set(slot: Slot, value: Self) -> Self {
         Self::Assign([Self::Variable(slot), value].into())
     }
+}
+
+/// A place in the text whose values are traced.
+pub(crate) struct Probe {
+    pub(crate) role: Role,
+    pub(crate) line: u32,
+    pub(crate) function: FunctionId,
+    pub(crate) is_in_closure: bool,
+    pub(crate) layout: Arc<Layout>,
+}
+
+/// The kind of code in a [`Probe`].
+pub(crate) enum Role {
+    /// The body of the function with this name.
+    Function(String),
+    /// The body of a closure.
+    Closure,
+    /// One pass through the body of a loop.
+    Pass,
+    /// A statement, the tail of a block, or the body of an arm.
+    Statement {
+        last_line: u32,
+    },
+    /// The place at which control reaches the reader's own lines.
+    OwnLines,
+    /// A variable that a pattern has just set.
+    Binding(String),
+    Variable(String),
+    Field(String),
+    Call(String),
+    Method(String),
+    Comparison(Comparison),
+    /// `&&`, `||` or `!`.
+    Logic,
+    /// `matches!`, or a `let` in a condition.
+    Matches,
+    Assignment,
+    Block,
+    If,
+    Match,
+    Return,
+    Dbg,
+    /// `println!` or a relative. Its argument has a pair of a format and a value for each piece.
+    Print,
+    Other,
 }
 
 pub(crate) struct Arm {

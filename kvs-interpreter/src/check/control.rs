@@ -7,11 +7,10 @@ use super::pattern::{has_choice, has_ref_mut};
 use super::place::Typed;
 use super::types::{BOOL, Head, ITERATOR, MUTABLE, OPTION, RESULT, Type};
 use super::{Checker, Variable};
-use crate::assist::Fix;
 use crate::error::{Error, Position, Result, Span};
-use crate::program::{Arm, Closure, Expr, Pattern, RETURN, Slot};
+use crate::program::{Arm, Closure, Expr, Pattern, RETURN, Role, Slot};
+use crate::suggestion::Fix;
 use crate::syntax::{self, BlockLines, Mutability, PatternKind, Statement, TypeKind};
-use crate::trace::Role;
 
 /// An expression that `return`, `break` or `continue` can leave. Its label in the program is its index in the list.
 pub(super) struct Target<'a> {

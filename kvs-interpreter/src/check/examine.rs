@@ -7,8 +7,8 @@ use super::items::Item;
 use super::names::Namespace;
 use super::types::{Head, MUTABLE, OPTION, SHARED, STR, STRING, Type, VEC};
 use super::{Body, Checker, Instance};
-use crate::assist::{Completion, CompletionKind, Fix};
 use crate::error::{Error, Position, Result, Span};
+use crate::suggestion::{Completion, CompletionKind, Fix};
 use crate::syntax::{self, CURSOR, ExprKind, File, Operator, Segment, after};
 
 /// The work that an ignored error counts as. It ends a check after a hundred of them.

@@ -9,9 +9,9 @@ use super::items::Item;
 use super::place::Typed;
 use super::types::{Head, Type};
 use super::{Checker, Instance};
-use crate::assist::{Completion, CompletionKind};
 use crate::error::Position;
 use crate::program::Expr;
+use crate::suggestion::{Completion, CompletionKind};
 use crate::syntax::{FunctionKind, PatternKind, Variant};
 
 /// The longest list of names.

@@ -8,9 +8,9 @@ use super::names::Namespace;
 use super::types::{
     ARRAY, DEQUE, Head, ITERATOR, MUTABLE, OPTION, RANGE, SHARED, SLICE, STR, STRING, Type, USIZE, VEC,
 };
-use crate::assist::Fix;
 use crate::error::{Error, Position, Result, Span};
 use crate::program::{Expr, Slot};
+use crate::suggestion::Fix;
 use crate::syntax::{self, ExprKind, Mutability, Variant};
 
 /// A checked expression.

@@ -10,9 +10,8 @@ use super::types::Type;
 use super::{Checker, Variable};
 use crate::error::{Position, Result};
 use crate::layout::Layout;
-use crate::program::{Expr, OwnLines};
+use crate::program::{Expr, OwnLines, Probe, Role};
 use crate::syntax::{self, BlockLines, ExprKind, Operator, Root};
-use crate::trace::{Probe, Role};
 use crate::value::Value;
 
 #[derive(Default)]

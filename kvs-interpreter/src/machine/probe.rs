@@ -5,8 +5,8 @@ use alloc::vec::Vec;
 use super::{Exit, Flow, Machine};
 use crate::error::{Trap, Trapping};
 use crate::layout::{Layout, with_tag};
-use crate::program::{Expr, RETURN};
-use crate::trace::{Role, Visit, children};
+use crate::program::{Expr, RETURN, Role};
+use crate::trace::{Visit, children};
 use crate::value::Value;
 
 /// The length at which a trace ends.

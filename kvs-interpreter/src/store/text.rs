@@ -14,11 +14,12 @@ use serde::de::DeserializeOwned;
 
 use super::compiled::{Compiled, Types};
 use super::record::Event;
-use crate::assist::{self, Completion};
+use crate::assist;
 use crate::check::{Checker, library};
 use crate::error::{Position, Result};
 use crate::layout::Layout;
 use crate::program::{FunctionId, OwnLines, Program};
+use crate::suggestion::Completion;
 use crate::syntax::{File, Origin};
 use crate::value::Value;
 

@@ -5,62 +5,14 @@
 
 mod lines;
 
-use alloc::string::String;
-use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::iter::successors;
 use core::ops::Range;
 
 pub use self::lines::{LineValues, Shown, ShownKind};
-use crate::layout::Layout;
-use crate::program::{FunctionId, Program};
-use crate::value::{Comparison, Fuel, Value};
+use crate::program::{Probe, Program, Role};
+use crate::value::{Fuel, Value};
 use crate::view::View;
-
-/// A place in the text whose values are traced.
-pub(crate) struct Probe {
-    pub(crate) role: Role,
-    pub(crate) line: u32,
-    pub(crate) function: FunctionId,
-    pub(crate) is_in_closure: bool,
-    pub(crate) layout: Arc<Layout>,
-}
-
-/// The kind of code in a [`Probe`].
-pub(crate) enum Role {
-    /// The body of the function with this name.
-    Function(String),
-    /// The body of a closure.
-    Closure,
-    /// One pass through the body of a loop.
-    Pass,
-    /// A statement, the tail of a block, or the body of an arm.
-    Statement {
-        last_line: u32,
-    },
-    /// The place at which control reaches the reader's own lines.
-    OwnLines,
-    /// A variable that a pattern has just set.
-    Binding(String),
-    Variable(String),
-    Field(String),
-    Call(String),
-    Method(String),
-    Comparison(Comparison),
-    /// `&&`, `||` or `!`.
-    Logic,
-    /// `matches!`, or a `let` in a condition.
-    Matches,
-    Assignment,
-    Block,
-    If,
-    Match,
-    Return,
-    Dbg,
-    /// `println!` or a relative. Its argument has a pair of a format and a value for each piece.
-    Print,
-    Other,
-}
 
 /// One evaluation of a [`Probe`].
 pub(crate) struct Visit {
