@@ -257,7 +257,7 @@ export class KvsZoo extends HTMLElement {
     if (!location.hash.startsWith(`#answer=${words.join("-").toLowerCase()}.`)) return;
     // The scenes above get their heights while this one loads.
     await this.load().catch(() => {});
-    this.scrollIntoView({ behavior: "instant" });
+    this.#root.scrollIntoView({ behavior: "instant", block: "center" });
   }
 
   async #begin() {
