@@ -238,7 +238,7 @@ fn a_harmless_difference_fails_in_no_hole() {
     check_holes(&|mut page| {
         let exercise = page.bench.exercise();
         let code = exercise.hole.ideas[exercise.solution].code.join("\n");
-        // This differs from the book's answer, and harms nobody.
+        // This differs from the book's answer, but breaks no guarantee.
         let code = page.write(&format!("cx.disk().append(\"notes\", &[0]);\n{code}")).bench.begin_test();
         Task::Test { code, attack: Vec::new(), scenes: Vec::new() }.execute(&mut |reply| page.bench.receive(reply))?;
         if let Verdict::Differs(_) = page.verdict() {

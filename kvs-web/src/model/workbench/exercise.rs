@@ -9,7 +9,7 @@ use kvs_interpreter::{Listing, without_switches};
 use kvs_sim::schedule::{Excerpt, Hole, Idea};
 use serde::{Deserialize, Serialize};
 
-/// The line that stands for the hole in the rest of a file. Nobody types it.
+/// The line that stands for the hole in the rest of a file. A reader cannot type its NUL character.
 const PLACEHOLDER: &str = "//\0\n";
 /// The most bytes of a scene. It may come from a link, and its code goes into the editor.
 const SCENE_MAX: usize = 20_000;

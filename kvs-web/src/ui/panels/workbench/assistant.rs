@@ -13,7 +13,7 @@ pub(super) struct Assistant {
     worker: Option<Worker>,
     on_report: Callback<Report>,
     is_busy: bool,
-    /// The latest task of each kind. Nobody waits for the earlier ones any more.
+    /// The latest task of each kind. It replaces an earlier one, whose result would be stale.
     waiting: Vec<Task>,
 }
 

@@ -23,7 +23,7 @@ pub(super) struct Versions {
 
 impl Versions {
     pub(super) fn new(store: &str, scene: &str) -> Self {
-        let mut versions = Self { prefix: format!("kvs-zoo/work/{store}/{scene}/"), all: BTreeMap::new(), open: None };
+        let mut versions = Self { prefix: format!("kvs-zoo/hole/{store}/{scene}/"), all: BTreeMap::new(), open: None };
         versions.load();
         versions
     }
