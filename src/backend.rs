@@ -154,9 +154,10 @@ engines! {
 
 /// Divides the keys among shards by consistent hashing. Each shard is an instance of the backend `S`.
 ///
-/// Any backend can be sharded, also your [`Process`](crate::Process): each shard runs it on its own
+/// Any other backend can be sharded, also your [`Process`](crate::Process): each shard runs it on its own
 /// [`servers`](crate::Context::servers), and gets only the requests for its keys. Servers are named by their shards,
-/// `A1`, `A2`, …, `B1`, …, without `C`; if a shard has one server, they are `S1`, `S2`, ….
+/// `A1`, `A2`, …, `B1`, …; those of shard C are `CR1`, …, because `C1` is a client. If a shard has one server, they are
+/// `S1`, `S2`, …. Shards of shards are refused with [`Error::Invalid`](crate::Error::Invalid).
 ///
 /// [`Local`], [`Gossip`] and the backends that replicate a [`StateMachine`] can hand keys over. They get a spare shard,
 /// which can [`join`](crate::Cluster::join), and shards can [`leave`](crate::Cluster::leave). The shards of all other
@@ -177,6 +178,10 @@ impl<S> Sharded<S> {
 impl<V, S: Backend<V>> Backend<V> for Sharded<S> {
     fn blueprint(&self) -> Blueprint {
         let mut blueprint = self.backend.blueprint();
+        if blueprint.store.sharding.is_some() {
+            let why = "shards don't nest, because a store has one shard map: use one `Sharded` with more shards";
+            return Blueprint { refusal: Some(why), ..blueprint };
+        }
         let properties = blueprint.store.properties();
         let replicas = blueprint.store.servers - properties.nodes_without_copies;
         let shards =

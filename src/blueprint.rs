@@ -17,11 +17,13 @@ pub struct Blueprint {
     pub(crate) store: Architecture,
     /// The options that the user has set.
     pub(crate) options: Vec<(String, String)>,
+    /// Why the parts don't fit together, if `store` can't show that.
+    pub(crate) refusal: Option<&'static str>,
 }
 
 impl Blueprint {
     pub(crate) fn of(store: Architecture) -> Self {
-        Self { name: String::new(), store, options: Vec::new() }
+        Self { name: String::new(), store, options: Vec::new(), refusal: None }
     }
 
     /// Returns the store for the simulator, with this number of clients. One that the catalog has gets its name.
@@ -37,6 +39,9 @@ impl Blueprint {
     }
 
     pub(crate) fn with_options(&self, clients: u32) -> Result<Architecture, Error> {
+        if let Some(why) = self.refusal {
+            return Err(Error::Invalid(why.into()));
+        }
         let info = StoreInfo { letter: self.store.info().letter, ..StoreInfo::named(UNNAMED) };
         let mut store = Store::new(info, Architecture { clients, ..self.store.clone() }).architecture();
         let mut given = DistinctOptions::default();

@@ -182,7 +182,7 @@ pub use crate::machine::*;
 #[doc(hidden)]
 pub use crate::notes::write_note;
 pub use crate::process::*;
-pub use crate::routing::{Leader, RoundRobin, Route, Router, Routing, Sticky};
+pub use crate::routing::{Leader, Proxy, RoundRobin, Route, Router, Routing, Sticky};
 pub use crate::server::KVSServer;
 pub use crate::values::{Causal, KVSOperation, KVSResponse, KVStoreSMR, KeyValue, LastWriteWins, Siblings};
 
@@ -207,11 +207,11 @@ pub mod prelude {
         Abd, Backend, Causal, Chain, Claim, Client, ClientId, Cluster, Color, Context, Crdt, Data, Dot, EmbeddedDb,
         Error, Failure, Fault, Field, FlatFile, Gossip, Guarantee, Hunt, InMemory, Instant, KVSOperation, KVSResponse,
         KVSServer, KVStoreError, KVStoreSMR, Key, KeyValue, Label, LastWriteWins, Leader, Local, LogEntry, Merge,
-        MessageKind, MultiPaxos, NodeId, PrimaryBackup, Process, Rabia, Raft, Random, Replica, ReplicaId, Request,
-        RequestId, RoundRobin, Route, Router, Routine, Routing, RuleSet, Seed, ServerRole, ServerStatus, ServerValues,
-        Servers, Sharded, SharedDisk, Siblings, Span, StateMachine, Sticky, Store, StoreInfo, Summary, Survives, Term,
-        Time, TransactionOp, Value, VectorClock, Version, Versioned, Viewstamped, hunt::hunt, note, option, options,
-        rules,
+        MessageKind, MultiPaxos, NodeId, PrimaryBackup, Process, Proxy, Rabia, Raft, Random, Replica, ReplicaId,
+        Request, RequestId, RoundRobin, Route, Router, Routine, Routing, RuleSet, Seed, ServerRole, ServerStatus,
+        ServerValues, Servers, Sharded, SharedDisk, Siblings, Span, StateMachine, Sticky, Store, StoreInfo, Summary,
+        Survives, Term, Time, TransactionOp, Value, VectorClock, Version, Versioned, Viewstamped, hunt::hunt, note,
+        option, options, rules,
     };
     #[cfg(feature = "tokio")]
     #[doc(no_inline)]

@@ -12,9 +12,9 @@ use crate::guard::fail;
 
 /// A way to choose a server: the `R` of a [`KVSServer`](crate::KVSServer).
 ///
-/// That is [`Sticky`], [`RoundRobin`], [`Leader`] or your own [`Router`]. In a sharded store, the key determines the
-/// shard, and the router chooses among its servers.
-#[diagnostic::on_unimplemented(note = "use `Sticky`, `RoundRobin` or `Leader`, or implement `Router`")]
+/// That is [`Sticky`], [`RoundRobin`], [`Leader`], [`Proxy`] or your own [`Router`]. In a sharded store, the key
+/// determines the shard, and the router chooses among its servers.
+#[diagnostic::on_unimplemented(note = "use `Sticky`, `RoundRobin`, `Leader` or `Proxy`, or implement `Router`")]
 pub trait Routing {
     #[doc(hidden)]
     fn add_to(self: Arc<Self>, blueprint: &mut Blueprint);
@@ -28,14 +28,15 @@ macro_rules! routers {
 
         impl Routing for $Name {
             fn add_to(self: Arc<Self>, blueprint: &mut Blueprint) {
-                blueprint.store.routing = RoutingOptions::$Name;
+                blueprint.store = blueprint.store.clone().routed(RoutingOptions::$Name);
             }
         }
     )*};
 }
 
 routers! {
-    /// Each client stays with one server: the first client with the first server, and so on.
+    /// Each client stays with one server: the first client with the first server, and so on. With shards, it stays at
+    /// one site: the first client with `A1`, `B1`, ….
     Sticky,
     /// Each request of a client goes to the next server.
     RoundRobin,
@@ -43,6 +44,9 @@ routers! {
     /// [refusal](crate::Context::refuse), they go to the next server. For backends that order requests, and for your
     /// [`Process`](crate::Process).
     Leader,
+    /// All requests go to one more server, `P1`. It forwards each to the server that [`Sticky`] would choose, and
+    /// returns the reply. For [`Sharded`](crate::Sharded) around [`Local`](crate::Local) or [`Gossip`](crate::Gossip).
+    Proxy,
 }
 
 /// Your own way to choose a server.

@@ -56,7 +56,7 @@ pub fn parse_store(words: &[String]) -> Result<Architecture> {
     let mut architecture = find_store(name)?.architecture();
     // In a cluster of three real processes, any of them may die. So each process has a proxy. The view service has a
     // process of its own, because no server can be replaced without it.
-    let default = if architecture.has_role(Role::Proxy) {
+    let default = if architecture.has_role(Role::Proxy) && architecture.proxy().is_none() {
         Some(("proxies", "3"))
     } else {
         architecture.has_view_service().then_some(("replicas", "2"))

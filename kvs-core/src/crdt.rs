@@ -157,7 +157,8 @@ impl Crdt for LastWriteWins {
     }
 }
 
-/// Strings that carry the versions on which they depend. A read waits for what its client has seen, even across shards.
+/// Strings that carry the versions on which they depend. A replica shows a write only when its site has those, in
+/// whichever shard. A read waits for what its client has seen at other sites.
 ///
 /// Lloyd et al., *Don't Settle for Eventual*, SOSP 2011.
 pub type Causal = CausalWrapper<Option<Value>>;

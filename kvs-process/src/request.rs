@@ -1,11 +1,13 @@
 //! The requests that clients send to servers, and the responses.
 
 use alloc::sync::Arc;
+use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
 use crate::clock::{Dependencies, HybridTimestamp, VectorClock};
 use crate::op::{KVSOperation, KVSResponse, Key, RequestId, Value};
+use crate::sorted::SortedMap;
 use crate::time::Time;
 
 /// A request from a client to a server. `C` is the command of a state machine.
@@ -24,6 +26,21 @@ pub struct Request<C = KVSOperation> {
     pub seen: Seen,
     /// The epoch of the shard map by which the client routed the request.
     pub epoch: u32,
+}
+
+impl Request {
+    /// Divides the request among the shards that own its keys. One without keys goes to the first shard.
+    pub fn split(self: &Arc<Self>, shard_of: &dyn Fn(&Key) -> usize) -> Vec<(usize, Arc<Self>)> {
+        let mut shards: SortedMap<usize, Vec<Key>> = SortedMap::new();
+        for key in self.op.keys() {
+            shards.entry(shard_of(key)).or_default().push(key.clone());
+        }
+        if shards.len() <= 1 {
+            return vec![(shards.keys().next().copied().unwrap_or(0), self.clone())];
+        }
+        let part = |keys: Vec<Key>| Arc::new(Self { op: KVSOperation::MGet(keys.into()), ..(**self).clone() });
+        shards.into_iter().map(|(shard, keys)| (shard, part(keys))).collect()
+    }
 }
 
 /// A response from a server to a client.

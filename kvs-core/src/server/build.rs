@@ -7,15 +7,17 @@ use kvs_process::machine::MachineState;
 use kvs_process::process::{NodeId, Server};
 use kvs_process::zoo::{Architecture, StorageOptions};
 
+use super::proxy::ShardProxy;
 use super::{DirectServer, ReplicatedLog};
 use crate::consensus::Agreement;
+use crate::crdt::Values;
 use crate::gossip::{EpidemicGossip, GossipConfig};
 use crate::sharding::Sharding;
 use crate::storage::smr::KVStoreSMR;
 use crate::storage::transactions::Records;
 use crate::storage::{Entries, Group, KVSCore, LatticeKVSCore, Machine};
 
-/// Creates servers that execute requests as they arrive.
+/// Creates servers that execute requests as they arrive, and their proxy if they have one.
 pub fn direct_servers(store: &Architecture, gossip: Option<&GossipConfig>) -> Vec<Server> {
     let map = Arc::new(store.first_map());
     let entries = match store.storage {
@@ -28,13 +30,28 @@ pub fn direct_servers(store: &Architecture, gossip: Option<&GossipConfig>) -> Ve
     let gossip = gossip.map(|config| Arc::new(config.clone()));
     let sharding = store.sharding.as_ref().map(|shards| Arc::new(shards.options.clone()));
     let server = |me: NodeId| {
+        if let Some(shards) = &store.sharding
+            && store.proxy() == Some(me)
+        {
+            let proxy = ShardProxy::new(shards, map.clone());
+            return Server::new::<ShardProxy, _>(Arc::new(proxy), servers.clone()).without_values();
+        }
         let gossip = gossip.as_ref().map(|config| EpidemicGossip::new(config.clone(), servers.clone(), me));
         let sharding =
             sharding.as_ref().map(|options| Sharding::new(options.clone(), map.clone(), me, entries.clone()));
         let server = DirectServer::new(options.clone(), entries.clone(), gossip, sharding);
+        let server = match &entries {
+            Entries::Lattice(empty) if checks_dependencies(store) => server.checking_dependencies(empty.clone()),
+            _ => server,
+        };
         Server::new::<DirectServer, _>(Arc::new(server), servers.clone())
     };
     store.server_ids().map(server).collect()
+}
+
+/// Whether replicas hold a write back until its dependencies are at their site. A single site always has them.
+pub fn checks_dependencies(store: &Architecture) -> bool {
+    store.storage == StorageOptions::Lattice(Values::CausalWrapper) && store.sites() > 1
 }
 
 /// Creates a server that executes requests in the order on which a protocol agrees.

@@ -6,15 +6,16 @@
 //! | [`ReplicatedLog`] | Raft, Multi-Paxos, Rabia, Viewstamped Replication, primary-backup | order, execute, reply |
 //!
 //! Both can be one of several shards ([`sharding`](crate::sharding)). Clients pick the server
-//! ([`routing`](kvs_process::routing)).
+//! ([`routing`](kvs_process::routing)), or leave that to a proxy in front of the shards.
 
 mod build;
 mod direct;
 mod notifier;
+mod proxy;
 mod replicated_log;
 
-pub use build::{direct_servers, first_group, replicated_log};
-pub use direct::{DirectServer, DirectTimer, PARKED};
+pub use build::{checks_dependencies, direct_servers, first_group, replicated_log};
+pub use direct::{DirectServer, DirectTimer, HELD_BACK, PARKED};
 use kvs_process::process::Mark;
 pub use replicated_log::{LogTimer, ReplicatedLog};
 

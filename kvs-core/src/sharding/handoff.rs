@@ -37,6 +37,7 @@ impl Sharding {
                 self.send_handoffs(true, host, cx);
                 return None;
             }
+            Event::Timer(Timer::DepCheck) => return None,
             Event::Receive { from, message } => match message {
                 Message::View { views } => self.on_views(from, &views, host, cx),
                 Message::ViewRequest { epoch } => self.on_view_request(from, epoch, cx),
@@ -49,8 +50,8 @@ impl Sharding {
                 Message::WrongShard { id, epoch, hint } => {
                     refused = self.on_wrong_shard(from, id, epoch, &hint, host, cx);
                 }
-                // The server handles forwarded requests itself.
-                Message::Proxy(_) => {}
+                // The server handles forwarded requests and dependency checks itself.
+                Message::Proxy(_) | Message::DepCheck | Message::DepReply(_) => {}
             },
         }
         self.advance(host, cx);

@@ -237,6 +237,18 @@ impl Sharding {
         self.map.view().shard_of(self.me).map_or_else(|| Arc::from([self.me]), |shard| shard.nodes.clone())
     }
 
+    /// Returns a shard's server at the site of this one. In the first view, each shard has one server at each site.
+    fn server_at_site(&self, shard: &Shard) -> Option<NodeId> {
+        let sites = self.known.first()?.view().shards.first()?.nodes.len();
+        shard.server_at(self.me.0, u32::try_from(sites).ok()?)
+    }
+
+    /// Returns the servers of the other shards at this server's site.
+    pub(crate) fn others_at_site(&self) -> impl Iterator<Item = NodeId> {
+        let others = self.map.view().shards.iter().filter(|shard| !shard.nodes.contains(&self.me));
+        others.filter_map(|shard| self.server_at_site(shard))
+    }
+
     /// Adds the views that follow the newest known one. Returns true if there were any.
     fn learn_views(&mut self, views: &[Arc<View>]) -> bool {
         let count = self.known.len();

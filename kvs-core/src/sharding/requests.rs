@@ -153,9 +153,7 @@ impl Sharding {
 
     fn choose_owner(&self, from: NodeId, request: &Arc<Request>) -> Option<Forwarded> {
         let newest = self.newest();
-        let nodes = &newest.shard_of(request.op.keys().first()?).nodes;
-        let index = request.id.client.node.0.checked_rem(u32::try_from(nodes.len()).ok()?)?;
-        let to = *nodes.get(index as usize)?;
+        let to = self.server_at_site(newest.shard_of(request.op.keys().first()?))?;
         let request = Arc::new(Request { epoch: newest.view().epoch, ..(**request).clone() });
         (to != self.me).then_some(Forwarded { request, to, client: from })
     }

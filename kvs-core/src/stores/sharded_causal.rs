@@ -9,13 +9,13 @@ use crate::gossip::GossipConfig;
 
 const INFO: StoreInfo = StoreInfo {
     title: "Sharded causal",
-    summary: "Several shards with replicas. Every version knows which versions it depends on, and clients remember \
-              what they have seen.",
-    promise: "Causally consistent across all shards, as long as no server crashes: a client that sees a write also \
-              sees what it depends on. A write never waits for other replicas; a read waits for missing dependencies, \
-              for ever if a crash has erased them.",
-    try_this: "Cut the links between the replicas of one shard. Put x at one replica and read it there. Then the same \
-               client reads x at the other one, and has to wait.",
+    summary: "Each site has a replica of every shard. Every version names the versions that it depends on, and a site \
+              shows it only when it has those.",
+    promise: "Causally consistent across all shards, as long as no server crashes. A client that stays at its site \
+              always gets a reply, even if the site is cut off. When shards move, reads stay causal, but can wait for \
+              another site.",
+    try_this: "Cut off one replica of a shard. Put x at another replica of that shard and read it there. Then the same \
+               client reads x at the first one, and has to wait.",
     figure: Some(Figure::Versions),
     ..StoreInfo::named("sharded-causal")
 };
@@ -23,7 +23,7 @@ const INFO: StoreInfo = StoreInfo {
 /// Returns the store with its default options.
 pub fn store() -> Store {
     let options = ShardingOptions { misrouted: Misrouted::Forwarded, ..ShardingOptions::default() };
-    let shards = Shards { shards: 2, replicas: 2, spares: 1, options, ..Shards::default() };
+    let shards = Shards { shards: 2, replicas: 3, spares: 1, options, ..Shards::default() };
     let gossip = GossipConfig {
         direct_mail: true,
         rumor_mongering: false,

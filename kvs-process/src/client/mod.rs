@@ -485,22 +485,13 @@ impl Client {
         self.go_on(next, pending.call, cx);
     }
 
-    /// Chooses the servers for a request: one for each shard that owns some of its keys.
+    /// Chooses the servers for a request: the proxy, or one for each shard that owns some of its keys.
     fn route(&self, request: &Arc<Request>) -> Vec<SentRequest> {
-        let mut shards: SortedMap<usize, Vec<Key>> = SortedMap::new();
-        for key in request.op.keys() {
-            shards.entry(self.router.shard(key)).or_default().push(key.clone());
+        if let Some(proxy) = self.router.proxy() {
+            return vec![SentRequest::new(proxy, request.clone())];
         }
-        if shards.is_empty() {
-            shards.insert(0, Vec::new());
-        }
-        let is_one = shards.len() == 1;
-        let ask = |(shard, keys): (usize, Vec<Key>)| {
-            let server = self.router.server_for(request, shard)?;
-            let part = || Request { op: KVSOperation::MGet(keys.into()), ..(**request).clone() };
-            Some(SentRequest::new(server, if is_one { request.clone() } else { part().into() }))
-        };
-        shards.into_iter().filter_map(ask).collect()
+        let ask = |(shard, part)| Some(SentRequest::new(self.router.server_for(request, shard)?, part));
+        request.split(&|key| self.router.shard(key)).into_iter().filter_map(ask).collect()
     }
 
     /// Handles a response. The first response ends the operation; a read of several keys ends when all keys have been

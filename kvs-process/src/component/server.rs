@@ -59,15 +59,15 @@ rules! {
         /// own earlier writes can stay, even after a deletion.
         OwnWrites = ("own-writes", "Replace own writes", "let a write replace only what its client had read")
             .needs(Needs::Siblings),
-        /// On: a read waits until the replica has everything that the client has seen. Off: the client can read older
-        /// data than before.
+        /// On: a read waits until the replica has everything that the client has seen. Off: a client that changes
+        /// sites can read older data than before.
         WaitForCauses =
             ("wait-for-causes", "Reads wait for updates", "did not wait for versions that the client had seen")
                 .needs(Needs::Dependencies),
-        /// On: a read of all keys waits for the versions that its values depend on. Off: it can return a write without
-        /// them.
-        ClosedGetAll =
-            ("closed-get-all", "Reads of all keys wait", "did not wait for the versions that its values depend on")
+        /// On: a replica shows a write only when its site has the versions that the write depends on. Off: a client
+        /// can see the write first, and then wait for those until a partition heals.
+        CheckDependencies =
+            ("check-dependencies", "Check dependencies", "showed a write without checking for its dependencies")
                 .needs(Needs::Dependencies),
         /// On: a read of a deleted key returns the version of the deletion. Off: clients don't remember deletions that
         /// they have seen.

@@ -88,6 +88,9 @@ const KINDS: &[MessageKind] = &[
     MessageKind::new("WrongShard", Color::Rejection, "wrong shard: another server owns the key"),
     MessageKind::new("Proxy", Color::Request, "a forwarded request"),
     MessageKind::new("Lost", Color::Rejection, "a shard is gone with its data"),
+    MessageKind::new("DepCheck", Color::Query, "asks whether a write's dependencies are at this site")
+        .routine(Routine::Always),
+    MessageKind::new("DepReply", Color::Answer, "the versions that a shard has at this site").routine(Routine::Always),
 ];
 
 impl Message {

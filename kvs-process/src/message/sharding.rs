@@ -1,4 +1,4 @@
-//! The messages and timers with which keys move between shards.
+//! The messages and timers between shards: keys move, requests are forwarded, and dependencies are checked.
 
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantNames};
 
 use super::{Label, Payload};
+use crate::clock::{CausalVersion, Dependencies};
 use crate::crdt::Stored;
 use crate::op::{Key, RequestId, Value};
 use crate::request::{Request, Write};
@@ -68,6 +69,19 @@ pub enum Message {
         /// The newest epoch at that time. In later views, new servers may keep a shard of this name.
         until: u32,
     },
+    /// Asks another shard's server at the same site which versions it has.
+    DepCheck,
+    /// The reply to `DepCheck`.
+    DepReply(Arc<Inventory>),
+}
+
+/// The versions that a server has.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Inventory {
+    /// The version of each key that readers get.
+    pub visible: Dependencies,
+    /// The newer versions that it holds back, each with its dependencies.
+    pub held: Vec<(Key, CausalVersion, Arc<Dependencies>)>,
 }
 
 impl Payload for Message {
@@ -104,6 +118,8 @@ impl fmt::Display for Message {
             Self::WrongShard { hint, .. } => write!(f, "wrong shard: see shard map {}", hint.epoch),
             Self::Proxy(request) => request.op.fmt(f),
             Self::Lost { shard, .. } => write!(f, "shard {shard} is lost"),
+            Self::DepCheck => f.write_str("which versions do you have?"),
+            Self::DepReply(has) => write!(f, "versions: {} visible, {} held back", has.visible.0.len(), has.held.len()),
         }
     }
 }
@@ -132,6 +148,8 @@ impl Parcel {
 pub enum Timer {
     /// Time to resend unacknowledged handoffs.
     Handoff,
+    /// Time to ask again for the dependencies of writes that are held back.
+    DepCheck,
 }
 
 impl Timer {
@@ -139,10 +157,11 @@ impl Timer {
     pub fn label(&self) -> Label<'_> {
         let words = match self {
             Self::Handoff => "resends unacknowledged keys",
+            Self::DepCheck => "time to check dependencies",
         };
         Label::new(self.into(), words)
     }
 }
 
-/// The time after which a server resends unacknowledged handoffs.
+/// The time after which a server resends unacknowledged handoffs, or checks dependencies again.
 pub const RESEND: Span = Span::from_ms(300);

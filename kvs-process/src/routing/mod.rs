@@ -26,14 +26,17 @@ use crate::sorted::SortedMap;
 choices! {
     /// How a client picks a server of a shard, unless the user names one.
     pub enum RoutingOptions {
-        /// Each client stays with one server: the n-th client with the n-th server. If servers order requests, the
-        /// client moves on to the next server after a timeout.
+        /// Each client stays with one server: the n-th client with the n-th server of each shard, which together are
+        /// its site. If servers order requests, the client moves on to the next server after a timeout.
         Sticky = ("sticky", "Always the same one"),
         /// Each request goes to the next server.
         RoundRobin = ("round-robin", "Round robin"),
         /// Requests go to the last server that responded or that a redirect named. After a timeout, the next server is
         /// tried.
         Leader = ("leader", "The leader"),
+        /// All requests go to a proxy in front of the shards. It forwards those of the n-th client to the n-th server
+        /// of the key's shard.
+        Proxy = ("proxy", "Through a proxy"),
     }
 }
 
@@ -72,13 +75,43 @@ pub struct Router {
     /// A user's router, which chooses the server for the first attempt of each request.
     #[serde(skip)]
     custom: Option<Part<dyn CustomRouter>>,
+    /// The node that routes the requests instead.
+    #[serde(skip)]
+    proxy: Option<NodeId>,
+    /// The number of sites, if the client stays at one even when servers join or leave.
+    #[serde(skip)]
+    sites: Option<u32>,
 }
 
 impl Router {
     /// Creates a router. Its first request goes to the server with index `first` in the shard, modulo the number of
     /// servers.
     pub fn new(options: RoutingOptions, hashed: HashOf, map: Arc<ShardMap>, first: u32, retries: Retries) -> Self {
-        Self { options, hashed, map, next: first, kept: SortedMap::new(), retries, heeds_answers: true, custom: None }
+        Self {
+            options,
+            hashed,
+            map,
+            next: first,
+            kept: SortedMap::new(),
+            retries,
+            heeds_answers: true,
+            custom: None,
+            proxy: None,
+            sites: None,
+        }
+    }
+
+    pub(crate) fn with_proxy(self, proxy: Option<NodeId>) -> Self {
+        Self { proxy, ..self }
+    }
+
+    pub(crate) fn at_one_of(self, sites: u32) -> Self {
+        Self { sites: Some(sites), ..self }
+    }
+
+    /// Returns the proxy that gets all requests, if there is one.
+    pub fn proxy(&self) -> Option<NodeId> {
+        self.proxy
     }
 
     pub(crate) fn with_custom(self, custom: Option<Part<dyn CustomRouter>>) -> Self {
@@ -103,6 +136,9 @@ impl Router {
         });
         let view = View { epoch: view.epoch, shards: shards.collect() };
         self.map = Arc::new(self.map.of(view.into()));
+        if self.sites.is_some() {
+            return Self { next: first.0, ..self };
+        }
         let index = self.map.view().shards.iter().find_map(|shard| shard.nodes.iter().position(|node| *node == first));
         self.next = index.and_then(|index| u32::try_from(index).ok()).unwrap_or(self.next);
         self
@@ -143,7 +179,10 @@ impl Router {
 
     /// Returns the server for the next request to a shard; None if there is none.
     pub fn server(&self, shard: usize) -> Option<NodeId> {
-        let Shard { name, nodes } = self.map.view().shards.get(shard)?;
+        let shard @ Shard { name, nodes } = self.map.view().shards.get(shard)?;
+        if let Some(sites) = self.sites {
+            return shard.server_at(self.next, sites);
+        }
         if let Some(kept) = self.kept.get(name).filter(|kept| nodes.contains(kept)) {
             return Some(*kept);
         }

@@ -49,6 +49,16 @@ pub struct Shard {
     pub nodes: Arc<[NodeId]>,
 }
 
+impl Shard {
+    /// Returns the server at a site, or else the one that stands in for it. Servers are at the site of their number,
+    /// and all sites count modulo `sites`. None if the shard is empty.
+    pub fn server_at(&self, site: u32, sites: u32) -> Option<NodeId> {
+        let site = site.checked_rem(sites)?;
+        let stand_in = self.nodes.get((site as usize).checked_rem(self.nodes.len())?);
+        self.nodes.iter().find(|node| node.0 % sites == site).or(stand_in).copied()
+    }
+}
+
 /// The shards in one epoch.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct View {

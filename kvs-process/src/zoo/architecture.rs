@@ -106,6 +106,14 @@ impl Architecture {
         self
     }
 
+    /// Returns this store with another router. A proxy is one more server.
+    #[must_use]
+    pub fn routed(mut self, routing: RoutingOptions) -> Self {
+        self.routing = routing;
+        self.servers = self.servers_of_shards().unwrap_or(self.servers);
+        self
+    }
+
     /// Returns the properties of the protocol.
     pub fn properties(&self) -> Properties {
         self.protocol.properties()
@@ -118,14 +126,29 @@ impl Architecture {
 
     /// Returns the index of a server's home shard among all shards, spare ones included.
     pub fn shard_index(&self, server: NodeId) -> Option<u32> {
+        if self.proxy() == Some(server) {
+            return None;
+        }
         server.0.checked_div(self.shard_size()?)
+    }
+
+    /// Returns the number of [sites](super::Sites) if each is to have one copy of every key.
+    pub fn sites(&self) -> u32 {
+        self.sharding.as_ref().map_or(self.servers, |shards| shards.replicas)
+    }
+
+    /// Returns the proxy in front of the shards, if there is one: the last node that is not a client.
+    pub fn proxy(&self) -> Option<NodeId> {
+        let has_proxy = self.routing == RoutingOptions::Proxy && self.sharding.is_some();
+        has_proxy.then(|| NodeId(self.servers.saturating_sub(1)))
     }
 
     /// Returns how many servers there are according to the options, if the keys are divided into shards.
     pub(super) fn servers_of_shards(&self) -> Option<u32> {
         let shards = self.sharding.as_ref()?;
         let others = shards.shards.saturating_add(shards.spares).saturating_mul(self.properties().nodes_without_copies);
-        Some(shards.servers().saturating_add(others + u32::from(self.timestamp_server().is_some())))
+        let shared = u32::from(self.timestamp_server().is_some()) + u32::from(self.proxy().is_some());
+        Some(shards.servers().saturating_add(others + shared))
     }
 
     /// Returns the shard that a server belongs to when it is a member, even if it isn't one now.
@@ -145,6 +168,8 @@ impl Architecture {
             Role::Client
         } else if self.timestamp_server() == Some(node) {
             Role::TimestampServer
+        } else if self.proxy() == Some(node) {
+            Role::Proxy
         } else {
             let servers = self.group_size().max(1);
             self.protocol.role(node.0 % servers, servers)
@@ -219,7 +244,7 @@ impl Architecture {
     /// Returns the servers that clients contact by default, in the order of nodes: the proxies, if there are any.
     pub fn asked_ids(&self) -> impl Iterator<Item = NodeId> + '_ {
         let has_proxies =
-            self.properties().nodes_without_copies > 0 && self.server_ids().any(|it| self.role(it) == Role::Proxy);
+            self.proxy().is_some() || (self.properties().nodes_without_copies > 0 && self.has_role(Role::Proxy));
         self.server_ids().filter(move |server| match self.role(*server) {
             Role::Proxy => true,
             Role::Server | Role::Replica => !has_proxies,

@@ -65,7 +65,7 @@ fn looks_standard(name: &str) -> bool {
     let name = name.to_ascii_uppercase();
     let letters = name.trim_end_matches(|character: char| character.is_ascii_digit());
     if letters.len() < name.len() {
-        matches!(letters.as_bytes(), [_] | [_, b'L' | b'A' | b'P'])
+        matches!(letters.as_bytes(), [_] | [_, b'L' | b'A' | b'P'] | b"CR")
     } else {
         matches!(letters.as_bytes(), b"KV" | b"VS" | [_, b'V', b'S'])
     }
@@ -99,7 +99,8 @@ impl fmt::Display for GivenNames {
 ///    `Proxy`, `Acceptor1`.
 /// 3. A standard name. Clients are `C1`, `C2`, …; the replicas of a shard are `A1`, `A2`, …; the view service is
 ///    `VS`, a service `KV`, the timestamp server `T1`; other servers have a letter for their role, such as `R1` for a
-///    replica. In a shard, its letter comes first: `AL1` is a proposer of shard A.
+///    replica. In a shard, its letter comes first: `AL1` is a proposer of shard A. The replicas of shard C are `CR1`,
+///    `CR2`, …, because `C1` is a client.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Names {
     standard: Vec<String>,
@@ -143,6 +144,7 @@ impl Names {
                 Role::Proposer => format!("{of_shard}L{count}"),
                 Role::Acceptor => format!("{of_shard}A{count}"),
                 Role::Proxy => format!("{of_shard}P{count}"),
+                _ if shard == Some('C') => format!("CR{count}"),
                 _ if shard.is_some() => format!("{of_shard}{count}"),
                 _ => format!("{letter}{count}"),
             }

@@ -7,10 +7,10 @@ use super::Architecture;
 use crate::client::{Client, TimestampServer};
 use crate::node::Node;
 use crate::process::{NodeId, Server};
-use crate::routing::Router;
 use crate::routing::hash::HashOf;
 use crate::routing::map::{Placement, ShardMap};
 use crate::routing::view::{Shard, ShardName, View};
+use crate::routing::{Router, RoutingOptions};
 
 impl Architecture {
     /// Creates the nodes: servers first, then clients.
@@ -43,7 +43,9 @@ impl Architecture {
         let knows_all = properties.spares.is_some() && !self.has_groups();
         let known = if knows_all { Arc::new(whole(self.asked_ids())) } else { map.clone() };
         let router = Router::new(self.routing, hashed, known, index, properties.retries);
-        let router = router.with_custom(self.custom.router.clone());
+        let router = router.with_custom(self.custom.router.clone()).with_proxy(self.proxy());
+        let stays = properties.gossips() && self.sharding.is_some() && self.routing == RoutingOptions::Sticky;
+        let router = if stays { router.at_one_of(self.sites()) } else { router };
         let router = if properties.has_replies_from_others { router.answered_by_others() } else { router };
         let client = Client::new(Arc::new(options.clone()), router).asking_for(self.workload());
         match (self.transactions(), self.timestamp_server()) {
@@ -60,7 +62,9 @@ impl Architecture {
             let members = self.servers.saturating_sub(others);
             return whole(self.asked_ids().filter(|server| server.0 < members));
         };
-        let nodes = |index: u32| self.asked_ids().filter(|node| self.shard_index(*node) == Some(index)).collect();
+        let asked: Vec<NodeId> =
+            if self.proxy().is_some() { self.server_ids().collect() } else { self.asked_ids().collect() };
+        let nodes = |index: u32| asked.iter().copied().filter(|node| self.shard_index(*node) == Some(index)).collect();
         let shard = |index: u32| Some(Shard { name: ShardName::new(&shards.name(index))?, nodes: nodes(index) });
         let view = View { epoch: 1, shards: (0..shards.shards).filter_map(shard).collect() };
         ShardMap::new(shards.options.placement, Arc::new(view))

@@ -75,10 +75,7 @@ impl Architecture {
         CLUSTER
             .named("values", "Values")
             .of_field::<Values>("What a replica stores for each key, and how it merges two values."),
-        CLUSTER
-            .named("routing", "Routing")
-            .needs(Needs::SeveralCopies)
-            .of_field::<RoutingOptions>("Which replica a client contacts by default."),
+        CLUSTER.named("routing", "Routing").of_field::<RoutingOptions>("Which server a client contacts by default."),
     ];
 
     /// Returns the options that the store has, with their values.
@@ -244,7 +241,7 @@ impl Options for Architecture {
                 StorageOptions::Lattice(values) => Some(values.to_value()),
                 _ => None,
             },
-            "routing" => Some(self.routing.to_value()),
+            "routing" if self.has(Needs::SeveralCopies) || self.has_views() => Some(self.routing.to_value()),
             _ => {
                 let choice = self.info().protocols.filter(|choice| choice.option.name == option);
                 choice.map(|_| OptionValue::Choice(self.protocol.part().name))

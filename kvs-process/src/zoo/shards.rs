@@ -41,8 +41,7 @@ impl Shards {
     }
 }
 
-/// Returns the letter of a shard: `A`, `B`, `D`, … without `C`, because `C1` is a client.
+/// Returns the letter of a shard: `A`, `B`, `C`, ….
 pub(super) fn shard_letter(shard: u32) -> char {
-    const LETTERS: &[u8] = b"ABDEFGHIJKLMNOPQRSTUVWXYZ";
-    LETTERS.get(shard as usize).copied().map_or('?', char::from)
+    ('A'..='Z').nth(shard as usize).unwrap_or('?')
 }

@@ -10,12 +10,23 @@ impl Architecture {
         check(self.routing != RoutingOptions::Leader || self.properties().may_have_leader, || {
             "routing=leader needs a store with a leader".into()
         })?;
+        self.validate_proxy()?;
         self.validate_shards()?;
         self.validate_effects()?;
         check(self.sharding.is_none() || self.workload().has_keys(), || {
             "values=set and values=counter need all data on every server: these requests name no keys".into()
         })?;
         self.protocol.validate(self)
+    }
+
+    fn validate_proxy(&self) -> Result<(), OptionError> {
+        if self.routing != RoutingOptions::Proxy {
+            return Ok(());
+        }
+        check(self.sharding.is_some(), || "routing=proxy needs shards: the proxy finds the shard of each key".into())?;
+        check(!self.has_groups() && !self.has_fixed_shards(), || {
+            "routing=proxy needs shards of one server or with gossip: other servers take no forwarded requests".into()
+        })
     }
 
     fn validate_shards(&self) -> Result<(), OptionError> {
@@ -25,6 +36,9 @@ impl Architecture {
             "KVStoreSMR can't be sharded: a batch, a clear or a count is atomic on all keys; use KeyValue".into()
         })?;
         check((1..=12).contains(&shards.shards), || format!("a store has 1 to 12 shards, not {}", shards.shards))?;
+        check(self.proxy().is_none() || shards.replicas == 1 || shards.shards + shards.spares < 16, || {
+            "routing=proxy allows 15 shards, spares included: the servers of shard P would have its name".into()
+        })?;
         check(servers <= SERVERS_MAX, || {
             format!(
                 "this needs {servers} servers, and the maximum is {SERVERS_MAX}: use fewer shards, spares or replicas"

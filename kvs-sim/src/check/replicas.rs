@@ -97,10 +97,16 @@ fn hides_values(world: &World) -> bool {
 pub fn have_caught_up(run: &Run<'_>) -> bool {
     let Run { world, architecture, .. } = run;
     let is_busy = |server| !world.is_up(server) || world.is_paused(server) || is_resharding(world, server);
-    !architecture.server_ids().any(is_busy)
+    !architecture.server_ids().any(|server| is_busy(server) || holds_back(world, server))
         && groups(world).iter().all(|group| difference(world, group).is_none())
         && states(world) <= 1
         && lost(run, Time::ZERO).is_none()
+}
+
+/// Whether a server stores a value that its readers don't get yet.
+fn holds_back(world: &World, node: NodeId) -> bool {
+    let copies = lattice(world, node).and_then(|stored| Some((stored, read_copy(world, node)?)));
+    copies.is_some_and(|(stored, shown)| first_difference(stored, shown).is_some())
 }
 
 /// Whether a server has keys left to hand over or to receive after a change of the shard map.
@@ -152,7 +158,8 @@ fn difference(world: &World, servers: &[NodeId]) -> Option<(NodeId, NodeId, Key)
     rest.iter().find_map(|other| {
         let key = match (server(world, *first)?, server(world, *other)?) {
             (one, other) if !one.has_storage() => first_other_value(one.storage(), other.storage())?,
-            _ => first_difference(lattice(world, *first)?, lattice(world, *other)?)?,
+            _ => first_difference(lattice(world, *first)?, lattice(world, *other)?)
+                .or_else(|| first_difference(read_copy(world, *first)?, read_copy(world, *other)?))?,
         };
         Some((*first, *other, key))
     })
@@ -177,6 +184,14 @@ fn server(world: &World, node: NodeId) -> Option<&Server> {
 fn lattice(world: &World, node: NodeId) -> Option<&dyn MergedValues> {
     match server(world, node)?.storage() {
         StorageRef::Lattice(store) => Some(store),
+        _ => None,
+    }
+}
+
+/// Returns the merged values that readers get, if the server keeps them apart from those that it stores.
+fn read_copy(world: &World, node: NodeId) -> Option<&dyn MergedValues> {
+    match world.node(node).status().read_copy? {
+        StorageRef::Lattice(shown) => Some(shown),
         _ => None,
     }
 }

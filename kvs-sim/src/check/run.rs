@@ -170,7 +170,7 @@ impl<'a> Run<'a> {
                     let asked = call.to.unwrap_or(own);
                     if map.is_none() {
                         targets.entry(*client).or_default().insert(asked);
-                    } else if asked != own {
+                    } else if asked != own && Some(asked) != self.architecture.proxy() {
                         faults.insert(Fault::Roaming);
                     }
                 }

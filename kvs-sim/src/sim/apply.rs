@@ -275,7 +275,8 @@ impl Sim {
         if view.epoch != newest.epoch.saturating_add(1) {
             return Err(ViewError::WrongEpoch(newest.epoch.saturating_add(1)).into());
         }
-        if !view.nodes().all(|node| self.is_server(node)) {
+        // A server that all shards share, such as their proxy, has no home.
+        if !view.nodes().all(|node| node.index() < self.homes.len()) {
             return Err(ViewError::UnknownNode.into());
         }
         if !self.is_replicated && view.shards.iter().any(|shard| shard.nodes.len() > 1) {

@@ -6,7 +6,9 @@
 
 mod durable;
 mod seen;
+mod visibility;
 
+use alloc::borrow::Cow;
 use alloc::boxed::Box;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -28,6 +30,8 @@ use kvs_process::time::Span;
 use serde::Serialize;
 
 use self::durable::{Checkpoint, Record};
+pub use self::visibility::HELD_BACK;
+use self::visibility::Visibility;
 use super::{OUTDATED, REPEATED};
 use crate::crdt::{Replica, Stored};
 use crate::gossip::EpidemicGossip;
@@ -67,6 +71,9 @@ pub struct DirectServer {
     snapshot: Option<Box<Entries>>,
     /// With [`ReplicatedInto::SecondStore`]: the second store.
     second_store: Option<Box<LatticeKVSCore>>,
+    /// If values have dependencies: which of the stored versions readers get.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    visibility: Option<Box<Visibility>>,
 }
 
 /// The timers of a [`DirectServer`].
@@ -125,6 +132,7 @@ impl Process for DirectServer {
         match timer {
             DirectTimer::Snapshot => self.take_snapshot(cx),
             DirectTimer::Gossip(timer) => self.replicate(Event::Timer(timer), cx),
+            DirectTimer::Sharding(sharding::Timer::DepCheck) => self.ask_site(cx),
             DirectTimer::Sharding(timer) => self.shard(Event::Timer(timer), cx),
         }
         self.end_step(cx);
@@ -133,6 +141,8 @@ impl Process for DirectServer {
     fn on_common_message(&mut self, from: NodeId, message: Message, cx: &mut Context<'_, Self>) {
         match message {
             Message::Sharding(sharding::Message::Proxy(request)) => self.serve(from, &request, true, cx),
+            Message::Sharding(sharding::Message::DepCheck) => self.on_dep_check(from, cx),
+            Message::Sharding(sharding::Message::DepReply(inventory)) => self.on_dep_reply(from, inventory, cx),
             Message::Sharding(message) => self.shard(Event::Receive { from, message }, cx),
             Message::Response(response) => self.return_response(from, response, cx),
             _ => {}
@@ -147,6 +157,10 @@ impl Process for DirectServer {
             read_copy: self.snapshot.as_deref().map(Entries::as_storage),
             ..ServerStatus::default()
         };
+        if let Some(visibility) = &self.visibility {
+            status.waiting += visibility.held().len();
+            status.read_copy = Some(visibility.as_storage());
+        }
         if let Some(gossip) = &self.gossip {
             status.waiting += gossip.updates().map_or(0, gossip::Updates::waiting);
             status.spreading = gossip.hot();
@@ -207,6 +221,26 @@ impl DirectServer {
             parked: SortedMap::new(),
             journal: Journal::default(),
             second_store,
+            visibility: None,
+        }
+    }
+
+    /// Makes the server hold writes back until their dependencies are at its site. `empty` is an empty store.
+    pub(super) fn checking_dependencies(self, empty: LatticeKVSCore) -> Self {
+        Self { visibility: Some(Visibility::new(empty).into()), ..self }
+    }
+
+    pub(crate) fn visibility(&self) -> Option<&Visibility> {
+        self.visibility.as_deref()
+    }
+
+    /// Returns the values that a request sees. A write sees all that are stored.
+    fn entries_for(&self, request: &Request) -> Cow<'_, Entries> {
+        match &self.visibility {
+            Some(visibility) if !request.op.is_write() => {
+                Cow::Owned(Entries::Lattice(visibility.shown_to(&request.seen)))
+            }
+            _ => Cow::Borrowed(&self.entries),
         }
     }
 
@@ -234,6 +268,7 @@ impl DirectServer {
         if let Err(fault) = self.recover(cx) {
             return cx.refuse_to_start(fault);
         }
+        self.show_new_versions(cx);
         self.shard(Event::Boot, cx);
         if self.options.journal {
             self.checkpoint(cx);
@@ -270,7 +305,7 @@ impl DirectServer {
             return self.park(from, request, is_proxied);
         }
         let result = self.execute(request, cx);
-        let response = Arc::new(Response { id: request.id, result, seen: self.seen_with(&request.op, cx) });
+        let response = Arc::new(Response { id: request.id, result, seen: self.seen_with(request, cx) });
         if remembers {
             self.served.remember(response.clone());
         }
@@ -310,9 +345,10 @@ impl DirectServer {
 
     /// Executes a request, and gossips the change.
     fn execute(&mut self, request: &Request, cx: &mut Context<'_, Self>) -> KVSResponse {
+        let entries = self.entries_for(request);
         match &request.op {
             KVSOperation::Get(key) => {
-                let response = self.snapshot.as_deref().unwrap_or(&self.entries).as_storage().read(key);
+                let response = self.snapshot.as_deref().unwrap_or(&entries).as_storage().read(key);
                 if self.snapshot.is_some() && response != self.entries.as_storage().read(key) {
                     cx.mark(READ_SNAPSHOT, u64::from(request.id.sequence));
                 }
@@ -321,16 +357,16 @@ impl DirectServer {
             KVSOperation::Keyless(Keyless::Read) => self.total(),
             KVSOperation::Custom(op)
                 if !op.is_write
-                    && let Entries::Lattice(store) = &self.entries =>
+                    && let Entries::Lattice(store) = &*entries =>
             {
                 store.get(&op.key).map_or_else(KVSResponse::nothing, Stored::read_whole)
             }
-            KVSOperation::MGet(keys) => self.entries.as_storage().read_several(keys),
+            KVSOperation::MGet(keys) => entries.as_storage().read_several(keys),
             KVSOperation::GetAll => {
                 let map = self.sharding.as_ref().map(|sharding| sharding.map());
                 let shard = map.and_then(|map| map.view().shard_of(cx.me())).map_or("all", |shard| shard.name.as_str());
                 let epoch = map.map_or(1, |map| map.view().epoch);
-                KVSResponse::All { shard: shard.into(), epoch, items: self.entries.as_storage().all() }
+                KVSResponse::All { shard: shard.into(), epoch, items: entries.as_storage().all() }
             }
             _ => self.write(request, cx),
         }
@@ -367,6 +403,7 @@ impl DirectServer {
             }
             gossip.on_local_change(me, &key, store, &mut cx.durably_if(self.options.syncs_first()).part());
         }
+        self.check_new_versions(cx);
         response
     }
 
@@ -426,6 +463,7 @@ impl DirectServer {
                 self.checkpoint(cx);
             }
         }
+        self.check_new_versions(cx);
         self.serve_parked(cx);
     }
 
@@ -435,6 +473,7 @@ impl DirectServer {
         let mut host = HostState::new(&mut self.entries, self.gossip.as_mut());
         let refused = sharding.step(event, &mut host, &mut cx.part());
         if host.is_changed {
+            self.show_new_versions(cx);
             self.checkpoint(cx);
         }
         if let Some(Forwarded { request, client, .. }) = refused {

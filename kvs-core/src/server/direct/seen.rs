@@ -1,5 +1,5 @@
 //! Sessions: a request waits until the server has the updates that its client's session has seen. In stores that track
-//! dependencies, only reads wait.
+//! dependencies, only reads wait, and [for another site](super::visibility) only if their client has changed sites.
 
 use alloc::sync::Arc;
 
@@ -44,7 +44,7 @@ impl DirectServer {
 
     /// Whether this server has the versions that a read must not miss.
     fn has_dependencies(&self, request: &Request, cx: &mut Context<'_, Self>) -> bool {
-        let Entries::Lattice(store) = &self.entries else { return true };
+        let Entries::Lattice(store) = &*self.entries_for(request) else { return true };
         let has = |key: &Key, version| store.get(key).and_then(Stored::version) >= Some(version);
         let owns =
             |key: &Key| self.sharding.as_ref().is_none_or(|sharding| sharding.ownership(key) != Ownership::Elsewhere);
@@ -58,26 +58,26 @@ impl DirectServer {
                 let lacks =
                     |needed: &Dependencies| needed.0.iter().any(|(key, version)| owns(key) && !has(key, *version));
                 let mut of_values = store.iter().filter_map(|(_, stored)| stored.dependencies());
-                !cx.rule(ServerRule::ClosedGetAll, of_values.any(lacks))
-                    && !cx.rule(ServerRule::WaitForCauses, seen.is_some_and(lacks))
+                !cx.rule(ServerRule::WaitForCauses, seen.is_some_and(lacks) || of_values.any(lacks))
             }
             _ => true,
         }
     }
 
     /// Returns what the response to an operation depends on. The client's session has seen this from then on.
-    pub(super) fn seen_with(&self, op: &KVSOperation, cx: &mut Context<'_, Self>) -> Seen {
+    pub(super) fn seen_with(&self, request: &Request, cx: &mut Context<'_, Self>) -> Seen {
         let updates = self.updates().map(|updates| updates.applied().clone()).unwrap_or_default();
         let time = match &self.entries {
             Entries::Lattice(store) => store.latest(),
             Entries::Core(_) => HybridTimestamp::default(),
         };
-        Seen { updates, versions: self.dependencies_of(op, cx), time }
+        Seen { updates, versions: self.dependencies_of(request, cx), time }
     }
 
     /// Returns the versions that a response shows or creates, with their dependencies.
-    fn dependencies_of(&self, op: &KVSOperation, cx: &mut Context<'_, Self>) -> Option<Arc<Dependencies>> {
-        let Entries::Lattice(store) = &self.entries else { return None };
+    fn dependencies_of(&self, request: &Request, cx: &mut Context<'_, Self>) -> Option<Arc<Dependencies>> {
+        let Entries::Lattice(store) = &*self.entries_for(request) else { return None };
+        let op = &request.op;
         let mut dependencies = Dependencies::default();
         // A read of all keys also depends on deletions: it shows that these keys are gone.
         let all = store.iter().map(|(key, _)| key).filter(|_| *op == KVSOperation::GetAll);

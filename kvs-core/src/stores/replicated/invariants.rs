@@ -159,8 +159,9 @@ impl Invariant for GossipInvariants {
     fn on_reply(&mut self, server: NodeId, request: &Request, response: &Arc<Response>) -> Checked {
         if request.op.is_write() {
             // A step can serve several waiting requests. This write may have replaced what an earlier read of the step
-            // returned.
-            self.reads.retain(|(at, key, _)| *at != server || Some(key) != request.op.key());
+            // returned. If it has a version, it may also have released writes of other keys that were held back.
+            let may_change = |key: &Key| Some(key) == request.op.key() || response.seen.versions.is_some();
+            self.reads.retain(|(at, key, _)| *at != server || !may_change(key));
             self.writes.push((server, response.clone()));
         } else if !self.has_journal
             && let Some(key) = request.op.key()
@@ -581,7 +582,13 @@ fn returns_what_is_stored(key: &Key, response: &Response, server: &Server) -> Ch
     // A user's value is returned whole, and only its own type can read it.
     let is_custom = matches!(response.result, KVSResponse::Custom(_));
     let Some(store) = lattice_of(server).filter(|_| !is_custom) else { return Ok(()) };
-    let held = store.get(key);
+    let visibility = server.get().and_then(DirectServer::visibility);
+    // A session reads a version that is held back if it has seen that version.
+    let mut held_back = visibility.into_iter().flat_map(|visibility| visibility.held());
+    if held_back.any(|(other, stored)| other == key && stored.read() == response.result) {
+        return Ok(());
+    }
+    let held = visibility.map_or(store, |visibility| visibility.visible()).get(key);
     let values = held.map(Stored::values).unwrap_or_default();
     let context = held.map(Stored::context).unwrap_or_default();
     let held = KVSResponse::GetResult { values, context };

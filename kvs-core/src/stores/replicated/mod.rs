@@ -1,6 +1,7 @@
 //! Replicas that gossip.
 
 mod invariants;
+mod site_invariants;
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -17,11 +18,12 @@ use kvs_process::zoo::{
 use strum::VariantNames;
 
 use self::invariants::GossipInvariants;
+use self::site_invariants::SiteInvariants;
 use super::sharded::invariants::ShardingInvariants;
 use super::shared_invariants::ClientTableInvariants;
 use crate::crdt::Values;
 use crate::gossip::{Delivery, GossipConfig, Timer};
-use crate::server::direct_servers;
+use crate::server::{checks_dependencies, direct_servers};
 
 const INFO: StoreInfo = StoreInfo {
     other_names: &["gossip"],
@@ -57,10 +59,13 @@ impl StoreProtocol for GossipConfig {
         let clocks: &[Fault] = if store.trusts_clocks() { &[Fault::Skew, Fault::Tie] } else { &[] };
         // A replica with a damaged disk stays down, with the writes that only it has.
         let lost_by = [crashes, clocks, &[Fault::DamagedDisk]].concat();
-        let mut claims = vec![Claim::new(Guarantee::Convergence, &[]), Claim::new(Guarantee::Durability, &lost_by)];
-        if is_causal(store) {
-            claims.push(Claim::new(Guarantee::CausalConvergence, crashes));
-        } else if store.routing == RoutingOptions::Sticky {
+        // If a write is lost, other sites never show the writes that depend on it.
+        let parted_by = if checks_dependencies(store) && store.sharding.is_some() { crashes } else { &[] };
+        let mut claims =
+            vec![Claim::new(Guarantee::Convergence, parted_by), Claim::new(Guarantee::Durability, &lost_by)];
+        if let Some(guarantee) = causal_guarantee(store) {
+            claims.push(Claim::new(guarantee, crashes));
+        } else if store.routing != RoutingOptions::RoundRobin && store.custom.router.is_none() {
             // A client that stays with one replica reads at least what that replica has shown before.
             let ended_by = [&[Fault::Crash, Fault::Wipe, Fault::Roaming, Fault::Resharding], clocks].concat();
             claims.push(Claim::new(Guarantee::ReadYourWrites, &ended_by));
@@ -72,6 +77,9 @@ impl StoreProtocol for GossipConfig {
     fn invariants(&self, store: &Architecture, list: &mut InvariantList) {
         list.add(ClientTableInvariants::new(None));
         list.add(GossipInvariants::new(self, &store.server));
+        if checks_dependencies(store) {
+            list.add(SiteInvariants::new(store));
+        }
         if let Some(shards) = &store.sharding {
             list.add(ShardingInvariants::new(store, shards));
         }
@@ -79,8 +87,13 @@ impl StoreProtocol for GossipConfig {
 
     fn survives(&self, store: &Architecture) -> Option<Survives> {
         // A request can wait for a cause that only one replica has, or for keys that one has yet to hand over.
-        let may_wait = self.delivery == Delivery::Causal || store.sharding.is_some();
-        Some(if may_wait { Survives::TransientFaults } else { Survives::AllBut(1) })
+        let may_wait = self.delivery == Delivery::Causal || checks_dependencies(store) || store.sharding.is_some();
+        let clients_stay = store.routing == RoutingOptions::Sticky && store.custom.router.is_none();
+        Some(match (may_wait, clients_stay) {
+            (false, _) => Survives::AllBut(1),
+            (true, true) => Survives::AllButOwnSite,
+            (true, false) => Survives::TransientFaults,
+        })
     }
 
     fn properties(&self) -> Properties {
@@ -106,7 +119,7 @@ impl StoreProtocol for GossipConfig {
         check(!store.server.journal || !is_causal, || {
             "delivery=causal needs journal=off: the journal doesn't include updates from other replicas".into()
         })?;
-        let others = store.sharding.as_ref().map_or(store.servers, |shards| shards.replicas).saturating_sub(1);
+        let others = store.sites().saturating_sub(1);
         let fanout = self.gossip_fanout;
         check(!self.rumor_mongering || fanout <= others.max(1), || {
             let first = Names::new(store);
@@ -137,14 +150,16 @@ impl GossipConfig {
     }
 }
 
-/// Whether clients never see a write without the writes that it depends on.
-fn is_causal(store: &Architecture) -> bool {
+/// Returns the kind of causal consistency that the store has, if any.
+fn causal_guarantee(store: &Architecture) -> Option<Guarantee> {
+    // Updates of other shards are not delivered, so causal delivery works only without shards.
+    let delivers_all = store.properties().delivers_causally && store.sharding.is_none();
     match store.storage {
-        StorageOptions::Lattice(Values::CausalWrapper) => true,
-        // Updates of other shards are not delivered, so causal delivery works only without shards.
-        StorageOptions::Lattice(Values::MvRegister | Values::Lww) => {
-            store.properties().delivers_causally && store.sharding.is_none()
-        }
-        _ => false,
+        StorageOptions::Lattice(Values::CausalWrapper) => Some(Guarantee::CausalConvergence),
+        StorageOptions::Lattice(Values::Lww) if delivers_all => Some(Guarantee::CausalConvergence),
+        // Siblings converge without an order of concurrent writes. A put survives each concurrent delete, and if two
+        // clients each put one key and then delete the other's, no order explains that.
+        StorageOptions::Lattice(Values::MvRegister) if delivers_all => Some(Guarantee::CausalConsistency),
+        _ => None,
     }
 }

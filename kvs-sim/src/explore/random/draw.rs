@@ -51,7 +51,7 @@ impl Random {
     }
 
     /// Draws an element, if there is one.
-    pub(super) fn choose<'a, T>(&mut self, from: &'a [T]) -> Option<&'a T> {
+    pub(crate) fn choose<'a, T>(&mut self, from: &'a [T]) -> Option<&'a T> {
         from.get(self.index(from.len())?)
     }
 

@@ -5,6 +5,7 @@
 //! and without this check.
 
 mod report;
+mod site;
 mod trial;
 mod victims;
 

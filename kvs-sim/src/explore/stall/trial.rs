@@ -21,6 +21,7 @@ use kvs_process::transaction::TransactionOp;
 use kvs_process::zoo::Guarantee;
 
 use super::EVENTS_MAX;
+use super::site::HealthySite;
 use super::victims::Victims;
 use crate::check::{Violation, is_stuck, settling_time};
 use crate::explore::custom;
@@ -174,8 +175,12 @@ impl Trial {
 
     fn demand_service(&mut self) -> Result<(), End> {
         self.await_idle_clients()?;
+        if let Some(site) = self.victims.site.clone() {
+            return self.demand_service_at(&site);
+        }
         let store = self.runner.architecture();
         let clients = store.client_ids();
+        let (first, key) = (store.client_ids().next().ok_or(End::Undecided)?, self.recent_keys().remove(0));
         let mut servers: Vec<NodeId> = store.asked_ids().filter(|server| self.healthy.contains(server)).collect();
         // Other clients stay with their server, or ask all in turn. So each server must serve them.
         let one_is_enough =
@@ -194,15 +199,42 @@ impl Trial {
         for asked in servers.chunks(if one_is_enough { usize::MAX } else { 1 }) {
             // The read comes first, because it must not depend on a write that happens to follow.
             for reads in [true, false] {
-                self.insist(reads, asked, FirstReply::Arrives)?;
+                self.insist(first, &key, reads, asked, FirstReply::Arrives)?;
             }
         }
         if retries {
             for reads in [true, false] {
-                self.insist(reads, &servers, FirstReply::IsLost)?;
+                self.insist(first, &key, reads, &servers, FirstReply::IsLost)?;
             }
         }
         Ok(())
+    }
+
+    /// Lets each client of a site read and write the recent keys there.
+    fn demand_service_at(&mut self, site: &HealthySite) -> Result<(), End> {
+        let (keys, map) = (self.recent_keys(), self.runner.architecture().first_map());
+        // A read can make its client depend on a key that it has read before, so it reads each key twice.
+        for reads in [true, true, false] {
+            for key in &keys {
+                let owner = site.servers.iter().find(|server| map.owns(**server, key)).ok_or(End::Undecided)?;
+                for client in &site.clients {
+                    self.insist(*client, key, reads, &[*owner], FirstReply::Arrives)?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the keys that were used last, the latest first. There is at least one.
+    fn recent_keys(&self) -> Vec<Key> {
+        const KEYS_MAX: usize = 4;
+        let mut keys = Vec::new();
+        for key in self.runner.history().operations().iter().rev().filter_map(|operation| operation.op().key()) {
+            if keys.len() < KEYS_MAX && !keys.contains(key) {
+                keys.push(key.clone());
+            }
+        }
+        if keys.is_empty() { vec![Key::abridged("k1")] } else { keys }
     }
 
     /// Whether the store has lost more than the victims: a disk, a server that refuses to start, or needed memory.
@@ -213,7 +245,7 @@ impl Trial {
         let is_causal = store.claims().iter().any(|claim| claim.guarantee == Guarantee::CausalConsistency);
         let waits_for_causes = store.properties().delivers_causally || (store.properties().gossips() && is_causal);
         let may_lack_cause = waits_for_causes && !store.server.journal && self.runner.world().crashes() > 0;
-        may_lack_cause
+        (may_lack_cause && self.victims.site.is_none())
             || faults.any(|fault| matches!(fault, Fault::Wipe | Fault::FlippedBit | Fault::DamagedFile))
             || self.healthy.iter().any(|server| !self.runner.world().is_up(*server))
             || self.is_stuck()
@@ -229,13 +261,20 @@ impl Trial {
     }
 
     /// Sends reads or writes to these servers in turn, until one succeeds.
-    fn insist(&mut self, reads: bool, asked: &[NodeId], first_reply: FirstReply) -> Result<(), End> {
+    fn insist(
+        &mut self,
+        client: NodeId,
+        key: &Key,
+        reads: bool,
+        asked: &[NodeId],
+        first_reply: FirstReply,
+    ) -> Result<(), End> {
         let deadline = self.runner.now() + self.patience;
         let (mut failed, mut pause) = (Vec::new(), FIRST_PAUSE);
         loop {
             for server in asked {
-                let op = self.next_request(reads);
-                if self.ask(op, *server, first_reply)? {
+                let op = self.next_request(key.clone(), reads);
+                if self.ask(client, op, *server, first_reply)? {
                     return Ok(());
                 }
                 failed.push(self.runner.history().operations().len() - 1);
@@ -253,8 +292,8 @@ impl Trial {
         })
     }
 
-    /// Returns a read or a write of the key that was used last, or else any command of a user's type.
-    fn next_request(&mut self, reads: bool) -> KVSOperation {
+    /// Returns a read or a write of a key, or else any command of a user's type.
+    fn next_request(&mut self, key: Key, reads: bool) -> KVSOperation {
         self.number += 1;
         let (store, random) = (self.runner.architecture(), &mut Stream::new(self.number.into(), Purpose::Workload));
         if let Some(op) =
@@ -263,17 +302,14 @@ impl Trial {
             return op;
         }
         let operations = self.runner.history().operations();
-        let last_key = operations.iter().rev().find_map(|operation| operation.op().key());
-        let key = last_key.cloned().unwrap_or_else(|| Key::abridged("k1"));
         if reads {
             return KVSOperation::Get(key);
         }
         KVSOperation::Put(key, Value::abridged(&format!("last{}", operations.len())))
     }
 
-    /// Lets the first client send a request, in a transaction if the store needs one. Returns whether it is served.
-    fn ask(&mut self, op: KVSOperation, server: NodeId, first_reply: FirstReply) -> Result<bool, End> {
-        let client = self.runner.architecture().client_ids().next().ok_or(End::Undecided)?;
+    /// Lets a client send a request, in a transaction if the store needs one. Returns whether it is served.
+    fn ask(&mut self, client: NodeId, op: KVSOperation, server: NodeId, first_reply: FirstReply) -> Result<bool, End> {
         let to = Some(server);
         if first_reply == FirstReply::IsLost {
             let reply = Pattern { kind: None, from: None, to: Some(client) };

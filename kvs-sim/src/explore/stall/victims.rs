@@ -7,6 +7,7 @@ use kvs_process::message::PacketLoss;
 use kvs_process::process::NodeId;
 use kvs_process::zoo::{Architecture, Survives};
 
+use super::site::HealthySite;
 use crate::explore::random::{Leader, Random, releases, reliable_links, repairs_of};
 use crate::{Input, Links, Runner};
 
@@ -14,8 +15,10 @@ use crate::{Input, Links, Runner};
 #[derive(Default)]
 pub(super) struct Victims {
     pub(super) down: Vec<NodeId>,
-    /// These run, and clients reach them, but no other server does.
+    /// These run, but the remaining servers don't reach them.
     pub(super) cut_off: Vec<NodeId>,
+    /// The only site that remains, if the victims are all others. Then its clients don't reach them either.
+    pub(super) site: Option<HealthySite>,
 }
 
 impl Victims {
@@ -28,6 +31,10 @@ impl Victims {
         // Some stalls need all servers, such as one in which a server that lags disrupts the others.
         if !(may_crash || may_cut) || random.one_in(8) {
             return victims;
+        }
+        if survives == Survives::AllButOwnSite && may_cut {
+            let sites = HealthySite::all(runner);
+            return random.choose(&sites).map_or(victims, Self::outside);
         }
         for mut peers in peer_groups(runner.architecture()) {
             for _ in 0..losses(survives, &peers, runner) {
@@ -49,6 +56,9 @@ impl Victims {
     /// Returns the servers that are down or cut off now, but no more than the store survives.
     pub(super) fn present(runner: &Runner, survives: Survives) -> Self {
         let mut victims = Self::default();
+        if survives == Survives::AllButOwnSite {
+            return HealthySite::all(runner).iter().find(|site| site.is_cut_off(runner)).map_or(victims, Self::outside);
+        }
         for peers in peer_groups(runner.architecture()) {
             let most = victims.count() + losses(survives, &peers, runner);
             for server in peers {
@@ -63,6 +73,10 @@ impl Victims {
             }
         }
         victims
+    }
+
+    fn outside(site: &HealthySite) -> Self {
+        Self { down: Vec::new(), cut_off: site.others.clone(), site: Some(site.clone()) }
     }
 
     pub(super) fn count(&self) -> usize {
@@ -81,13 +95,18 @@ impl Victims {
         if must_heal {
             inputs.push(Input::HealAll);
         }
+        if let Some(site) = &self.site
+            && (must_heal || !site.is_cut_off(runner))
+        {
+            inputs.push(site.cut());
+        }
         for server in store.server_ids() {
             if !self.down.contains(&server) {
                 inputs.extend(repairs_of(server, world));
             } else if world.is_up(server) {
                 inputs.push(Input::Crash(server));
             }
-            if self.cut_off.contains(&server) && (must_heal || !is_cut_off(server, runner)) {
+            if self.site.is_none() && self.cut_off.contains(&server) && (must_heal || !is_cut_off(server, runner)) {
                 let others = store.server_ids().filter(|other| *other != server).collect();
                 inputs.push(Input::Cut(Links::Between(vec![vec![server], others])));
             }

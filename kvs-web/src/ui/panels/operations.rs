@@ -296,7 +296,7 @@ fn several_keys(text: &str) -> Option<KVSOperation> {
 fn default_target(player: &Player, index: u32) -> String {
     use kvs_core::routing::RoutingOptions;
     let architecture = player.architecture();
-    if architecture.sharding.is_some() {
+    if architecture.sharding.is_some() && architecture.proxy().is_none() {
         return "the key's owner".into();
     }
     let asked: Vec<NodeId> = architecture.asked_ids().collect();
@@ -310,6 +310,7 @@ fn default_target(player: &Player, index: u32) -> String {
         }
         RoutingOptions::RoundRobin => "the next one in turn".into(),
         RoutingOptions::Leader => "the leader".into(),
+        RoutingOptions::Proxy => "the proxy".into(),
     }
 }
 

@@ -1,0 +1,196 @@
+//! Dependency checks: a replica shows a write only when its site has all versions that the write depends on.
+//!
+//! After Lloyd et al., *Don't Settle for Eventual: Scalable Causal Consistency for Wide-Area Storage with COPS*, SOSP
+//! 2011, section 4. A *site* has one replica of each shard. A replica stores and gossips each write at once, but *holds
+//! it back* from readers while it asks the other servers of its site for the dependencies. Two things differ from COPS:
+//!
+//! - COPS sends every write to every site. Gossip skips versions that were overwritten, so two writes can wait for
+//!   each other: `y` depends on an old `x`, and the new `x` on `y`. Such writes are released together.
+//! - Clients may change sites, so a local write is checked, too. Its own session reads it at once.
+//!
+//! **Guarantee**: a client that stays at one site never waits for another site.
+//!
+//! **Limits**: after a crash or a handoff, a server has no older version to show, so it shows what it has recovered or
+//! taken over without a check. Reads remain causal, because they [wait](super::seen) for what their session has seen,
+//! but may then wait for another site. If a crash erases the only copy of a version, the writes that depend on it are
+//! held back until its key gets a greater version.
+
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+
+use kvs_process::component::server::ServerRule;
+use kvs_process::message::sharding::{Inventory, Message, RESEND, Timer};
+use kvs_process::op::Key;
+use kvs_process::process::{Context, Mark, NodeId};
+use kvs_process::request::Seen;
+use kvs_process::sorted::SortedMap;
+use kvs_process::status::StorageRef;
+use serde::Serialize;
+
+use super::DirectServer;
+use crate::crdt::{Causal, Stored};
+use crate::lattice::{CausalVersion, Dependencies, Merge};
+use crate::storage::{Entries, LatticeKVSCore};
+
+/// A replica has stored a write that it doesn't show yet.
+pub const HELD_BACK: Mark = Mark("holds a write back until its dependencies are at this site");
+
+type Cx<'a> = Context<'a, DirectServer>;
+
+/// The versions that a replica shows, and those that it holds back.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub(crate) struct Visibility {
+    /// The values that readers get.
+    visible: LatticeKVSCore,
+    /// The versions that are newer than the visible ones.
+    held: Vec<(Key, Stored)>,
+    /// The last reply of each other server of the site.
+    #[serde(skip)]
+    inventories: SortedMap<NodeId, Arc<Inventory>>,
+    /// Whether the timer for the next check runs.
+    is_checking: bool,
+}
+
+impl Visibility {
+    pub(super) fn new(empty: LatticeKVSCore) -> Self {
+        Self { visible: empty, held: Vec::new(), inventories: SortedMap::new(), is_checking: false }
+    }
+
+    pub(crate) fn visible(&self) -> &LatticeKVSCore {
+        &self.visible
+    }
+
+    pub(super) fn as_storage(&self) -> StorageRef<'_> {
+        StorageRef::Lattice(&self.visible)
+    }
+
+    pub(crate) fn held(&self) -> &[(Key, Stored)] {
+        &self.held
+    }
+
+    /// Returns the values that a session reads. They include the held versions that it has seen, such as its own
+    /// writes: it already depends on all that those depend on.
+    pub(super) fn shown_to(&self, seen: &Seen) -> LatticeKVSCore {
+        let mut shown = self.visible.clone();
+        for (key, stored) in &self.held {
+            if seen.versions.as_ref().is_some_and(|seen| seen.0.get(key).copied() == stored.version()) {
+                shown.merge(key, stored);
+            }
+        }
+        shown
+    }
+
+    pub(super) fn inventory(&self) -> Inventory {
+        let mut inventory = Inventory::default();
+        for (key, stored) in self.visible.iter() {
+            inventory.visible.0.insert(key.clone(), stored.version().unwrap_or_default());
+        }
+        for (key, stored) in &self.held {
+            let value = stored.get::<Causal>();
+            inventory.held.extend(value.map(|value| (key.clone(), value.version, value.dependencies.clone())));
+        }
+        inventory
+    }
+
+    /// Returns the versions in the store that are neither visible nor held.
+    fn new_in(&self, store: &LatticeKVSCore) -> Vec<(Key, Stored)> {
+        let is_new = |(key, stored): &(&Key, &Stored)| {
+            self.visible.get(key).and_then(Stored::version) < stored.version()
+                && !self.held.iter().any(|(other, held)| other == *key && held.version() == stored.version())
+        };
+        store.iter().filter(is_new).map(|(key, stored)| (key.clone(), stored.clone())).collect()
+    }
+
+    /// Shows the held versions whose dependencies are at this site.
+    fn release(&mut self, cx: &mut Cx<'_>) {
+        let mut site = self.inventory();
+        for other in self.inventories.values() {
+            site.visible.merge(&other.visible);
+            site.held.extend_from_slice(&other.held);
+        }
+        let complete = complete_versions(site);
+        for (key, stored) in &self.held {
+            let is_complete = complete.iter().any(|(it, version, _)| it == key && Some(*version) == stored.version());
+            if !cx.rule(ServerRule::CheckDependencies, !is_complete) {
+                self.visible.merge(key, stored);
+            }
+        }
+        self.held.retain(|(key, held)| self.visible.get(key).and_then(Stored::version) < held.version());
+    }
+}
+
+/// Returns the largest set of held versions in which each dependency is met by a visible version or by one of the set.
+fn complete_versions(Inventory { visible, mut held }: Inventory) -> Vec<(Key, CausalVersion, Arc<Dependencies>)> {
+    loop {
+        let mut present = visible.clone();
+        for (key, version, _) in &held {
+            present.merge(&Dependencies::on(key, *version));
+        }
+        let count = held.len();
+        held.retain(|(_, _, needed)| needed.0.iter().all(|(key, version)| present.0.get(key) >= Some(version)));
+        if held.len() == count {
+            return held;
+        }
+    }
+}
+
+impl DirectServer {
+    /// Shows or holds back the versions that a client or gossip has just added to the store.
+    pub(super) fn check_new_versions(&mut self, cx: &mut Cx<'_>) {
+        let (Some(visibility), Entries::Lattice(store)) = (&mut self.visibility, &self.entries) else { return };
+        let new = visibility.new_in(store);
+        if new.is_empty() {
+            return;
+        }
+        visibility.held.extend_from_slice(&new);
+        visibility.release(cx);
+        if visibility.held.last().is_some_and(|last| new.contains(last)) {
+            cx.mark(HELD_BACK, visibility.held.len() as u64);
+        }
+        if !visibility.is_checking {
+            self.ask_site(cx);
+        }
+    }
+
+    /// Shows the versions that a recovery or a handoff has just added to the store, and drops the keys that have left.
+    pub(super) fn show_new_versions(&mut self, cx: &mut Cx<'_>) {
+        let (Some(visibility), Entries::Lattice(store)) = (&mut self.visibility, &self.entries) else { return };
+        for (key, stored) in visibility.new_in(store) {
+            visibility.visible.merge(&key, &stored);
+        }
+        for key in visibility.as_storage().keys().iter().filter(|key| store.get(key).is_none()) {
+            visibility.visible.forget(key);
+        }
+        visibility.held.retain(|(key, _)| store.get(key).is_some());
+        visibility.release(cx);
+    }
+
+    /// Asks the other servers of the site for their versions. Repeats this as long as a version is held back.
+    pub(super) fn ask_site(&mut self, cx: &mut Cx<'_>) {
+        let (Some(visibility), Some(sharding)) = (&mut self.visibility, &self.sharding) else { return };
+        visibility.is_checking = !visibility.held.is_empty();
+        if visibility.is_checking {
+            for server in sharding.others_at_site() {
+                cx.send_common(server, Message::DepCheck);
+            }
+            cx.set_timer(Timer::DepCheck.into(), RESEND);
+        }
+    }
+
+    pub(super) fn on_dep_check(&self, from: NodeId, cx: &mut Cx<'_>) {
+        if let Some(visibility) = &self.visibility {
+            cx.send_common(from, Message::DepReply(visibility.inventory().into()));
+        }
+    }
+
+    pub(super) fn on_dep_reply(&mut self, from: NodeId, inventory: Arc<Inventory>, cx: &mut Cx<'_>) {
+        let Some(visibility) = &mut self.visibility else { return };
+        visibility.inventories.insert(from, inventory);
+        visibility.release(cx);
+        if visibility.held.is_empty() {
+            visibility.is_checking = false;
+            cx.cancel_timer(Timer::DepCheck.into());
+        }
+        self.serve_parked(cx);
+    }
+}

@@ -1,0 +1,122 @@
+//! The proxy in front of the shards: forwards each request to the shard that owns its key, and returns the reply.
+//!
+//! A retry must reach the same server as the first copy, because only that server knows whether it has executed the
+//! request. So the proxy routes by the shard map of the request's epoch, and the client moves on to a newer epoch only
+//! after that server's refusal. The proxy thus needs no disk.
+//!
+//! **Limit**: there is one proxy. No request is served while it is down.
+
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+
+use kvs_process::message::{Message, sharding};
+use kvs_process::op::{ClientId, RequestId};
+use kvs_process::process::{Context, Inspect, NodeId, Process};
+use kvs_process::request::Request;
+use kvs_process::routing::hash::HashOf;
+use kvs_process::routing::map::ShardMap;
+use kvs_process::routing::view::View;
+use kvs_process::sorted::SortedMap;
+use kvs_process::status::{ServerRole, ServerStatus};
+use kvs_process::zoo::Shards;
+use serde::Serialize;
+
+/// A server that stores nothing, and routes the requests of all clients.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub(super) struct ShardProxy {
+    #[serde(skip)]
+    hashed: HashOf,
+    #[serde(skip)]
+    sites: u32,
+    /// The known shard maps. The first is that of epoch 1.
+    maps: Vec<Arc<ShardMap>>,
+    /// The request of each client that was forwarded last.
+    forwarded: SortedMap<ClientId, Arc<Request>>,
+}
+
+impl Process for ShardProxy {
+    type Message = ();
+    type Timer = ();
+    /// The proxy as it starts.
+    type Options = Self;
+
+    fn boot(cx: &mut Context<'_, Self>) -> Self {
+        cx.options().clone()
+    }
+
+    fn on_request(&mut self, request: Request, cx: &mut Context<'_, Self>) {
+        let (request, me) = (Arc::new(request), cx.me());
+        let Some(parts) = self.route(&request, me) else {
+            // The client's retry will find the shard map here.
+            for server in cx.servers().iter().filter(|server| **server != me) {
+                cx.send_common(*server, sharding::Message::ViewRequest { epoch: request.epoch.saturating_sub(1) });
+            }
+            return;
+        };
+        for (server, part) in parts {
+            cx.send_common(server, sharding::Message::Proxy(part));
+        }
+        self.forwarded.insert(request.id.client, request);
+    }
+
+    fn on_message(&mut self, _from: NodeId, (): (), _cx: &mut Context<'_, Self>) {}
+
+    fn on_common_message(&mut self, from: NodeId, message: Message, cx: &mut Context<'_, Self>) {
+        match message {
+            Message::Response(response) => cx.send_common(response.id.client.node, Message::Response(response)),
+            Message::Sharding(sharding::Message::WrongShard { id, epoch, hint }) => {
+                self.on_wrong_shard(from, id, epoch, hint, cx);
+            }
+            Message::Sharding(sharding::Message::View { views }) => views.iter().for_each(|view| self.learn(view)),
+            // Messages for the servers of shards.
+            _ => {}
+        }
+    }
+
+    fn status(&self) -> ServerStatus<'_> {
+        ServerStatus::new(ServerRole::Proxy)
+    }
+
+    fn inspect(&self) -> Option<&dyn Inspect> {
+        Some(self)
+    }
+}
+
+impl ShardProxy {
+    pub(super) fn new(shards: &Shards, first: Arc<ShardMap>) -> Self {
+        Self { hashed: shards.hashed, sites: shards.replicas, maps: vec![first], forwarded: SortedMap::new() }
+    }
+
+    fn map_of(&self, epoch: u32) -> Option<&Arc<ShardMap>> {
+        self.maps.iter().find(|map| map.view().epoch == epoch)
+    }
+
+    fn learn(&mut self, view: &Arc<View>) {
+        if self.map_of(view.epoch).is_none() {
+            self.maps.push(self.maps[0].of(view.clone()).into());
+        }
+    }
+
+    /// Returns the parts of a request, each with its server. None if the shard map of its epoch is unknown.
+    fn route(&self, request: &Arc<Request>, me: NodeId) -> Option<Vec<(NodeId, Arc<Request>)>> {
+        let map = self.map_of(request.epoch)?;
+        // The first client is the node after the proxy.
+        let site = request.id.client.node.0.wrapping_sub(me.0 + 1);
+        let mut parts = Vec::new();
+        for (shard, part) in request.split(&|key| map.owner_by(key, self.hashed)) {
+            parts.push((map.view().shards.get(shard)?.server_at(site, self.sites)?, part));
+        }
+        Some(parts)
+    }
+
+    /// Passes a refusal on to the client, if it is final for the copy that was forwarded last.
+    fn on_wrong_shard(&mut self, from: NodeId, id: RequestId, epoch: u32, hint: Arc<View>, cx: &mut Context<'_, Self>) {
+        self.learn(&hint);
+        let Some(request) = self.forwarded.get(&id.client) else { return };
+        let was_asked = self.route(request, cx.me()).iter().flatten().any(|(server, _)| *server == from);
+        if request.id == id && request.epoch <= epoch && was_asked {
+            // Copies of later epochs may go to other servers, for which this one can't speak.
+            cx.send_common(id.client.node, sharding::Message::WrongShard { id, epoch: request.epoch, hint });
+        }
+    }
+}

@@ -1,0 +1,90 @@
+//! Invariants of dependency checks.
+//!
+//! - **dependencies at the site**: a replica shows a version only if its site stores all that the version depends on.
+//!   This holds until a server of the site crashes, or the shard map changes.
+//! - **writes become visible** (when quiet): no version is held back, unless a crash may have erased a dependency.
+
+use kvs_process::invariant::{
+    Checked, ClusterView, Facts, Invariant, PreviousStates, Step, WorldEvent, violated, violated_at,
+};
+use kvs_process::message::{Message, sharding};
+use kvs_process::op::Key;
+use kvs_process::process::NodeId;
+use kvs_process::sorted::SortedSet;
+use kvs_process::zoo::Architecture;
+
+use crate::lattice::CausalVersion;
+use crate::server::DirectServer;
+use crate::storage::LatticeKVSCore;
+
+#[derive(Clone)]
+pub(super) struct SiteInvariants {
+    sites: u32,
+    /// The sites at which a server has crashed.
+    crashed: SortedSet<u32>,
+    has_resharded: bool,
+    visible: PreviousStates<LatticeKVSCore>,
+}
+
+impl Invariant for SiteInvariants {
+    fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Checked {
+        match event {
+            WorldEvent::Crashed { node } => _ = self.crashed.insert(node.0 % self.sites),
+            WorldEvent::Asked { message: Message::Sharding(sharding::Message::View { .. }), .. } => {
+                self.has_resharded = true;
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn on_step(&mut self, step: &Step<'_>) -> Checked {
+        let Some(visibility) = step.state.get().and_then(DirectServer::visibility) else { return Ok(()) };
+        let site = step.node.0 % self.sites;
+        if self.has_resharded || self.crashed.contains(&site) {
+            return Ok(());
+        }
+        let before = self.visible.replace(step, visibility.visible().clone());
+        for (key, stored) in visibility.visible().iter() {
+            if before.as_ref().and_then(|before| before.get(key)).is_some_and(|old| old.is_same(stored)) {
+                continue;
+            }
+            let mut causes = stored.dependencies().into_iter().flat_map(|causes| &causes.0);
+            if let Some((cause, _)) = causes.find(|(cause, version)| !self.has(site, cause, **version, step.cluster)) {
+                let what = format!("it shows {key}, which depends on a version of {cause} that its site lacks");
+                return violated("dependencies at the site", what);
+            }
+        }
+        Ok(())
+    }
+
+    fn when_quiet(&self, cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
+        if !self.crashed.is_empty() {
+            return Ok(());
+        }
+        for node in cluster.node_ids() {
+            let visibility = cluster.node(node).get().and_then(DirectServer::visibility);
+            if let Some((key, _)) = visibility.and_then(|visibility| visibility.held().first()) {
+                return violated_at("writes become visible", node, format!("it still holds back a version of {key}"));
+            }
+        }
+        Ok(())
+    }
+}
+
+impl SiteInvariants {
+    pub(super) fn new(store: &Architecture) -> Self {
+        Self {
+            sites: store.sites(),
+            crashed: SortedSet::new(),
+            has_resharded: false,
+            visible: PreviousStates::default(),
+        }
+    }
+
+    /// Whether a server of a site stores this version of a key, or a greater one.
+    fn has(&self, site: u32, key: &Key, version: CausalVersion, cluster: &dyn ClusterView) -> bool {
+        let stored_at = |node: NodeId| cluster.server(node)?.storage().kept(key).version;
+        cluster.node_ids().any(|node| node.0 % self.sites == site && stored_at(node) >= Some(version))
+    }
+}
