@@ -23,7 +23,10 @@ const STILLS: [(&str, &str); 15] = [
         "zoo sharded-raft ordering=multi-paxos shards=2 spares=1\nput x=1 expect ok\nrun 500ms\nput y=2\nrun 45ms",
     ),
     ("sharded_chain", "zoo sharded-raft ordering=chain shards=2\nput x=1 expect ok\nput y=2\nrun 45ms"),
-    ("sharded_causal_waiting", "zoo sharded-causal\ncut B1 | B2\nput x=1 -> B1 expect ok\nget x -> B2\nrun 100ms"),
+    (
+        "sharded_causal_waiting",
+        "zoo sharded-causal replicas=2\ncut B1 | B2\nput x=1 -> B1 expect ok\nget x -> B2\nrun 100ms",
+    ),
     (
         "versioned_unknown",
         "zoo versioned\nput y=7 @0 expect ok\ndrop next Response S1->C1\nput x=1 @0 expect unknown-closed\nC2: get x \

@@ -183,7 +183,7 @@ fn moved_keys_match_the_captions_of_scenes() {
     assert!(keys == 240 && moved.len() == 1, "{keys} {moved:?}");
     assert!((40..=80).contains(&moved["S4"]), "about a quarter: {moved:?}");
     let (keys, moved) = moves(&known("a_shard_joins")[0]);
-    assert!(keys == 60 && moved.len() == 1 && (12..=28).contains(&moved["D"]), "about a third, all to D: {moved:?}");
+    assert!(keys == 60 && moved.len() == 1 && (12..=28).contains(&moved["C"]), "about a third, all to C: {moved:?}");
 }
 
 #[test]
@@ -203,7 +203,7 @@ fn misrouted_requests_are_forwarded_and_answered() {
 fn data_survives_the_loss_of_two_of_three_replicas() {
     for (one, other, left) in [("B1", "B2", "B3"), ("B1", "B3", "B2"), ("B2", "B3", "B1")] {
         run(&format!(
-            "zoo sharded-replicated
+            "zoo sharded-replicated shards=2
              put x=1 expect ok
              put acl=2 expect ok
              settle
@@ -219,10 +219,10 @@ fn data_survives_the_loss_of_two_of_three_replicas() {
 /// C8: a server outside the view stores nothing and refuses requests.
 #[test]
 fn server_outside_the_view_refuses_requests() {
-    run("zoo sharded-causal misrouted=refused
-         put x=1 -> D1 expect ok
-         expect mark \"wrong shard: request rejected\" D1
-         expect D1 x = none
+    run("zoo sharded-causal replicas=2 misrouted=refused
+         put x=1 -> CR1 expect ok
+         expect mark \"wrong shard: request rejected\" CR1
+         expect CR1 x = none
          expect B1 x = 1
          leave B2
          settle

@@ -27,7 +27,7 @@ fn servers_have_the_names_that_the_docs_list() {
     assert_eq!(names(Abd), "R1 R2 R3");
     assert_eq!(names(FlatFile), "S1");
     assert_eq!(names(Sharded::new(2, Local)), "S1 S2 S3");
-    assert_eq!(names::<KeyValue>(Sharded::new(2, Raft)), "A1 A2 A3 B1 B2 B3 D1 D2 D3");
+    assert_eq!(names::<KeyValue>(Sharded::new(2, Raft)), "A1 A2 A3 B1 B2 B3 CR1 CR2 CR3");
 }
 
 #[test]
@@ -106,4 +106,36 @@ fn router_must_choose_a_server_of_the_key() {
     passes(hunt(&whole).runs(20).without(Fault::Crash).check(Guarantee::MonotonicReads));
     let sharded = KVSServer::<KeyValue, _, _>::new(Sharded::new(12, Local), First);
     fails(hunt(&sharded).without_faults().check(Guarantee::Linearizability), "the router chose S1, which is not", 1);
+}
+
+#[test]
+fn shards_and_routers_work_or_are_refused() {
+    /// Returns the reason why the store is refused. It is empty if the store returns what a client has put.
+    fn refusal<V>(backend: impl Backend<V>, router: impl kvs_zoo::Routing) -> String {
+        let mut cluster = match Cluster::new(&KVSServer::new(backend, router), Seed(1)) {
+            Ok(cluster) => cluster,
+            refused => return invalid(refused),
+        };
+        cluster.client("Alice").put("x", "1").unwrap();
+        cluster.settle().unwrap();
+        assert_eq!(cluster.client("Bob").get("x"), Ok(Some("1".into())));
+        String::new()
+    }
+    let gossip = Gossip::default();
+    for (why, expected) in [
+        (refusal(Sharded::new(2, Local), Proxy), ""),
+        (refusal(Sharded::new(2, Local), RoundRobin), ""),
+        (refusal::<Siblings>(Sharded::new(3, gossip), Proxy), ""),
+        (refusal::<Causal>(Sharded::new(3, gossip), Proxy), ""),
+        (refusal::<Siblings>(gossip, Proxy), "routing=proxy needs shards:"),
+        (refusal::<KeyValue>(Sharded::new(2, Raft), Proxy), "routing=proxy needs shards of one server or"),
+        (refusal(Sharded::new(2, Abd), Proxy), "routing=proxy needs shards of one server or"),
+        (refusal::<Siblings>(Sharded::new(2, gossip), Leader), "routing=leader needs"),
+        (refusal(Sharded::new(0, Local), Proxy), "a store has 1 to 12 shards"),
+        (refusal::<Siblings>(Sharded::new(2, Sharded::new(3, gossip)), Sticky), "shards don't nest"),
+        (refusal::<KeyValue>(Sharded::new(2, Sharded::new(3, Raft)), Leader), "shards don't nest"),
+        (refusal(Sharded::new(1, Sharded::new(1, Sharded::new(1, Local))), Proxy), "shards don't nest"),
+    ] {
+        assert!(why.starts_with(expected) && why.is_empty() == expected.is_empty(), "`{why}`, not `{expected}`");
+    }
 }

@@ -79,16 +79,16 @@ fn shards_of_the_causal_store_join_and_leave() {
         cluster.client("Alice").put(key, &format!("value-of-{key}")).unwrap();
     }
     cluster.settle().unwrap();
-    assert!(keys_at(&cluster, "D1").is_empty() && !keys_at(&cluster, "A1").is_empty());
+    assert!(keys_at(&cluster, "CR1").is_empty() && !keys_at(&cluster, "A1").is_empty());
 
-    for server in ["D1", "D2"] {
+    for server in ["CR1", "CR2"] {
         cluster.join(server).unwrap();
     }
     for server in ["A1", "A2"] {
         cluster.leave(server).unwrap();
     }
     cluster.settle().unwrap();
-    assert!(keys_at(&cluster, "A1").is_empty() && !keys_at(&cluster, "D1").is_empty());
+    assert!(keys_at(&cluster, "A1").is_empty() && !keys_at(&cluster, "CR1").is_empty());
     for key in KEYS {
         assert_eq!(cluster.client("Bob").get(key), Ok(Some(format!("value-of-{key}"))));
     }
@@ -101,4 +101,14 @@ fn named_store_has_the_options_that_were_set_as_its_defaults() {
     let architecture = server.clone().into_store(StoreInfo::named("big-abd")).unwrap().architecture();
     assert_eq!((architecture.name(), architecture.servers, architecture.changes().count()), ("big-abd", 10, 0));
     assert!(matches!(server.into_store(StoreInfo::named("Big ABD")), Err(Error::Invalid(_))));
+}
+
+#[test]
+fn a_site_serves_its_clients_alone_only_if_it_checks_dependencies() {
+    let store = KVSServer::<Causal, _, _>::new(Sharded::new(2, Gossip::default()), Sticky).option("spares", 0);
+    // The invariant would find the mistake before a client notices it.
+    let search = |store| hunt(&store).runs(40).without_faults().with(Fault::Partition).without_invariants().check_all();
+    let summary = search(store.clone()).unwrap();
+    assert_eq!((summary.with_progress, summary.served_without), (40, Some(4)), "{summary}");
+    crate::fails(search(store.option("check-dependencies", "off")), "are cut off, but", 20);
 }

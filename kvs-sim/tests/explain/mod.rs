@@ -320,7 +320,7 @@ fn rare_rules_leave_their_marks() {
         ("a_hole_left_open", "fill-holes"),
         ("album_and_acl", "wait-for-causes"),
         ("deleted_without_a_trace", "name-deletions"),
-        ("open_get_all", "closed-get-all"),
+        ("effect_crosses_before_the_cut", "check-dependencies"),
         ("raft_two_majorities", "change-after-own-entry"),
     ] {
         let path = format!("{}/tests/scenarios/{scenario}.kvs", env!("CARGO_MANIFEST_DIR"));

@@ -59,8 +59,8 @@ impl StoreProtocol for GossipConfig {
         let clocks: &[Fault] = if store.trusts_clocks() { &[Fault::Skew, Fault::Tie] } else { &[] };
         // A replica with a damaged disk stays down, with the writes that only it has.
         let lost_by = [crashes, clocks, &[Fault::DamagedDisk]].concat();
-        // If a write is lost, other sites never show the writes that depend on it.
-        let parted_by = if checks_dependencies(store) && store.sharding.is_some() { crashes } else { &[] };
+        // If a write is lost, sites that never had it hold back the writes that depend on it.
+        let parted_by = if checks_dependencies(store) { crashes } else { &[] };
         let mut claims =
             vec![Claim::new(Guarantee::Convergence, parted_by), Claim::new(Guarantee::Durability, &lost_by)];
         if let Some(guarantee) = causal_guarantee(store) {

@@ -204,8 +204,8 @@ pub(super) fn is_idle(world: &World) -> bool {
     world.node_ids().filter_map(|node| world.node(node).as_client()).all(kvs_process::client::Client::is_idle)
 }
 
-/// Whether all running servers of each shard have the same data, all views are in effect, and no handoff is in
-/// progress.
+/// Whether all running servers of each shard have and show the same data, all views are in effect, and no handoff is
+/// in progress.
 pub(super) fn agrees(world: &World, store: &Architecture) -> bool {
     let up = world.node_ids().filter(|node| world.is_up(*node));
     let servers = up.filter_map(|node| Some((node, world.node(node).as_server()?)));
@@ -216,6 +216,11 @@ pub(super) fn agrees(world: &World, store: &Architecture) -> bool {
         let status = server.status();
         if status.role == Some(ServerRole::Idle) {
             continue;
+        }
+        if let (Some(StorageRef::Lattice(shown)), StorageRef::Lattice(stored)) = (status.read_copy, server.storage())
+            && !shown.iter().eq(stored.iter())
+        {
+            return false;
         }
         let mut shard = None;
         if let Some(shards) = status.shards {
