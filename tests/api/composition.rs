@@ -110,16 +110,12 @@ fn router_must_choose_a_server_of_the_key() {
 
 #[test]
 fn shards_and_routers_work_or_are_refused() {
-    /// Returns the reason why the store is refused. It is empty if the store returns what a client has put.
-    fn refusal<V>(backend: impl Backend<V>, router: impl kvs_zoo::Routing) -> String {
-        let mut cluster = match Cluster::new(&KVSServer::new(backend, router), Seed(1)) {
-            Ok(cluster) => cluster,
-            refused => return invalid(refused),
-        };
-        cluster.client("Alice").put("x", "1").unwrap();
-        cluster.settle().unwrap();
-        assert_eq!(cluster.client("Bob").get("x"), Ok(Some("1".into())));
-        String::new()
+    /// Returns the reason why the store is refused. It is empty if the store keeps its guarantees in a few runs.
+    fn refusal<V>(backend: impl Backend<V>, router: impl Routing) -> String {
+        match hunt(&KVSServer::new(backend, router)).runs(10).check_all() {
+            Ok(_) => String::new(),
+            refused => invalid(refused),
+        }
     }
     let gossip = Gossip::default();
     for (why, expected) in [

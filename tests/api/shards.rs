@@ -105,10 +105,10 @@ fn named_store_has_the_options_that_were_set_as_its_defaults() {
 
 #[test]
 fn a_site_serves_its_clients_alone_only_if_it_checks_dependencies() {
-    let store = KVSServer::<Causal, _, _>::new(Sharded::new(2, Gossip::default()), Sticky).option("spares", 0);
+    let store = KVSServer::<Causal, _, _>::new(Sharded::new(3, Gossip::default()), Sticky).option("spares", 0);
     // The invariant would find the mistake before a client notices it.
     let search = |store| hunt(&store).runs(40).without_faults().with(Fault::Partition).without_invariants().check_all();
     let summary = search(store.clone()).unwrap();
-    assert_eq!((summary.with_progress, summary.served_without), (40, Some(4)), "{summary}");
-    crate::fails(search(store.option("check-dependencies", "off")), "are cut off, but", 20);
+    assert_eq!((summary.with_progress, summary.served_without), (40, Some(6)), "{summary}");
+    fails(search(store.option("check-dependencies", "off")), "are cut off, but", 8);
 }

@@ -80,10 +80,10 @@ struct RandomRuns {
     #[arg(long, value_name = "N", default_value_t = RequestMix::default().moves)]
     #[arg(value_parser = value_parser!(u32).range(1..=100_000))]
     moves: u32,
-    /// The number of keys
-    #[arg(long, value_name = "N", default_value_t = RequestMix::default().keys)]
+    /// The number of keys [default: 2, or enough to reach a second shard]
+    #[arg(long, value_name = "N")]
     #[arg(value_parser = value_parser!(u32).range(1..=i64::from(Traffic::KEYS_MAX)))]
-    keys: u32,
+    keys: Option<u32>,
     /// The percentage of reads among the operations
     #[arg(long, value_name = "N%", default_value_t = RequestMix::default().reads_percent, value_parser = parse_percent)]
     reads: u32,
@@ -190,6 +190,7 @@ impl Arguments {
                 Faults::INJECTABLE.iter().filter(|fault| names.iter().any(|name| name == fault.name())).collect();
         }
         let deletes_percent = deletes.unwrap_or(hunt.workload.deletes_percent);
+        let keys = keys.unwrap_or(hunt.workload.keys);
         hunt.workload = RequestMix { moves, keys, reads_percent: reads, deletes_percent };
         (hunt.watches_inside, hunt.checks_progress) = (!self.random.claims_only, !self.random.safety_only);
         Search { runs: DEFAULT_RUNS, shrinks: !self.keep, ..search }

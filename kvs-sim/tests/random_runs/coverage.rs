@@ -49,6 +49,7 @@ fn each_fault_hits_each_role_of_each_store() {
                 EarlyTimer => {
                     !matches!(store.name, "local" | "versioned")
                         && !matches!(role, Role::Acceptor | Role::TimestampServer)
+                        && (role != Role::Proxy || store.properties().is_ordered)
                 }
                 _ => true,
             };

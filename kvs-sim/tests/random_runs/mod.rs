@@ -456,9 +456,9 @@ fn sharded_and_replicated_keeps_its_invariants() {
 
 #[test]
 fn sharded_causal_keeps_its_invariants() {
-    use kvs_core::server::PARKED;
+    use kvs_core::server::{HELD_BACK, PARKED};
     use kvs_core::sharding::{COMING, FORWARDED, HANDED_OVER, INSTALLED, STRAY, WRONG_SHARD};
-    let marks = [PARKED, COMING, FORWARDED, HANDED_OVER, INSTALLED, STRAY, WRONG_SHARD];
+    let marks = [HELD_BACK, PARKED, COMING, FORWARDED, HANDED_OVER, INSTALLED, STRAY, WRONG_SHARD];
     assert_seen(run("Sharded + causal"), &marks);
 }
 

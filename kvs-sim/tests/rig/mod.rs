@@ -142,7 +142,7 @@ fn architecture<'a>(
     }
     if matches!(kind, "sharded-replicated" | "sharded-causal") {
         set("replicas", luck.pick(&["1", "2", "3"]));
-        set("routing", luck.pick(&["sticky", "round-robin"]));
+        set("routing", luck.pick(&["sticky", "proxy", "round-robin"]));
         set("direct-mail", luck.pick(&["on", "off"]));
         set("rumors", luck.pick(&["on", "off"]));
         set("gossip-interval", luck.pick(&["20ms", "200ms"]));

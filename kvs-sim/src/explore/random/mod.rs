@@ -24,6 +24,7 @@ use kvs_process::message::Traffic;
 use kvs_process::options::OptionSpec;
 use kvs_process::process::NodeId;
 use kvs_process::time::{Span, Time};
+use kvs_process::workload::numbered_key;
 use kvs_process::zoo::{Architecture, Guarantee};
 
 pub(super) use self::draw::Random;
@@ -53,6 +54,14 @@ impl Default for RequestMix {
     fn default() -> Self {
         Self { moves: 40, keys: 2, reads_percent: 40, deletes_percent: 10 }
     }
+}
+
+/// Returns the usual number of keys, or a few more if it takes those to reach a second shard.
+fn keys_for(store: &Architecture) -> u32 {
+    const KEYS_MAX: u32 = 8;
+    let (usual, map) = (RequestMix::default().keys, store.first_map());
+    let owner = |number| map.owner(&numbered_key(number));
+    (usual..=KEYS_MAX).find(|last| owner(*last) != owner(1)).unwrap_or(usual)
 }
 
 /// The check during which a run has failed.
@@ -107,7 +116,7 @@ impl Hunt {
             faults = faults.without(&[Fault::Roaming]);
         }
         let deletes_percent = if properties.takes_deletes { 25 } else { 0 };
-        let workload = RequestMix { deletes_percent, ..RequestMix::default() };
+        let workload = RequestMix { keys: keys_for(&architecture), deletes_percent, ..RequestMix::default() };
         Self {
             architecture,
             workload,
