@@ -18,7 +18,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
             "Eventually consistent",
         ],
         budget: 200,
-        seeds: &[5],
+        seeds: &[14],
     },
     Mutant {
         id: "M42: the nearest dependencies are not enough",
@@ -48,7 +48,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("check-dependencies", "off"),
         seen_by: &["dependencies at the site"],
         budget: 200,
-        seeds: &[1],
+        seeds: &[13],
     },
     Mutant {
         id: "M3, causal: the reply is sent before the sync",
@@ -68,7 +68,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("name-deletions", "off"),
         seen_by: CAUSAL,
         budget: 6_000,
-        seeds: &[61],
+        seeds: &[661],
     },
 ];
 

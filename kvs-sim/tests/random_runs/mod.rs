@@ -50,11 +50,16 @@ const WITH_PRIMARIES: &[(&str, &[&str])] = &[
 ];
 
 /// The runs of the test command.
-const RUNS: [Run; 50] = [
+const RUNS: [Run; 51] = [
     Run::of("Single server", "local"),
     Run::of("Gossip replication", "replicated"),
     Run::of("Sharded", "sharded"),
     Run::of("Sharded + replicated", "sharded-replicated"),
+    // Among few servers, faults often hit the proxy.
+    Run {
+        options: &[("routing", &["proxy"]), ("shards", &["1"]), ("spares", &["1"]), ("replicas", &["1"])],
+        ..Run::of("Behind a proxy", "sharded-replicated")
+    },
     Run::of("Sharded + causal", "sharded-causal"),
     Run::of("Raft", "raft"),
     Run::of("Sharded Raft", "sharded-raft"),
@@ -452,6 +457,7 @@ fn sharded_and_replicated_keeps_its_invariants() {
     use kvs_core::sharding::{COMING, FORWARDED, HANDED_OVER, INSTALLED, STRAY, WRONG_SHARD};
     let marks = [DIFFERENCE_FOUND, COMING, FORWARDED, HANDED_OVER, INSTALLED, STRAY, WRONG_SHARD];
     assert_seen(run("Sharded + replicated"), &marks);
+    assert_seen(run("Behind a proxy"), &[WRONG_SHARD]);
 }
 
 #[test]
