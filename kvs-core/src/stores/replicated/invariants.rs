@@ -584,8 +584,9 @@ fn returns_what_is_stored(key: &Key, response: &Response, server: &Server) -> Ch
     let Some(store) = lattice_of(server).filter(|_| !is_custom) else { return Ok(()) };
     let visibility = server.get().and_then(DirectServer::visibility);
     // A session reads a version that is held back if it has seen that version.
-    let mut held_back = visibility.into_iter().flat_map(|visibility| visibility.held());
-    if held_back.any(|(other, stored)| other == key && stored.read() == response.result) {
+    if let Some(visibility) = visibility
+        && visibility.held().iter().any(|(other, stored)| other == key && stored.read() == response.result)
+    {
         return Ok(());
     }
     let held = visibility.map_or(store, |visibility| visibility.visible()).get(key);
