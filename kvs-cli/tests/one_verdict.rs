@@ -155,7 +155,16 @@ fn in_command(words: &[&str], goal: Option<Guarantee>) -> (Verdict, Option<Strin
 /// Plays three workers, of which the last one that has got a job always finishes first.
 fn in_page(run: &Recording, goal: Option<Guarantee>) -> (Verdict, Option<String>) {
     let run = share::encode(run, Time::ZERO);
-    let order = Search { run, seed: SEED, runs: RUNS, goal, watches_inside: true, story: Vec::new(), code: None };
+    let order = Search {
+        run,
+        seed: SEED,
+        runs: RUNS,
+        goal,
+        watches_inside: true,
+        without: Vec::new(),
+        story: Vec::new(),
+        code: None,
+    };
     let mut dispatcher = Dispatcher::new(order).unwrap();
     let mut jobs: Vec<Job> = (0..3).filter_map(|_| dispatcher.next_job(Vec::new())).collect();
     loop {

@@ -35,8 +35,6 @@ pub enum Command {
     Restart,
     /// Start again with the same architecture and another seed, without inputs.
     Reseed(u64),
-    /// The same with the default options of a store.
-    Choose(&'static str),
     /// Set one option from text, and repeat the requests and faults of the run with it.
     SetOption {
         /// The option's name.
@@ -60,8 +58,8 @@ pub enum Command {
 impl Command {
     /// Whether the command does something to the cluster, and doesn't only move in its time.
     pub fn is_action(&self) -> bool {
-        use Command::{Choose, Compose, Input, Reseed, Restart, SetOption};
-        matches!(self, Input(_) | Restart | Reseed(_) | Choose(_) | SetOption { .. } | Compose(_))
+        use Command::{Compose, Input, Reseed, Restart, SetOption};
+        matches!(self, Input(_) | Restart | Reseed(_) | SetOption { .. } | Compose(_))
     }
 }
 

@@ -1,6 +1,7 @@
 //! The hash ring and the keys on it: which shard owns which arc. The data for the panel *Where keys live*.
 
 use kvs_process::op::Key;
+use kvs_process::process::NodeId;
 use kvs_process::routing::hash::{HashOf, position_of};
 use kvs_process::routing::map::ShardMap;
 use kvs_process::routing::view::ShardName;
@@ -65,6 +66,15 @@ pub struct RingKey {
 /// Converts a hash to a position on the ring.
 fn turn(position: u64) -> f64 {
     position as f64 / (u64::MAX as f64 + 1.0)
+}
+
+/// Returns the servers that a key belongs to at the player's present: those of its shard, or else all.
+pub fn holders(player: &Player, key: &Key) -> Vec<NodeId> {
+    let store = player.architecture();
+    match store.sharding.as_ref().zip(player.sim().views().last()) {
+        Some((shards, view)) => ShardMap::new(shards.options.placement, view.clone()).shard_of(key).nodes.to_vec(),
+        None => store.server_ids().collect(),
+    }
 }
 
 impl Keyspace {
@@ -142,7 +152,7 @@ fn arcs(map: &ShardMap) -> Vec<Stretch> {
 }
 
 /// The spare servers of each shard: those that are not in the newest shard map.
-pub fn standing_by(player: &Player) -> SortedMap<ShardName, Vec<kvs_process::process::NodeId>> {
+pub fn standing_by(player: &Player) -> SortedMap<ShardName, Vec<NodeId>> {
     let mut waiting: SortedMap<ShardName, Vec<_>> = SortedMap::new();
     if let Some(view) = player.sim().newest_view() {
         for server in player.architecture().server_ids().filter(|server| view.shard_of(*server).is_none()) {

@@ -238,7 +238,7 @@ fn a_stale_read_is_explained_and_can_be_replayed() {
         "{explained:?}"
     );
     let legs: Vec<&str> = explained.legs.iter().map(|(_, words)| words.as_str()).collect();
-    assert_eq!(legs, ["C1 → R1: request", "R1 → R2: missing", "R2 → C1: wrong answer"]);
+    assert_eq!(legs, ["C1 → R1: request", "R1 → R2: missing", "R2 → C1: answer"]);
     // Playing from before the read was sent leads to the same violation.
     let before = player.before_broken().expect("an instant");
     apply(&mut player, Command::Seek(before));

@@ -22,3 +22,4 @@ mod scenes;
 mod support;
 mod verdicts;
 mod work;
+mod zoo;

@@ -3,11 +3,12 @@
 use kvs_core::catalog;
 use kvs_core::time::Span;
 use kvs_draw::command::Command;
+use kvs_sim::Input;
 use kvs_sim::explore::verify;
 use kvs_sim::schedule::Schedule;
 use kvs_web::model::guide::GuidedPlayer;
-use kvs_web::model::opening::OPENINGS;
 use kvs_web::model::route::Route;
+use kvs_web::model::zoo::opening::OPENINGS;
 
 fn open(fragment: &str) -> GuidedPlayer {
     let Ok(Route::Run(start)) = Route::parse(fragment) else { panic!("{fragment} is no run") };
@@ -30,6 +31,7 @@ fn each_store_opens_with_a_caption_and_buttons_that_get_replies() {
     for store in catalog::stores() {
         let mut run = open(store.name);
         assert!(run.caption().is_some() && run.player.architecture().name() == store.name, "{store:?}");
+        let _changes = run.apply(Command::Input(Input::HealAll)).unwrap();
         for button in run.direction().buttons {
             assert_eq!(button.call.to, None, "{store:?}: an option can remove this server");
             let _changes = run.apply(Command::Input(button.input(&run.player))).unwrap();

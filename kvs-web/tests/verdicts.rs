@@ -56,6 +56,7 @@ fn a_search_can_break_a_guarantee_that_the_store_does_not_give() {
         runs,
         goal,
         watches_inside: false,
+        without: Vec::new(),
         story: Vec::new(),
         code: None,
     };

@@ -36,6 +36,7 @@ fn a_search_reports_its_progress_and_the_smallest_run_it_found() {
             runs: 500,
             goal: None,
             watches_inside,
+            without: Vec::new(),
             story: Vec::new(),
             code: None,
         });
@@ -64,6 +65,7 @@ fn the_replay_of_a_found_run_pauses_where_it_breaks_the_guarantee() {
             runs: 100,
             goal: None,
             watches_inside: false,
+            without: Vec::new(),
             story: Vec::new(),
             code: None,
         };
@@ -99,6 +101,7 @@ fn a_search_without_a_result_reports_the_number_of_runs() {
         runs: 5,
         goal: None,
         watches_inside: true,
+        without: Vec::new(),
         story: Vec::new(),
         code: None,
     };
@@ -115,6 +118,7 @@ fn a_search_rejects_an_invalid_run() {
         runs: 5,
         goal: None,
         watches_inside: true,
+        without: Vec::new(),
         story: Vec::new(),
         code: None,
     };

@@ -27,6 +27,7 @@ mod time;
 mod transactions;
 mod which_store;
 mod workbench;
+mod zoo;
 
 use std::sync::Once;
 

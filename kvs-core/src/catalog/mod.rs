@@ -2,14 +2,12 @@
 //!
 //! It has the [built-in](built_in) stores, unless the program has [installed](install) another list when it started.
 
-mod components;
 #[cfg(test)]
 mod tests;
 
 use alloc::string::ToString;
 use alloc::vec::Vec;
 
-pub use components::{Components, StoreComponent};
 use kvs_process::catalog;
 pub use kvs_process::catalog::{InstallError, install};
 use kvs_process::options::OptionSpec;

@@ -7,6 +7,7 @@
 //! A run can be long, but a frame must be short. So a command that needs more steps than [`Player::set_step_limit`]
 //! allows only starts: [`Player::advance`] continues it in later frames.
 
+mod claims;
 mod keyframes;
 mod news;
 mod past;
@@ -14,9 +15,9 @@ pub mod script;
 mod story;
 mod timeline;
 
-use std::cell::Ref;
+use std::cell::{Ref, RefCell};
 
-use kvs_process::catalog;
+pub use claims::Standard;
 use kvs_process::client::Client;
 use kvs_process::node::Node;
 use kvs_process::process::NodeId;
@@ -123,6 +124,9 @@ pub struct Player {
     step_limit: u64,
     /// Whether the run pauses when a guarantee is violated.
     stops: bool,
+    standard: Standard,
+    /// The last anomaly that was compared with the claims, and whether it breaks one. Pictures ask in each frame.
+    compared: RefCell<Option<(Anomaly, bool)>>,
     broken: Option<Broken>,
     /// Violations that the user has played past: the kind, and the number of inputs up to then.
     passed: Vec<(AnomalyKind, usize)>,
@@ -166,6 +170,8 @@ impl Player {
             replaced_by: Vec::new(),
             step_limit: STEP_LIMIT,
             stops: false,
+            standard: Standard::SingleCopy,
+            compared: RefCell::default(),
             broken: None,
             passed: Vec::new(),
         }
@@ -240,9 +246,14 @@ impl Player {
         self.broken.as_ref()
     }
 
-    /// The latest anomaly up to the present, whether or not the run has paused at it.
+    /// The latest anomaly up to the present, if the [`Standard`] counts it as wrong.
     pub fn anomaly(&self) -> Option<&Anomaly> {
-        self.timeline.past().anomaly(self.progress())
+        self.latest_anomaly().filter(|anomaly| self.is_wrong(anomaly))
+    }
+
+    /// The latest anomaly up to the present, also if the store allows it.
+    pub fn latest_anomaly(&self) -> Option<&Anomaly> {
+        self.timeline.past().anomaly(self.progress()).map(|(_, anomaly)| anomaly)
     }
 
     /// The load on the store twice a second up to the present, oldest first.
@@ -425,7 +436,6 @@ impl Player {
                 self.replace(Recording::new(architecture, seed))
             }
             Command::Reseed(seed) => self.replace(Recording::new(self.architecture().clone(), seed)),
-            Command::Choose(kind) => self.compose(catalog::get(kind).page_architecture()),
             Command::Compose(architecture) => {
                 architecture.validate()?;
                 self.compose(*architecture)
@@ -540,10 +550,25 @@ impl Player {
 
     /// Pauses if the last step violated a guarantee, unless the user has already played past this violation.
     pub fn pause_at_violation(&mut self) -> bool {
+        let is_new = |anomaly: &Anomaly| !self.passed.contains(&(anomaly.kind, self.inputs_done()));
+        self.stops
+            && self.timeline.broken().is_some_and(|it| is_new(it) && self.is_wrong(it))
+            && self.pause_at_anomaly()
+    }
+
+    /// Goes back to the [latest anomaly](Self::latest_anomaly), and pauses at it.
+    pub fn return_to_anomaly(&mut self) -> Changes {
+        let Some(&(step, _)) = self.timeline.past().anomaly(self.progress()) else { return Changes::default() };
+        // A seek may end at a keyframe, which doesn't know what its last step has caused.
+        self.go(Goal::Step(step - 1));
+        self.finish_seek();
+        self.timeline.step();
+        Changes { playback: true, broken: self.pause_at_anomaly(), ..Changes::TIME }
+    }
+
+    /// Pauses if the last step has caused an anomaly, also one that the store allows.
+    pub fn pause_at_anomaly(&mut self) -> bool {
         let Some(anomaly) = self.timeline.broken() else { return false };
-        if !self.stops || self.passed.contains(&(anomaly.kind, self.inputs_done())) {
-            return false;
-        }
         self.broken = Some(Broken { anomaly: anomaly.clone(), progress: self.progress() });
         self.playing = false;
         self.timeline.stop_seek();
@@ -626,8 +651,8 @@ impl Player {
 
     fn begin(&mut self, recording: Recording) -> Changes {
         let (replaced, replaced_by) = (core::mem::take(&mut self.replaced), core::mem::take(&mut self.replaced_by));
-        let (speed, step_limit, stops) = (self.speed, self.step_limit, self.stops);
-        *self = Self { speed, replaced, replaced_by, step_limit, stops, ..Self::new(recording) };
+        let Self { speed, step_limit, stops, standard, .. } = *self;
+        *self = Self { speed, replaced, replaced_by, step_limit, stops, standard, ..Self::new(recording) };
         Changes::RUN
     }
 

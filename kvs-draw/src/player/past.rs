@@ -163,8 +163,9 @@ impl Past {
         states.replay.take_if(|(replay, _)| replay.progress() > step);
     }
 
-    pub(super) fn anomaly(&self, step: u64) -> Option<&Anomaly> {
-        self.anomalies.iter().rfind(|(found, _)| *found <= step).map(|(_, anomaly)| anomaly)
+    /// Returns the latest anomaly up to a step, after the step that has caused it.
+    pub(super) fn anomaly(&self, step: u64) -> Option<&(u64, Anomaly)> {
+        self.anomalies.iter().rfind(|(found, _)| *found <= step)
     }
 
     pub(super) fn load_samples(&self, step: u64) -> &[LoadSample] {

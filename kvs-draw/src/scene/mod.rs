@@ -173,6 +173,8 @@ impl Script {
             buttons,
             notes,
             shows_quorums: self.front.shows_quorums,
+            shows_sites: false,
+            shows_rumors: false,
             shows_clocks: self.front.shows_clocks,
             card: self.front.card.clone(),
             key: self.key.clone(),

@@ -23,6 +23,10 @@ pub struct Direction {
     pub shows_quorums: bool,
     /// Whether each server has a clock. Otherwise, only those whose clock is wrong have one.
     pub shows_clocks: bool,
+    /// Whether each shard is a row, so that the replicas of a site stand in a column.
+    pub shows_sites: bool,
+    /// Whether a server that gossips shows how many rumors it spreads.
+    pub shows_rumors: bool,
     /// The fields of the servers' cards, as a schedule names them. The stage shows those that the store offers.
     pub card: Vec<String>,
     /// The only key of the story. Tokens show its values without it.

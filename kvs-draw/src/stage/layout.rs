@@ -12,6 +12,13 @@ use crate::geometry::{Area, Point, point};
 const RADII: [f64; 10] = [46.0, 43.0, 40.0, 37.0, 34.0, 31.0, 28.0, 25.0, 22.0, 19.0];
 /// One or two servers have room for these, too, so that long values stay inside.
 const LARGE_RADII: [f64; 2] = [62.0, 54.0];
+/// In low rows of shards, servers up to this radius may stand in a straight line. Then come the radii of dots.
+const FLAT_RADIUS: f64 = 22.0;
+const DOT_RADII: [f64; 2] = [12.0, 7.0];
+/// A row of more servers than this is a zigzag.
+const BOW_MAX: usize = 6;
+/// A shard of more servers than this gets no row.
+const ROW_MAX: usize = 12;
 /// With more servers than this, they are dots.
 const NAMED_MAX: usize = 20;
 /// With more dots than this, they fill a disc.
@@ -20,6 +27,8 @@ const RING_MAX: usize = 24;
 const ABOVE: f64 = 26.0;
 const BELOW: f64 = 20.0;
 const MARGIN: f64 = 8.0;
+/// The part of the width that a proxy takes, left of the rows of shards.
+const PROXY_SHARE: f64 = 0.2;
 /// A narrower stage has its people below the servers, and not beside them.
 const WIDE: f64 = 600.0;
 /// The height of a bubble of two lines with its tip, and that of a person with a name.
@@ -40,6 +49,8 @@ pub(super) struct Layout {
     pub(super) radius: f64,
     /// The servers of each shard, if it has several, with their box.
     pub(super) shards: Vec<(NodeId, Area)>,
+    /// Whether each of these boxes is a row, with the replicas of each site in a column.
+    pub(super) has_rows: bool,
     pub(super) seats: Vec<Seat>,
     /// The center of each node; None if it is hidden.
     positions: Vec<Option<Point>>,
@@ -60,12 +71,19 @@ pub(super) struct Seat {
 
 impl Layout {
     /// Places these servers, and these clients with their numbers of buttons.
-    pub(super) fn new(store: &Architecture, servers: &[NodeId], people: &[(NodeId, usize)], whole: Area) -> Self {
+    pub(super) fn new(
+        store: &Architecture,
+        prefers_rows: bool,
+        servers: &[NodeId],
+        people: &[(NodeId, usize)],
+        whole: Area,
+    ) -> Self {
         let mut layout = Self {
             whole,
             cluster: whole.shrunk(MARGIN),
             radius: 0.0,
             shards: Vec::new(),
+            has_rows: false,
             seats: Vec::new(),
             positions: vec![None; (store.servers + store.clients) as usize],
             servers: store.servers as usize,
@@ -76,7 +94,9 @@ impl Layout {
         for seat in &layout.seats {
             layout.positions[seat.client.index()] = Some(seat.at);
         }
-        layout.place_servers(store, servers);
+        if !(prefers_rows && layout.place_in_rows(store, servers)) {
+            layout.place_servers(store, servers);
+        }
         layout
     }
 
@@ -149,6 +169,52 @@ impl Layout {
         }
     }
 
+    /// Gives each shard a row. Returns false if there are no shards of several servers, or if they don't fit.
+    fn place_in_rows(&mut self, store: &Architecture, servers: &[NodeId]) -> bool {
+        let (mut groups, mut area) = (groups(store, servers), self.cluster);
+        let proxy = groups.pop_if(|last| last.first().copied() == store.proxy()).and(store.proxy());
+        if proxy.is_some() {
+            area.left += area.width() * PROXY_SHARE;
+        }
+        let proxy = proxy.map(|proxy| (proxy, point(self.cluster.left.midpoint(area.left), area.middle().y)));
+        if groups.len() < 2 || groups[0].len() > ROW_MAX {
+            return false;
+        }
+        let height = area.height() / groups.len() as f64;
+        let row = |index: usize| {
+            Area::around(
+                point(area.middle().x, area.top + height * (index as f64 + 0.5)),
+                area.width(),
+                height - MARGIN,
+            )
+        };
+        let crown = if store.is_ordered() { ABOVE } else { MARGIN };
+        for radius in RADII.into_iter().chain(DOT_RADII) {
+            let (above, below) = if DOT_RADII.contains(&radius) { (MARGIN, 0.0) } else { (crown, BELOW) };
+            let spare = height - MARGIN - above - 2.0 * radius - below;
+            // The links between the outer servers pass above the inner ones, unless the servers would lose their names.
+            let dip = match groups[0].len() {
+                ..=2 => 0.0,
+                count if count > BOW_MAX => spare.max(0.0),
+                _ if radius <= FLAT_RADIUS => spare.clamp(0.0, radius + MARGIN),
+                _ => radius + MARGIN,
+            };
+            let width = area.width() * 0.92 - 2.0 * (radius + MARGIN);
+            let mut placed = Vec::from_iter(proxy);
+            for (index, group) in groups.iter().enumerate() {
+                let room = Area::around(row(index).middle() + point(0.0, (above - below) / 2.0), width, dip);
+                placed.extend(by_site(store, group, room));
+            }
+            if dip <= spare && are_apart(&placed, radius) {
+                self.shards = groups.iter().enumerate().map(|(index, group)| (group[0], row(index))).collect();
+                self.has_rows = true;
+                self.place(radius, placed);
+                return true;
+            }
+        }
+        false
+    }
+
     /// Gives the servers the largest radius at which there is room for messages between them.
     fn place_servers(&mut self, store: &Architecture, servers: &[NodeId]) {
         let groups = groups(store, servers);
@@ -184,11 +250,31 @@ impl Layout {
             let radius = (share * if has_boxes { 0.11 } else { 0.17 }).clamp(1.5, 12.0);
             (radius, place(radius, (4.0, 8.0)).or_else(|| place(0.0, (0.0, 0.0))).unwrap_or_default())
         });
+        self.place(radius, placed);
+    }
+
+    fn place(&mut self, radius: f64, placed: Vec<(NodeId, Point)>) {
         self.radius = radius;
         for (server, at) in placed {
             self.positions[server.index()] = Some(at);
         }
     }
+}
+
+/// Places a shard's servers from left to right by site. The first two sites are at the ends, near the first two people.
+fn by_site(store: &Architecture, servers: &[NodeId], room: Area) -> Vec<(NodeId, Point)> {
+    let order = |server: NodeId| {
+        let site = servers.iter().filter(|other| **other < server && store.role(**other) == store.role(server)).count();
+        (if site == 0 { 0 } else { servers.len() - site }, server)
+    };
+    let last = servers.len() - 1;
+    let place = |server: &NodeId| {
+        let column = servers.iter().filter(|other| order(**other) < order(*server)).count();
+        let x = (2.0 * column as f64 - last as f64) / last.max(1) as f64;
+        let height = if servers.len() > BOW_MAX { (column % 2) as f64 } else { x.powi(4) };
+        (*server, room.at(point(x, 1.0 - 2.0 * height)))
+    };
+    servers.iter().map(place).collect()
 }
 
 /// Whether all servers have room for their crowns and notes, and for a message between them.
@@ -202,7 +288,7 @@ fn are_apart(placed: &[(NodeId, Point)], radius: f64) -> bool {
     all.all(|(index, (_, one))| placed[index + 1..].iter().all(|(_, other)| is_apart(*one, *other)))
 }
 
-/// Divides the servers into their shards, if those have several servers. A timestamp server is a group of its own.
+/// Divides the servers into their shards, if those have several servers. A timestamp server or a proxy is apart.
 fn groups(store: &Architecture, servers: &[NodeId]) -> Vec<Vec<NodeId>> {
     let size = store.shard_size().filter(|size| *size > 1).unwrap_or(u32::MAX);
     servers.chunk_by(|one, next| one.0 / size == next.0 / size).map(<[NodeId]>::to_vec).collect()
@@ -282,11 +368,12 @@ fn disc(count: usize) -> Vec<Point> {
 fn tiers(store: &Architecture, servers: &[NodeId]) -> Vec<Vec<NodeId>> {
     let tier_of = |server: NodeId| match store.role(server) {
         Role::ViewService | Role::TimestampServer => 0,
+        Role::Proxy if store.proxy().is_some() => 4,
         Role::Acceptor => 1,
         Role::Proposer => 2,
         Role::Proxy | Role::Server | Role::Replica | Role::Client => 3,
     };
-    let mut tiers = vec![Vec::new(); 4];
+    let mut tiers = vec![Vec::new(); 5];
     for &server in servers {
         tiers[tier_of(server)].push(server);
     }

@@ -34,6 +34,9 @@ impl Stage<'_> {
     /// gets the next request.
     pub(super) fn server_of(&self, person: NodeId) -> Option<NodeId> {
         let client = self.world.node(person).as_client()?;
+        if let Some(proxy) = self.store.proxy() {
+            return Some(proxy);
+        }
         if let Some((_, server)) = client.pending() {
             return Some(server);
         }
@@ -70,7 +73,12 @@ impl Stage<'_> {
     /// Whether two servers exchange messages as a rule. Different shards do so only when keys move, so they
     /// have links only if they have no others.
     fn are_wired(&self, one: NodeId, other: NodeId) -> bool {
-        if self.store.shard_index(one) != self.store.shard_index(other) && !self.layout.shards.is_empty() {
+        if self.store.proxy() == Some(other) {
+            // It forwards the requests of each client to that client's site.
+            return one.0 % self.store.sites() < self.store.clients;
+        }
+        let has_other_links = !self.layout.shards.is_empty() || self.store.proxy().is_some();
+        if self.store.shard_index(one) != self.store.shard_index(other) && has_other_links {
             return false;
         }
         match (self.store.role(one), self.store.role(other)) {

@@ -26,6 +26,7 @@ use kvs_process::zoo::Architecture;
 use kvs_sim::world::World;
 use layout::Layout;
 pub use messages::{MESSAGES_MAX, kind_of};
+pub use people::has_siblings;
 pub use spotlight::Spotlight;
 use wall::Wall;
 
@@ -51,6 +52,8 @@ pub struct Interaction {
     pub node_stop: Option<NodeId>,
     /// The link that Tab moves to; the first one if there is none.
     pub link_stop: Option<(NodeId, NodeId)>,
+    /// Whether a click on a server selects it, and doesn't crash it.
+    pub inspects: bool,
     /// The partition that the reader is drawing.
     pub stroke: Option<Segment>,
     /// The explanation of an anomaly. Everything else is dimmed.
@@ -80,8 +83,13 @@ impl<'a> Stage<'a> {
         let people: Vec<_> = clients.map(|client| (client, direction.buttons_of(client).count())).collect();
         let bottom = height.max(SIZE_MIN) - if direction.shows_quorums { quorums::LABELS } else { 0.0 };
         let top = card::headroom(world, direction, &servers);
-        let mut layout =
-            Layout::new(store, &servers, &people, Area { left: 0.0, top, right: width.max(SIZE_MIN), bottom });
+        let mut layout = Layout::new(
+            store,
+            direction.shows_sites,
+            &servers,
+            &people,
+            Area { left: 0.0, top, right: width.max(SIZE_MIN), bottom },
+        );
         layout.whole = Area { top: 0.0, bottom: height.max(SIZE_MIN), ..layout.whole };
         let wall = Wall::new(world, &layout, &servers);
         Self { player, world, store, direction, news: News::new(player), layout, servers, wall }

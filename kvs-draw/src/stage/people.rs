@@ -132,7 +132,8 @@ impl Stage<'_> {
     }
 }
 
-fn has_siblings(outcome: &Outcome) -> bool {
+/// Whether a reply has several values.
+pub fn has_siblings(outcome: &Outcome) -> bool {
     matches!(outcome, Outcome::Ok(response) if response.values().is_some_and(|values| values.len() > 1))
 }
 

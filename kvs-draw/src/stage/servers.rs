@@ -43,10 +43,12 @@ impl Stage<'_> {
             let Some(name) = self.store.home(first) else { continue };
             let is_spare = view.is_some_and(|view| view.shards.iter().all(|shard| shard.name != name));
             let label = if is_spare { format!("Shard {name}: spare") } else { format!("Shard {name}") };
-            let corner = point(area.left + 10.0 + width_of(&label, 12.0) / 2.0, area.top + 13.0);
+            // In a row, the first server has the corner.
+            let x =
+                if self.layout.has_rows { area.middle().x } else { area.left + 10.0 + width_of(&label, 12.0) / 2.0 };
             let shard =
                 element("g").key(name.to_string()).with("class", if is_spare { "shard spare" } else { "shard" });
-            boxes.push(shard.child(rect("box", area, 14.0)).child(text("", corner, 12.0, &label)));
+            boxes.push(shard.child(rect("box", area, 14.0)).child(text("", point(x, area.top + 13.0), 12.0, &label)));
         }
         boxes
     }
@@ -109,7 +111,13 @@ impl Stage<'_> {
         };
         let hue = status.as_ref().and_then(|status| status.term).map_or("hue0", hue_of_term);
         let node = self.node(server, at, &format!("server {state} f-{hue}"), interaction);
-        let node = button(node, self.is_node_stop(server, interaction), words::server(self.player, server));
+        let verb = match (interaction.inspects, is_up) {
+            (true, _) => "inspect",
+            (false, true) => "crash",
+            (false, false) => "restart",
+        };
+        let label = format!("{} Press Enter to {verb} it.", words::server(self.player, server));
+        let node = button(node, self.is_node_stop(server, interaction), label);
         let radius = self.layout.radius;
         if self.layout.has_dots() {
             let fill = self.hue_of_dot(server, latest_key).map_or_else(String::new, |hue| format!(" filled f-{hue}"));
@@ -117,7 +125,7 @@ impl Stage<'_> {
         }
         let mut parts = Parts { origin: at, taken, elements: vec![circle("body", radius)] };
         let mut tokens = if is_up { self.tokens(server, status.as_ref(), latest_key) } else { Vec::new() };
-        let mut activity = words::activity(self.world, server);
+        let mut activity = words::activity(self.player, server);
         let waiting = queue_length(self.world, server);
         if waiting >= QUEUE_MIN {
             parts.elements.push(pile(waiting, radius));
@@ -221,6 +229,11 @@ impl Stage<'_> {
             None => self.tokens_in(key, &server.read(key)),
         };
         let mut found: Vec<(&Key, Vec<Token>)> = keys.iter().map(|key| (key, tokens_of_key(key))).collect();
+        let is_of_story = |(key, _): &(&Key, Vec<Token>)| self.direction.key.as_ref() == Some(key);
+        if found.iter().any(|entry| is_of_story(entry) && entry.1.len() > 1) {
+            // The siblings of the story matter more than other keys.
+            found.retain(is_of_story);
+        }
         let count: usize = found.iter().map(|(_, tokens)| tokens.len()).sum();
         if count > rows {
             found.sort_by_key(|(key, _)| Some(*key) != latest_key);
@@ -307,12 +320,25 @@ impl Stage<'_> {
             {
                 ("role", "not on disk yet".into())
             }
+            None if activity.is_empty() => ("role", self.rumors(server)),
             None => ("role", activity),
         };
         let words = shortened(&words, room_in(self.layout.cluster.width(), SMALL));
         let below = point(0.0, radius + if status.is_some_and(|it| it.timer.is_some()) { 17.0 } else { 13.0 });
         let middle = self.layout.whole.keep_inside(parts.origin + below, width_of(&words, SMALL) + 4.0, SMALL);
         parts.text(class, middle - parts.origin, SMALL, &words);
+    }
+
+    /// Says how many rumors a server spreads. They go cold after a while, and its values stay.
+    fn rumors(&self, server: NodeId) -> String {
+        if !self.direction.shows_rumors || !self.store.properties().gossips() {
+            return String::new();
+        }
+        match self.world.node(server).status().spreading {
+            0 => String::new(),
+            1 => "1 hot rumor".into(),
+            count => format!("{count} hot rumors"),
+        }
     }
 
     /// Returns the small button at a server's rim that opens its menu.

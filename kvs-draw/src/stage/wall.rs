@@ -87,14 +87,15 @@ fn sides(world: &World, servers: &[NodeId]) -> Vec<Vec<NodeId>> {
     sides
 }
 
-/// Returns the straight wall that keeps the greatest distance from two sides. None if it would touch a server.
+/// Returns the straight wall that keeps the greatest distance from two sides. None if it would touch a server,
+/// except among dots and in rows, which have no room for a bent one.
 fn straight(sides: &[Vec<Point>], layout: &Layout) -> Option<Segment> {
     let [one, other] = sides else { return None };
     let highest = |points: &[Point], axis: Point| points.iter().map(|at| at.dot(axis)).fold(f64::MIN, f64::max);
     let gap = |across: &Point| -highest(other, *across * -1.0) - highest(one, *across);
     let directions = (0..DIRECTIONS).map(|index| Point::at_angle(TAU * f64::from(index) / f64::from(DIRECTIONS)));
     let across = directions.max_by(|one, other| gap(one).total_cmp(&gap(other)))?;
-    if gap(&across) < if layout.has_dots() { 0.0 } else { 2.0 * layout.radius + 8.0 } {
+    if gap(&across) < if layout.has_dots() || layout.has_rows { 0.0 } else { 2.0 * layout.radius + 8.0 } {
         return None;
     }
     let (base, along) = (across * (highest(one, across) + gap(&across) / 2.0), across.turned());

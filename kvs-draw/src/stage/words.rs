@@ -2,15 +2,15 @@
 
 use kvs_process::process::{NodeId, Server};
 use kvs_process::status::{EntryState, LogEntry, ShardStatus, StatusSnapshot};
-use kvs_sim::world::World;
+use kvs_process::zoo::Architecture;
 
 use crate::disk_view;
 use crate::player::{Player, term_or_activity};
 
 /// Says in a word or three what keeps a server busy. Empty if nothing does.
-pub(super) fn activity(world: &World, server: NodeId) -> String {
-    let status = world.node(server).status();
-    match (status.shards.and_then(|shards| resharding(server, shards)), status.waiting) {
+pub(super) fn activity(player: &Player, server: NodeId) -> String {
+    let status = player.world().node(server).status();
+    match (status.shards.and_then(|shards| resharding(player.architecture(), server, shards)), status.waiting) {
         (Some(words), _) => words,
         (None, 0) => String::new(),
         (None, waiting) => format!("{waiting} waiting"),
@@ -18,14 +18,17 @@ pub(super) fn activity(world: &World, server: NodeId) -> String {
 }
 
 /// Describes the work that is left from a change of the shard map.
-fn resharding(server: NodeId, shards: ShardStatus<'_>) -> Option<String> {
+fn resharding(store: &Architecture, server: NodeId, shards: ShardStatus<'_>) -> Option<String> {
     if shards.waits_for.is_some() {
         return Some("waits for keys".into());
     }
     if shards.is_handing_over {
         return Some("hands keys over".into());
     }
-    shards.map.view().shard_of(server).is_none().then(|| "spare".into())
+    let view = shards.map.view();
+    // Of a group, the map lists only the servers that clients ask.
+    let shard = if store.has_groups() { view.shard(&store.home(server)?) } else { view.shard_of(server) };
+    shard.is_none().then(|| "spare".into())
 }
 
 /// Describes a server in sentences, for screen readers.
@@ -33,7 +36,7 @@ pub(super) fn server(player: &Player, server: NodeId) -> String {
     let (world, node) = (player.world(), player.world().node(server));
     let (name, role) = (player.names().name(server), player.architecture().role(server).title());
     if !world.is_up(server) {
-        return format!("{name}, {role}, down. Its memory is gone. Press Enter to restart it.");
+        return format!("{name}, {role}, down. Its memory is gone.");
     }
     let mut words = format!("{name}, {role}, {}. ", if world.is_paused(server) { "paused" } else { "up" });
     let held = node.as_server().filter(|server| !server.hides_values()).map(Server::lines);
@@ -53,7 +56,7 @@ pub(super) fn server(player: &Player, server: NodeId) -> String {
     if world.queue_length(server) > 0 {
         words += &format!(" Messages to handle: {}.", world.queue_length(server));
     }
-    words + " Press Enter to crash it."
+    words
 }
 
 /// With more keys than this, screen readers get only their number.

@@ -97,7 +97,7 @@ impl Judge {
     }
 
     /// Whether the store claims a guarantee, and no fault of this run has ended that.
-    pub(crate) fn is_claimed(&self, guarantee: Guarantee, run: &Run<'_>) -> bool {
+    pub fn is_claimed(&self, guarantee: Guarantee, run: &Run<'_>) -> bool {
         self.claim(run, guarantee).is_some_and(|(_, ended_by)| ended_by.is_empty())
     }
 

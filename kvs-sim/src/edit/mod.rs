@@ -17,7 +17,7 @@ use kvs_process::zoo::{Architecture, Names};
 
 pub use self::paced::PacedScript;
 pub(crate) use self::paced::{Cue, PacedStep, paced_script, play_paced};
-pub(crate) use self::renumber::renumbered;
+pub use self::renumber::renumbered;
 use self::renumber::{Renumbering, renumber_pattern};
 pub(crate) use self::rerun::{OperationRef, Rerun, Step, is_open};
 pub(crate) use self::traffic::without_traffic;

@@ -13,7 +13,7 @@ use crate::{Input, Links, Pattern};
 pub(crate) type Renumbering<'a> = &'a dyn Fn(NodeId) -> Option<NodeId>;
 
 /// Returns an input with the IDs of another cluster. None if it needs a node that doesn't exist there.
-pub(crate) fn renumbered(input: &Input, same: Renumbering<'_>) -> Option<Input> {
+pub fn renumbered(input: &Input, same: Renumbering<'_>) -> Option<Input> {
     let all = |nodes: &[NodeId]| -> Vec<NodeId> { nodes.iter().copied().filter_map(same).collect() };
     let mut input = input.clone();
     match &mut input {

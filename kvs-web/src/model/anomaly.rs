@@ -118,7 +118,7 @@ impl Explained {
             let what = match hop.role {
                 HopRole::Missing => "missing",
                 HopRole::Fine => "request",
-                HopRole::Wrong if anomaly.kind == AnomalyKind::WrongAnswer => "wrong answer",
+                HopRole::Wrong if anomaly.kind == AnomalyKind::WrongAnswer => "answer",
                 HopRole::Wrong => "“saved”",
             };
             (hop.role, format!("{} → {}: {what}", name(hop.from), name(hop.to)))

@@ -4,19 +4,24 @@
 use std::rc::Rc;
 
 use kvs_core::time::{Span, Time};
+use kvs_core::zoo::Architecture;
 use kvs_sim::Recording;
 use kvs_sim::schedule::{Line, Schedule, Statement};
 use kvs_sim::world::Moment;
 
 use super::anomaly::Explained;
 use super::embed::Start;
-use super::opening::Opening;
 use super::scene::{Scene, SceneStep};
 use super::share::{self, Presentation};
-use super::work::Report;
+use super::work::{FoundRun, Report};
+use super::zoo::guarantees::Example;
+use super::zoo::numbers::Before;
+use super::zoo::opening::Opening;
+use super::zoo::parts::StoreType;
+use super::zoo::retell::{name_by_site, retold};
 use kvs_draw::command::Command;
 use kvs_draw::figure::Figure;
-use kvs_draw::player::{Changes, CommandError, Player};
+use kvs_draw::player::{Changes, CommandError, Player, Standard};
 use kvs_draw::stage::Direction;
 
 /// How long a new run goes on before its first write, and after it. That suffices for an election, and for gossip.
@@ -32,6 +37,10 @@ pub enum GuideStep {
     Stop(bool),
     /// The worker has explained the anomaly, or refuses to.
     Explained(Report),
+    /// Goes back to the latest anomaly, and explains it.
+    Why,
+    /// Plays a run that a search has found, in place of the reader's.
+    Show(FoundRun),
 }
 
 /// A player with its scene, if it has one. Commands to the player go through here, because a scene reacts to them.
@@ -42,6 +51,10 @@ pub struct GuidedPlayer {
     pub scene: Option<Scene>,
     /// The opening of a store's page, if the run tells its story.
     opening: Option<Opening>,
+    /// The run that a search has found last.
+    example: Option<Example>,
+    /// The same story in the store that was shown before.
+    pub before: Option<Before>,
     /// Whether the user prefers reduced motion. Then a scene jumps to a moment instead of playing up to it.
     pub is_still: bool,
     /// Whether the user wants runs to stop when a guarantee breaks.
@@ -67,6 +80,8 @@ impl GuidedPlayer {
             player,
             scene: None,
             opening: None,
+            example: None,
+            before: None,
             is_still: false,
             stops: false,
             explained: None,
@@ -93,9 +108,32 @@ impl GuidedPlayer {
         (self.figure, self.shows_code) = (start.figure, start.shows_code);
     }
 
-    /// Returns the caption with which a store's page opens, until the reader changes the run.
-    pub fn caption(&self) -> Option<&str> {
-        self.opening.as_ref()?.caption(self.player.recording())
+    /// Opens a start on a page of its own. Without a scene, the store is judged by its own guarantees there.
+    pub fn visit(&mut self, start: &Start) -> Result<Changes, CommandError> {
+        let Start { recording, at, steps_back, speed, autoplay, .. } = start;
+        let old = self.player.architecture().clone();
+        self.direct(start);
+        self.player.set_standard(if self.scene.is_some() { Standard::SingleCopy } else { Standard::OwnGuarantees });
+        let load = Command::Load(Box::new(recording.clone()), *at);
+        let commands = [load, Command::StepsBack(*steps_back), Command::SetSpeed(*speed)];
+        let play = (*autoplay && !self.is_still).then_some(Command::Play);
+        let changes = self.arrive(commands.into_iter().chain(play))?;
+        self.compare_with(&old);
+        let is_new = *at == Time::ZERO && self.player.recording().inputs().is_empty() && self.scene.is_none();
+        Ok(if is_new { changes.and(self.warm_up()?) } else { changes })
+    }
+
+    /// Returns the caption of an example or of a store's opening, until the reader changes the run.
+    pub fn caption(&self) -> Option<String> {
+        match self.example() {
+            Some(example) => Some(example.caption(self.player.now())),
+            None => self.opening.as_ref()?.caption(self.player.recording()).map(String::from),
+        }
+    }
+
+    /// Returns the run that a search has found, while it is shown.
+    pub fn example(&self) -> Option<&Example> {
+        self.example.as_ref().filter(|example| example.recording == *self.player.recording())
     }
 
     /// The figure that is shown: the chosen one, or else the store's own.
@@ -143,8 +181,13 @@ impl GuidedPlayer {
         if let Some(scene) = &self.scene {
             return scene.direction(&self.player);
         }
-        let of_opening = self.opening.as_ref().and_then(|opening| opening.direction(self.player.architecture()));
-        Direction { hidden: self.hidden.clone(), ..of_opening.unwrap_or_else(|| Direction::for_play(&self.player)) }
+        let inputs = self.player.recording().inputs();
+        let continues_example = self.example.as_ref().is_some_and(|it| inputs.starts_with(it.recording.inputs()));
+        let direction = match &self.opening {
+            Some(opening) if !continues_example => opening.direction(self.player.architecture()),
+            _ => Direction::for_play(&self.player),
+        };
+        Direction { hidden: self.hidden.clone(), shows_sites: true, shows_rumors: true, ..direction }
     }
 
     /// Opens the run of an address, and begins its scene. `commands` take the player to its moment.
@@ -184,12 +227,58 @@ impl GuidedPlayer {
             return scene.apply(command, &mut self.player);
         }
         let is_action = command.is_action();
-        let mut changes = self.player.apply(command)?;
+        let (old, was_example) = (self.player.architecture().clone(), self.example().is_some());
+        let is_composed = matches!(command, Command::Compose(_));
+        let mut changes = match command {
+            Command::Compose(store) => self.compose(*store)?,
+            command => self.player.apply(command)?,
+        };
+        if old != *self.player.architecture() && (is_composed || !was_example) {
+            self.compare_with(&old);
+        }
         // Every action of the reader starts the clock, unless it has broken a guarantee by itself.
         if is_action && !changes.broken {
             changes = changes.and(self.player.apply(if self.is_still { Command::Skip } else { Command::Play })?);
         }
         self.explain();
+        Ok(changes)
+    }
+
+    /// Goes on with the same story in another store.
+    fn compose(&mut self, mut store: Architecture) -> Result<Changes, CommandError> {
+        let old = self.player.architecture();
+        if (old.name(), old.servers, old.workload()) == (store.name(), store.servers, store.workload()) {
+            // With the same nodes and requests, the player can repeat the run message by message.
+            return self.player.apply(Command::Compose(Box::new(store)));
+        }
+        store.validate()?;
+        name_by_site(&mut store);
+        if old.name() != store.name() || old.workload() != store.workload() {
+            self.figure = self.figure.map(|_| Figure::of(&store));
+        }
+        let run = retold(self.player.recording(), &store);
+        self.opening = Opening::told_by(&run).or(self.opening.take());
+        self.player.apply(Command::Open(Box::new(run), self.player.now()))
+    }
+
+    /// Repeats the story in the store that was shown before, if that takes the same kinds of requests.
+    fn compare_with(&mut self, old: &Architecture) {
+        let new = self.player.architecture();
+        // The story needs all its clients, and other names make no other store.
+        let old = Architecture { clients: new.clients, names: new.names.clone(), ..old.clone() };
+        let is_related = old.name() == new.name() || StoreType::of(&old).and(StoreType::of(new)).is_some();
+        self.before = (is_related && old != *new).then(|| Before::new(self.player.recording(), &old));
+    }
+
+    /// Plays an example from its first input on. [`Command::RestoreReplaced`] returns to the reader's run.
+    fn show(&mut self, found: FoundRun) -> Result<Changes, CommandError> {
+        let example = Example::new(found).map_err(|error| CommandError::Statements(error.to_string()))?;
+        let (at, playback) =
+            if self.is_still { (example.end, Command::Pause) } else { (example.start(), Command::Play) };
+        let leave = self.example().map(|_| Command::RestoreReplaced);
+        let open = Command::Open(Box::new(example.recording.clone()), at);
+        let changes = self.apply_all(leave.into_iter().chain([open, playback]))?;
+        (self.example, self.before) = (Some(example), None);
         Ok(changes)
     }
 
@@ -215,7 +304,9 @@ impl GuidedPlayer {
             self.is_arriving = false;
             self.choose_stops();
             // A link to a run that has stopped at an anomaly leads to that moment.
-            self.player.pause_at_violation();
+            if self.stops && self.scene.is_none() {
+                self.player.pause_at_anomaly();
+            }
         }
         let anomaly = self.player.broken().map(|broken| broken.anomaly.clone());
         if self.explained.as_ref().map(|explained| &explained.anomaly) != anomaly.as_ref() {
@@ -230,7 +321,12 @@ impl GuidedPlayer {
             return scene.advance(elapsed_ms, self.is_still, &mut self.player, &mut has_time);
         }
         let span = self.player.passes(elapsed_ms);
-        let changes = self.player.pass_while(span, has_time);
+        let now = self.player.now();
+        let end = self.example().map(|example| example.end).filter(|end| now < *end);
+        let mut changes = self.player.pass_while(end.map_or(span, |end| span.min(end.since(now))), has_time);
+        if end == Some(self.player.now()) {
+            changes = changes.and(self.player.apply(Command::Pause)?);
+        }
         if changes.any() && !self.player.is_playing() && !self.player.is_seeking() {
             // A guarantee broke, or the player has reached its destination.
             self.explain();
@@ -256,6 +352,12 @@ impl GuidedPlayer {
                 self.choose_stops();
             }
             GuideStep::Explained(report) => self.complete_explanation(report),
+            GuideStep::Why => {
+                let changes = self.player.return_to_anomaly();
+                self.explain();
+                return Ok(changes);
+            }
+            GuideStep::Show(found) => return self.show(found),
         }
         Ok(Changes::default())
     }

@@ -3,6 +3,7 @@
 //! It compiles without the feature `ui`, so it can't use Yew or a web API, and is tested natively.
 //!
 //! - `guide` has the run that components share, and `scene` the reader's place in a scene, with its task and draft.
+//! - `zoo` has the parts of a store's type, and keeps the story when one of them changes.
 //! - `work` is the long work of web workers: searches, judging, explanations and load curves.
 //! - `route`, `share` and `embed` read addresses, links, and the attributes of `<kvs-zoo>`.
 
@@ -17,7 +18,6 @@ pub mod front;
 pub mod guide;
 pub mod inspect;
 pub mod keymap;
-pub mod opening;
 pub mod route;
 pub mod scene;
 pub mod share;
@@ -26,6 +26,7 @@ pub mod texts;
 pub mod transcript;
 pub mod work;
 pub mod workbench;
+pub mod zoo;
 
 /// Sets the list of stores for a program that shows them as the page does: with plain names, such as Alice and Berlin.
 pub fn install(stores: Vec<kvs_core::zoo::Store>) -> Result<(), kvs_core::catalog::InstallError> {

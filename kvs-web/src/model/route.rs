@@ -3,7 +3,8 @@
 //! | fragment | page |
 //! |---|---|
 //! | empty | the front page |
-//! | `stores` | the tables of all stores |
+//! | `stores` | the table of all stores |
+//! | `zoo` | the default store, with its [`Opening`] |
 //! | `schedule/…` | a scene, as encoded by [`share::encode_schedule`] |
 //! | `compare`, `compare?store=raft&…` | several stores side by side, as encoded by [`ComparisonLink`] |
 //! | `search/raft` | a store with its options and the search for a counterexample |
@@ -18,8 +19,8 @@ use kvs_core::catalog;
 
 use crate::model::compare::{ComparisonError, ComparisonLink};
 use crate::model::embed::Start;
-use crate::model::opening::Opening;
 use crate::model::share::ShareError;
+use crate::model::zoo::opening::Opening;
 use crate::model::{front, share};
 
 /// A page of the playground.
@@ -27,7 +28,7 @@ use crate::model::{front, share};
 pub enum Route {
     /// The front page.
     Front,
-    /// The tables of all stores.
+    /// The table of all stores.
     Stores,
     /// A run of a store, or a scene.
     Run(Rc<Start>),
@@ -58,12 +59,13 @@ impl Route {
             return Ok(if front::has_dare() { Self::Front } else { Self::Run(Rc::default()) });
         }
         if fragment == "stores" {
-            // The tables are about the built-in stores, which a user's catalog may lack.
+            // The table is about the built-in stores, which a user's catalog may lack.
             return Ok(if front::has_dare() { Self::Stores } else { Self::Run(Rc::default()) });
         }
         if ComparisonLink::is_one(fragment) {
             return Ok(Self::Comparison(Rc::new(ComparisonLink::decode(fragment)?)));
         }
+        let fragment = if fragment == "zoo" { catalog::default_store().name } else { fragment };
         Ok(Self::Run(Rc::new(Self::start(fragment)?)))
     }
 

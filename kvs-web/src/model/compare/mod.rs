@@ -7,7 +7,6 @@ pub mod chart;
 pub mod figures;
 pub mod lanes;
 pub mod link;
-pub mod ranking;
 
 pub use lanes::{Comparison, Lane};
 pub use link::{ComparisonError, ComparisonLink};

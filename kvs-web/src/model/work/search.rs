@@ -1,5 +1,6 @@
 //! Searches for a run that breaks a guarantee, and shrinks it.
 
+use kvs_core::fault::Fault;
 use kvs_core::op::KVSOperation;
 use kvs_core::process::NodeId;
 use kvs_core::time::{Span, Time};
@@ -38,6 +39,8 @@ pub struct Search {
     pub goal: Option<Guarantee>,
     /// Whether internal invariants are checked, too, and not only the guarantees to clients.
     pub watches_inside: bool,
+    /// The faults that runs must not have.
+    pub without: Vec<Fault>,
     /// In a scene: the requests of its people. A failure is told with these if it can be.
     pub story: Vec<(NodeId, KVSOperation)>,
     /// A reader's code, which the servers run in place of the compiled store.
@@ -53,6 +56,7 @@ impl Search {
             runs: RUNS,
             goal: None,
             watches_inside: true,
+            without: Vec::new(),
             story: script.requests.clone(),
             code,
         }
@@ -86,6 +90,7 @@ impl Search {
         let (recording, _) = share::decode(&self.run).map_err(|error| error.to_string())?;
         let mut search = search::Search::new(recording.architecture, self.goal.into(), &[]);
         search.hunt.watches_inside = self.watches_inside;
+        search.hunt.faults = search.hunt.faults.without(&self.without);
         if self.code.is_some() {
             // The workbench shows the cause of a stall, too.
             search.runs_after_stall = 0;
@@ -151,6 +156,8 @@ pub struct FoundRun {
     pub name: String,
     /// The violation, in a sentence.
     pub what: String,
+    /// The violation as it happens in `run`, which can differ from the `attack`.
+    pub outcome: String,
     /// The number of random runs tried.
     pub runs: u32,
     /// The sentence about the options that the search has chosen for this run.
@@ -217,10 +224,13 @@ impl FoundRun {
     fn new(counterexample: &Counterexample, attack: Option<&(Play, Counterexample)>, runs: u32) -> Self {
         let Counterexample { violation, recording, at, .. } = counterexample;
         let Story { steps, culprit, .. } = Story::new(counterexample);
+        let is_causal = violation.property.guarantee() == Some(Guarantee::CausalConsistency);
         Self {
             run: share::encode(recording, *at),
             name: violation.name().into(),
             what: attack.map_or(counterexample, |(_, reduced)| reduced).outcome(),
+            // Only the checker knows the dependency that a reply has missed.
+            outcome: if is_causal { counterexample.what() } else { counterexample.outcome() },
             runs,
             varied: None,
             steps: steps.into_iter().map(FoundStep::from).collect(),

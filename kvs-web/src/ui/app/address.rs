@@ -2,15 +2,12 @@
 
 use std::rc::Rc;
 
-use kvs_core::time::Time;
 use yew::prelude::*;
 
 use super::{App, Drawer, Place};
 use crate::model::embed::Start;
 use crate::model::guide::GuidedPlayer;
 use crate::ui::root::update_address;
-use kvs_draw::command::Command;
-use kvs_draw::player::{Changes, CommandError};
 
 /// A visit through an address that names a run.
 #[derive(Clone)]
@@ -36,19 +33,6 @@ impl Default for Arrival {
     }
 }
 
-impl Arrival {
-    pub(super) fn open(&self, run: &mut GuidedPlayer) -> Result<Changes, CommandError> {
-        let Start { recording, at, steps_back, speed, autoplay, .. } = &*self.start;
-        let load = Command::Load(Box::new(recording.clone()), *at);
-        let commands = [load, Command::StepsBack(*steps_back), Command::SetSpeed(*speed)];
-        let play = (*autoplay && !run.is_still).then_some(Command::Play);
-        run.direct(&self.start);
-        let changes = run.arrive(commands.into_iter().chain(play))?;
-        let is_new = *at == Time::ZERO && run.player.recording().inputs().is_empty() && run.scene.is_none();
-        Ok(if is_new { changes.and(run.warm_up()?) } else { changes })
-    }
-}
-
 pub(crate) fn name_page(title: &str) {
     if let Some(document) = web_sys::window().and_then(|window| window.document()) {
         document.set_title(&format!("{title} – KVS Zoo"));
@@ -58,7 +42,7 @@ pub(crate) fn name_page(title: &str) {
 impl App {
     /// Loads the run that a new address names.
     pub(super) fn arrive(&mut self, ctx: &Context<Self>, arrival: &Arrival) {
-        self.change(ctx, |run| arrival.open(run));
+        self.change(ctx, |run| run.visit(&arrival.start));
         self.notice.clone_from(&arrival.trouble);
         if self.has_scene() {
             self.drawers.clear();

@@ -1,12 +1,11 @@
 //! The panels that open beside the pictures, and the buttons that open them.
 
-use wasm_bindgen::JsCast;
-use web_sys::{Element, EventTarget, HtmlElement};
 use yew::prelude::*;
 
 use super::turns::PanelGroup;
 use super::{App, Msg};
 use crate::model::compare::ComparisonLink;
+use crate::ui::panels::menu::menu;
 use crate::ui::panels::{guarantees, help, inspector, load, log, operations, options, schedule, search, share};
 
 /// A panel that the user opens.
@@ -40,10 +39,10 @@ impl Drawer {
     /// Its name in `data-drawer` and in the `data-testid` of its button, and the button's label.
     fn words(self) -> (&'static str, &'static str) {
         match self {
-            Self::Options => ("options", "More options"),
+            Self::Options => ("options", "Options"),
             Self::Guarantees => ("guarantees", "All guarantees"),
             Self::Requests => ("requests", "Requests"),
-            Self::Servers => ("servers", "Servers"),
+            Self::Servers => ("servers", "Look into servers"),
             Self::Events => ("events", "Events"),
             Self::Code => ("code", "Code"),
             Self::Search => ("search", "Find a failure"),
@@ -75,35 +74,31 @@ impl App {
         self.drawers.iter().copied().find(|drawer| drawer.words().0 == name)
     }
 
-    /// Returns the button that opens a drawer. One in the menu closes that.
+    /// Returns the button that opens a drawer.
     pub(super) fn opener(&self, ctx: &Context<Self>, drawer: Drawer) -> Html {
         let (name, label) = drawer.words();
-        let menu = (drawer.is_dialog() || drawer == Drawer::Load).then_some("more");
         html! {
             <button class="opener" data-testid={format!("open-{name}")}
                 aria-expanded={self.drawers.contains(&drawer).to_string()}
-                popovertarget={menu} popovertargetaction={menu.map(|_| "hide")}
                 onclick={ctx.link().callback(move |_: MouseEvent| Msg::Toggle(drawer))}>{ label }</button>
         }
     }
 
     /// Returns the buttons beside the time controls.
     pub(super) fn openers(&self, ctx: &Context<Self>) -> Html {
-        use Drawer::{Code, Events, Help, Load, Requests, Schedule, Search, Servers, Share};
+        use Drawer::{Code, Events, Guarantees, Help, Load, Requests, Schedule, Search, Servers, Share};
         let comparison = self.turns.show(PanelGroup::Comparison, || {
             let link = self.store.read(|player| ComparisonLink::with(player.architecture()).encode());
             html! {
                 <a class="button" href={format!("#{link}")} data-testid="open-comparison">{ "Compare with others" }</a>
             }
         });
+        let more = [Servers, Requests, Events, Code, Guarantees, Load, Schedule, Help];
+        let more = html! { <>{ for more.map(|drawer| self.opener(ctx, drawer)) }{ comparison }</> };
         html! {
             <div class="openers" role="group" aria-label="Panels">
-                { for [Requests, Servers, Events, Code, Search, Share].map(|drawer| self.opener(ctx, drawer)) }
-                <button class="opener" popovertarget="more">{ "More" }</button>
-                <div id="more" class="menu" popover="auto" onfocusout={close_when_left}>
-                    { comparison }
-                    { for [Load, Schedule, Help].map(|drawer| self.opener(ctx, drawer)) }
-                </div>
+                { for [Search, Share].map(|drawer| self.opener(ctx, drawer)) }
+                { menu("more", "opener opens", "Tools".into(), more) }
             </div>
         }
     }
@@ -147,7 +142,8 @@ impl App {
             Drawer::Search => {
                 html! {
                     <section class="panel">
-                        <h2>{ "Find a failure" }</h2><search::SearchPanel {store} {send} />
+                        <h2>{ "Find a failure" }</h2>
+                        <search::SearchPanel {store} {send} on_step={ctx.link().callback(Msg::Step)} />
                     </section>
                 }
             }
@@ -160,19 +156,5 @@ impl App {
             Drawer::Schedule => html! { <schedule::ScheduleDialog {send} {on_close} /> },
             Drawer::Help => help::help(&architecture(), on_close),
         }
-    }
-}
-
-/// Closes a menu when the focus leaves it.
-#[expect(clippy::needless_pass_by_value, reason = "Yew hands events over")]
-fn close_when_left(event: FocusEvent) {
-    let element = |target: Option<EventTarget>| target?.dyn_into::<Element>().ok();
-    let menu = element(event.target()).and_then(|target| target.closest("[popover]").ok()?);
-    if let (Some(menu), Some(next)) = (menu, element(event.related_target()))
-        && !menu.contains(Some(&next))
-        && !next.has_attribute("popovertarget")
-    {
-        // A menu that is already closed refuses.
-        let _refused = menu.unchecked_ref::<HtmlElement>().hide_popover();
     }
 }

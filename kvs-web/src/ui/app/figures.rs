@@ -151,7 +151,7 @@ impl App {
             Figure::Time | Figure::Disk | Figure::Load => true,
             _ => [own, shown].contains(figure),
         };
-        let onchange = ctx.link().batch_callback(|event: Event| Figure::named(&value_of(&event)).map(Msg::Figure));
+        let onchange = ctx.link().callback(|event: Event| Msg::Figure(Figure::named(&value_of(&event))));
         html! {
             <section class="frame own" data-testid="figure">
                 if is_free {

@@ -46,8 +46,8 @@ pub enum Msg {
     Key(KeyAction),
     /// Open a drawer, or close it if it is open.
     Toggle(Drawer),
-    /// Show this figure beside the network.
-    Figure(Figure),
+    /// Show this figure beside the network, or else the guarantees.
+    Figure(Option<Figure>),
     /// The guarantees have been judged.
     Judged(Rc<Verdicts>),
     /// The window was resized, or the user's preference for reduced motion changed.

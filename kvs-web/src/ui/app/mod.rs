@@ -36,7 +36,7 @@ use web_sys::{Element, ScrollLogicalPosition};
 use yew::prelude::*;
 
 use crate::model::anomaly::Evidence;
-use crate::model::guide::GuidedPlayer;
+use crate::model::guide::{GuideStep, GuidedPlayer};
 use crate::model::work::Verdicts;
 use crate::model::{front, sentence};
 use crate::ui::frame::{FrameLoop, prefers_reduced_motion};
@@ -150,7 +150,7 @@ impl Component for App {
             // A new player refuses no run.
             let _changes = match place {
                 Place::Chapter(_) | Place::Front => run.arrive([]),
-                Place::Page(arrival) => arrival.open(run),
+                Place::Page(arrival) => run.visit(&arrival.start),
             };
             run.player.set_step_limit(STEP_LIMIT);
         });
@@ -246,7 +246,12 @@ impl App {
     fn receive(&mut self, ctx: &Context<Self>, msg: Msg) -> bool {
         match msg {
             Msg::Command(command) => self.command(ctx, command),
-            Msg::Step(step) => self.change(ctx, |run| run.step(step)),
+            Msg::Step(step) => {
+                if matches!(step, GuideStep::Show(_)) {
+                    self.bring_into_view(".stage");
+                }
+                self.change(ctx, |run| run.step(step))
+            }
             Msg::Frame(now_ms) => self.frame(ctx, now_ms),
             Msg::Select(selection) => self.select(selection, false),
             Msg::Gesture(gesture) => self.gesture(ctx, gesture),
@@ -294,14 +299,14 @@ impl App {
                 true
             }
             Msg::Figure(figure) => {
-                self.store.guided_mut(|run| run.figure = Some(figure));
+                self.store.guided_mut(|run| run.figure = figure);
                 self.follow_with_address(ctx);
                 self.store.touch();
                 true
             }
             Msg::Judged(judged) => {
                 self.judged = Some(judged);
-                ctx.props().embedded().is_some() || !self.drawers.is_empty()
+                true
             }
             Msg::Resized => {
                 self.store.guided_mut(|run| run.is_still = prefers_reduced_motion());

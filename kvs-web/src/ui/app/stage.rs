@@ -13,7 +13,7 @@ use web_sys::{Element, Event};
 use yew::prelude::*;
 
 use super::turns::PanelGroup;
-use super::{App, Msg, Place};
+use super::{App, Drawer, Msg, Place};
 use crate::model::guide::GuidedPlayer;
 use crate::ui::canvas::Canvas;
 use crate::ui::focus::{InputDevice, focus_on};
@@ -108,13 +108,14 @@ impl StageState {
         Some(look(&Stage::new(&run.player, &run.direction(), width, height)))
     }
 
-    fn paint(&mut self, run: &GuidedPlayer, selection: Selection) -> Result<(), JsValue> {
+    fn paint(&mut self, run: &GuidedPlayer, selection: Selection, inspects: bool) -> Result<(), JsValue> {
         let of_author = run.scene.as_ref().and_then(|scene| scene.highlight(run.player.now()));
         let interaction = Interaction {
             selection,
             lit: of_author.filter(|_| self.lit == Lit::Nothing).unwrap_or(&self.lit).clone(),
             node_stop: self.node_stop,
             link_stop: self.link_stop,
+            inspects,
             stroke: self.stroke(),
             spotlight: run.explained.as_ref().and_then(|explained| explained.spotlight.clone()),
         };
@@ -149,12 +150,10 @@ impl App {
         let onfocusin = link.batch_callback(|event: FocusEvent| Some(Msg::Gesture(Gesture::Focus(part_of(&event)?))));
         html! {
             <div class="stage" data-testid="stage">
+                if matches!(ctx.props().place, Place::Page(_)) && !self.has_scene() { { self.caption(ctx) } }
                 <div class="canvas" ref={self.stage.canvas.node.clone()} {onclick} {onpointerdown} {onpointermove}
                     onpointerup={release.clone()} onpointerleave={release} {onpointercancel} {onkeydown} {onfocusin}>
                 </div>
-                if matches!(ctx.props().place, Place::Page(_)) && !self.has_scene() {
-                    <p class="note">{ "Draw a partition. Click a server to crash it, or a message to hold it." }</p>
-                }
                 if let Some(time) = self.store.read(Player::destination) {
                     <p class="travelling" role="status">{ format!("Going to {}…", clock(time)) }</p>
                 }
@@ -201,6 +200,11 @@ impl App {
         }
     }
 
+    /// Whether a click on a server shows its state, and doesn't crash it.
+    pub(super) fn inspects(&self) -> bool {
+        self.drawers.contains(&Drawer::Servers)
+    }
+
     fn takes_clicks(&self) -> bool {
         !self.store.guided(GuidedPlayer::direction).is_locked
     }
@@ -227,6 +231,7 @@ impl App {
         let selection = match part {
             Part::Menu(node) => Selection::Node(node),
             Part::Node(node) if !is_server(node) => Selection::Node(node),
+            Part::Node(server) if self.inspects() => return self.select(Selection::Node(server), false),
             Part::Message(id) => Selection::Message(id),
             Part::Button(_) => Selection::Nothing,
             _ if self.stage.has_menu => return self.select(Selection::Nothing, false),
@@ -286,7 +291,8 @@ impl App {
 
     pub(super) fn paint(&mut self) {
         if !self.store.read(Player::is_seeking) {
-            let painted = self.store.guided(|run| self.stage.paint(run, self.selection));
+            let inspects = self.inspects();
+            let painted = self.store.guided(|run| self.stage.paint(run, self.selection, inspects));
             self.report(painted);
         }
     }

@@ -15,6 +15,10 @@ pub(super) enum PanelGroup {
     Messages,
     /// The line with the verdict.
     Verdict,
+    /// The line above the stage.
+    Caption,
+    /// The guarantees and the numbers.
+    Overview,
     /// The figure beside the network.
     Figure,
     /// The buttons of the ring.
@@ -55,9 +59,9 @@ impl Turns {
                 return !self.are_in_turn.get() || self.number.is_multiple_of(LINK_EVERY);
             }
             PanelGroup::Time | PanelGroup::Messages | PanelGroup::Drawer(Drawer::Events) => 0,
-            PanelGroup::Figure | PanelGroup::Shards => 1,
+            PanelGroup::Figure | PanelGroup::Shards | PanelGroup::Overview => 1,
             PanelGroup::Verdict | PanelGroup::Drawer(_) => 2,
-            PanelGroup::Diagram => 3,
+            PanelGroup::Diagram | PanelGroup::Caption => 3,
         };
         !self.are_in_turn.get() || self.number % TURNS == turn
     }

@@ -26,8 +26,9 @@ pub fn Chart() -> Html {
     html! {
         <section>
             <header>
-                <h2>{ "The stores" }</h2>
-                <p>{ "What they guarantee, and whom they serve in the same partition. Click one to play with it." }</p>
+                <h2>{ "The zoo" }</h2>
+                <p>{ "One type, " }<code>{ "KVSServer<V, Storage, Router>" }</code>{ ", and many stores." }</p>
+                <a href="#zoo" data-testid="compose">{ "Compose your own" }</a>
             </header>
             <table class="stores" data-testid="stores">
                 <thead><tr>

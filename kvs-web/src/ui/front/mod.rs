@@ -3,7 +3,7 @@
 mod chart;
 mod find;
 
-pub(crate) use chart::Chart;
+use chart::Chart;
 pub(crate) use find::Find;
 use yew::prelude::*;
 

@@ -11,6 +11,7 @@ pub fn help(store: &Architecture, on_close: Callback<()>) -> Html {
         <Dialog title="Help" testid="help" {on_close}>
             <h3>{ "What you can click" }</h3>
             <ul>
+                <li><b>{ "A part of the type" }</b>{ ": repeat your requests and faults in another store." }</li>
                 <li><b>{ "A person" }</b>{ ": send another request than those of the buttons." }</li>
                 <li><b>{ "A link" }</b>{ ": cut it, or heal it. A stroke across the cluster draws a partition." }</li>
                 <li>
@@ -21,7 +22,7 @@ pub fn help(store: &Architecture, on_close: Callback<()>) -> Html {
                     <b>{ "A message" }</b>
                     { ": drop, duplicate or hold it, or deliver it now. Time waits while you point at it." }
                 </li>
-                <li><b>{ "The time bar" }</b>{ ": go to that moment, or drag to rewind." }</li>
+                <li><b>{ "The time bar below a figure" }</b>{ ": go to that moment, or drag to rewind." }</li>
             </ul>
             <p>
                 { "You can go back without losing anything. If you then change something, a new run starts from there, \

@@ -1,10 +1,7 @@
 use kvs_core::zoo::{Architecture, Kind, OptionSpec, OptionValue};
-use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
-use super::composer::Composer;
 use super::{open_list, value_of};
-use crate::model::embed::with_options;
 use crate::ui::shared_player::SharedPlayer;
 use kvs_draw::command::Command;
 
@@ -33,7 +30,7 @@ pub fn Options(props: &OptionsProps) -> Html {
                     match tried.set(option.name, &value).and_then(|()| tried.validate()) {
                         Ok(()) => {
                             trouble.set(None);
-                            send.emit(Command::SetOption { name: option.name, value });
+                            send.emit(Command::Compose(Box::new(tried)));
                         }
                         Err(error) => trouble.set(Some((option.name, error.to_string()))),
                     }
@@ -45,13 +42,10 @@ pub fn Options(props: &OptionsProps) -> Html {
                 None => groups.push((option.group, vec![row])),
             }
         }
-        let reset = props.send.reform({
-            let kind = architecture.name();
-            move |_: MouseEvent| Command::Choose(kind)
-        });
+        let reset = props.send.reform(move |_: MouseEvent| Command::Compose(Box::new(usual.clone())));
         html! {
             <section class="panel options" aria-label="Options" data-testid="options">
-                <Composer store={props.store.clone()} send={props.send.clone()} />
+                <h2>{ "Options" }</h2>
                 <p class="hint">
                     { "All settings of this store. Changing one repeats the run with it. " }
                     <button class="quiet" onclick={reset} disabled={is_usual(architecture)}>
@@ -66,102 +60,6 @@ pub fn Options(props: &OptionsProps) -> Html {
             </section>
         }
     })
-}
-
-/// The options that matter most, in this order. A store shows the first ones that it has.
-const MAIN: [&str; 18] = [
-    "wait-for",
-    "leader-reads",
-    "failover",
-    "r",
-    "w",
-    "read-repair",
-    "isolation",
-    "shards",
-    "replicas",
-    "f",
-    "reads",
-    "roles",
-    "primary-reads",
-    "read-quorum",
-    "router",
-    "values",
-    "form",
-    "engine",
-];
-/// A store with too few of them shows some of these, too.
-const SPARE: [&str; 4] = ["dedupe", "journal", "retry", "clients"];
-const MAIN_MIN: usize = 2;
-const MAIN_MAX: usize = 3;
-
-#[derive(Properties)]
-pub struct MainOptionsProps {
-    pub architecture: Architecture,
-    pub send: Callback<Command>,
-}
-
-impl PartialEq for MainOptionsProps {
-    fn eq(&self, other: &Self) -> bool {
-        // `send` is new in every render, and always does the same.
-        self.architecture == other.architecture
-    }
-}
-
-/// Shows the options that matter most, each as a menu of valid values.
-#[component]
-pub fn MainOptions(props: &MainOptionsProps) -> Html {
-    let store = &props.architecture;
-    let menu = |name: &'static str| {
-        let (option, value) = store.options().find(|(option, _)| option.name == name)?;
-        let mut choices: Vec<(String, String)> = match option.kind {
-            Kind::Choice(names) => names.iter().map(|(name, label)| ((*name).into(), (*label).into())).collect(),
-            Kind::Switch => ["on", "off"].map(|word| (word.into(), word.into())).into(),
-            _ => (0..=7).map(|count: u32| (count.to_string(), count.to_string())).collect(),
-        };
-        let value = value.to_string();
-        choices.retain(|(choice, _)| with_options(store.clone(), &format!("{name}={choice}")).is_ok());
-        if choices.iter().all(|(choice, _)| *choice != value) {
-            choices.push((value.clone(), value.clone()));
-        }
-        let on_choose = props.send.reform(move |value| Command::SetOption { name, value });
-        (choices.len() > 1).then(|| {
-            html! { <Menu key={name} {name} label={option.label} help={option.help} {choices} {value} {on_choose} /> }
-        })
-    };
-    let mut menus: Vec<Html> = MAIN.into_iter().filter_map(menu).take(MAIN_MAX).collect();
-    let missing = MAIN_MIN.saturating_sub(menus.len());
-    menus.extend(SPARE.into_iter().filter_map(menu).take(missing));
-    menus.into_iter().collect()
-}
-
-#[derive(Properties, PartialEq)]
-struct MenuProps {
-    name: &'static str,
-    label: &'static str,
-    help: &'static str,
-    /// The values, each with its label.
-    choices: Vec<(String, String)>,
-    value: String,
-    on_choose: Callback<String>,
-}
-
-#[component]
-fn Menu(props: &MenuProps) -> Html {
-    let select = use_node_ref();
-    let (element, value) = (select.clone(), props.value.clone());
-    // Once the user has chosen, a browser ignores the attribute `selected`. But Undo changes the value, too.
-    use_effect(move || element.cast::<HtmlSelectElement>().iter().for_each(|select| select.set_value(&value)));
-    let onchange = props.on_choose.reform(|event: Event| value_of(&event));
-    html! {
-        <label title={props.help}>
-            { props.label }
-            <select ref={select} data-option={props.name} onkeydown={open_list} {onchange}>
-                { for props.choices.iter().map(|(value, label)| html! {
-                    <option value={value.clone()} selected={*value == props.value}>{ label }</option>
-                }) }
-            </select>
-        </label>
-    }
 }
 
 fn is_usual(architecture: &Architecture) -> bool {

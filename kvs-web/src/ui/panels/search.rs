@@ -8,8 +8,10 @@ use kvs_sim::schedule::Front;
 use yew::prelude::*;
 
 use super::{open_list, puzzle, value_of};
+use crate::model::guide::GuideStep;
 use crate::model::scene::Sheet;
 use crate::model::work::{FoundRun, Report, Search};
+use crate::model::zoo::guarantees::given;
 use crate::model::{sentence, share};
 use crate::ui::shared_player::SharedPlayer;
 use crate::ui::worker::Team;
@@ -19,6 +21,7 @@ use kvs_draw::command::Command;
 pub struct SearchProps {
     pub store: SharedPlayer,
     pub send: Callback<Command>,
+    pub on_step: Callback<GuideStep>,
 }
 
 /// Maximum number of runs in a search.
@@ -66,8 +69,16 @@ pub fn SearchPanel(props: &SearchProps) -> Html {
             let earlier = last.take().filter(|(asked, _)| *asked == question);
             let seed = earlier.map_or(1, |(_, seed): (_, u32)| seed.wrapping_add(RUNS_MAX));
             last.replace(Some((question, seed)));
-            let order =
-                Search { run, seed, runs: RUNS_MAX, goal, watches_inside: inside, story: Vec::new(), code: None };
+            let order = Search {
+                run,
+                seed,
+                runs: RUNS_MAX,
+                goal,
+                watches_inside: inside,
+                without: Vec::new(),
+                story: Vec::new(),
+                code: None,
+            };
             let on_report = {
                 let stage = stage.clone();
                 move |report| {
@@ -130,7 +141,7 @@ pub fn SearchPanel(props: &SearchProps) -> Html {
                 </> },
                 SearchStage::Running(report) => running(report, since_ms, cancel),
                 SearchStage::Found(found) => html! {
-                    <>{ show(found, &props.send) }{ start_button("Search again") }</>
+                    <>{ show(found, props) }{ start_button("Search again") }</>
                 },
                 SearchStage::Nothing(words) => html! { <>
                     <p role="status" data-testid="found-nothing">
@@ -197,11 +208,17 @@ fn running(report: &Report, since_ms: Option<f64>, cancel: Callback<MouseEvent>)
     }
 }
 
-fn show(found: &FoundRun, send: &Callback<Command>) -> Html {
+fn show(found: &FoundRun, props: &SearchProps) -> Html {
     let watch = {
-        let (found, send) = (found.clone(), send.clone());
+        let (found, send, on_step) = (found.clone(), props.send.clone(), props.on_step.clone());
+        let given = props.store.read(|player| given(player.architecture()));
+        let is_lacking = |it: &Guarantee| given.iter().all(|claim| claim.guarantee != *it);
+        // The run would not pause for a guarantee that the store lacks.
+        let is_example = Guarantee::ALL.into_iter().filter(is_lacking).any(|it| it.title() == found.name);
         Callback::from(move |_: MouseEvent| {
-            if let Ok((recording, before)) = found.replay() {
+            if is_example {
+                on_step.emit(GuideStep::Show(found.clone()));
+            } else if let Ok((recording, before)) = found.replay() {
                 send.emit(Command::Open(Box::new(recording), before));
                 send.emit(Command::Play);
             }

@@ -3,6 +3,8 @@
 use std::rc::Rc;
 
 use kvs_core::zoo::Guarantee;
+use kvs_draw::stage::has_siblings;
+use kvs_sim::check::AnomalyKind;
 use yew::prelude::*;
 
 use super::checking::use_judgement;
@@ -16,6 +18,8 @@ pub struct VerdictProps {
     pub store: SharedPlayer,
     /// Called with each new judgement.
     pub on_judged: Callback<Rc<Verdicts>>,
+    /// Called when the reader asks for the explanation of an anomaly that the store allows.
+    pub on_why: Callback<MouseEvent>,
 }
 
 /// Judges the run, and shows the result.
@@ -24,13 +28,12 @@ pub fn Verdict(props: &VerdictProps) -> Html {
     let judged = use_judgement(&props.store);
     let on_judged = props.on_judged.clone();
     use_effect_with(judged.clone(), move |judged| judged.iter().cloned().for_each(|judged| on_judged.emit(judged)));
-    props.store.guided(|run| {
-        let player = &run.player;
+    props.store.read(|player| {
         let checked = judged.as_ref().filter(|judged| judged.is_about(player)).map(|judged| &judged.checked);
         let is_linearizable = |checked: &Checked| {
             checked.of(Guarantee::Linearizability).is_some_and(|it| it.is_claimed && it.holds == Some(true))
         };
-        let (class, sign, words) = match checked.map(|checked| (trouble(checked), is_linearizable(checked))) {
+        let (class, sign, words) = match checked.map(|checked| (trouble(checked, player), is_linearizable(checked))) {
             None => ("", "", "Checking this run…".into()),
             Some((Some(words), _)) => ("trouble", "✕ ", sentence(&words)),
             Some((None, true)) => ("fine", "✓ ", "Linearizable so far.".into()),
@@ -39,7 +42,13 @@ pub fn Verdict(props: &VerdictProps) -> Html {
         html! {
             <p class="verdict">
                 <b {class}><span aria-hidden="true">{ sign }</span><span data-testid="breaches">{ words }</span></b>
-                { " " }<bdi data-testid="latest">{ run.caption().map_or_else(|| latest(player), String::from) }</bdi>
+                { " " }<bdi data-testid="latest">{ latest(player) }</bdi>
+                if let Some(words) = remark(player) {
+                    <span data-testid="remark">
+                        { words }
+                        <button class="quiet" data-testid="why" onclick={props.on_why.clone()}>{ "Why?" }</button>
+                    </span>
+                }
             </p>
         }
     })
@@ -58,15 +67,29 @@ fn latest(player: &Player) -> String {
     }
 }
 
-/// Sums up what is broken, beginning with what matters most to clients. None if nothing is.
-fn trouble(checked: &Checked) -> Option<String> {
-    let is_broken = |guarantee| checked.of(guarantee).is_some_and(|standing| standing.holds == Some(false));
-    if is_broken(Guarantee::Durability) {
-        return Some("an acknowledged write is lost".into());
+/// Points out the latest anomaly if the store allows it. Siblings are kept on purpose, and need no remark.
+fn remark(player: &Player) -> Option<&'static str> {
+    let anomaly = player.latest_anomaly()?;
+    let subject = player.history().operation(anomaly.subject)?;
+    let is_latest = player.history().latest(player.now()).next()?.id == subject.id;
+    match anomaly.kind {
+        _ if player.anomaly().is_some() => None,
+        AnomalyKind::LostWrite => Some("A write is lost, which this store allows."),
+        AnomalyKind::WrongAnswer if is_latest && !has_siblings(&subject.ended.as_ref()?.outcome) => {
+            Some("An anomaly, which this store allows.")
+        }
+        AnomalyKind::WrongAnswer | AnomalyKind::Divergence => None,
     }
-    match checked.guarantees.iter().filter(|standing| standing.is_breach()).count() {
-        0 => is_broken(Guarantee::Linearizability).then(|| "a client got a wrong answer".into()),
-        1 => Some("a guarantee is broken".into()),
-        count => Some(format!("{count} guarantees are broken")),
+}
+
+/// Sums up what is wrong, beginning with what matters most to clients. None if nothing is.
+fn trouble(checked: &Checked, player: &Player) -> Option<String> {
+    let breaches = checked.guarantees.iter().filter(|standing| standing.is_breach()).count();
+    match (player.anomaly().map(|anomaly| anomaly.kind), breaches) {
+        (Some(AnomalyKind::LostWrite), _) => Some("an acknowledged write is lost".into()),
+        (None, 0) => None,
+        (Some(_), 0) => Some("a client got a wrong answer".into()),
+        (_, 1) => Some("a guarantee is broken".into()),
+        (_, count) => Some(format!("{count} guarantees are broken")),
     }
 }

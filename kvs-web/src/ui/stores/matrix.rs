@@ -1,48 +1,24 @@
-//! The survey's results: the consistency level of each store, and each store under each fault scenario.
+//! The survey's results: each store under each fault scenario.
 
 use kvs_core::catalog;
 use kvs_core::zoo::Store;
 use kvs_sim::explore::FaultScenario;
-use kvs_sim::explore::survey::{ConsistencyLevel, SURVEYED, meaning};
+use kvs_sim::explore::survey::{SURVEYED, meaning};
 use yew::prelude::*;
 
 use crate::model::compare::figures::served;
-use crate::model::compare::ranking::{StoreLevel, standing};
 use crate::model::embed::REPLAY;
+use crate::model::front::uses;
 use crate::model::work::load::known_limit;
 use crate::model::work::{Measured, load};
+use crate::ui::panels::emphasis::with_terms;
 use crate::ui::panels::term::term;
 
-/// The stores in the tables: those that the survey has measured. Its clients send single requests, which says nothing
+/// The stores in the table: those that the survey has measured. Its clients send single requests, which says nothing
 /// about transactions. Followers and Dynamo are left out, too: its few runs miss their anomalies.
 fn surveyed_stores(measured: &[Measured]) -> impl Iterator<Item = &'static Store> {
     let is_measured = |store: &Store| measured.iter().any(|known| known.store == store.name);
     catalog::composed().into_iter().filter(move |store| is_measured(store) && !store.architecture().has_transactions())
-}
-
-/// Lists the consistency levels, strongest first, with the stores that reach each of them.
-pub(super) fn ladder(measured: &[Measured]) -> Html {
-    let standing: Vec<(&Store, StoreLevel)> =
-        surveyed_stores(measured).filter_map(|info| Some((info, standing(measured, info.name)?))).collect();
-    html! {
-        <ol class="ladder" data-testid="ladder">{ for ConsistencyLevel::ALL.iter().map(|level| {
-            let here = standing.iter().filter(|(_, standing)| standing.level == *level);
-            html! {
-                <li data-level={level.title()}>
-                    <b>{ level.title() }</b>
-                    <small>{ level.meaning() }</small>
-                    <span class="who">{ for here.map(|(info, standing)| html! {
-                        <a class="chip" href={format!("#{}{REPLAY}", standing.run)} data-store={info.name}>
-                            { info.title }
-                            if let Some(lower) = standing.after_crashes {
-                                <small>{ format!("after crashes: {}", lower.title().to_ascii_lowercase()) }</small>
-                            }
-                        </a>
-                    }) }</span>
-                </li>
-            }
-        }) }</ol>
-    }
 }
 
 /// Shows one row per store, and one column per fault scenario.
@@ -64,7 +40,10 @@ pub(super) fn matrix(measured: &[Measured]) -> Html {
                 </tr></thead>
                 <tbody>{ for surveyed_stores(measured).map(|info| html! {
                     <tr data-store={info.name}>
-                        <th scope="row"><a href={format!("#{}", info.name)}>{ info.title }</a></th>
+                        <th scope="row">
+                            <a href={format!("#{}", info.name)}>{ info.title }</a>
+                            <details><summary>{ "Uses" }</summary>{ with_terms(uses(info.name)) }</details>
+                        </th>
                         { for SURVEYED.iter().map(|scenario| field(of(info, *scenario), *scenario)) }
                         <td class="number" data-testid="limit">{ known_limit(info.name).map(|(rate, _)| rate) }</td>
                         <td class="number">{ known_limit(info.name).map(|(_, by)| by) }</td>
@@ -83,7 +62,7 @@ fn field(measured: Option<&Measured>, scenario: FaultScenario) -> Html {
     html! {
         <td data-scenario={scenario.title()}>
             <a href={format!("#{}{REPLAY}", measured.run)}>
-                <b class={format!("rung rung-{}", measured.level)}>
+                <b class={format!("rung rung-{}", measured.level)} title={measured.level().meaning()}>
                     { measured.level().title() }{ if measured.is_sure { "" } else { "?" } }
                 </b>
                 <span class="served">{ "served " }{ served }</span>

@@ -1,14 +1,11 @@
-//! The page with the tables of all stores.
+//! The page with the table of all stores.
 
 mod matrix;
-mod parts;
 
-use matrix::{ladder, matrix};
-use parts::parts;
+use matrix::matrix;
 use yew::prelude::*;
 
 use crate::model::work::survey;
-use crate::ui::front::Chart;
 use crate::ui::nav::nav;
 use crate::ui::panels::emphasis::with_terms;
 use crate::ui::panels::with_texts::WithTexts;
@@ -21,25 +18,23 @@ const THEOREMS: [&str; 2] = [
      isn't, so it needs an agreement such as Raft.",
 ];
 
-/// The page of all stores. Each name leads to that store's own page.
+/// The page of all stores. Each name opens that store in the zoo.
 #[component]
 pub fn Stores() -> Html {
     html! {
         <div class="page front">
-            { nav("Stores") }
-            <main><WithTexts><Chart /><Tables /></WithTexts></main>
+            { nav("Zoo") }
+            <main><WithTexts><Table /></WithTexts></main>
         </div>
     }
 }
 
-/// Shows the results of the survey, and the components of each store.
+/// Shows the results of the survey.
 #[component]
-fn Tables() -> Html {
+fn Table() -> Html {
     let measured = survey::all_known();
     html! {
         <div class="tables">
-            <h2>{ "Which consistency level does each store reach?" }</h2>
-            { ladder(&measured) }
             <h2>{ "Consistency and availability under faults" }</h2>
             { for THEOREMS.map(|text| html! { <p class="hint">{ with_terms(text) }</p> }) }
             <p class="hint" data-testid="surveyed">{ format!(
@@ -49,10 +44,6 @@ fn Tables() -> Html {
                 survey::SEEDS.count()
             ) }</p>
             { matrix(&measured) }
-            <h2>{ "Components" }</h2>
-            <p class="hint">{ "Bold marks what differs from the single server. To swap a component, open a store and \
-                click More options." }</p>
-            { parts() }
         </div>
     }
 }

@@ -1,0 +1,84 @@
+//! "Copy as Rust" on the zoo's page gives a program that compiles, and builds the store of the page.
+//!
+//! `KVS_BLESS=1 cargo test -p kvs-book zoo::` writes the programs into the file that this module includes.
+
+use std::fmt::Write as _;
+use std::path::Path;
+
+use kvs_core::zoo::Architecture;
+use kvs_web::model::share;
+use kvs_web::model::zoo::parts::{Slot, StoreType};
+
+include!("snapshots/copied_programs.rs");
+
+/// Links to stores that together have each part, and options of each kind.
+const LINKS: [&str; 22] = [
+    "local?journal=on",
+    "replicated?routing=round-robin&replicas=5&delivery=causal",
+    "replicated?values=set",
+    "replicated?values=counter",
+    "replicated?values=dom-pair",
+    "sharded?routing=proxy&spares=0&router=modulo",
+    "sharded-replicated?values=lww&shards=2",
+    "sharded-causal?routing=proxy",
+    "linearizable?roles=together",
+    "raft?reads=local&latency-max=90ms",
+    "vr?replicas=5",
+    "smr?seed=1",
+    "primary-backup?seed=1",
+    "primary-backup?form=chain",
+    "abd?seed=1",
+    "versioned?engine=memory",
+    "versioned?engine=flat-file",
+    "versioned?engine=embedded",
+    "sharded-raft?replicas=5",
+    "sharded-raft?ordering=multi-paxos",
+    "sharded-raft?ordering=rabia",
+    "sharded-raft?ordering=chain",
+];
+
+fn on_page() -> [Architecture; LINKS.len()] {
+    crate::install_stores();
+    LINKS.map(|link| share::decode(link).expect(link).0.architecture)
+}
+
+#[test]
+fn the_compiled_programs_are_those_of_the_page_and_have_each_part() {
+    let (mut text, mut calls) = (String::from("// `zoo.rs` has generated this file.\n"), String::new());
+    let stores = on_page();
+    let types = stores.each_ref().map(|store| StoreType::of(store).unwrap());
+    for (index, own) in types.iter().enumerate() {
+        let allow = "#[allow(dead_code, unreachable_pub, clippy::print_stdout, reason = \"it is a whole program\")]";
+        writeln!(text, "\n{allow}\nmod program_{index} {{\n{}}}", own.program()).unwrap();
+        writeln!(calls, "        program_{index}::store().try_into(),").unwrap();
+    }
+    writeln!(text, "\nfn compiled() -> Vec<Result<Architecture, kvs_zoo::Error>> {{\n    vec![\n{calls}    ]\n}}")
+        .unwrap();
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/snapshots/copied_programs.rs");
+    if std::env::var_os("KVS_BLESS").is_some() {
+        std::fs::write(&file, &text).unwrap();
+    }
+    assert!(std::fs::read_to_string(&file).unwrap() == text, "{} is out of date", file.display());
+
+    for slot in [Slot::Values, Slot::Storage, Slot::Router] {
+        for choice in types[0].choices(slot) {
+            assert!(types.iter().any(|own| own.name(slot) == choice.name), "no link has {}", choice.name);
+        }
+    }
+}
+
+#[test]
+fn each_program_builds_the_store_of_the_page() {
+    let (shown, compiled) = (on_page(), compiled());
+    assert_eq!(shown.len(), compiled.len());
+    for ((link, shown), built) in LINKS.into_iter().zip(shown).zip(compiled) {
+        let mut built = built.expect(link);
+        if !shown.workload().has_keys() {
+            // In Rust, each key has a set or a counter of its own, as with the `Crdt` of a user.
+            assert!(built.custom.values.is_some(), "{link}");
+            built.storage = shown.storage;
+        }
+        let Architecture { store, clients, custom, .. } = shown.clone();
+        assert_eq!(Architecture { store, clients, custom, ..built }, shown, "{link}");
+    }
+}

@@ -1,0 +1,105 @@
+//! The guarantees that a store gives, those that it lacks, and the run that shows a lack.
+
+use kvs_core::fault::Fault;
+use kvs_core::time::Time;
+use kvs_core::zoo::{Architecture, Claim, Guarantee};
+use kvs_sim::Recording;
+use kvs_sim::explore::Hunt;
+
+use crate::model::sentence;
+use crate::model::share::{self, ShareError};
+use crate::model::work::{FoundRun, Search};
+
+/// How many random runs "Show me" tries.
+const RUNS: u32 = 2_000;
+
+/// The guarantees whose lack the page points out, the strongest first. The others are variants of these.
+const WELL_KNOWN: [Guarantee; 7] = [
+    Guarantee::StrictSerializability,
+    Guarantee::SnapshotIsolation,
+    Guarantee::Linearizability,
+    Guarantee::CausalConsistency,
+    Guarantee::ReadYourWrites,
+    Guarantee::MonotonicReads,
+    Guarantee::Durability,
+];
+
+/// Returns the claims of a store, without those that follow from others. Durability counts only if it survives a crash.
+pub fn given(store: &Architecture) -> Vec<Claim> {
+    let mut claims = store.own_claims();
+    claims.retain(|claim| match claim.guarantee {
+        Guarantee::Convergence => true,
+        Guarantee::Durability if claim.ended_by.contains(&Fault::Crash) => false,
+        guarantee => guarantee.applies_to(store),
+    });
+    claims
+}
+
+/// Returns the well-known guarantees that a store doesn't give, and that a search can check.
+pub fn lacking(store: &Architecture) -> Vec<Guarantee> {
+    let claims = given(store);
+    let is_given = |goal| claims.iter().any(|it| it.guarantee == goal || it.guarantee.implied().contains(&goal));
+    Hunt::goals(store).filter(|goal| WELL_KNOWN.contains(goal) && !is_given(*goal)).collect()
+}
+
+/// Says what a claim means, and which faults end it.
+pub fn fine_print(claim: &Claim) -> String {
+    let conditions: Vec<&str> = claim.ended_by.iter().map(|fault| fault.condition()).collect();
+    let meaning = claim.guarantee.meaning();
+    if conditions.is_empty() { meaning.into() } else { format!("{meaning} It holds if {}.", conditions.join(", and ")) }
+}
+
+/// Returns the search for a run that shows that a store lacks a guarantee.
+pub fn search_against(guarantee: Guarantee, store: &Architecture) -> Search {
+    // A crash that erases a write breaks all guarantees alike, and shows nothing about this one. So can keys that move.
+    let mut without = vec![Fault::Crash, Fault::Resharding];
+    let claims = store.claims();
+    without.retain(|fault| guarantee != Guarantee::Durability && claims.iter().any(|it| it.ended_by.contains(fault)));
+    let run = share::encode(&Recording::new(store.clone(), 1), Time::ZERO);
+    Search {
+        run,
+        seed: 1,
+        runs: RUNS,
+        goal: Some(guarantee),
+        watches_inside: false,
+        without,
+        story: Vec::new(),
+        code: None,
+    }
+}
+
+/// A run that a search has found, which the page plays with its steps as captions.
+pub struct Example {
+    found: FoundRun,
+    /// The run.
+    pub recording: Recording,
+    /// The instant at which the guarantee no longer holds.
+    pub end: Time,
+}
+
+impl Example {
+    /// Decodes the result of a search.
+    pub fn new(found: FoundRun) -> Result<Self, ShareError> {
+        let (recording, end) = share::decode(&found.run)?;
+        Ok(Self { found, recording, end })
+    }
+
+    /// Returns the instant of the first input.
+    pub fn start(&self) -> Time {
+        self.recording.inputs().first().map_or(Time::ZERO, |(at, _)| at.time)
+    }
+
+    /// Iterates over the steps that have begun by an instant.
+    pub fn steps(&self, now: Time) -> impl Iterator<Item = &str> {
+        let ended = self.found.steps.iter().filter(|step| step.at.min(self.end) <= now).count();
+        self.found.steps.iter().take(ended + 1).map(|step| step.text.as_str())
+    }
+
+    /// Tells the step that is going on, or at the end what is wrong.
+    pub fn caption(&self, now: Time) -> String {
+        match self.steps(now).last() {
+            Some(step) if now < self.end => step.into(),
+            _ => format!("**“{}” doesn't hold.** {}", self.found.name, sentence(&self.found.outcome)),
+        }
+    }
+}

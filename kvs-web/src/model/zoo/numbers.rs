@@ -1,0 +1,114 @@
+//! The numbers of a run, and those of the same story in the store before.
+
+use kvs_core::op::{KVSOperation, Outcome};
+use kvs_core::time::Time;
+use kvs_core::zoo::Architecture;
+use kvs_draw::player::Player;
+use kvs_sim::{Operation, Recording, Runner};
+
+use super::retell::retold;
+
+/// Only the first requests of a run are counted.
+pub const REQUESTS_MAX: usize = 100;
+/// The most steps of the other store's run that one call simulates, so that the page stays responsive.
+const STEPS_MAX: u32 = 10_000;
+
+/// A run as its clients have seen it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Numbers {
+    /// The requests that clients have sent.
+    pub requests: u64,
+    /// Those that got a reply.
+    pub answered: u64,
+    /// The mean time until a write was confirmed, in milliseconds. None if none was.
+    pub write_ms: Option<u64>,
+    /// The reads of one key that got a reply.
+    pub reads: u64,
+    /// Those that have missed a put that was confirmed before they began.
+    pub stale_reads: u64,
+}
+
+impl Numbers {
+    /// Counts a player's run up to its present. None if it is so long that its beginning is no longer kept.
+    pub fn of(player: &Player) -> Option<Self> {
+        Some(Self::count(player.history().whole()?.operations(), player.now()))
+    }
+
+    fn count(operations: &[Operation], now: Time) -> Self {
+        let mut numbers = Self::default();
+        let (mut writes, mut write_us) = (0, 0);
+        for operation in operations.iter().take(REQUESTS_MAX).filter(|operation| operation.called <= now) {
+            numbers.requests += 1;
+            let Some(at) = answered_at(operation).filter(|at| *at <= now) else { continue };
+            numbers.answered += 1;
+            if let KVSOperation::Get(_) = operation.op() {
+                numbers.reads += 1;
+                numbers.stale_reads += u64::from(is_stale(operation, operations) == Some(true));
+            } else if operation.op().is_write() && operation.is_answered() {
+                writes += 1;
+                write_us += at.since(operation.called).as_us();
+            }
+        }
+        Self { write_ms: write_us.checked_div(writes * 1_000), ..numbers }
+    }
+}
+
+fn answered_at(operation: &Operation) -> Option<Time> {
+    operation.ended.as_ref().filter(|ended| matches!(ended.outcome, Outcome::Ok(_))).map(|ended| ended.at)
+}
+
+/// Whether a read has returned neither the last write that was confirmed before it, nor one that may be newer. None if
+/// no write was confirmed before it.
+fn is_stale(read: &Operation, operations: &[Operation]) -> Option<bool> {
+    let ended = read.ended.as_ref()?;
+    let Outcome::Ok(response) = &ended.outcome else { return None };
+    let (found, key) = (response.values()?, read.op().key());
+    let precedes = |one: &Operation, other: &Operation| answered_at(one).is_some_and(|at| at <= other.called);
+    let begun = &operations[..operations.partition_point(|other| other.called <= ended.at)];
+    let writes = || begun.iter().filter(|it| it.op().is_write() && (it.op().key() == key || it.op().key().is_none()));
+    let last = writes().rfind(|write| write.is_answered() && precedes(write, read))?;
+    Some(writes().filter(|write| !precedes(write, last)).all(|write| match write.op() {
+        KVSOperation::Put(_, value) | KVSOperation::PutIf(_, value, _) => !found.contains(value),
+        // A delete or a batch may explain the reply.
+        _ => false,
+    }))
+}
+
+/// The reader's story in the store that the page showed before. It follows each further request and fault.
+pub struct Before {
+    /// The reader's run, as it was last retold.
+    story: Recording,
+    runner: Runner,
+}
+
+impl Before {
+    /// Repeats a run in a store.
+    pub fn new(story: &Recording, store: &Architecture) -> Self {
+        Self { story: story.clone(), runner: Runner::new(retold(story, store), &mut ()) }
+    }
+
+    /// The store.
+    pub fn store(&self) -> &Architecture {
+        self.runner.architecture()
+    }
+
+    /// Returns the numbers at the player's present. None if it takes further calls to get there.
+    pub fn numbers(&mut self, player: &Player) -> Option<Numbers> {
+        if self.story != *player.recording() {
+            self.story = player.recording().clone();
+            let run = retold(&self.story, self.store());
+            if !self.runner.follow(&run) {
+                self.runner = Runner::new(run, &mut ());
+            }
+        }
+        for _ in 0..STEPS_MAX {
+            let counted = self.runner.history().operations().get(..REQUESTS_MAX);
+            let is_final = counted.is_some_and(|counted| counted.iter().all(|operation| operation.ended.is_some()));
+            if is_final || !self.runner.has_step_by(player.now()) {
+                return Some(Numbers::count(self.runner.history().operations(), player.now()));
+            }
+            self.runner.step(&mut ());
+        }
+        None
+    }
+}

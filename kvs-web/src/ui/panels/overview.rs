@@ -1,0 +1,178 @@
+//! The column beside the stage: what the store guarantees, what it doesn't, and the numbers of the run.
+
+use std::rc::Rc;
+
+use kvs_core::fault::Fault;
+use kvs_core::zoo::{Architecture, Claim, Guarantee};
+use yew::prelude::*;
+
+use super::emphasis::with_terms;
+use super::term::term;
+use crate::model::guide::{GuideStep, GuidedPlayer};
+use crate::model::sentence;
+use crate::model::work::{GuaranteeResult, Report, Verdicts};
+use crate::model::zoo::guarantees::{fine_print, given, lacking, search_against};
+use crate::model::zoo::numbers::{Numbers, REQUESTS_MAX};
+use crate::model::zoo::parts::StoreType;
+use crate::ui::shared_player::SharedPlayer;
+use crate::ui::worker::Team;
+
+#[derive(Properties, PartialEq)]
+pub struct OverviewProps {
+    pub store: SharedPlayer,
+    /// The latest judgement of the run.
+    pub judged: Option<Rc<Verdicts>>,
+    pub on_step: Callback<GuideStep>,
+}
+
+/// The state of "Show me".
+#[derive(Clone, PartialEq)]
+enum Showing {
+    Idle,
+    Searching(Guarantee),
+    /// The search has ended without a run, for this reason.
+    Nothing(Guarantee, String),
+}
+
+/// Shows the guarantees and the numbers.
+#[component]
+pub fn Overview(props: &OverviewProps) -> Html {
+    let store = props.store.read(|player| player.architecture().clone());
+    let showing = use_search(&store, &props.on_step);
+    if let Some(steps) = props.store.guided(steps) {
+        return html! { <div class="overview" data-testid="overview">{ steps }</div> };
+    }
+    let judged = props.judged.as_ref().filter(|judged| props.store.read(|player| judged.is_about(player)));
+    let result = |claim: &Claim| judged.and_then(|judged| judged.checked.of(claim.guarantee));
+    let (given, lacking) = (given(&store), lacking(&store));
+    html! {
+        <div class="overview" data-testid="overview">
+            if !given.is_empty() {
+                <h2>{ "It guarantees" }</h2>
+                <ul>{ for given.iter().map(|claim| given_row(claim, result(claim))) }</ul>
+            }
+            if !lacking.is_empty() {
+                <h2>{ "It doesn't guarantee" }</h2>
+                <ul>{ for lacking.iter().map(|guarantee| lacking_row(*guarantee, &showing)) }</ul>
+            }
+            { props.store.guided_mut(numbers) }
+        </div>
+    }
+}
+
+/// Runs workers while the returned state is [`Showing::Searching`], and has the page play what they find.
+#[hook]
+fn use_search(store: &Architecture, on_step: &Callback<GuideStep>) -> UseStateHandle<Showing> {
+    let showing = use_state_eq(|| Showing::Idle);
+    let setter = showing.setter();
+    use_effect_with(store.clone(), move |_| setter.set(Showing::Idle));
+    let (setter, store, on_step) = (showing.setter(), store.clone(), on_step.clone());
+    let goal = if let Showing::Searching(goal) = *showing { Some(goal) } else { None };
+    use_effect_with(goal, move |goal| {
+        let team = goal.map(|goal| {
+            let on_report = move |report| match report {
+                Report::Found(found) => {
+                    setter.set(Showing::Idle);
+                    on_step.emit(GuideStep::Show(found));
+                }
+                Report::Nothing(runs, _) => {
+                    let words = format!("It held in {runs} random runs. That doesn't prove that it always holds.");
+                    setter.set(Showing::Nothing(goal, words));
+                }
+                Report::Refused(why) => setter.set(Showing::Nothing(goal, sentence(&why))),
+                _ => {}
+            };
+            Team::search(&search_against(goal, &store), on_report.clone())
+                .map_err(|why| on_report(Report::Refused(why)))
+        });
+        move || drop(team)
+    });
+    showing
+}
+
+/// Returns the steps of an example so far. They stay, because the run may be faster than its reader.
+fn steps(run: &GuidedPlayer) -> Option<Html> {
+    let steps = run.example()?.steps(run.player.now());
+    Some(html! { <>
+        <h2>{ "The smallest run that was found" }</h2>
+        <ol>{ for steps.map(|step| html! { <li>{ with_terms(step) }</li> }) }</ol>
+    </> })
+}
+
+fn given_row(claim: &Claim, result: Option<&GuaranteeResult>) -> Html {
+    let (class, sign, note) = match result {
+        Some(result) if result.is_breach() => ("trouble", "✕", "broken".into()),
+        Some(result) if let Some(fault) = result.ended_by.first() => ("ended", "–", format!("ended by {fault}")),
+        _ if claim.ended_by.contains(&Fault::Crash) => ("given", "✓", "until a crash".into()),
+        _ => ("given", "✓", String::new()),
+    };
+    html! {
+        <li {class} data-given={claim.guarantee.name()}>
+            <i aria-hidden="true">{ sign }</i>
+            { term(claim.guarantee.title(), &fine_print(claim)) }
+            <small>{ note }</small>
+        </li>
+    }
+}
+
+fn lacking_row(guarantee: Guarantee, showing: &UseStateHandle<Showing>) -> Html {
+    let (label, next, status) = match &**showing {
+        Showing::Searching(goal) if *goal == guarantee => ("Cancel", Showing::Idle, "Searching for the smallest run…"),
+        Showing::Nothing(goal, why) if *goal == guarantee => ("Show me", Showing::Searching(guarantee), why.as_str()),
+        _ => ("Show me", Showing::Searching(guarantee), ""),
+    };
+    let setter = showing.setter();
+    html! {
+        <li key={guarantee.title()} data-lacking={guarantee.name()}>
+            <i aria-hidden="true">{ "–" }</i>
+            { term(guarantee.title(), guarantee.meaning()) }
+            <button class="quiet" aria-label={format!("{label}: {}", guarantee.title())}
+                onclick={move |_: MouseEvent| setter.set(next.clone())}>{ label }</button>
+            <small role="status">{ status }</small>
+        </li>
+    }
+}
+
+/// A bar: its value, the least value that fills its room, and its label.
+type Bar = (u64, u64, String);
+
+fn numbers(run: &mut GuidedPlayer) -> Option<Html> {
+    let (now, store) = (Numbers::of(&run.player)?, run.player.architecture());
+    let before = run.before.as_mut().and_then(|before| before.numbers(&run.player));
+    let difference = run.before.as_ref().map(|before| {
+        let types = StoreType::of(before.store()).zip(StoreType::of(store));
+        types.and_then(|(old, new)| old.difference_from(&new)).unwrap_or_else(|| "the old options".into())
+    });
+    let row = |title: &'static str, bar_of: fn(Numbers) -> Bar| {
+        let bars = [("now", Some(bar_of(now))), ("before", before.map(bar_of))];
+        let full = bars.iter().filter_map(|(_, bar)| bar.as_ref()).fold(1, |most, (_, full, _)| most.max(*full));
+        let bar = |(class, bar): (&'static str, Option<Bar>)| {
+            let (value, _, label) = bar?;
+            Some(html! {
+                <dd {class}>
+                    <progress aria-hidden="true" max={full.to_string()} value={value.to_string()} />
+                    <span class="sr-only">{ class }{ ": " }</span>{ label }
+                </dd>
+            })
+        };
+        html! { <div><dt>{ title }</dt>{ for bars.into_iter().filter_map(bar) }</div> }
+    };
+    let is_cut_short = now.requests == REQUESTS_MAX as u64;
+    Some(html! { <>
+        <h2>
+            if is_cut_short { { format!("The first {REQUESTS_MAX} requests") } } else { { "In this run" } }
+            if let Some(difference) = difference { <small>{ "grey: with " }{ difference }</small> }
+        </h2>
+        <dl data-testid="numbers">
+            { row("Answered", |it| share(it.answered, it.requests)) }
+            { row("A write takes", |it| it.write_ms.map_or((0, 0, "–".into()), |ms| (ms, ms, format!("{ms} ms")))) }
+            if store.workload().has_keys() && !store.has_transactions() {
+                { row("Stale reads", |it| share(it.stale_reads, it.reads)) }
+            }
+        </dl>
+    </> })
+}
+
+fn share(part: u64, whole: u64) -> Bar {
+    (part, whole, if whole == 0 { "–".into() } else { format!("{part} of {whole}") })
+}
