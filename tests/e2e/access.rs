@@ -49,17 +49,12 @@ async fn in_trouble(page: &Page) {
 async fn axe_finds_nothing_serious_on_any_store() {
     read(WIDE, "replicated", |page| {
         Box::pin(async move {
-            let stores =
-                "return [...document.querySelectorAll('[data-testid=store] option')].map(({ value }) => value)";
+            let stores = "return [...document.querySelectorAll('[data-store]')].map((it) => it.dataset.store)";
             let Value::Array(stores) = page.script(stores).await else { panic!("there are stores") };
             assert!(stores.len() >= 11, "every store can be chosen: {stores:?}");
             for store in stores.iter().filter_map(Value::as_str) {
-                page.choose("[data-testid=store]", store).await;
-                let is_there = format!(
-                    "return location.hash.startsWith('#{store}')
-                         && document.querySelector('[data-testid=store] :checked')?.value === '{store}'"
-                );
-                page.until("it is there", &is_there).await;
+                page.script(&format!("document.querySelector('[data-store={store}]').click()")).await;
+                page.shows(&format!("[data-shown={store}]")).await;
                 in_trouble(&page).await;
                 assert_clean(&page, store).await;
             }
@@ -68,10 +63,11 @@ async fn axe_finds_nothing_serious_on_any_store() {
     .await;
 }
 
-/// Pages without a single run, each with a selector that shows that it has loaded.
-const PAGES: [(&str, &str); 3] = [("", ".stores .chip"), ("stores", ".matrix"), ("compare", "svg.cluster")];
+/// Pages as they open, each with a selector that shows that it has loaded.
+const PAGES: [(&str, &str); 4] =
+    [("zoo", ".overview"), ("", ".stores .chip"), ("stores", ".matrix"), ("compare", "svg.cluster")];
 
-/// Opens the pages without a single run, and scenes at each kind of stop. Runs a script in each, and then axe-core.
+/// Opens these pages, and scenes at each kind of stop. Runs a script in each, and then axe-core.
 async fn assert_other_pages_clean(page: &Page, script: &str) {
     let check = async |what: &str| {
         page.script(script).await;
@@ -126,7 +122,7 @@ async fn axe_finds_nothing_serious_in_what_opens_and_in_the_dark() {
                 page.click("[data-menu='0']").await;
                 assert_clean(&page, "the menu of a server").await;
                 page.click("[data-testid=isolate]").await;
-                page.click("[data-node=Lima]").await;
+                crate::crash(&page, 2).await;
                 assert_clean(&page, "a partition and a crash").await;
             })
         })

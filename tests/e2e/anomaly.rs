@@ -1,4 +1,5 @@
-//! When a guarantee is violated, the run stops and the page explains the anomaly.
+//! When a guarantee is violated, the run stops and the page explains the anomaly. If the store allows it, the reader
+//! can ask for that.
 
 use crate::harness::{NARROW, Page, WIDE, read_empty};
 use crate::now_us;
@@ -26,12 +27,13 @@ async fn read_stale(page: &Page) {
 }
 
 #[tokio::test]
-async fn smoke_a_stale_read_pauses_the_run_is_explained_and_can_be_replayed() {
+async fn smoke_an_allowed_stale_read_is_explained_on_request_and_can_be_replayed() {
     read_empty(WIDE, "replicated?seed=1", |page| {
         Box::pin(async move {
             page.script(OBSERVE_HEIGHT).await;
             page.click("[data-link=Berlin-Tokyo]").await;
             read_stale(&page).await;
+            page.click("[data-testid=why]").await;
             is_explained(&page).await;
             let said = page.text("[data-testid=anomaly] [role=status]").await;
             assert!(
@@ -39,7 +41,7 @@ async fn smoke_a_stale_read_pauses_the_run_is_explained_and_can_be_replayed() {
                 "{said}"
             );
             assert!(page.text("[data-testid=broken-guarantee]").await.contains("read-your-writes"));
-            assert_eq!(page.text("[data-testid=breaches]").await, "A client got a wrong answer.");
+            assert_eq!(page.text("[data-testid=breaches]").await, "No guarantee is broken so far.");
 
             let is_complete = "return document.querySelector('[data-testid=compare-twin]') !== null";
             page.until("the fix is known", is_complete).await;
@@ -58,6 +60,7 @@ async fn smoke_a_stale_read_pauses_the_run_is_explained_and_can_be_replayed() {
             is_over(&page).await;
             assert!(now_us(&page).await < at);
             page.click("[data-testid=play]").await;
+            page.click("[data-testid=why]").await;
             is_explained(&page).await;
             assert_eq!(now_us(&page).await, at, "it breaks at the same moment");
 
@@ -79,8 +82,10 @@ async fn smoke_a_stale_read_pauses_the_run_is_explained_and_can_be_replayed() {
 
 #[tokio::test]
 async fn pausing_at_violations_can_be_turned_off() {
-    read_empty(NARROW, "replicated?seed=1", |page| {
+    const WEAK: &str = "replicated?seed=1&values=causal&wait-for-causes=off";
+    read_empty(NARROW, WEAK, |page| {
         Box::pin(async move {
+            page.click("[data-link=Berlin-Tokyo]").await;
             read_stale(&page).await;
             is_explained(&page).await;
             let width = page.script("return document.documentElement.scrollWidth").await;
@@ -88,7 +93,8 @@ async fn pausing_at_violations_can_be_turned_off() {
             page.click("[data-testid=stops]").await;
 
             // The setting is saved in the browser.
-            page.open_empty("replicated?seed=1").await;
+            page.open_empty(WEAK).await;
+            page.click("[data-link=Berlin-Tokyo]").await;
             read_stale(&page).await;
             page.until(
                 "the answer is there",

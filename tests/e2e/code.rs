@@ -18,6 +18,7 @@ async fn a_click_on_a_message_shows_its_line_and_a_rule_that_is_off_has_one() {
             page.visit("raft?seed=1&vote-once=off&at=2s").await;
             let is_fetched = "return performance.getEntriesByType('resource').some((it) => /_code[.]js/.test(it.name))";
             assert_eq!(page.script(is_fetched).await, false);
+            page.click("[data-testid=show-figure]").await;
             page.choose("[data-testid=choose-figure]", "time").await;
             let click = "const arrows = [...document.querySelectorAll('.own [data-id]')];
                 return arrows.find((it) => it.textContent.startsWith('RequestVote'))

@@ -1,15 +1,14 @@
-//! The front page links to every store, and the tables of Stores show the results of the survey. In a store, the
-//! composer swaps one component at a time.
+//! The front page links to every store, and the table of all stores shows the results of the survey.
 
 use serde_json::json;
 
 use crate::NARROW;
-use crate::harness::{Page, Screen, WIDE, browse, read_empty, site};
+use crate::harness::{Page, Screen, WIDE, browse, site};
 use crate::scenes::phase;
 
 /// How many stores the front page shows.
 const STORES: u32 = 16;
-/// How many of them the tables of Stores show.
+/// How many of them the table shows.
 const SURVEYED: u32 = 13;
 
 /// Opens the front page.
@@ -29,8 +28,9 @@ async fn at_home(screen: Screen, story: impl FnOnce(Page) -> crate::harness::Sto
     .await;
 }
 
-/// Opens the tables of Stores, and waits until each surveyed store has a result for every fault scenario.
+/// Opens the table of all stores, and waits until each surveyed store has a result for every fault scenario.
 async fn tables(page: &Page) {
+    page.click("[data-testid=to-zoo]").await;
     page.click("[data-testid=to-stores]").await;
     let fields = format!("return document.querySelectorAll('.matrix td[data-scenario]').length === 6 * {SURVEYED}");
     page.until("all results are shown", &fields).await;
@@ -44,7 +44,7 @@ async fn the_chart_opens_a_store_and_back_returns() {
             assert_eq!(page.script(&has_all).await, true);
             page.click(".stores [data-store=raft]").await;
             page.until("the store is there", "return document.querySelector('.lab [data-node]') !== null").await;
-            assert_eq!(page.script("return document.querySelector('[data-testid=store]').value").await, "raft");
+            assert_eq!(page.script("return document.querySelector('[data-shown]').dataset.shown").await, "raft");
             assert_eq!(page.script("return document.title").await, "Raft – KVS Zoo");
             page.click("[data-testid=home]").await;
             page.until("home again", &has_all).await;
@@ -141,8 +141,6 @@ async fn the_table_shows_the_survey_and_its_cells_open_their_runs() {
             assert!(cut.contains("served 99 % of the time on both sides"), "{cut}");
             let crash = page.text(&field("local", "One server down")).await;
             assert!(crash.contains("writes lost"), "{crash}");
-            let rung = "return document.querySelector('.ladder [data-store=raft]').closest('li').dataset.level";
-            assert_eq!(page.script(rung).await, "Linearizable");
             page.click(&format!("{} a", field("raft", "Partition"))).await;
             page.until("its run plays from the beginning", "return document.querySelector('.lab .link.cut') !== null")
                 .await;
@@ -166,51 +164,6 @@ async fn the_front_page_and_the_tables_fit_the_screen() {
         })
         .await;
     }
-}
-
-#[tokio::test]
-async fn the_composer_swaps_a_component_shows_the_effects_and_can_undo_it() {
-    read_empty(WIDE, "replicated?seed=3", |page| {
-        Box::pin(async move {
-            page.click("[data-testid=open-options]").await;
-            let button = |component: &str, part: &str| format!("[data-component={component}] [data-part={part}]");
-            let refused = "return [...document.querySelectorAll('[data-component=Ordering] \
-                           [aria-disabled=true]')].map(b => b.dataset.part)";
-            assert_eq!(page.script(refused).await, json!(["vr", "raft", "multi-paxos", "rabia"]));
-            page.click(&button("Ordering", "raft")).await;
-            let why = page.text("[data-component=Ordering] .would").await;
-            assert!(why.contains("“Raft” needs “Replication: None”. Choose that first."), "{why}");
-            assert_eq!(
-                page.script("return document.querySelectorAll('.node.server').length").await,
-                3,
-                "nothing has changed"
-            );
-
-            page.click(&button("Replication", "none")).await;
-            page.until("one server", "return document.querySelectorAll('.node.server').length === 1").await;
-            let said = page.text("[data-component=Replication] .would").await;
-            assert!(
-                said.contains("New store: Single server.") && said.contains("+ now guaranteed: Linearizable"),
-                "{said}"
-            );
-            page.click(&button("Ordering", "raft")).await;
-            page.until("three servers", "return document.querySelectorAll('.node.server').length === 3").await;
-            page.until(
-                "the seed is the same",
-                "return location.hash.startsWith('#raft?') && location.hash.includes('seed=3')",
-            )
-            .await;
-            // The replaced runs belong to the player, so they survive closing the panel.
-            page.click("[data-testid=open-options]").await;
-            page.until("it is closed", "return document.querySelector('[data-testid=options]') === null").await;
-            page.click("[data-testid=open-options]").await;
-            page.click("[data-testid=take-back]").await;
-            page.click("[data-testid=take-back]").await;
-            page.until("as before", "return location.hash.startsWith('#replicated?')").await;
-            assert_eq!(page.script("return document.querySelector('[data-testid=take-back]').disabled").await, true);
-        })
-    })
-    .await;
 }
 
 /// A slow connection shows the same, until the program is loaded.

@@ -329,12 +329,13 @@ impl Page {
         self.until("the cluster is shown", "return document.querySelector('[data-node], .sheet svg') !== null").await;
     }
 
-    /// Opens the drawers that show a run's requests, state and events, if the page has them.
+    /// Opens the drawers that show a run's requests, state and events, and its figure, if the page has them.
     pub(crate) async fn open_drawers(&self) {
         let open = "const closed = ['share', 'search', 'events', 'servers', 'guarantees', 'requests']
                 .map((name) => document.querySelector(`[data-testid=open-${name}][aria-expanded=false]`))
                 .filter((button) => button);
             const pause = document.querySelector('[data-testid=play][aria-label^=Pause]');
+            document.querySelector('[data-testid=show-figure]')?.click();
             closed.forEach((button) => button.click());
             // Share has paused the run.
             if (closed[0]?.dataset.testid === 'open-share') pause?.click();

@@ -43,6 +43,7 @@ async fn the_focus_stays_in_the_panel_whose_button_vanishes_or_is_disabled() {
 
             enter(&page, "[data-testid=get-Tokyo]").await;
             page.resume_time().await;
+            enter(&page, "[data-testid=why]").await;
             enter(&page, "[data-testid=compare-twin]").await;
             has_focus(&page, "dialog h2").await;
             page.press(Key::Escape).await;
@@ -128,10 +129,11 @@ async fn arrows_open_lists_and_move_sliders_and_letters_act_only_in_the_picture(
             page.press(Key::Left).await;
             assert_eq!(now_us(&page).await, end - end / 100);
 
-            page.script("document.querySelector('[data-testid=store]').focus()").await;
+            page.script("document.querySelector('[data-testid=choose-figure]').focus()").await;
             page.press(Key::Down).await;
             page.script("return new Promise(resolve => setTimeout(resolve, 300))").await;
-            assert!(page.address().await.contains("#replicated"), "the list is open, and nothing is chosen");
+            // The list is open, and nothing is chosen.
+            page.shows("[data-figure=versions]").await;
         })
     })
     .await;

@@ -18,13 +18,13 @@ mod keyboard;
 mod puzzles;
 mod releases;
 mod scenes;
-mod screen;
 mod shards;
 mod share;
 mod stage;
 mod verdicts;
 mod versioned;
 mod workbench;
+mod zoo;
 
 use harness::{NARROW, Page, Screen, WIDE, browse, read, read_empty};
 use serde_json::Value;
@@ -84,6 +84,12 @@ async fn open_run(page: &Page, text: &str) {
     );
     page.open(page.script(&link).await.as_str().expect("a link")).await;
     page.stop_time().await;
+}
+
+/// Crashes a server by its menu. While the inspector is open, a click on the server only selects it.
+async fn crash(page: &Page, server: u32) {
+    page.click(&format!("[data-menu='{server}']")).await;
+    page.click("[data-testid=crash]").await;
 }
 
 async fn now_us(page: &Page) -> u64 {
@@ -172,7 +178,7 @@ async fn smoke_a_shared_link_shows_the_same_run_at_the_same_moment() {
         Box::pin(async move {
             page.click("[data-testid=put]").await;
             seek(&page, 700_000).await;
-            page.click("[data-node=Tokyo]").await;
+            crash(&page, 1).await;
             seek(&page, 1_234_000).await;
             let link = page.script("return document.querySelector('[data-testid=link]').value").await;
             let link = link.as_str().expect("text").to_owned();

@@ -38,7 +38,8 @@ async fn unsynced_data_is_shown_and_lost_in_a_power_cut() {
             assert_eq!(page.text("[data-testid=crash]").await, "Cut power");
             page.click("[data-testid=crash]").await;
             figure_says(&page, ". lost: ").await;
-            page.click("[data-node=Berlin]").await;
+            page.click("[data-menu='0']").await;
+            page.click("[data-testid=restart-node]").await;
             page.click("[data-testid=get]").await;
             seek(&page, 400_000).await;
             assert_eq!(answer(&page).await, "none");
