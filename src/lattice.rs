@@ -4,7 +4,8 @@
 //! `KVSServer::<UpDownCounter, _, _>::new(Gossip::default(), Sticky)`. The sets and maps have the usual methods of
 //! `BTreeSet` and `BTreeMap`. For a register in which the last write wins, use `Max<(HybridTimestamp, ReplicaId, T)>`
 //! with the timestamp and the ID of the [`Replica`](crate::Replica). The other types that implement
-//! [`Merge`](crate::Merge) are parts of built-in stores, in the crate `kvs-core`.
+//! [`Merge`](crate::Merge) are parts of built-in stores, in the crate `kvs-core`. [`DomPair`] is a lattice only if any
+//! two of its clocks are in order.
 //!
 //! ```
 //! use kvs_zoo::prelude::*;
@@ -38,4 +39,4 @@
 //! # Ok::<(), Error>(())
 //! ```
 
-pub use kvs_core::lattice::{HybridTimestamp, MapUnion, Max, Pair, SetUnion, UpDownCounter};
+pub use kvs_core::lattice::{DomPair, HybridTimestamp, MapUnion, Max, Pair, SetUnion, UpDownCounter};

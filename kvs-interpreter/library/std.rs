@@ -243,6 +243,12 @@ impl String {
     pub fn push_str(&mut self, text: &str) { *self = concat([*self, text.into()]); }
 }
 
+impl<T: Display> [T] {
+    pub fn join(&self, between: &str) -> String {
+        self.iter().map(|it| format!("{it}")).reduce(|all, next| format!("{all}{between}{next}")).unwrap_or_default()
+    }
+}
+
 impl<T> Range<T> {
     pub fn into_iter(self) -> Iterator<T> {
         let Some(start) = self.start else { panic!("a range without a start is no iterator") };

@@ -202,3 +202,38 @@ impl VectorClock {
     pub fn gt(&self, other: &Self) -> bool { self.has_seen(other) && !other.has_seen(self) }
     pub fn lt(&self, other: &Self) -> bool { other > self }
 }
+
+type CrdtState = Crdt::Self;
+
+#[derive(Clone, Copy)] struct Replica { pub id: ReplicaId }
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)] struct Max<T>(pub T);
+#[derive(Clone, Copy, Default, PartialEq, Eq)] struct Pair<A, B>(pub A, pub B);
+#[derive(Clone, Default, PartialEq, Eq)] struct SetUnion<T>(pub BTreeSet<T>);
+#[derive(Clone, Default, PartialEq, Eq)] struct MapUnion<K, V>(pub BTreeMap<K, V>);
+#[derive(Clone, Default, PartialEq, Eq)] struct DomPair<K, V> { pub clock: K, pub value: V }
+
+impl<T: Ord> Max<T> {
+    pub fn merge(&mut self, other: &Self) -> bool { other.0 > self.0 && { *self = *other; true } }
+}
+impl<A, B> Pair<A, B> {
+    pub fn merge(&mut self, other: &Self) -> bool { self.0.merge(&other.0) | self.1.merge(&other.1) }
+}
+impl<T: Ord> SetUnion<T> {
+    pub fn merge(&mut self, other: &Self) -> bool { other.0.iter().filter(|it| self.0.insert(**it)).count() > 0 }
+}
+impl<K: Ord, V> MapUnion<K, V> {
+    pub fn merge(&mut self, other: &Self) -> bool {
+        let old = *self;
+        for (key, value) in other.0 {
+            if let Some(mine) = self.0.get_mut(&key) { mine.merge(&value); } else { self.0.insert(key, value); }
+        }
+        *self != old
+    }
+}
+impl<K, V> DomPair<K, V> {
+    pub fn merge(&mut self, other: &Self) -> bool {
+        if self.clock > other.clock { return false; }
+        if self.clock < other.clock { *self = *other; return true; }
+        self.clock.merge(&other.clock) | self.value.merge(&other.value)
+    }
+}

@@ -24,6 +24,12 @@ pub(crate) fn complete(files: &[File], text: &str, offset: usize) -> Option<Vec<
     Some(Checker::examine(files, &file, function, Purpose::Complete)?.completions)
 }
 
+/// Returns an error of the text with a place in it, and with its fix if a small change mends it.
+pub(crate) fn with_advice(files: &[File], text: &str, mut error: Error) -> Error {
+    error.message += &advice(files, text, &error).unwrap_or_default();
+    error.or_at(Position::START)
+}
+
 /// Returns the words to add to an error of the text, if a small change mends it.
 pub(crate) fn advice(files: &[File], text: &str, error: &Error) -> Option<String> {
     let file = File::parse(text, Origin::Reader).ok()?;

@@ -2,6 +2,7 @@
 //!
 //! [`editable`] gives a store a [`Listing`]. It stays compiled until a [`Program`] is installed. From then on, its
 //! servers interpret that text. They can compare each step with that of another text, and keep a [`StepRecord`].
+//! A value that merges needs no store: a [`Lattice`] runs its text.
 //!
 //! This is no general Rust: the book's page "The Rust that you can type" says what it covers. **A program that rustc
 //! accepts means the same here, or is refused.** The converse doesn't hold, because there is no borrow checker.
@@ -32,6 +33,7 @@ mod assist;
 mod check;
 mod error;
 mod integer;
+mod lattice;
 mod layout;
 mod machine;
 mod program;
@@ -46,6 +48,7 @@ mod value;
 mod view;
 
 pub use error::Error;
+pub use lattice::{Lattice, LatticeListing, Operation, State};
 pub use store::{
     DIFFERENCE, Difference, ERROR, Listing, PANIC, Program, StepId, StepRecord, editable, has_differed, last_step,
     listing,

@@ -140,8 +140,11 @@ impl<'a> Checker<'a> {
                 continue;
             };
             // Where the library calls `max` or `default`, it means that of the trait.
-            let is_visible =
-                if self.body.scope.is_library { function.is_library || is_handler(name) } else { *is_public };
+            let is_visible = if self.body.scope.is_library {
+                function.is_library || is_handler(name) || name == "merge"
+            } else {
+                *is_public
+            };
             if is_visible && (*kind == FunctionKind::Method || !by_receiver) {
                 let instance = Instance { function, arguments: self.types.several(generics.names.len()), at };
                 let scope = self.scope_of(&instance)?;

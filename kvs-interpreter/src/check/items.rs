@@ -136,7 +136,9 @@ impl<'a> Checker<'a> {
             }
             TypeKind::Tuple(parts) => Ok(Head::Tuple.of(&self.all_types(parts, scope, depth)?)),
             TypeKind::Function(parts) => Ok(Head::Function.of(&self.all_types(parts, scope, depth)?)),
-            TypeKind::Path(path) if path.owner.is_some() => self.process_type(&path.last.name, ty.at, depth),
+            TypeKind::Path(path) if let Some(owner) = &path.owner => {
+                self.associated_type(&owner.name, &path.last.name, ty.at, depth)
+            }
             TypeKind::Path(path) => self.named_type(&path.last, path.root, scope, ty.at, depth),
         }
     }
@@ -145,11 +147,12 @@ impl<'a> Checker<'a> {
         types.iter().map(|ty| self.ty(ty, scope, depth + 1)).collect()
     }
 
-    /// Returns an associated type. Only `Process` has any.
-    fn process_type(&mut self, name: &str, at: Position, depth: u32) -> Result<Type> {
-        match self.items.alias(&format!("Process::{name}"), true) {
+    /// Returns an associated type. Only `Process` and `Crdt` have any.
+    fn associated_type(&mut self, owner: &str, name: &str, at: Position, depth: u32) -> Result<Type> {
+        let of_trait = if owner == "Crdt" || name == "Update" { "Crdt" } else { "Process" };
+        match self.items.alias(&format!("{of_trait}::{name}"), true) {
             Some(alias) => self.ty(&alias.syntax.1, &Scope::default(), depth + 1),
-            None => Err(at.not_covered(&format!("a type `{name}` that is not in `impl Process`"))),
+            None => Err(at.not_covered(&format!("a type `{name}` that is not in `impl {of_trait}`"))),
         }
     }
 

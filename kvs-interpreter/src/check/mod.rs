@@ -108,10 +108,10 @@ impl<'a> Checker<'a> {
         Ok(checker)
     }
 
-    /// Asks for a function of the library, so that the machine can call it.
+    /// Asks for a function that the reader can't see, so that the machine can call it.
     pub(crate) fn entry(&mut self, name: &str) -> Result<FunctionId> {
         let at = self.items.process_position();
-        let function = self.items.functions(name).find(|it| it.is_library && it.syntax.owner.is_none());
+        let function = self.items.functions(name).find(|it| !it.syntax.is_public && it.syntax.owner.is_none());
         let function = function.ok_or_else(|| at.error(format!("there is no function `{name}`")))?;
         self.require(Instance { function, arguments: Vec::new(), at })
     }

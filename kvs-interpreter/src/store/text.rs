@@ -143,17 +143,12 @@ pub(super) struct Code {
 impl Code {
     pub(super) fn new(listing: &'static Listing, text: &str, own_lines: OwnLines) -> Result<Self> {
         let files = &listing.original()?.files;
-        Self::checked(listing, text, own_lines, false).map_err(|mut error| {
-            error.message += &assist::advice(files, text, &error).unwrap_or_default();
-            error.or_at(Position::START)
-        })
+        Self::checked(listing, text, own_lines, false).map_err(|error| assist::with_advice(files, text, error))
     }
 
     fn checked(listing: &'static Listing, text: &str, own_lines: OwnLines, is_traced: bool) -> Result<Self> {
         let (edited, original) = (File::parse(text, Origin::Reader)?, listing.original()?);
-        if let Some((at, _)) = edited.compiled.iter().find(|(_, own)| original.compiled.iter().all(|it| it.1 != *own)) {
-            return Err(at.not_covered("a new `impl` of a trait, or a change to what describes or checks a server"));
-        }
+        edited.expect_compiled(&original.compiled)?;
         let has_own_items =
             own_lines.0.iter().cloned().flatten().any(|line| !edited.functions.iter().any(|it| it.encloses(line)));
         let mut edited = checker(&original.files, &edited)?;

@@ -16,8 +16,12 @@ const GENERICS_MAX: usize = 16;
 const IMPORTS_MAX: usize = 32;
 
 /// Whether a method only describes or checks a server. Then the compiled store answers for it.
-fn is_compiled(method: &str, is_process: bool) -> bool {
-    if is_process { !is_handler(method) } else { method == "invariant" }
+fn is_compiled(method: &str, of_trait: &str) -> bool {
+    match of_trait {
+        "Process" => !is_handler(method),
+        "Crdt" => method != "update",
+        _ => method == "invariant",
+    }
 }
 
 #[derive(Default)]
@@ -270,22 +274,25 @@ impl Parser<'_> {
     fn impl_block(&mut self) -> Result<()> {
         let start = self.index;
         self.expect("impl")?;
-        let (generics, is_process, mut ty) = (self.generics(Generics::default())?, self.is_at("Process"), self.ty()?);
+        let (generics, name, mut ty) = (self.generics(Generics::default())?, self.peek().text, self.ty()?);
+        let of_trait = if self.is_at("for") { name } else { "" };
         if self.eat("for") {
-            if !is_process {
+            if !matches!(name, "Process" | "Merge" | "Crdt") {
                 self.skip_compiled(start);
                 return Ok(());
             }
             ty = self.ty()?;
-            self.file.aliases.push(("Process::Self".into(), ty.clone()));
+            if name != "Merge" {
+                self.file.aliases.push((format!("{name}::Self"), ty.clone()));
+            }
         }
         let owner = Impl { generics, ty };
         self.expect("{")?;
         while !self.eat("}") {
             let is_public = self.attributes()?.is_public;
-            if is_process && self.is_at("type") {
-                self.alias("Process::")?;
-            } else if self.is_at("fn") && is_compiled(self.ahead(1).text, is_process) {
+            if !of_trait.is_empty() && self.is_at("type") {
+                self.alias(&format!("{of_trait}::"))?;
+            } else if self.is_at("fn") && is_compiled(self.ahead(1).text, of_trait) {
                 self.skip_compiled(self.index);
             } else {
                 self.function(Some(owner.clone()), is_public)?;

@@ -50,6 +50,14 @@ pub(crate) struct File {
 }
 
 impl File {
+    /// Refuses a change to the items that the interpreter skips, since it would have no effect.
+    pub(crate) fn expect_compiled(&self, original: &[(Position, String)]) -> Result<()> {
+        if let Some((at, _)) = self.compiled.iter().find(|(_, own)| original.iter().all(|it| it.1 != *own)) {
+            return Err(at.not_covered("a new `impl` of a trait, or a change to what describes or checks a server"));
+        }
+        Ok(())
+    }
+
     pub(crate) fn parse(text: &str, origin: Origin) -> Result<Self> {
         parser::Parser::new(lexer::tokens(text, origin)?, Self::new(origin)).file()
     }

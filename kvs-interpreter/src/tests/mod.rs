@@ -6,34 +6,21 @@ mod language;
 mod library;
 mod mistakes;
 
-use alloc::sync::Arc;
 use alloc::vec::Vec;
 use std::panic::catch_unwind;
 
 use crate::check::{Checker, library};
 use crate::error::{Trap, Trapping};
-use crate::layout::Layout;
-use crate::machine::{Host, run};
-use crate::program::HostCall;
+use crate::lattice::{NO_SERVER, NoHost};
+use crate::machine::run;
 use crate::syntax::{File, Origin};
-use crate::value::{Fuel, Value};
-
-/// The least that the library needs of a store.
-const STORE: &str = "struct Server; impl Process for Server { type Message = (); type Timer = (); type Options = (); }";
-
-struct NoHost;
-
-impl Host for NoHost {
-    fn call(&mut self, _: HostCall, _: &[Value], _: &Arc<Layout>, _: &mut Fuel) -> Trapping<Value> {
-        panic!("these cases have no context")
-    }
-}
+use crate::value::Value;
 
 /// Returns the encoded value of the statements of a block.
 fn interpret(statements: &str) -> Trapping<Vec<u8>> {
     let text = format!("fn main() -> Vec<u8> {{ let it = {{ {statements} }}; postcard::to_allocvec(&it).unwrap() }}");
     let mut files = library()?;
-    files.extend([File::parse(STORE, Origin::Module)?, File::parse(&text, Origin::Reader)?]);
+    files.extend([File::parse(NO_SERVER, Origin::Module)?, File::parse(&text, Origin::Reader)?]);
     // A function is added to its file after those inside it, and the reader's plain functions are checked first.
     let main = files.last().unwrap().functions.iter().filter(|it| it.generics.names.is_empty()).count() - 1;
     let program = Checker::new(&files.iter().collect::<Vec<_>>())?.finish()?;

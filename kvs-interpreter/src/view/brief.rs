@@ -1,6 +1,7 @@
 //! Writes a value in few characters, in the words of the diagrams.
 
 use alloc::string::{String, ToString};
+use alloc::vec::Vec;
 use core::mem::take;
 
 use kvs_process::zoo::Names;
@@ -208,6 +209,31 @@ impl<'a> Printer<'a> {
         if items > 0 {
             self.separate(start);
             self.text += &format!("…{items} more");
+        }
+    }
+}
+
+impl View<'_> {
+    /// Writes all parts of a small value, without the names of structs and fields. A replica is its first letter.
+    pub(crate) fn contents(self, names: &Names) -> String {
+        let (kind, parts) = self.collection().map_or((None, self), |(kind, items)| (Some(kind), items));
+        let part = |part: View<'_>| match kind {
+            Some(Collection::Map) => format!("{}: {}", part.part(0).contents(names), part.part(1).contents(names)),
+            Some(Collection::Set) => part.part(0).contents(names),
+            Some(Collection::List) | None => part.contents(names),
+        };
+        let inner = parts.parts().map(part).collect::<Vec<_>>().join(", ");
+        match (self.layout, kind) {
+            (Layout::Integer(_), _) => self.number().to_string(),
+            (Layout::Text, _) => Some(bare(self)).filter(|text| !text.is_empty()).unwrap_or_else(|| "\"\"".into()),
+            (_, Some(Collection::List)) => format!("[{inner}]"),
+            (_, Some(_)) => format!("{{{inner}}}"),
+            _ if self.name() == "Some" => inner,
+            (Layout::Enum(_), _) if inner.is_empty() => self.name().into(),
+            (Layout::Enum(_), _) => format!("{}({inner})", self.name()),
+            _ if self.library_struct() == "ReplicaId" => Printer::new(names).atom(self).chars().take(1).collect(),
+            _ if self.len() == 1 => inner,
+            _ => format!("({inner})"),
         }
     }
 }
