@@ -9,7 +9,7 @@ use kvs_process::process::NodeId;
 use kvs_process::quotes::in_quotes;
 use kvs_process::zoo::Guarantee;
 
-use super::{Figure, Statement};
+use super::{Figure, LatticeScene, Statement};
 use crate::ManualNetwork;
 
 /// The header of a scene.
@@ -35,6 +35,8 @@ pub struct Front {
     pub controls: Vec<Control>,
     /// The code beside the stage, which the reader can change and search.
     pub listing: Option<Listing>,
+    /// The replicas and the checks, if the listing is a value that merges.
+    pub lattice: Option<LatticeScene>,
     /// The puzzles about the history of the run, which the reader solves before the stage appears.
     pub orders: Vec<Order>,
     /// The fields on the servers' cards, such as `term` and `voted-for`. If there are none, a card has all.
@@ -87,7 +89,7 @@ pub struct Listing {
 /// Some lines of a function.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Excerpt {
-    /// The name of the function.
+    /// The name of the function, or of an `// ANCHOR` around several items.
     pub function: String,
     /// The beginning of the first line. None for the first line of the function's body.
     pub from: Option<String>,

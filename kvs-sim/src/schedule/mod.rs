@@ -20,6 +20,7 @@
 mod error;
 mod from_recording;
 mod front;
+mod lattice;
 mod parse;
 mod print;
 mod run;
@@ -31,6 +32,7 @@ use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
+pub use self::lattice::{Check, LatticeScene};
 pub use error::{ParseError, ParseProblem};
 pub use front::{
     Allowed, Button, Control, Dial, Excerpt, Front, Hole, Idea, Listing, Order, QuizAnswer, Setting, Task,

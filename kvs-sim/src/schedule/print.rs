@@ -112,6 +112,9 @@ fn direction(front: &Front, names: &Names, f: &mut fmt::Formatter<'_>) -> fmt::R
             write!(f, "{hole}")?;
         }
     }
+    if let Some(lattice) = &front.lattice {
+        write!(f, "{lattice}")?;
+    }
     for Order { guarantee, text, done } in &front.orders {
         writeln!(f, "order {} {}: {}", guarantee.name(), in_quotes(text), in_quotes(done))?;
     }

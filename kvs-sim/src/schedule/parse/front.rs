@@ -11,9 +11,9 @@ use super::cursor::{Cursor, Parsed};
 use crate::{Automatic, Sim};
 
 /// The first words of header lines.
-pub(super) const HEAD: [&str; 21] = [
+pub(super) const HEAD: [&str; 25] = [
     "zoo", "seed", "names", "title", "rule", "figure", "hide", "show", "speed", "button", "setting", "dial", "listing",
-    "hole", "fold", "idea", "also", "order", "card", "allow", "auto",
+    "hole", "fold", "idea", "also", "order", "card", "allow", "auto", "lattice", "replica", "check", "break",
 ];
 
 /// A line that belongs to the statement above it.
@@ -239,11 +239,14 @@ impl Cursor<'_> {
             "speed" => front.speed.is_some(),
             "listing" => front.listing.is_some(),
             "hole" => hole_of(front).is_some(),
+            "lattice" => front.lattice.is_some(),
+            "break" => front.lattice.as_ref().is_some_and(|scene| scene.goal.is_some()),
             "card" => !front.card.is_empty(),
             "setting" | "dial" if front.controls.len() == Front::CONTROLS_MAX => {
                 return self.fail(ParseProblem::TooManyControls);
             }
-            "show" | "button" | "setting" | "dial" | "fold" | "idea" | "also" | "order" | "allow" | "auto" => false,
+            "show" | "button" | "setting" | "dial" | "fold" | "idea" | "also" | "order" | "allow" | "auto"
+            | "replica" | "check" => false,
             _ => return Ok(false),
         };
         if is_there {
@@ -281,6 +284,12 @@ impl Cursor<'_> {
             "also" => match hole_of(front).and_then(|hole| hole.ideas.last_mut()) {
                 Some(idea) => idea.changes.push(self.change_of_code()?),
                 None => return self.expected("an `idea` above this line"),
+            },
+            "lattice" if front.hole().is_none() => return self.expected("a `hole` above this line"),
+            "lattice" => front.lattice = Some(self.lattice()?),
+            "replica" | "check" | "break" => match &mut front.lattice {
+                Some(scene) => self.lattice_line(&word, scene)?,
+                None => return self.expected("a `lattice` above this line"),
             },
             "order" => front.orders.push(self.order()?),
             "card" => front.card = self.card()?,

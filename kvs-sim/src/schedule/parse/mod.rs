@@ -4,6 +4,7 @@ mod controls;
 mod cursor;
 mod expectations;
 mod front;
+mod lattice;
 mod operations;
 mod statements;
 
