@@ -193,6 +193,15 @@ impl Canvas {
         self.foreground.extend(self.shapes.drain(first..));
     }
 
+    /// Lets the shapes and texts that `draw` adds slide to their place from this far away, above all others.
+    pub(super) fn arriving(&mut self, from: Point, draw: impl FnOnce(&mut Self)) {
+        let (shapes, texts) = (self.shapes.len(), self.texts.len());
+        draw(self);
+        let group = styled("g", "arriving").with("style", format!("--from:{}px {}px", number(from.x), number(from.y)));
+        let group = group.children(self.shapes.drain(shapes..)).children(self.texts.drain(texts..));
+        self.texts.push(group);
+    }
+
     /// Makes the last shape a new element of the page if this key is new, so that its animation begins.
     pub(super) fn renew(&mut self, key: String) {
         if let Some(shape) = self.shapes.pop() {
@@ -306,11 +315,16 @@ impl Canvas {
 
     /// Returns the `svg` element and the description.
     pub(super) fn finish(self, figure: Figure, height: f64) -> (Element, String) {
-        let description = format!("{}.{}", figure.title(), self.description);
+        self.finish_as(figure.name(), figure.title(), height)
+    }
+
+    /// Like [`finish`](Self::finish), for a figure that is not drawn from a run.
+    pub(super) fn finish_as(self, name: &str, title: &str, height: f64) -> (Element, String) {
+        let description = format!("{title}.{}", self.description);
         let joined = self.joined.into_iter().map(|(look, path)| styled("path", &look).with("d", path));
         let root = element("svg")
             .with("class", "figure")
-            .with("data-figure", figure.name())
+            .with("data-figure", name)
             .with("viewBox", format!("0 0 {} {}", number(self.width), number(height)))
             .at("width", self.width)
             .at("height", height)

@@ -10,6 +10,7 @@ mod disk;
 mod faults;
 mod labels;
 mod lanes;
+pub mod lattice;
 mod lineage;
 mod load;
 mod logs;

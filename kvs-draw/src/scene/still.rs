@@ -91,6 +91,10 @@ impl<'a> Still<'a> {
 
     /// Draws moments of a part of a script as an SVG file with its styles.
     pub fn of_script(&self, script: &Script, part: &Part, moments: Moments) -> String {
+        if script.front.lattice.is_some() {
+            let words = Text::Say("This lattice is computed from its code, so only a page can draw it.".into());
+            return self.file(script.front.title.as_deref(), vec![Column::with_caption(&words, self.width)], 1);
+        }
         let is_first = std::ptr::eq(part, &raw const script.parts[0]);
         let mut passages: Vec<&Passage> = part.passages[1..].iter().collect();
         if is_first && script.has_other_ending() {
