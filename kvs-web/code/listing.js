@@ -11,10 +11,10 @@ function endOfBlock(lines, start) {
   return end < 0 ? lines.length - 1 : end;
 }
 
-/** Returns a function of a file with its doc comment, and the number of its first line. Undefined if there is none. */
+/** Returns a function with its doc comment, or a struct, and the number of its first line. Undefined if none. */
 export function functionOf(file, name) {
   const lines = file.split("\n");
-  let start = lines.findIndex((line) => line.includes(`fn ${name}(`));
+  let start = lines.findIndex((line) => line.includes(`fn ${name}(`) || line.endsWith(`struct ${name} {`));
   if (start < 0) return undefined;
   const end = endOfBlock(lines, start);
   while (lines[start - 1]?.trimStart().startsWith("///")) start -= 1;

@@ -3,11 +3,13 @@
 use std::ops::Range;
 
 use diffy::{DiffOptions, Line, Patch};
-use kvs_core::zoo::Architecture;
+use kvs_core::zoo::{Architecture, Guarantee};
 use kvs_draw::scene::Script;
-use kvs_interpreter::{Listing, without_switches};
+use kvs_interpreter::{LatticeListing, Listing, without_switches};
 use kvs_sim::schedule::{Excerpt, Hole, Idea};
 use serde::{Deserialize, Serialize};
+
+use super::lattice;
 
 /// The line that stands for the hole in the rest of a file. A reader cannot type its NUL character.
 const PLACEHOLDER: &str = "//\0\n";
@@ -56,9 +58,31 @@ pub struct Answer {
     pub patch: String,
 }
 
+/// The file that has a hole.
+#[derive(Clone, Copy)]
+pub(super) enum Source {
+    Process(&'static Listing),
+    Lattice(LatticeListing),
+}
+
+impl Source {
+    fn of(script: &Script) -> Option<Self> {
+        match (&script.front.lattice, &script.front.listing) {
+            (Some(_), Some(listing)) => lattice::listing(&listing.file).map(Self::Lattice),
+            _ => kvs_interpreter::listing(script.store()).map(Self::Process),
+        }
+    }
+
+    fn path_and_text(self) -> (&'static str, &'static str) {
+        match self {
+            Self::Process(&Listing { path, text, .. }) | Self::Lattice(LatticeListing { path, text }) => (path, text),
+        }
+    }
+}
+
 /// The file of a scene's store as plain Rust, with a hole.
 pub struct Exercise {
-    pub(super) listing: &'static Listing,
+    pub(super) source: Source,
     /// The author's instruction and ideas.
     pub hole: Hole,
     /// The scene's store with all rules on, because the reader's code takes their place.
@@ -79,19 +103,20 @@ impl Exercise {
             return Err(format!("a scene with a hole may have at most {SCENE_MAX} bytes"));
         }
         let hole = script.front.hole().ok_or("this scene has no hole")?.clone();
-        let listing = kvs_interpreter::listing(script.store()).ok_or("the file of this store can't be edited")?;
+        let source = Source::of(script).ok_or("the file of this scene can't be edited")?;
+        let (_, file) = source.path_and_text();
         let solution = hole.ideas.iter().position(|idea| idea.answer.is_right).ok_or("a hole needs an `idea right`")?;
-        let Range { start, end } = find(&hole.lines, listing.text)?;
-        let indent = indent_of(&listing.text[start..]);
-        let plain = without_switches(&[&listing.text[..start], indent, "// HOLE\n", &listing.text[end..]].concat());
+        let Range { start, end } = find(&hole.lines, file)?;
+        let indent = indent_of(&file[start..]);
+        let plain = without_switches(&[&file[..start], indent, "// HOLE\n", &file[end..]].concat());
         let (before, after) = plain.split_once(&format!("{indent}// HOLE\n")).ok_or("the hole never runs")?;
         let start = Draft { before: before.into(), code: indented(&hole.code, indent), after: after.into() };
 
-        let (whole, mut folds) = (without_switches(listing.text), Vec::new());
+        let (whole, mut folds) = (without_switches(file), Vec::new());
         for (lines, label) in &hole.folds {
             folds.push((whole[find(lines, &whole)?].trim().into(), label.clone()));
         }
-        Ok(Self { listing, hole, store: with_all_rules(script.store()), start, folds, solution, indent })
+        Ok(Self { source, hole, store: with_all_rules(script.store()), start, folds, solution, indent })
     }
 
     /// Returns the book's file with these lines in its hole.
@@ -141,9 +166,10 @@ impl Exercise {
 
     /// Returns the name and the text of a program that compiles a draft, and searches it.
     pub fn program(&self, draft: &Draft) -> Option<(String, String)> {
-        let (folder, module) = self.listing.path.strip_suffix(".rs")?.rsplit_once('/')?;
+        let (path, _) = self.source.path_and_text();
+        let (folder, module) = (path.split_once("/src/")?.0, path.strip_suffix(".rs")?.rsplit_once('/')?.1);
         let mut program = format!(
-            "// Put this file into {folder}/bin of the repository, and run:\n//\n\
+            "// Put this file into {folder}/src/bin of the repository, and run:\n//\n\
              //     cargo run -p kvs-book --bin my_{module}\n\n"
         );
         for line in draft.text().lines() {
@@ -152,13 +178,21 @@ impl Exercise {
             }
             program.extend([line, "\n"]);
         }
-        program += "\nfn main() -> Result<(), Error> {\n    let servers = server()";
-        for (option, value) in self.store.changes() {
-            program += &format!(".option(\"{}\", \"{value}\")", option.name);
-        }
-        program += ";\n";
-        for claim in self.store.own_claims() {
-            program += &format!("    println!(\"{{}}\", hunt(&servers).check(Guarantee::{:?})?);\n", claim.guarantee);
+        let (servers, guarantees) = match self.source {
+            Source::Process(_) => {
+                let options =
+                    self.store.changes().map(|(option, value)| format!(".option(\"{}\", \"{value}\")", option.name));
+                let guarantees = self.store.own_claims().into_iter().map(|claim| claim.guarantee).collect();
+                (format!("server(){}", options.collect::<String>()), guarantees)
+            }
+            Source::Lattice(_) => {
+                let value = program.split_once("impl Crdt for ")?.1.split(' ').next()?;
+                (format!("KVSServer::<{value}, _, _>::new(Gossip::default(), Sticky)"), vec![Guarantee::Convergence])
+            }
+        };
+        program += &format!("\nfn main() -> Result<(), Error> {{\n    let servers = {servers};\n");
+        for guarantee in guarantees {
+            program += &format!("    println!(\"{{}}\", hunt(&servers).check(Guarantee::{guarantee:?})?);\n");
         }
         Some((format!("my_{module}.rs"), program + "    Ok(())\n}\n"))
     }
@@ -180,9 +214,13 @@ fn diff<'a>(old: &'a str, new: &'a str) -> Patch<'a, str> {
 /// Returns the bytes of some lines, in a file that rustfmt has formatted.
 fn find(Excerpt { function, from, until }: &Excerpt, file: &str) -> Result<Range<usize>, String> {
     let lines: Vec<&str> = file.split_inclusive('\n').collect();
-    let head = format!("fn {function}(");
-    let start = lines.iter().position(|line| line.contains(&head)).ok_or(format!("the file has no `fn {function}`"))?;
-    let last_line = format!("{}}}", indent_of(lines[start]));
+    let (head, anchor) = (format!("fn {function}("), format!("// ANCHOR: {function}"));
+    let (start, last_line) = if let Some(start) = lines.iter().position(|line| line.contains(&head)) {
+        (start, format!("{}}}", indent_of(lines[start])))
+    } else {
+        let start = lines.iter().position(|line| line.trim_end() == anchor);
+        (start.ok_or(format!("the file has no `fn {function}`"))?, format!("// ANCHOR_END: {function}"))
+    };
     let mut found =
         start + 1..(start..lines.len()).find(|&index| lines[index].trim_end() == last_line).unwrap_or(start);
     let line_with = |beginning: &str, mut among: Range<usize>| {

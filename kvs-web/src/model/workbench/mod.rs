@@ -4,6 +4,7 @@
 //! [`Task`]s, a [`Tester`] executes them in a worker, and all that comes back is plain data.
 
 mod exercise;
+pub mod lattice;
 mod link;
 mod picture;
 mod replay;
@@ -18,6 +19,7 @@ use kvs_sim::schedule::Idea;
 
 use self::exercise::line_number;
 pub use self::exercise::{Answer, Draft, Exercise};
+use self::lattice::{Help, Session};
 pub use self::link::{Shared, name_of};
 pub use self::picture::{Picture, Run};
 pub use self::replay::{Replay, Step};
@@ -54,7 +56,7 @@ impl Test {
     pub fn replay(&self) -> Option<&Replay> {
         match self.verdict.as_ref()? {
             Verdict::Fails(replay) | Verdict::Differs(replay) => Some(replay),
-            Verdict::Error(_) | Verdict::ActsAlike(_) => None,
+            Verdict::Error(_) | Verdict::ActsAlike(_) | Verdict::Judged(_) => None,
         }
     }
 
@@ -73,13 +75,15 @@ pub struct Workbench {
     error: Option<Error>,
     /// It stays during edits, so that the reader can look at a failure while mending it.
     test: Option<Test>,
+    session: Option<Session>,
 }
 
 impl Workbench {
     /// Opens the hole of a scene. The error tells the author what is missing.
     pub fn new(script: &Script) -> Result<Self, String> {
         let (exercise, scene) = (Exercise::new(script)?, script.text.clone().unwrap_or_default());
-        Ok(Self { draft: exercise.start.clone(), exercise, scene, origin: Origin::Start, error: None, test: None })
+        let (draft, session) = (exercise.start.clone(), script.front.lattice.as_ref().map(|_| Session::default()));
+        Ok(Self { draft, exercise, scene, origin: Origin::Start, error: None, test: None, session })
     }
 
     /// The file with its hole.
@@ -107,6 +111,16 @@ impl Workbench {
         self.test.as_ref()
     }
 
+    /// The run in the figure, if the file is a value that merges.
+    pub fn session(&self) -> Option<&Session> {
+        self.session.as_ref()
+    }
+
+    /// The same, for the reader's moves.
+    pub fn session_mut(&mut self) -> Option<&mut Session> {
+        self.session.as_mut()
+    }
+
     /// Whether the text has changed since the last test.
     pub fn is_stale(&self) -> bool {
         self.test.as_ref().is_some_and(|test| test.code.draft != self.draft)
@@ -118,11 +132,15 @@ impl Workbench {
             _ if self.is_stale() => None,
             Some(Verdict::Error(error)) => Some(error),
             Some(Verdict::Fails(replay)) => replay.panic.as_ref(),
+            Some(Verdict::Judged(judgment)) => judgment.counterexample.as_ref().and_then(|found| found.panic.as_ref()),
             _ => None,
         };
         let (error, first) = (self.error.as_ref().or(of_test)?.clone(), self.draft.hole().start);
         // The parser can blame the book's brace for one that the reader has left open.
-        let is_misplaced = error.line < first && self.error.is_some() && !self.has_changes_outside();
+        let is_early = error.line < first && self.error.is_some();
+        // A type of the reader that doesn't fit is found where the hidden lines use it.
+        let is_hidden = self.session.is_some() && !self.draft.hole().contains(&error.line);
+        let is_misplaced = (is_early || is_hidden) && !self.has_changes_outside();
         Some(if is_misplaced { Error { line: first, column: 1, ..error } } else { error })
     }
 
@@ -133,6 +151,9 @@ impl Workbench {
 
     /// Returns the values of the step that is shown. The lines that have changed since the test have none.
     pub fn values(&self) -> Vec<LineValues> {
+        if let Some(session) = self.session.as_ref().filter(|session| !session.is_stale()) {
+            return session.view().and_then(|view| view.values.clone()).map(|(_, lines)| lines).unwrap_or_default();
+        }
         let Some((test, replay)) = self.test.as_ref().and_then(|test| Some((test, test.replay()?))) else {
             return Vec::new();
         };
@@ -152,29 +173,49 @@ impl Workbench {
     /// Takes an edit of the reader.
     pub fn edit(&mut self, draft: Draft) {
         (self.draft, self.origin, self.error) = (draft, Origin::Reader, None);
+        if let Some(session) = &mut self.session {
+            session.expire();
+        }
     }
 
     /// Puts another text into the editor.
     pub fn replace(&mut self, draft: Draft, origin: Origin) {
-        (self.draft, self.origin, self.error, self.test) = (draft, origin, None, None);
+        self.edit(draft);
+        (self.origin, self.test) = (origin, None);
+    }
+
+    fn submission(&self) -> Submission {
+        Submission { scene: self.scene.clone(), draft: self.draft.clone() }
+    }
+
+    /// Returns the task that helps with the puzzle of a value that merges.
+    pub fn solve(&self, help: Help) -> Option<Task> {
+        let session = self.session.as_ref()?;
+        Some(Task::Solve(self.submission(), session.moves()[..session.shown()].into(), help))
     }
 
     /// Begins a test, and returns the code for its [task](Task::Test).
     pub fn begin_test(&mut self) -> Submission {
-        let code = Submission { scene: self.scene.clone(), draft: self.draft.clone() };
+        let code = self.submission();
         self.test = Some(Test { code: code.clone(), passed: Vec::new(), verdict: None, step: 0 });
         code
     }
 
     /// Goes to a step of the run, or to its last one.
     pub fn show(&mut self, step: usize) {
-        if let Some(test) = &mut self.test {
+        if let Some(session) = &mut self.session {
+            session.show(step);
+        } else if let Some(test) = &mut self.test {
             test.step = test.replay().map_or(0, |replay| step.min(replay.steps.len() - 1));
         }
     }
 
     /// Returns the task that draws the step that is shown, in a room of this size.
     pub fn draw(&self, size: (u32, u32)) -> Option<Task> {
+        if let Some(session) = &self.session {
+            let (moves, shown) = (session.moves().into(), session.shown());
+            return Some(Task::View { code: self.submission(), moves, shown, size });
+        }
         let test = self.test.as_ref()?;
         Some(Task::Draw { code: test.code.clone(), run: test.replay()?.run.clone().into(), step: test.step, size })
     }
@@ -183,8 +224,17 @@ impl Workbench {
     pub fn receive(&mut self, reply: Reply) {
         match (reply, &mut self.test) {
             (Reply::Checked(text, error), _) if text == self.draft.text() => self.error = error,
+            (Reply::Viewed(text, view), _) if text == self.draft.text() => {
+                self.error = self.session.as_mut().and_then(|session| session.receive(view));
+            }
+            (Reply::Solved(Some(moves)), _) if let Some(session) = &mut self.session => session.replace(moves),
             (Reply::Passed(stage, runs), Some(test)) => test.passed.push((stage, runs)),
             (Reply::Preview(verdict) | Reply::Tested(verdict), Some(test)) => {
+                if let (Verdict::Judged(judgment), Some(session)) = (&verdict, &mut self.session)
+                    && let Some(found) = &judgment.counterexample
+                {
+                    session.replace(found.moves.clone());
+                }
                 test.verdict = Some(verdict);
                 let mistake = test.replay().and_then(|replay| replay.run.mistake);
                 self.show(mistake.unwrap_or(usize::MAX));

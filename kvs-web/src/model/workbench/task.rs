@@ -1,10 +1,13 @@
 //! The messages between the workbench and its workers.
 
 use kvs_core::catalog;
-use kvs_interpreter::{Completion, Error, Listing};
+use kvs_draw::scene::Script;
+use kvs_interpreter::{Completion, Error, LatticeListing, Listing};
 use kvs_sim::moves::Move;
+use kvs_sim::schedule::Schedule;
 use serde::{Deserialize, Serialize};
 
+use super::lattice::{self, Help, Judgment, Model, View};
 use super::{Draft, Picture, Replay, Run, Tester};
 
 /// A reader's code for a scene.
@@ -14,6 +17,13 @@ pub struct Submission {
     pub scene: String,
     /// The file.
     pub draft: Draft,
+}
+
+impl Submission {
+    pub(super) fn script(&self) -> Result<Script, String> {
+        let schedule = Schedule::parse(&self.scene).map_err(|error| error.to_string())?;
+        Script::new(&schedule).map_err(|error| error.to_string())
+    }
 }
 
 /// Work on a reader's text. None of it may run on the main thread.
@@ -28,8 +38,8 @@ pub enum Task {
     },
     /// List the words that can follow.
     Complete {
-        /// The name of the store.
-        store: String,
+        /// The name of the store. None for a value that merges.
+        store: Option<String>,
         /// The file up to the word.
         before: String,
         /// The rest of the file.
@@ -55,6 +65,21 @@ pub enum Task {
         /// The width and the height of the room, in pixels.
         size: (u32, u32),
     },
+    /// Give the verdict on a value that merges.
+    Judge(Submission),
+    /// Show a run of such a value.
+    View {
+        /// The code.
+        code: Submission,
+        /// The run.
+        moves: Vec<lattice::Move>,
+        /// The number of moves to show.
+        shown: usize,
+        /// The width and the height of the room, in pixels.
+        size: (u32, u32),
+    },
+    /// Go on with the puzzle of such a value, after these moves.
+    Solve(Submission, Vec<lattice::Move>, Help),
 }
 
 /// The parts of a test, in their order.
@@ -79,6 +104,8 @@ pub enum Verdict {
     Differs(Box<Replay>),
     /// No run has failed, and the code has acted like the book's in this many steps.
     ActsAlike(u32),
+    /// The code is a value that merges, and has met the checks of its scene.
+    Judged(Judgment),
 }
 
 /// A worker's reply to a [`Task`].
@@ -96,6 +123,10 @@ pub enum Reply {
     Tested(Verdict),
     /// The picture of a run.
     Drawn(Picture),
+    /// The text of a value that merges, and a moment of its run.
+    Viewed(String, Result<Box<View>, Error>),
+    /// The run after some help. None if no short one wins the puzzle.
+    Solved(Option<Vec<lattice::Move>>),
 }
 
 impl Task {
@@ -107,7 +138,11 @@ impl Task {
                 Reply::Checked(text, error)
             }
             Self::Complete { store, before, after } => {
-                let words = listing_of(&store)?.complete(&[&*before, &after].concat(), before.len());
+                let text = [&*before, &after].concat();
+                let words = match store {
+                    Some(store) => listing_of(&store)?.complete(&text, before.len()),
+                    None => LatticeListing::complete(&text, before.len()),
+                };
                 Reply::Completed(before, words)
             }
             Self::Test { code, attack, scenes } => Reply::Tested(match Tester::of(&code)? {
@@ -115,6 +150,16 @@ impl Task {
                 Err(error) => Verdict::Error(error),
             }),
             Self::Draw { code, run, step, size } => Reply::Drawn(run.draw(&*Tester::of_valid(&code)?, step, size)),
+            Self::Judge(code) => {
+                Reply::Tested(Model::of(&code)?.map_or_else(Verdict::Error, |mut model| Verdict::Judged(model.judge())))
+            }
+            Self::View { code, moves, shown, size } => {
+                let view = Model::of(&code)?.and_then(|mut model| model.view(&moves, shown, size));
+                Reply::Viewed(code.draft.text(), view.map(Box::new))
+            }
+            Self::Solve(code, moves, help) => {
+                Reply::Solved(Model::of(&code)?.ok().and_then(|mut model| model.solve(&moves, help)))
+            }
         };
         reply(last);
         Ok(())

@@ -20,7 +20,7 @@ use kvs_sim::search::{self, Search};
 use kvs_sim::world::Moment;
 use kvs_sim::{Input, Recording};
 
-use super::exercise::with_all_rules;
+use super::exercise::{Source, with_all_rules};
 use super::replay::Case;
 use super::{Draft, Exercise, Reply, Stage, Submission, Verdict};
 
@@ -56,10 +56,10 @@ impl Tester {
         if let Some((_, tester)) = LAST.with_borrow(Clone::clone).filter(|(last, _)| last == code) {
             return Ok(Ok(tester));
         }
-        let schedule = Schedule::parse(&code.scene).map_err(|error| error.to_string())?;
-        let script = Script::new(&schedule).map_err(|error| error.to_string())?;
+        let script = code.script()?;
         let exercise = Exercise::new(&script)?;
-        let compile = |draft: &Draft| Program::new(exercise.listing, &draft.text(), &exercise.own_lines(draft));
+        let Source::Process(listing) = exercise.source else { return Err("this scene has no servers".into()) };
+        let compile = |draft: &Draft| Program::new(listing, &draft.text(), &exercise.own_lines(draft));
         let reference = compile(&exercise.with_idea(&exercise.hole.ideas[exercise.solution]));
         let reference = reference.map_err(|error| format!("the book's answer has an error in {error}"))?;
         Ok(compile(&code.draft).map(|program| {

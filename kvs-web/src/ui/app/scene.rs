@@ -44,7 +44,9 @@ impl App {
             _ => "",
         };
         let body = html! {
-            if let Some((game, is_last)) = scene.game() {
+            if script.front.lattice.is_some() {
+                // The workbench draws it.
+            } else if let Some((game, is_last)) = scene.game() {
                 { order::frame(game, is_last, &clients, &on_step) }
             } else if let Some(sheet) = scene.sheet() {
                 <div class="scene-box scene-board">{ puzzle::frame(
@@ -134,7 +136,7 @@ impl App {
                     <a class={classes!("button", "primary", (!scene.is_finished()).then_some("reserved"))}
                         href={FIRST_CHAPTER} data-testid="first-chapter">{ "Begin with chapter 1" }</a>
                 }
-                if scene.sheet().is_none() { { take_over } }
+                if scene.sheet().is_none() && scene.script().front.lattice.is_none() { { take_over } }
             </p>
         }
     }

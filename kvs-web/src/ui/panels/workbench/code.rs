@@ -16,20 +16,24 @@ const PREVIEW_MAX: usize = 200;
 
 impl Frame {
     pub(super) fn code(&self) -> Html {
-        let (exercise, shown) = (self.bench.exercise(), self.shown());
+        let (exercise, shown, session) = (self.bench.exercise(), self.shown(), self.bench.session());
         let state = EditorState {
             draft: self.bench.draft().clone(),
             revision: self.revision,
             functions: self.script.front.listing.iter().flat_map(|listing| listing.functions.clone()).collect(),
             is_whole: self.is_whole_file,
             folds: exercise.folds.clone(),
-            values: shown.map(|_| self.bench.values()).unwrap_or_default(),
+            values: if shown.is_some() || session.is_some() { self.bench.values() } else { Vec::new() },
             error: self.bench.error(),
             completions: self.completions.clone(),
         };
         let whose = shown.map(|(replay, step)| &replay.steps[step]).map(|step| match &step.server {
             Some(server) => format!("The values are those of {server} {}.", step.place),
             None => format!("Your lines don't run {}.", step.place),
+        });
+        let whose = whose.or_else(|| {
+            let (replica, _) = session.filter(|session| !session.is_stale())?.view()?.values.as_ref()?;
+            Some(format!("The values are those of {replica} in move {}.", session?.shown()))
         });
         let prompt = match self.tab {
             Tab::Scene => "The servers run this code. The marked lines will be yours.",
@@ -55,6 +59,7 @@ impl Frame {
             </p>
             // A missing sibling would make Yew create the editor anew.
             { self.origin().unwrap_or_default() }
+            { self.demands().unwrap_or_default() }
             <footer {onkeydown}>
                 <button class="primary" data-testid="test-code" aria-keyshortcuts="Control+Enter"
                     onclick={self.on(|| Msg::Editor(EditorEvent::Test))}>{ "Test it" }</button>

@@ -3,6 +3,7 @@
 mod assistant;
 mod code;
 mod editor;
+mod lattice;
 mod run;
 mod versions;
 
@@ -22,6 +23,7 @@ use self::versions::Versions;
 use crate::model::scene::Script;
 use crate::model::sentence;
 use crate::model::work::{Job, Report, Search};
+use crate::model::workbench::lattice::{Help, Move as LatticeMove};
 use crate::model::workbench::{Answer, Draft, Origin, Picture, Reply, Shared, Task, Verdict, Workbench, name_of};
 use crate::ui::fetch;
 use crate::ui::worker::{Team, Worker};
@@ -60,6 +62,10 @@ pub enum Msg {
     Reset,
     Show(usize),
     Search,
+    Make(LatticeMove),
+    /// The replicas go back to the bottom of their lattice.
+    Clear,
+    Help(Help),
     /// The address may have got an answer.
     Navigated,
     /// The reader has stopped typing.
@@ -129,8 +135,8 @@ struct Frame {
     room: NodeRef,
     picture: Option<Picture>,
     is_picture_new: bool,
-    /// The step and the size of the last picture that was asked for.
-    drawn: Option<(usize, (u32, u32))>,
+    /// The task of the last picture that was asked for.
+    drawn: Option<Task>,
     pause: Option<Timeout>,
     suspense: Option<Timeout>,
     silence: Option<Timeout>,
@@ -228,10 +234,13 @@ impl Frame {
         match msg {
             Msg::Editor(EditorEvent::Edit(draft)) => self.edit(draft),
             Msg::Editor(EditorEvent::Complete(before, after)) => {
+                let store = self.bench.session().is_none().then_some(store);
                 self.assistant.ask(Task::Complete { store, before, after });
             }
             Msg::Editor(EditorEvent::Test) => self.test(),
             Msg::Editor(EditorEvent::TooLong) => self.notice = Some("That text is too long for this editor.".into()),
+            // The figure of a lattice is drawn anew, which checks the text.
+            Msg::Paused if self.bench.session().is_some() => (self.pause, self.drawn) = (None, None),
             Msg::Paused => self.assistant.ask(Task::Check { store, text: self.bench.draft().text() }),
             // The first test shows the attack on the code as it is, with the values that the rule can use.
             Msg::Open(Tab::Code)
@@ -259,6 +268,9 @@ impl Frame {
             Msg::Navigated => self.follow_link(),
             Msg::Show(step) => self.bench.show(step),
             Msg::Search => self.search(),
+            Msg::Make(next) => self.bench.session_mut().into_iter().for_each(|session| session.make(next)),
+            Msg::Clear => self.bench.session_mut().into_iter().for_each(|session| session.replace(Vec::new())),
+            Msg::Help(help) => self.bench.solve(help).into_iter().for_each(|task| self.assistant.ask(task)),
             Msg::EndSuspense => self.suspense = None,
             Msg::Silence => {
                 if self.assistant.stop() || self.is_busy() {
@@ -304,7 +316,7 @@ impl Frame {
         }
         self.bench.replace(draft, origin);
         self.versions.close();
-        self.revision += 1;
+        (self.revision, self.drawn) = (self.revision + 1, None);
         (self.activity, self.tab, self.drawer, self.notice) = (Activity::None, Tab::Code, None, None);
     }
 
@@ -327,14 +339,21 @@ impl Frame {
         (self.activity, self.tab, self.drawer, self.notice) = (Activity::Fetching, Tab::Code, None, None);
         self.suspense = Some(self.later(SUSPENSE_MS, Msg::EndSuspense));
         let test = self.tests;
-        self.link.send_future(async move { Msg::Fetched(test, fetch::attacks().await) });
+        if self.bench.session().is_some() {
+            self.start_worker(Vec::new());
+        } else {
+            self.link.send_future(async move { Msg::Fetched(test, fetch::attacks().await) });
+        }
         // This also starts the worker that will draw.
         self.update(Msg::Paused);
     }
 
     fn start_worker(&mut self, scenes: Vec<String>) {
         let (Some(test), link) = (self.bench.test(), self.link.clone()) else { return };
-        let task = Task::Test { code: test.code.clone(), attack: self.attack.clone(), scenes };
+        let task = match self.bench.session() {
+            Some(_) => Task::Judge(test.code.clone()),
+            None => Task::Test { code: test.code.clone(), attack: self.attack.clone(), scenes },
+        };
         match Worker::start(Job::Workbench(task), move |report| link.send_message(Msg::Tested(report))) {
             Ok(worker) => self.activity = Activity::Testing(worker),
             Err(why) => self.give_up(&why),
@@ -385,6 +404,9 @@ impl Frame {
         match report {
             Report::Workbench(Reply::Completed(before, words)) => self.completions = (before, words),
             Report::Workbench(Reply::Drawn(picture)) => (self.picture, self.is_picture_new) = (Some(picture), true),
+            Report::Workbench(Reply::Solved(None)) => {
+                self.notice = Some("The search finds no such run with this code.".into())
+            }
             Report::Workbench(reply) => self.bench.receive(reply),
             Report::Refused(why) => {
                 self.assistant.stop();
@@ -397,18 +419,21 @@ impl Frame {
 
     /// Asks for a picture if the step or the size of its room has changed. Scrolls a long one to its cursor.
     fn draw(&mut self) {
-        let (Some(room), Some(test)) = (self.room.cast::<Element>(), self.bench.test()) else { return };
+        let Some(room) = self.room.cast::<Element>() else { return };
         if mem::take(&mut self.is_picture_new)
             && let Some(Picture { runs_down: true, positions, .. }) = &self.picture
-            && let Some(position) = positions.get(test.step)
+            && let Some(position) = self.bench.test().and_then(|test| positions.get(test.step))
         {
             room.set_scroll_top(position - room.client_height() / 2);
         }
         let size = (room.client_width().unsigned_abs(), room.client_height().unsigned_abs());
-        if size.0 > 0
-            && self.drawn.replace((test.step, size)) != Some((test.step, size))
+        // The figure of a lattice also brings errors and values, so it is drawn while the code hides it.
+        let is_due = if self.bench.session().is_some() { self.pause.is_none() } else { size.0 > 0 };
+        if is_due
             && let Some(task) = self.bench.draw(size)
+            && self.drawn.as_ref() != Some(&task)
         {
+            self.drawn = Some(task.clone());
             self.assistant.ask(task);
         }
     }
@@ -435,29 +460,38 @@ impl Frame {
     }
 
     fn view(&self, props: &WorkbenchProps) -> Html {
+        let lattice = self.script.front.lattice.as_ref().zip(self.bench.session());
         let tab = match self.tab {
+            Tab::Scene if lattice.is_some() => "run",
             Tab::Scene => "scene",
             Tab::Code => "code",
             Tab::Run => "run",
         };
         let is_mending = self.tab != Tab::Scene;
-        let first = if self.script.puzzle.is_some() { "Break it" } else { "Watch it" };
+        let (first, second) = match lattice {
+            Some((scene, _)) if scene.goal.is_none() => ("Play it", "Change it"),
+            None if self.script.puzzle.is_none() => ("Watch it", "Mend it"),
+            _ => ("Break it", "Mend it"),
+        };
+        let run =
+            lattice.map_or_else(|| self.run(&props.clients), |(scene, run)| self.lattice(scene, run, &props.clients));
+        let is_finished = if lattice.is_some() { self.is_lattice_broken() } else { props.is_finished };
         let done = if props.attack.is_empty() { "" } else { "done" };
-        let due = if props.is_finished && !is_mending { "primary" } else { "" };
+        let due = if is_finished && !is_mending { "primary" } else { "" };
         html! {
-            <div class="workbench" data-tab={tab} data-testid="workbench">
+            <div class={classes!("workbench", lattice.map(|_| "lattice"))} data-tab={tab} data-testid="workbench">
                 <header>
                     <b>{ self.script.front.title.clone() }</b>
                     { self.tab_button(Tab::Scene, !is_mending, done, "break-it", first) }
-                    { self.tab_button(Tab::Code, is_mending, due, "mend-it", "Mend it") }
+                    { self.tab_button(Tab::Code, is_mending, due, "mend-it", second) }
                 </header>
                 <div class="bench-scene">{ props.children.clone() }</div>
-                <div class="bench-tabs">
+                <div class="bench-tabs" hidden={!is_mending}>
                     { self.tab_button(Tab::Code, self.tab == Tab::Code, "", "code-tab", "Code") }
                     { self.tab_button(Tab::Run, self.tab == Tab::Run, "", "run-tab", "Run") }
                 </div>
                 <div class="bench-code">{ self.code() }</div>
-                <div class="bench-run">{ self.run(&props.clients) }</div>
+                <div class="bench-run">{ run }</div>
             </div>
         }
     }

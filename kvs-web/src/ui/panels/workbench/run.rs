@@ -22,7 +22,7 @@ impl Frame {
     pub(super) fn run(&self, clients: &[String]) -> Html {
         let (kind, headline) = match self.verdict() {
             None if self.is_busy() => ("testing", "Testing your code…".into()),
-            None => {
+            None | Some(Verdict::Judged(_)) => {
                 ("none", "Write your rule, and test it. If a run fails, you will see it here, step by step.".into())
             }
             Some(Verdict::Error(_)) => ("error", "The code has an error. Its line is marked.".into()),

@@ -1,0 +1,247 @@
+//! Searches the runs of a value: breadth first with the scene's buttons, and then at random with all of its updates.
+
+use std::collections::{BTreeSet, VecDeque};
+
+use kvs_core::choice::{Choose, Purpose, Stream};
+use kvs_interpreter::Error;
+use kvs_sim::schedule::Check;
+use serde::{Deserialize, Serialize};
+
+use super::checks::Violation;
+use super::cluster::{Cluster, Model, Move};
+use super::{Help, MOVES_MAX};
+
+/// The most clusters of a breadth-first search.
+const CLUSTERS_MAX: usize = 40_000;
+const RANDOM_RUNS: u32 = 300;
+/// The [work](kvs_interpreter::Lattice::work) after which no other random run begins.
+const RANDOM_WORK: usize = 5_000_000;
+const LAWS: [Check; 3] = [Check::Commutative, Check::Idempotent, Check::Associative];
+
+/// The verdict on a value.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Judgment {
+    /// The number of the scene's first checks that no run has failed.
+    pub passed: usize,
+    /// The run that fails the next check, or in which the code panics.
+    pub counterexample: Option<Counterexample>,
+    /// Whether the search has got through all short runs.
+    pub is_exhaustive: bool,
+    /// The number of longer runs.
+    pub random_runs: u32,
+    /// Whether the merge breaks a law that the scene doesn't ask for.
+    pub breaks_other_law: bool,
+}
+
+/// A run that fails.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Counterexample {
+    /// The violation, in a sentence or two.
+    pub headline: String,
+    /// The run. After a broken law, it goes on until two replicas differ, if merges can lead there.
+    pub moves: Vec<Move>,
+    /// The line at which the code panics, if it does.
+    pub panic: Option<Error>,
+}
+
+/// How a breadth-first search goes on after a cluster.
+enum Next {
+    Expand,
+    Skip,
+    Stop,
+}
+
+/// Gets the end of each new run, or the panic in its last move.
+type Visitor<'a> = &'a mut dyn FnMut(&mut Model, Option<&Cluster>, &[Move]) -> Next;
+
+/// The failures so far.
+#[derive(Default)]
+struct Findings {
+    /// The index of the first check that a run fails, and the first such run.
+    failure: Option<(usize, Vec<Move>)>,
+    /// The first run with a panic.
+    panic: Option<Vec<Move>>,
+    breaks_other_law: bool,
+}
+
+impl Findings {
+    fn visit(&mut self, model: &mut Model, checks: &[Check], cluster: Option<&Cluster>, moves: &[Move]) -> Next {
+        let Some(cluster) = cluster else {
+            self.panic.get_or_insert_with(|| moves.into());
+            return Next::Skip;
+        };
+        let open = &checks[..self.failure.as_ref().map_or(checks.len(), |(index, _)| *index)];
+        if let Some(index) = open.iter().position(|check| model.fails(check, cluster)) {
+            self.failure = Some((index, moves.into()));
+        }
+        if checks.contains(&Check::Commutative) && !self.breaks_other_law {
+            self.breaks_other_law = LAWS.iter().any(|law| !checks.contains(law) && model.fails(law, cluster));
+        }
+        match self.failure {
+            Some((0, _)) => Next::Stop,
+            // Replicas that have parted can reach ever more states.
+            Some(_) if model.fails(&Check::Convergent, cluster) => Next::Skip,
+            _ => Next::Expand,
+        }
+    }
+}
+
+impl Model {
+    /// Gives the verdict.
+    pub(in super::super) fn judge(&mut self) -> Judgment {
+        let (checks, mut found) = (self.scene.checks.clone(), Findings::default());
+        let visit: Visitor<'_> = &mut |model, cluster, moves| found.visit(model, &checks, cluster, moves);
+        let is_exhaustive = self.breadth_first(&[], self.scene.searched.into(), visit);
+        let random_runs = self.random_runs(visit);
+
+        let constant = checks.iter().position(|check| *check == Check::Nontrivial).zip(self.constant_answer());
+        let (passed, counterexample) = match (found.failure, found.panic, constant) {
+            (Some((index, moves)), ..) => (index, self.counterexample(Some(&checks[index]), moves)),
+            (None, Some(moves), _) => (0, self.counterexample(None, moves)),
+            (None, None, Some((index, headline))) => {
+                (index, Some(Counterexample { headline: headline.into(), moves: Vec::new(), panic: None }))
+            }
+            (None, None, None) => (checks.len(), None),
+        };
+        Judgment { passed, counterexample, is_exhaustive, random_runs, breaks_other_law: found.breaks_other_law }
+    }
+
+    /// Returns the run after some help with the puzzle. None if no short run wins it.
+    pub(in super::super) fn solve(&mut self, moves: &[Move], help: Help) -> Option<Vec<Move>> {
+        let (goal, updates) = (self.scene.goal.clone()?.0, self.scene.searched.into());
+        match help {
+            Help::Solution => self.continuation(&[], updates, &goal),
+            // If the reader's run leads nowhere, the hint begins anew.
+            Help::Hint => [moves, &[]].into_iter().find_map(|start| {
+                Some(self.continuation(start, updates, &goal)?.into_iter().take(start.len() + 1).collect())
+            }),
+        }
+    }
+
+    fn fails(&mut self, check: &Check, cluster: &Cluster) -> bool {
+        !matches!(self.violation(check, cluster), Ok(None))
+    }
+
+    fn constant_answer(&self) -> Option<&'static str> {
+        match self.answers.values().filter(|answer| answer.is_some()).count() {
+            0 => Some("**No state gets a yes.** That is safe, but it is no offer."),
+            all if all == self.answers.len() => Some("**Each state gets a yes,** even the empty one."),
+            _ => None,
+        }
+    }
+
+    /// Visits each cluster that can follow a run with so many more updates, the nearest first. A run ends with a merge
+    /// that brings no news: with a lattice, that changes nothing. Returns whether it has visited all.
+    fn breadth_first(&mut self, start: &[Move], updates: usize, visit: Visitor<'_>) -> bool {
+        let Ok(first) = self.play(start) else { return false };
+        let (offered, updates) = (self.moves.clone(), first.history.len() + updates);
+        let (mut seen, mut queue) = (BTreeSet::new(), VecDeque::from([(first, start.to_vec())]));
+        while let Some((cluster, moves)) = queue.pop_front() {
+            if seen.len() > CLUSTERS_MAX || moves.len() >= MOVES_MAX {
+                return false;
+            }
+            let may_update = cluster.history.len() < updates;
+            for &next in offered.iter().filter(|next| may_update || !matches!(next, Move::Update { .. })) {
+                let after = self.step(&cluster, next).ok();
+                if after.as_ref().is_some_and(|after| *after == cluster || seen.contains(after)) {
+                    continue;
+                }
+                let moves = [&moves[..], &[next]].concat();
+                match (visit(self, after.as_ref(), &moves), after) {
+                    (Next::Stop, _) => return false,
+                    (Next::Expand, Some(after)) if after.heard != cluster.heard => {
+                        seen.insert(after.clone());
+                        queue.push_back((after, moves));
+                    }
+                    _ => {}
+                }
+            }
+        }
+        true
+    }
+
+    /// Returns the number of runs that it has made.
+    fn random_runs(&mut self, visit: Visitor<'_>) -> u32 {
+        let (mut random, budget) = (Stream::new(1, Purpose::Workload), self.lattice.work() + RANDOM_WORK);
+        let mut below = |bound: usize| random.choose(u32::try_from(bound).unwrap_or(u32::MAX)) as usize;
+        let (replicas, updates) = (self.replicas().len(), self.lattice.updates().len());
+        for run in 0..RANDOM_RUNS {
+            let (mut cluster, mut moves) = (Cluster::new(), Vec::new());
+            // A run that has parted would only overflow.
+            while moves.len() < MOVES_MAX / 2 && !self.fails(&Check::Convergent, &cluster) {
+                let (from, to) = (below(replicas), below(replicas));
+                let is_update = from == to || cluster.heard[from].is_empty();
+                let next = if is_update {
+                    Move::Update { replica: from, update: below(updates) }
+                } else {
+                    Move::Gossip { from, to }
+                };
+                moves.push(next);
+                let after = self.step(&cluster, next).ok();
+                match (visit(self, after.as_ref(), &moves), after) {
+                    (Next::Stop, _) => return run,
+                    (Next::Expand, Some(after)) => cluster = after,
+                    _ => break,
+                }
+            }
+            if self.lattice.work() > budget {
+                return run + 1;
+            }
+        }
+        RANDOM_RUNS
+    }
+
+    /// Returns a shortest run that begins with these moves, has so many more updates at most, and fails or panics.
+    fn continuation(&mut self, start: &[Move], updates: usize, check: &Check) -> Option<Vec<Move>> {
+        let mut found = self.ends_badly(Some(check), start).then(|| start.to_vec());
+        self.breadth_first(start, updates, &mut |model, cluster, moves| {
+            if found.is_none() && cluster.is_none_or(|cluster| model.fails(check, cluster)) {
+                found = Some(moves.into());
+            }
+            if found.is_some() { Next::Stop } else { Next::Expand }
+        });
+        found
+    }
+
+    fn ends_badly(&mut self, check: Option<&Check>, moves: &[Move]) -> bool {
+        self.play(moves).map_or(true, |cluster| check.is_some_and(|check| self.fails(check, &cluster)))
+    }
+
+    /// Removes moves, and puts simpler updates in the place of others, as long as the run fails.
+    fn shrunk(&mut self, check: Option<&Check>, mut moves: Vec<Move>) -> Vec<Move> {
+        let simpler = |moves: &[Move]| {
+            let mut runs = Vec::new();
+            for (index, old) in moves.iter().enumerate() {
+                let mut replace = |new: &[Move]| runs.push([&moves[..index], new, &moves[index + 1..]].concat());
+                replace(&[]);
+                if let Move::Update { replica, update } = *old {
+                    (0..update).for_each(|update| replace(&[Move::Update { replica, update }]));
+                }
+            }
+            runs
+        };
+        while let Some(smaller) = simpler(&moves).into_iter().find(|moves| self.ends_badly(check, moves)) {
+            moves = smaller;
+        }
+        moves
+    }
+
+    /// Makes a failing run small, and explains it.
+    fn counterexample(&mut self, check: Option<&Check>, moves: Vec<Move>) -> Option<Counterexample> {
+        let mut moves = self.shrunk(check, moves);
+        let explained = self.play(&moves).and_then(|cluster| {
+            let Some(violation) = check.map_or(Ok(None), |check| self.violation(check, &cluster))? else {
+                return Ok(None);
+            };
+            Ok(Some((self.explain(&violation, &cluster)?, matches!(violation, Violation::Law { .. }))))
+        });
+        let (headline, goes_on, panic) = match explained.transpose()? {
+            Ok((headline, is_law)) => (headline, is_law, None),
+            Err(panic) => (format!("**The code stops** in {panic}."), true, Some(panic)),
+        };
+        if goes_on && let Some(longer) = self.continuation(&moves, 0, &Check::Convergent) {
+            moves = longer;
+        }
+        Some(Counterexample { headline, moves, panic })
+    }
+}
