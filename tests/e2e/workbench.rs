@@ -10,6 +10,7 @@ use crate::open_scene;
 const WHO_MAY_LEAD: &str = include_str!("../../book/src/scenes/raft/who_may_lead.kvs");
 const TWO_VOTES: &str = include_str!("../../book/src/scenes/raft/two_votes.kvs");
 const OLD_IDS: &str = include_str!("../../book/src/scenes/one_server/old_ids.kvs");
+const GIFT: &str = include_str!("../../book/src/scenes/calm/gift.kvs");
 
 const EDITOR: &str = "document.querySelector('kvs-editor')?.shadowRoot";
 
@@ -183,6 +184,34 @@ async fn an_endless_loop_is_stopped_at_its_line_and_without_workers_nothing_is_c
             page.click("[data-testid=test-code]").await;
             page.says("[data-testid=code-error]", "can't start a background worker").await;
             page.verdict_is("none").await;
+        })
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_replica_climbs_out_of_the_green_region_which_follows_the_typed_question() {
+    browse(LAPTOP, |page| {
+        Box::pin(async move {
+            let green = |count| format!("return document.querySelectorAll('.f-area.f-good').length == {count}");
+            open_scene(&page, GIFT).await;
+            page.until("six carts have more milk than eggs", &green(6)).await;
+            for (number, title) in (1..).zip(["Alice tells", "Bob tells", "Berlin merges"]) {
+                page.click(&format!("[title^='{title}']")).await;
+                page.says("[data-testid=caption]", &format!("Move {number}")).await;
+            }
+            page.says("[data-verdict=won]", "You did it").await;
+            page.editor_says(".hole .condition", "1 > 1 is false").await;
+            assert_clean(&page, "a lattice").await;
+
+            page.write("cart.milk == 2").await;
+            page.until("four carts have two bottles", &green(4)).await;
+            page.press_with_control(Key::Enter).await;
+            page.says("[data-verdict=fails]", "With 3 milk, it takes that back").await;
+            page.write("cart.milk >= 2").await;
+            page.press_with_control(Key::Enter).await;
+            page.verdict_is("passes").await;
+            page.until("eight carts have two bottles or more", &green(8)).await;
         })
     })
     .await;

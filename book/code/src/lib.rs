@@ -2,6 +2,7 @@
 
 pub mod copies;
 pub mod database;
+pub mod lattices;
 mod listings;
 pub mod load;
 pub mod lock;
@@ -29,6 +30,7 @@ pub fn stores() -> Vec<Store> {
     stores.push(editable(&copies::store().expect("its options fit together"), &listings::COPIES));
     stores.push(editable(&time::store().expect("its options fit together"), &listings::TIME));
     stores.push(merge::store().expect("its options fit together"));
+    stores.push(lattices::store().expect("its options fit together"));
     stores.push(editable(&quorums::store().expect("its options fit together"), &listings::QUORUMS));
     stores.push(editable(&paxos::store().expect("its options fit together"), &listings::PAXOS));
     stores.push(editable(&raft::store().expect("its options fit together"), &listings::RAFT));

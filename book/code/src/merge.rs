@@ -166,7 +166,7 @@ impl Gossiper {
     /// Merges another replica's line into the cart. Returns true if that was news.
     fn learn(&mut self, item: Key, theirs: Line, cx: &mut Cx<'_>) -> bool {
         let mine = self.line(&item);
-        let merged = rules::by_mistake(mine, theirs, cx).unwrap_or(merge(mine, theirs));
+        let merged = merge(mine, theirs);
         if merged != mine {
             self.keep(item, merged, cx);
         }

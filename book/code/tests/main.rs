@@ -10,6 +10,7 @@ mod database;
 mod effort;
 #[path = "../../../tests/support/known_seed.rs"]
 mod known_seed;
+mod lattices;
 mod load;
 mod lock;
 mod lsm;
@@ -33,5 +34,6 @@ use std::sync::Once;
 /// Lets schedules name the book's stores.
 fn install_stores() {
     static ONCE: Once = Once::new();
+    kvs_web::model::workbench::lattice::install(&kvs_book::lattices::LISTINGS);
     ONCE.call_once(|| kvs_zoo::catalog::install(kvs_book::stores()).unwrap());
 }

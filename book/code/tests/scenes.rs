@@ -72,6 +72,11 @@ pub(crate) fn scenes_with(word: &str) -> Vec<(String, String)> {
     scenes().into_iter().filter(|(_, text)| text.contains(&format!("\n{word} "))).collect()
 }
 
+/// Like [`scenes_with`], without the scenes of lattices, which run no servers.
+pub(crate) fn server_scenes_with(word: &str) -> Vec<(String, String)> {
+    scenes_with(word).into_iter().filter(|(_, text)| !text.contains("\nlattice ")).collect()
+}
+
 /// Returns a scene whose listing has switches in place of its hole.
 fn without_hole(text: &str) -> String {
     let is_of_hole = |line: &&str| ["hole ", "fold ", "idea ", "also ", "|"].iter().any(|word| line.starts_with(word));
@@ -138,7 +143,7 @@ fn every_scene_plays_to_its_end_and_is_no_race() {
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn the_search_soon_refutes_each_listing_unless_it_passes() {
-    check_all(&scenes_with("listing"), &check_listing);
+    check_all(&server_scenes_with("listing"), &check_listing);
 }
 
 #[test]

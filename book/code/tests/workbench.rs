@@ -15,7 +15,7 @@ use kvs_web::model::workbench::{Answer, Draft, Replay, Reply, Shared, Stage, Ste
 
 use crate::effort::effort;
 use crate::scenes::reader::{Checked, check_all};
-use crate::scenes::{ROOT, scenes_with, text_of};
+use crate::scenes::{ROOT, scenes_with, server_scenes_with, text_of};
 
 /// A workbench, and what the page and its workers do for it.
 struct Page {
@@ -115,7 +115,7 @@ impl Page {
 }
 
 fn check_holes(check: &dyn Fn(Page) -> Checked) {
-    check_all(&scenes_with("hole"), &|name, _| check(Page::open(name)));
+    check_all(&server_scenes_with("hole"), &|name, _| check(Page::open(name)));
 }
 
 fn all_problems(results: impl Iterator<Item = Checked>) -> Checked {

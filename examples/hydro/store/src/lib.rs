@@ -38,6 +38,7 @@ pub struct Output<'a> {
 
 /// Describes all servers. `ticks` has an item every half second.
 pub fn store<'a>(requests: Stream<Request, Cluster<'a, Server>>, ticks: Stream<(), Cluster<'a, Server>>) -> Output<'a> {
+    // ANCHOR: store
     let servers = requests.location().clone();
     let (gossip, received) = servers.forward_ref::<Stream<Entry, _, Unbounded, NoOrder>>();
     let written = requests.clone().filter_map(q!(|request| Some((request.key, (request.time, request.value?)))));
@@ -60,13 +61,9 @@ pub fn store<'a>(requests: Stream<Request, Cluster<'a, Server>>, ticks: Stream<(
     };
     let network = TCP.lossy(nondet!(/** the next gossip has it again */)).embedded().name("gossip");
     gossip.complete(sent.broadcast(&servers, network, nondet!(/** all servers are known from the start */)).values());
-    let contents = sliced! {
-        let stored = use::snapshot(stored.clone(), nondet!(/** only the last state is shown */));
-        stored.into_stream()
-    };
     let replies = sliced! {
         let requests = use::batch(requests, nondet!(/** a server replies at once */));
-        let stored = use::snapshot(stored, nondet!(/** and may lack writes of other servers */));
+        let stored = use::snapshot(stored.clone(), nondet!(/** and may lack writes of other servers */));
         requests
             .cross_singleton(stored)
             .map(q!(|(request, stored)| {
@@ -74,6 +71,11 @@ pub fn store<'a>(requests: Stream<Request, Cluster<'a, Server>>, ticks: Stream<(
                 (request, value)
             }))
             .weaken_ordering()
+    };
+    // ANCHOR_END: store
+    let contents = sliced! {
+        let stored = use::snapshot(stored, nondet!(/** only the last state is shown */));
+        stored.into_stream()
     };
     let contents = contents.map(q!(|stored| stored.into_iter().map(|(key, (_, value))| (key, value)).collect()));
     Output { replies, contents }
