@@ -13,6 +13,9 @@ const STATE_HEIGHTS: [f64; 2] = [24.0, 36.0];
 const TAG_HEIGHT: f64 = 17.0;
 /// The least and the most room between two rows.
 const ROW_GAPS: (f64, f64) = (21.0, 64.0);
+/// A figure is enlarged as far as each row keeps this height.
+const ROW_AT_EASE: f64 = 70.0;
+const ZOOM_MAX: f64 = 1.35;
 /// The distances by which the middle of a line may leave its straight way, the best first.
 const BENDS: [f64; 13] = [0.0, 14.0, -14.0, 32.0, -32.0, 60.0, -60.0, 85.0, -85.0, 115.0, -115.0, 150.0, -150.0];
 
@@ -25,6 +28,12 @@ pub struct State {
     pub contents: String,
     /// The answer that a replica gives here. Such a state is green.
     pub answer: Option<String>,
+}
+
+impl State {
+    fn width(&self) -> f64 {
+        breadth("bold", &self.label).max(breadth("small", &self.contents)) + 16.0
+    }
 }
 
 /// A replica with its past. All states are indexes into [`Lattice::states`].
@@ -65,8 +74,11 @@ pub struct Lattice {
 impl Lattice {
     /// Draws it in a room of this size, in pixels. With many rows, it is higher.
     pub fn draw(&self, width: f64, height: f64) -> Drawing {
-        let mut canvas = Canvas::new(width.max(super::WIDTH_MIN));
-        let (areas, height) = self.layout(canvas.width, height);
+        let (rows, width) = (self.rows(), width.max(super::WIDTH_MIN));
+        let widest = rows.iter().map(|row| row.len() as f64 * self.widest(row)).fold(super::WIDTH_MIN, f64::max);
+        let zoom = (height / (rows.len() as f64 * ROW_AT_EASE)).min(width / (widest + 60.0)).clamp(1.0, ZOOM_MAX);
+        let mut canvas = Canvas::new(width / zoom);
+        let (areas, height) = self.layout(&rows, canvas.width, height / zoom);
         let is_above = |low: usize, high: usize| self.order.contains(&(low, high));
         for &(low, high) in &self.order {
             if !(0..areas.len()).any(|between| is_above(low, between) && is_above(between, high)) {
@@ -78,14 +90,17 @@ impl Lattice {
             self.draw_state(index, *area, &mut canvas);
         }
         self.draw_tags(&areas, &mut canvas);
-        let (root, description) = canvas.finish_as("lattice", "The states, and the paths of the replicas", height);
-        Drawing { root, height, description, axis: None }
+        let (mut root, description) = canvas.finish_as("lattice", "The states, and the paths of the replicas", height);
+        root.attributes.retain(|(name, _)| !matches!(*name, "width" | "height"));
+        let height = height * zoom;
+        Drawing { root: root.at("width", width).at("height", height), height, description, axis: None }
     }
 
     /// Returns for each state all those that are drawn below it. A pair that would close a cycle is left out.
     fn below(&self) -> Vec<Vec<bool>> {
         let mut below = vec![vec![false; self.states.len()]; self.states.len()];
-        for &(low, high) in self.order.iter().chain(&self.origins) {
+        let one_way = self.origins.iter().filter(|(low, high)| !self.origins.contains(&(*high, *low)));
+        for &(low, high) in self.order.iter().chain(one_way) {
             if low == high || below[low][high] || below[high][low] {
                 continue;
             }
@@ -118,26 +133,27 @@ impl Lattice {
         rows
     }
 
+    fn widest(&self, states: &[usize]) -> f64 {
+        states.iter().map(|&state| self.states[state].width()).fold(0.0, f64::max)
+    }
+
     /// Returns the area of each state, and the height of the figure.
-    fn layout(&self, width: f64, height: f64) -> (Vec<Area>, f64) {
-        let rows = self.rows();
+    fn layout(&self, rows: &[Vec<usize>], width: f64, height: f64) -> (Vec<Area>, f64) {
         let tall = STATE_HEIGHTS[usize::from(self.states.iter().any(|state| !state.contents.is_empty()))];
         let (gaps, rim) = (rows.len().saturating_sub(1) as f64, tall + TAG_HEIGHT + 2.0 * MARGIN);
         let pitch = ((height - rim) / gaps.max(1.0)).clamp(tall + ROW_GAPS.0, tall + ROW_GAPS.1);
         let height = height.max(rim + gaps * pitch);
         let bottom = (height + gaps * pitch + TAG_HEIGHT) / 2.0;
-        let needed = |state: &State| breadth("bold", &state.label).max(breadth("small", &state.contents)) + 16.0;
-        let widest = self.states.iter().map(needed).fold(0.0, f64::max);
+        let widest = self.widest(&rows.concat());
         let column = (width / rows.iter().map(Vec::len).fold(1, usize::max) as f64).min(widest + 110.0);
 
         let mut areas = vec![Area::around(point(0.0, 0.0), 0.0, 0.0); self.states.len()];
         for (level, row) in rows.iter().enumerate() {
-            let wanted = row.iter().map(|&state| needed(&self.states[state]) + MARGIN).fold(column, f64::max);
-            let column = wanted.min(width / row.len() as f64);
+            let column = column.max(self.widest(row) + MARGIN).min(width / row.len() as f64);
             for (index, &state) in row.iter().enumerate() {
                 let x = width / 2.0 + (index as f64 + 0.5 - row.len() as f64 / 2.0) * column;
                 let middle = point(x, bottom - level as f64 * pitch);
-                areas[state] = Area::around(middle, needed(&self.states[state]).min(column - MARGIN), tall);
+                areas[state] = Area::around(middle, self.states[state].width().min(column - MARGIN), tall);
             }
         }
         (areas, height)
@@ -148,7 +164,12 @@ impl Lattice {
         let mut next_route = |from: usize, to: usize| {
             let earlier = drawn.iter().filter(|&&ends| ends == (from, to) || ends == (to, from)).count();
             drawn.push((from, to));
-            route(areas, from, to, earlier)
+            let mut areas = areas.to_vec();
+            // A name would hide the head of an arrow from above.
+            if areas[from].top < areas[to].top && self.replicas.iter().any(|replica| replica.state(0) == to) {
+                areas[to].top -= TAG_HEIGHT;
+            }
+            route(&areas, from, to, earlier)
         };
         for (number, replica) in (0..).zip(&self.replicas) {
             let mut from = 0;
@@ -176,7 +197,7 @@ impl Lattice {
     fn draw_state(&self, index: usize, area: Area, canvas: &mut Canvas) {
         let State { label, contents, answer } = &self.states[index];
         let here = || self.replicas.iter().filter(|replica| replica.state(0) == index);
-        canvas.rounded("outline muted", area, 12.0);
+        canvas.rounded(if answer.is_some() { "outline good" } else { "outline muted" }, area, 12.0);
         canvas.tooltip(format!("{label} {contents}"));
         if answer.is_some() {
             canvas.rounded("area good", area, 12.0);
@@ -202,7 +223,11 @@ impl Lattice {
             let corner = point(left + room(&self.replicas[..index]), areas[state].top - TAG_HEIGHT + 2.0);
             let tag = Area::from_corner(corner, width(replica) - 2.0, TAG_HEIGHT);
             canvas.arriving(areas[before].middle() - areas[state].middle(), |canvas| {
-                canvas.rounded("solid rimmed", tag, TAG_HEIGHT / 2.0);
+                canvas.rounded(
+                    if replica.is_wrong { "solid rimmed bad" } else { "solid rimmed" },
+                    tag,
+                    TAG_HEIGHT / 2.0,
+                );
                 canvas.text("bold inverse", tag.middle(), MIDDLE, &replica.name);
             });
             canvas.say(&format!("{} has {}", replica.name, self.states[state].label));
@@ -213,7 +238,8 @@ impl Lattice {
                 && self.replicas.iter().any(is_told)
             {
                 let y = area.middle().y;
-                let spots = [(area.left - 6.0, y, END), (area.right + 6.0, y, START)];
+                let spots =
+                    [(area.left - 6.0, y, END), (area.right + 6.0, y, START), (area.left, area.bottom + 11.0, START)];
                 canvas.label("bold good", &format!("“{answer}”"), &spots);
             }
         }

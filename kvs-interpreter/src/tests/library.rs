@@ -67,6 +67,7 @@ same! { iterators:
     { (1..20).step_by(3).skip_while(|n| n % 2 == 1).take_while(|n| *n < 16).collect::<VecDeque<_>>() }
     { (1..5).flat_map(|n| iter::repeat_n(n, n)).filter_map(|n| n.checked_sub(2)).collect::<Vec<_>>() }
     { (1..).scan(0, |s, n| { *s += n; Some(*s) }).map_while(|n| 9u8.checked_sub(n)).collect::<Vec<_>>() }
+    { (["a", "", "b"].join(", "), Vec::<String>::new().join("-")) }
     { let mut n = 0; iter::from_fn(|| { n += 1; Some(n) }).zip(iter::repeat(1)).nth(3) }
     { let mut it = [1, 2, 3, 4].into_iter(); let c = it.clone(); (it.by_ref().take(2).count(), it.next(), c.len()) }
     { let mut it = [1, 2, 3, 4].iter(); (it.any(|n| *n > 1), it.next_back(), it.all(|n| *n == 3), it.next()) }

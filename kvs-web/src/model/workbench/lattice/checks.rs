@@ -141,7 +141,11 @@ impl Model {
         for (place, state) in ["{x}", "{y}"].into_iter().zip(results) {
             equation = equation.replace(place, &contents(state));
         }
-        if is_inline { equation } else { format!("{equation}, where {}", legend.join(", ")) }
+        if is_inline {
+            equation
+        } else {
+            format!("with {},\n{}", legend.join(", "), equation.replace(", but ", ", but\n"))
+        }
     }
 }
 

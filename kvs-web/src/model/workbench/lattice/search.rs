@@ -215,7 +215,11 @@ impl Model {
                 let mut replace = |new: &[Move]| runs.push([&moves[..index], new, &moves[index + 1..]].concat());
                 replace(&[]);
                 if let Move::Update { replica, update } = *old {
-                    (0..update).for_each(|update| replace(&[Move::Update { replica, update }]));
+                    // Equal updates would be hard to tell apart.
+                    let is_new = |new: &usize| {
+                        !moves.iter().any(|it| matches!(it, Move::Update { update, .. } if update == new))
+                    };
+                    (0..update).filter(is_new).for_each(|update| replace(&[Move::Update { replica, update }]));
                 }
             }
             runs
