@@ -70,8 +70,8 @@ impl Crdt for Order {
     }
 
     fn strings(&self) -> Option<Vec<Value>> {
-        let so_far = || format!("{} so far", self.0.items + self.1.items);
-        Some(vec![Value::abridged(&self.answer().unwrap_or_else(so_far))])
+        let state = if self.answer().is_some() { "billed" } else { "open" };
+        Some(vec![Value::abridged(&format!("{state} ({})", self.0.items + self.1.items))])
     }
 }
 
