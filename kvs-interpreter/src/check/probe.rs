@@ -151,7 +151,13 @@ fn role_of(expr: &syntax::Expr) -> Role {
             None | Some("true" | "false") => Role::Other,
             Some(name) => Role::Variable(name.into()),
         },
-        ExprKind::Field(_, name) => Role::Field(name.clone()),
+        ExprKind::Field(owner, name) => Role::Field(match &*owner.kind {
+            ExprKind::Path(path) if path.last.name != "self" => format!("{}.{name}", path.last.name),
+            ExprKind::Field(_, outer) if name.starts_with(|first: char| first.is_ascii_digit()) => {
+                format!("{outer}.{name}")
+            }
+            _ => name.clone(),
+        }),
         ExprKind::Call(function, _) if let ExprKind::Path(path) = &*function.kind => {
             match (path.root, path.last.name.as_str()) {
                 (Root::Expansion, "dbg") => Role::Dbg,

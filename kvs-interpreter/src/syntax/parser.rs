@@ -220,6 +220,11 @@ impl Parser<'_> {
             let name = previous.name.as_str();
             if path.owner.is_some() {
                 return Err(self.at().not_covered("a path through two types"));
+            } else if name == "array" && path.last.name == "from_fn" {
+                // The type of an array has no length here.
+                return Err(previous
+                    .at
+                    .not_covered("`array::from_fn`: list the indexes, as in `[0, 1, 2].map(|i| …)`"));
             } else if name.starts_with(char::is_uppercase) || name == "bool" || name.parse::<Integer>().is_ok() {
                 path.owner = Some(previous);
             } else if path.root == Root::Variables {
