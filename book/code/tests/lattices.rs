@@ -154,10 +154,14 @@ fn a_merge_fails_the_first_law_that_brute_force_refutes() {
 #[test]
 fn a_question_is_green_where_it_is_true_and_passes_if_that_region_is_closed_upwards() {
     let mut page = Page::open("calm/gift");
-    let carts = || (0..4).flat_map(|milk| (0..4).map(move |eggs| (milk, eggs)));
+    let carts = |size: u32| (0..size).flat_map(move |milk| (0..size).map(move |eggs| (milk, eggs)));
     for (text, f) in twice! { fn(u32, u32) -> bool, (milk, eggs):
         true;
-        milk > 3;
+        milk > milk + eggs;
+        milk + eggs >= 100;
+        milk > eggs / 12;
+        milk > 0 && milk != 9;
+        (2..=24).contains(&eggs);
         milk == 3;
         milk + eggs == 0;
         milk + eggs == 5;
@@ -165,12 +169,21 @@ fn a_question_is_green_where_it_is_true_and_passes_if_that_region_is_closed_upwa
         milk > 0 && milk >= eggs;
         milk + eggs >= 3 && (milk, eggs) != (3, 2);
     } {
-        let green = carts().filter(|&(milk, eggs)| f(milk, eggs)).count();
-        let is_closed = carts().all(|a| carts().all(|b| a.0 > b.0 || a.1 > b.1 || f(a.0, a.1) <= f(b.0, b.1)));
-        let expected = if is_closed { (green % 16 == 0).then_some("nontrivial") } else { Some("monotonic") };
-        assert_eq!(page.write(&format!("let Cart {{ milk, eggs }} = *cart; {text}")).failed(), expected, "{text}");
-        assert_eq!(page.view().svg.matches("f-area f-good").count(), green, "{text}");
+        let green = |size| carts(size).filter(|&(milk, eggs)| f(milk, eggs)).count();
+        page.bench.session_mut().unwrap().replace(Vec::new());
+        page.write(&format!("let Cart {{ milk, eggs }} = *cart; {text}"));
+        assert_eq!(page.view().svg.matches("f-area f-good").count(), green(4), "{text}");
+        let is_closed = carts(100).all(|(milk, eggs)| !f(milk, eggs) || (f(milk + 1, eggs) && f(milk, eggs + 1)));
+        let expected = if is_closed { (green(100) % 10_000 == 0).then_some("nontrivial") } else { Some("monotonic") };
+        assert_eq!(page.failed(), expected, "{text}");
     }
+}
+
+#[test]
+fn the_search_misses_the_question_that_the_chapter_says() {
+    let question = "cart.milk > 0 && cart.milk < 1_000_000";
+    assert!(include_str!("../../src/calm.md").replace('\n', " ").contains(question));
+    assert_eq!(Page::open("calm/gift").write(question).failed(), None);
 }
 
 #[test]
@@ -260,6 +273,7 @@ fn an_error_a_panic_and_a_hostile_text_are_shown_at_the_readers_line() {
     for (scene, code, words) in [
         ("merge/average", "mine.larger(theirs)", "has no `larger`"),
         ("merge/average", "mine - theirs", "overflows"),
+        ("merge/average", "let [it] = std::array::from_fn(|_| mine); it", "list the indexes"),
         ("merge/average", "loop {}", "doesn't end"),
         ("merge/average", "merge(theirs, mine)", "recursion"),
         ("calm/gift", "cart.milk / cart.eggs > 1", "divides by zero"),
@@ -282,7 +296,7 @@ fn a_mistake_in_a_scene_is_named() {
         ("check commutative", "replica\ncheck commutative", "a server and a client"),
         ("break convergent", "break commutative", "`convergent`, `monotonic` or a method"),
         ("amount.rs", "other.rs", "can't be edited"),
-        ("\"3 bottles\"", "\"3 cows\"", "no update `3 cows`"),
+        ("\"I want 3\"", "\"3 cows\"", "no update `3 cows`"),
         ("check commutative", "", "a `check`"),
     ] {
         let schedule = Schedule::parse(&text_of("merge/swap").replace(old, new)).map_err(|error| error.to_string());

@@ -171,11 +171,13 @@ impl Lattice {
             }
             route(&areas, from, to, earlier)
         };
+        // Of two replicas that differ, neither is more wrong.
+        let has_culprit = self.replicas.iter().filter(|replica| replica.is_wrong).count() == 1;
         for (number, replica) in (0..).zip(&self.replicas) {
             let mut from = 0;
             for (step, &(to, is_update)) in (1..).zip(&replica.path) {
                 let is_last = replica.has_moved && step == replica.path.len();
-                let tone = match (is_last && replica.is_wrong, is_update) {
+                let tone = match (is_last && replica.is_wrong && has_culprit, is_update) {
                     (true, _) => "bad",
                     (false, true) => hue(number),
                     (false, false) => "",

@@ -37,7 +37,7 @@ impl Crdt for Amount {
 impl Amount {
     /// Returns the amounts that a shopper can want.
     pub fn updates() -> Vec<(String, u32)> {
-        (1..=12).chain([20, 64, 99, 150, 1001]).map(|amount| (Self(amount).label(), amount)).collect()
+        (1..=12).chain([20, 64, 99, 150, 1001]).map(|amount| (format!("I want {amount}"), amount)).collect()
     }
 
     /// Returns it in words.

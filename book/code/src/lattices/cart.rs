@@ -4,7 +4,7 @@ use std::mem::replace;
 
 use kvs_zoo::prelude::*;
 
-/// The shop sells at most three of each.
+/// The value of a replica.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Cart {
     milk: u32,
@@ -31,7 +31,7 @@ impl Crdt for Cart {
     type Update = Cart;
 
     fn update(&mut self, more: &Self, _: Replica<'_>) {
-        *self = Self { milk: (self.milk + more.milk).min(3), eggs: (self.eggs + more.eggs).min(3) };
+        *self = Self { milk: self.milk + more.milk, eggs: self.eggs + more.eggs };
     }
 
     fn random_update(random: &mut Random<'_>) -> Self {
@@ -42,7 +42,12 @@ impl Crdt for Cart {
 impl Cart {
     /// Returns the items that a shopper can add.
     pub fn updates() -> Vec<(String, Cart)> {
-        vec![("add milk".into(), Self { milk: 1, eggs: 0 }), ("add an egg".into(), Self { milk: 0, eggs: 1 })]
+        let of_each = |count: u32| [Self { milk: count, eggs: 0 }, Self { milk: 0, eggs: count }];
+        [1, 2, 5, 12, 50, 1000]
+            .into_iter()
+            .flat_map(of_each)
+            .map(|more| (format!("add {}", more.label()), more))
+            .collect()
     }
 
     /// Returns it in words.

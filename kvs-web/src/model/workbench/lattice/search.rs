@@ -13,7 +13,7 @@ use super::{Help, MOVES_MAX};
 
 /// The most clusters of a breadth-first search.
 const CLUSTERS_MAX: usize = 40_000;
-const RANDOM_RUNS: u32 = 300;
+const RANDOM_RUNS: u32 = 500;
 /// The [work](kvs_interpreter::Lattice::work) after which no other random run begins.
 const RANDOM_WORK: usize = 5_000_000;
 const LAWS: [Check; 3] = [Check::Commutative, Check::Idempotent, Check::Associative];
@@ -124,8 +124,10 @@ impl Model {
 
     fn constant_answer(&self) -> Option<&'static str> {
         match self.answers.values().filter(|answer| answer.is_some()).count() {
-            0 => Some("**No state gets a yes.** That is safe, but it is no offer."),
-            all if all == self.answers.len() => Some("**Each state gets a yes,** even the empty one."),
+            0 => Some("**No state that the search has reached gets a yes.**"),
+            all if all == self.answers.len() => {
+                Some("**Each state that the search has reached gets a yes,** even the empty one.")
+            }
             _ => None,
         }
     }
@@ -167,6 +169,8 @@ impl Model {
         let (replicas, updates) = (self.replicas().len(), self.lattice.updates().len());
         for run in 0..RANDOM_RUNS {
             let (mut cluster, mut moves) = (Cluster::new(), Vec::new());
+            // With only the simplest updates, a run leaves fewer gaps between its values.
+            let updates = if run % 2 == 0 { updates } else { 1 + below(updates) };
             // A run that has parted would only overflow.
             while moves.len() < MOVES_MAX / 2 && !self.fails(&Check::Convergent, &cluster) {
                 let (from, to) = (below(replicas), below(replicas));
@@ -209,12 +213,16 @@ impl Model {
 
     /// Removes moves, and puts simpler updates in the place of others, as long as the run fails.
     fn shrunk(&mut self, check: Option<&Check>, mut moves: Vec<Move>) -> Vec<Move> {
+        // A law is shown with the smallest values. Other runs stay with the scene's story as far as they can.
+        let kept = if check.is_some_and(|check| LAWS.contains(check)) { Vec::new() } else { self.moves.clone() };
         let simpler = |moves: &[Move]| {
             let mut runs = Vec::new();
             for (index, old) in moves.iter().enumerate() {
                 let mut replace = |new: &[Move]| runs.push([&moves[..index], new, &moves[index + 1..]].concat());
                 replace(&[]);
-                if let Move::Update { replica, update } = *old {
+                if let Move::Update { replica, update } = *old
+                    && !kept.contains(old)
+                {
                     // Equal updates would be hard to tell apart.
                     let is_new = |new: &usize| {
                         !moves.iter().any(|it| matches!(it, Move::Update { update, .. } if update == new))

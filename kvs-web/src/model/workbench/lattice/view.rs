@@ -64,14 +64,15 @@ impl Model {
         let (mut caption, mut values) = ("No update has reached a replica yet.".into(), None);
         if let Some(&last) = moves[..tried].last() {
             let before = &clusters[tried - 1];
-            caption = format!("**Move {tried}:** {}.", self.describe(last, before));
+            let effect = if panic.is_none() && before.states == now.states { " That changes nothing." } else { "" };
+            caption = format!("**Move {tried}:** {}.{effect}", self.describe(last, before));
             let (Move::Update { replica, .. } | Move::Gossip { to: replica, .. } | Move::Exchange(replica, _)) = last;
             let read = panic.is_none().then_some(now.states[replica]);
             let lines = self.lattice.values(before.operation(last, replica), read, &self.names);
             values = Some((self.places[replica].0.clone(), lines));
         }
         let violation = violation.map(|violation| self.explain(&violation, now)).transpose()?;
-        let replicas = self.replicas().map(|replica| self.replica_view(replica, now)).collect();
+        let replicas = self.replicas().map(|replica| self.replica_view(replica, now, moves)).collect();
         Ok(View { svg, caption, violation, is_won, replicas, values, panic })
     }
 
@@ -108,10 +109,17 @@ impl Model {
         }
     }
 
-    fn replica_view(&self, own: usize, cluster: &Cluster) -> ReplicaView {
+    fn replica_view(&self, own: usize, cluster: &Cluster, run: &[Move]) -> ReplicaView {
         let has_value = |replica: usize| !cluster.heard[replica].is_empty();
         let mut buttons = Vec::new();
-        for &next in &self.moves {
+        // The search has more updates than the scene. The reader can repeat those of its run.
+        let mut offered = self.moves.clone();
+        for next in run {
+            if !offered.contains(next) {
+                offered.insert(0, *next);
+            }
+        }
+        for next in offered {
             let (label, is_possible) = match next {
                 Move::Update { replica, update } if replica == own => (self.name_of_update(update).into(), true),
                 Move::Gossip { from, to } if from == own => (format!("→ {}", self.places[to].0), has_value(own)),

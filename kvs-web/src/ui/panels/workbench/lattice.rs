@@ -34,7 +34,7 @@ impl Frame {
         let replicas = view.iter().flat_map(|view| &view.replicas);
         let legend = match (session.is_full(), scene.checks.contains(&Check::Monotonic)) {
             (true, _) => "A run can't be longer.",
-            (false, true) => "Green: your code answers here.",
+            (false, true) => "Green: a replica makes a promise.",
             (false, false) => "A dot is an update that has arrived.",
         };
         html! { <>
@@ -82,7 +82,7 @@ impl Frame {
         let Some(judgment) = self.judgment() else {
             let (kind, words) = match self.bench.error() {
                 _ if self.is_busy() => ("testing", "Testing your code…"),
-                Some(_) => ("error", "The code has an error. Its line is marked."),
+                Some(_) => ("error", "The code can't run here. Its line is marked."),
                 None => ("none", "The figure follows your code as you type. Test it to search other runs."),
             };
             return (kind, words.into(), String::new());
