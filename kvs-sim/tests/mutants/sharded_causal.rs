@@ -18,7 +18,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
             "Eventually consistent",
         ],
         budget: 200,
-        seeds: &[5],
+        seeds: &[14],
     },
     Mutant {
         id: "M42: the nearest dependencies are not enough",
@@ -41,25 +41,14 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[2],
     },
     Mutant {
-        id: "M43: a read of all keys misses dependencies",
+        id: "a site shows a write without its dependencies",
         kind: "sharded-causal",
-        // Updates overtake each other on their way to the replica that is read.
-        under: &[
-            ("replicas", "3"),
-            ("shards", "1"),
-            ("spares", "0"),
-            ("clients", "3"),
-            ("direct-mail", "on"),
-            ("rumors", "off"),
-            ("fifo", "off"),
-            ("latency-min", "0s"),
-            ("latency-max", "500ms"),
-        ],
+        under: &[("replicas", "3")],
         mix: Mix::NoCrashes,
-        off: ("closed-get-all", "off"),
-        seen_by: CAUSAL,
-        budget: 1_500,
-        seeds: &[951],
+        off: ("check-dependencies", "off"),
+        seen_by: &["dependencies at the site"],
+        budget: 200,
+        seeds: &[13],
     },
     Mutant {
         id: "M3, causal: the reply is sent before the sync",
@@ -79,7 +68,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("name-deletions", "off"),
         seen_by: CAUSAL,
         budget: 6_000,
-        seeds: &[61],
+        seeds: &[661],
     },
 ];
 
