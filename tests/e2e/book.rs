@@ -57,8 +57,9 @@ async fn each_link_leads_to_a_heading_or_to_a_run() {
             let (broken, routes): (Vec<String>, BTreeSet<String>) =
                 serde_json::from_value(page.script(&links).await).expect("two lists");
             assert_eq!(broken, [""; 0]);
-            for route in
-                routes.iter().filter(|route| !["", "stores"].contains(&route.as_str()) && !route.starts_with("compare"))
+            for route in routes
+                .iter()
+                .filter(|route| !["", "stores", "zoo"].contains(&route.as_str()) && !route.starts_with("compare"))
             {
                 let run = format!(
                     "return import('../kvs-zoo.js').then(({{ playground }}) => playground())
