@@ -238,7 +238,11 @@ impl Sharding {
         if is_member && message.items().iter().all(is_mine) {
             return Some(message);
         }
-        let (mine, others): (Vec<gossip::Item>, Vec<_>) = message.items().iter().cloned().partition(is_mine);
+        let (mine, mut others): (Vec<gossip::Item>, Vec<_>) = message.items().iter().cloned().partition(is_mine);
+        // Unlike mail, rumors repeat. Forwarding each would keep this server from ever entering the next view.
+        if self.newest().view().epoch > self.epoch() && !matches!(message, gossip::Message::Mail { .. }) {
+            others.clear();
+        }
         for item in &others {
             self.leaving.unpack(&item.id.key, &Parcel::Stored(item.value.clone()));
             self.mark_receivers(&item.id.key);
