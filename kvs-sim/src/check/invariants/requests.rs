@@ -58,6 +58,8 @@ impl RequestInvariants {
     pub(super) fn new(store: &Architecture) -> Self {
         let has_registers = store.storage != StorageOptions::Core
             || store.claims().iter().any(|claim| claim.guarantee != Guarantee::Convergence);
+        // A value of a user decides for itself what a put means, and what a read returns.
+        let has_registers = has_registers && store.custom.values.is_none();
         Self { has_transactions: store.has_transactions(), has_registers, ..Self::default() }
     }
 

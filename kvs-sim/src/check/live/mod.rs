@@ -38,6 +38,8 @@ pub struct LiveCheck {
     claims: Arc<[Guarantee]>,
     /// Whether the store may evict values to make room.
     evicts: bool,
+    /// Whether a type of the user decides what a put means, and what a read returns.
+    has_custom_values: bool,
     /// Whether a write may lose to one that had ended before it began, unless its session knew of that one.
     is_ordered_by_causes: bool,
     calls: usize,
@@ -66,6 +68,7 @@ impl LiveCheck {
         Self {
             claims: architecture.claims().iter().map(|claim| claim.guarantee).collect(),
             evicts: architecture.smr().is_some_and(|config| config.eviction != Eviction::None),
+            has_custom_values: architecture.custom.values.is_some(),
             is_ordered_by_causes: values.contains(&architecture.storage),
             calls: 0,
             open_operations: SortedMap::new(),
@@ -172,6 +175,7 @@ impl LiveCheck {
     fn keys_of(&self, op: &KVSOperation) -> SortedSet<Key> {
         let all = self.keys.keys().filter(|_| clears_all(op));
         match op {
+            _ if self.has_custom_values => SortedSet::new(),
             KVSOperation::Exists(_) => SortedSet::new(),
             KVSOperation::Batch(commands) => {
                 let written = commands.iter().filter_map(BatchOperation::written);
