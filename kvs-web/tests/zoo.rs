@@ -183,7 +183,7 @@ fn healing_merges_the_cart_as_its_values_say() {
         assert!(agreement(&page.0.player).unwrap().starts_with("The replicas differ"), "{parts:?}");
         page.act(Input::HealAll);
         page.press(BOB_READS);
-        assert_eq!(agreement(&page.0.player).unwrap(), format!("The replicas agree: {merged}"));
+        assert_eq!(agreement(&page.0.player).unwrap(), format!("The replicas agree that {merged}"));
         assert_eq!((page.0.player.anomaly(), page.numbers().stale_reads), (None, 0), "{parts:?}");
     }
 }

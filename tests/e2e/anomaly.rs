@@ -41,7 +41,7 @@ async fn smoke_an_allowed_stale_read_is_explained_on_request_and_can_be_replayed
                 "{said}"
             );
             assert!(page.text("[data-testid=broken-guarantee]").await.contains("read-your-writes"));
-            assert_eq!(page.text("[data-testid=breaches]").await, "No guarantee is broken so far.");
+            assert_eq!(page.text("[data-testid=breaches]").await, "Its guarantees hold so far.");
 
             let is_complete = "return document.querySelector('[data-testid=compare-twin]') !== null";
             page.until("the fix is known", is_complete).await;

@@ -17,7 +17,7 @@ async fn count(page: &Page, selector: &str) -> u64 {
 async fn a_broken_guarantee_highlights_the_operations_that_prove_it() {
     read_empty(WIDE, "replicated?seed=1", |page| {
         Box::pin(async move {
-            assert_eq!(page.text("[data-testid=breaches]").await, "No guarantee is broken so far.");
+            assert_eq!(page.text("[data-testid=breaches]").await, "Its guarantees hold so far.");
             let schedule = "zoo replicated anti-entropy=off rumors=off\ncut Berlin | Tokyo Lima\nAlice: put k=one -> Berlin\n\
                             Bob: put k=two -> Tokyo\nrun 1s\nheal\nrun 60s\n";
             open_run(&page, schedule).await;

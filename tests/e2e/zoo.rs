@@ -68,7 +68,7 @@ async fn smoke_two_clicks_from_the_front_page_siblings_merge_and_a_server_can_be
             page.says("[data-testid=caption]", "cart is eggs and milk").await;
             page.click("[data-button='3']").await;
             page.says("[data-node=Bob]", "eggs and").await;
-            assert_eq!(page.text("[data-testid=breaches]").await, "No guarantee is broken so far.");
+            assert_eq!(page.text("[data-testid=breaches]").await, "Its guarantees hold so far.");
 
             page.click("[data-testid=open-servers]").await;
             page.click("[data-node=Tokyo]").await;

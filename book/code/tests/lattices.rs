@@ -3,7 +3,7 @@
 use kvs_book::lattices::{LISTINGS, amount, cart, checkout, likes, register, removal};
 use kvs_draw::scene::Script;
 use kvs_interpreter::{Lattice, Operation, State};
-use kvs_sim::schedule::Schedule;
+use kvs_sim::schedule::{Check, Schedule};
 use kvs_web::model::workbench::lattice::{Help, Judgment, Move, View};
 use kvs_web::model::workbench::{Task, Verdict, Workbench};
 use kvs_zoo::prelude::*;
@@ -46,7 +46,7 @@ impl Page {
     /// Returns the name of the first check that fails.
     fn failed(&mut self) -> Option<&str> {
         let passed = self.judge().passed;
-        self.script.front.lattice.as_ref().unwrap().checks.get(passed).map(|check| check.name())
+        self.script.front.lattice.as_ref().unwrap().checks.get(passed).map(Check::name)
     }
 
     fn view(&mut self) -> View {
@@ -157,7 +157,7 @@ fn a_question_is_green_where_it_is_true_and_passes_if_that_region_is_closed_upwa
     let carts = |size: u32| (0..size).flat_map(move |milk| (0..size).map(move |eggs| (milk, eggs)));
     for (text, f) in twice! { fn(u32, u32) -> bool, (milk, eggs):
         true;
-        milk > milk + eggs;
+        false;
         milk + eggs >= 100;
         milk > eggs / 12;
         milk > 0 && milk != 9;

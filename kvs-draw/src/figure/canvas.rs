@@ -197,9 +197,12 @@ impl Canvas {
     pub(super) fn arriving(&mut self, from: Point, draw: impl FnOnce(&mut Self)) {
         let (shapes, texts) = (self.shapes.len(), self.texts.len());
         draw(self);
-        let group = styled("g", "arriving").with("style", format!("--from:{}px {}px", number(from.x), number(from.y)));
+        // The two shifts cancel out, and the animation begins without the inner one. A strict content security policy
+        // would forbid a style attribute.
+        let shift = |by: Point| format!("translate({} {})", number(by.x), number(by.y));
+        let group = styled("g", "arriving").with("transform", shift(from * -1.0));
         let group = group.children(self.shapes.drain(shapes..)).children(self.texts.drain(texts..));
-        self.texts.push(group);
+        self.texts.push(element("g").with("transform", shift(from)).child(group));
     }
 
     /// Makes the last shape a new element of the page if this key is new, so that its animation begins.

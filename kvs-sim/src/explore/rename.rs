@@ -40,12 +40,13 @@ fn renamed(recording: &Recording, renames_keys: bool) -> Option<Recording> {
         true => Key::new(KEYS.get(number_of(old.as_str(), &mut keys))?).ok(),
         false => Some(old.clone()),
     };
-    // A store may add up values that are numbers already. Those of a search look like `w17` or `4-2`.
-    let mut value =
-        |old: &Value| match old.as_str().starts_with('w') || old.as_str().trim_start_matches('-').contains('-') {
-            true => Value::new(&(number_of(old.as_str(), &mut values) + 1).to_string()).ok(),
-            false => Some(old.clone()),
-        };
+    // A store may add up values that are numbers already. Those of a search look like `w17`, `4-2` or `4.2`.
+    let mut value = |old: &Value| match old.as_str().starts_with('w')
+        || old.as_str().trim_start_matches('-').contains(['-', '.'])
+    {
+        true => Value::new(&(number_of(old.as_str(), &mut values) + 1).to_string()).ok(),
+        false => Some(old.clone()),
+    };
     let mut new = Recording::new(recording.architecture.clone(), recording.seed);
     for (moment, input) in recording.inputs() {
         let input = match input {

@@ -2,7 +2,7 @@
 
 use alloc::string::{String, ToString};
 
-use kvs_process::message::Message;
+use kvs_process::message::{Message, sharding};
 use kvs_process::process::{NodeId, Timer};
 use kvs_process::sorted::{SortedMap, SortedSet};
 use kvs_process::status::Term;
@@ -112,6 +112,9 @@ impl Arrival {
         let (kind, content) = (self.message.kind(), self.message.to_string());
         let mut text = match self.message.as_request() {
             Some(request) => format!("`{}`", request.op),
+            None if let Message::Sharding(sharding::Message::Proxy(request)) = &self.message => {
+                format!("`{}`", request.op)
+            }
             None if !has_content || content.len() > CONTENT_MAX => kind.into(),
             None if content.starts_with(&*kind) => content,
             None => format!("{kind} “{content}”"),

@@ -1,8 +1,10 @@
 //! The guarantees that a store gives, those that it lacks, and the run that shows a lack.
 
+use kvs_core::component::values::Values;
 use kvs_core::fault::Fault;
+use kvs_core::routing::RoutingOptions;
 use kvs_core::time::Time;
-use kvs_core::zoo::{Architecture, Claim, Guarantee};
+use kvs_core::zoo::{Architecture, Claim, Guarantee, StorageOptions, Survives};
 use kvs_sim::Recording;
 use kvs_sim::explore::Hunt;
 
@@ -42,6 +44,25 @@ pub fn lacking(store: &Architecture) -> Vec<Guarantee> {
     Hunt::goals(store).filter(|goal| WELL_KNOWN.contains(goal) && !is_given(*goal)).collect()
 }
 
+/// Says in a few words who is answered while servers are cut off, and then in full. The search demands this.
+pub fn availability(store: &Architecture) -> Option<(&'static str, &'static str)> {
+    match store.protocol.survives(store)? {
+        _ if store.sites() == 1 => None,
+        Survives::AllBut(1) => {
+            Some(("Each replica answers alone", "A client is served by any replica that it reaches."))
+        }
+        Survives::AllButOwnSite => Some((
+            "Each site answers alone",
+            "A client that stays at its site is served, even while the site is cut off. It holds if no server of that \
+             site crashes, and no shard moves.",
+        )),
+        Survives::AnyMinority => {
+            Some(("A majority answers", "It works while most replicas of each shard reach each other."))
+        }
+        Survives::AllBut(_) | Survives::TransientFaults => None,
+    }
+}
+
 /// Says what a claim means, and which faults end it.
 pub fn fine_print(claim: &Claim) -> String {
     let conditions: Vec<&str> = claim.ended_by.iter().map(|fault| fault.condition()).collect();
@@ -55,6 +76,8 @@ pub fn search_against(guarantee: Guarantee, store: &Architecture) -> Search {
     let mut without = vec![Fault::Crash, Fault::Resharding];
     let claims = store.claims();
     without.retain(|fault| guarantee != Guarantee::Durability && claims.iter().any(|it| it.ended_by.contains(fault)));
+    // Clients go where the router in the type sends them.
+    without.push(Fault::Roaming);
     let run = share::encode(&Recording::new(store.clone(), 1), Time::ZERO);
     Search {
         run,
@@ -99,7 +122,19 @@ impl Example {
     pub fn caption(&self, now: Time) -> String {
         match self.steps(now).last() {
             Some(step) if now < self.end => step.into(),
-            _ => format!("**“{}” doesn't hold.** {}", self.found.name, sentence(&self.found.outcome)),
+            _ => format!("**“{}” doesn't hold.** {}{}", self.found.name, sentence(&self.found.outcome), self.reason()),
+        }
+    }
+
+    /// Siblings have vector clocks, so readers expect them to be causal.
+    fn reason(&self) -> &'static str {
+        let store = &self.recording.architecture;
+        let stays_with_siblings =
+            store.storage == StorageOptions::Lattice(Values::MvRegister) && store.routing == RoutingOptions::Sticky;
+        if stays_with_siblings && self.found.name == Guarantee::CausalConsistency.title() {
+            " The clock of one key knows nothing of causes that lead through another."
+        } else {
+            ""
         }
     }
 }

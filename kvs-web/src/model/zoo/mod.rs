@@ -39,7 +39,7 @@ pub fn agreement(player: &Player) -> Option<String> {
         return Some(format!("The replicas differ on `{key}`."));
     }
     let held: Vec<&str> = first.values()?.iter().map(Value::as_str).collect();
-    let agreed = format!("The replicas agree: `{key}` is {}.", held.join(" and "));
+    let agreed = format!("The replicas agree that `{key}` is {}.", held.join(" and "));
     match held.len() {
         0 => None,
         2.. if values.only_key().is_none() => Some(agreed + " They keep concurrent writes as **siblings**."),

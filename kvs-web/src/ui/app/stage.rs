@@ -269,8 +269,12 @@ impl App {
         let (at, reach) = (popover::percentages(at, width, height), reach as i32 + 8);
         let on_close = ctx.link().callback(|()| Msg::Select(Selection::Nothing));
         let send = ctx.link().batch_callback(|command| vec![Msg::Select(Selection::Nothing), Msg::Command(command)]);
+        let can_inspect = ctx.props().embedded().is_none() && !self.has_scene() && !self.inspects();
+        let selected = self.selection;
+        let inspect = move |_| vec![Msg::Toggle(Drawer::Servers), Msg::Select(selected)];
+        let on_inspect = can_inspect.then(|| ctx.link().batch_callback(inspect));
         Some(html! {
-            <popover::Popover store={self.store.clone()} {send} selected={self.selection} {on_close} {at} {reach} />
+            <popover::Popover store={self.store.clone()} {send} {selected} {on_close} {on_inspect} {at} {reach} />
         })
     }
 

@@ -11,7 +11,7 @@ use super::term::term;
 use crate::model::guide::{GuideStep, GuidedPlayer};
 use crate::model::sentence;
 use crate::model::work::{GuaranteeResult, Report, Verdicts};
-use crate::model::zoo::guarantees::{fine_print, given, lacking, search_against};
+use crate::model::zoo::guarantees::{availability, fine_print, given, lacking, search_against};
 use crate::model::zoo::numbers::{Numbers, REQUESTS_MAX};
 use crate::model::zoo::parts::StoreType;
 use crate::ui::shared_player::SharedPlayer;
@@ -49,11 +49,19 @@ pub fn Overview(props: &OverviewProps) -> Html {
         <div class="overview" data-testid="overview">
             if !given.is_empty() {
                 <h2>{ "It guarantees" }</h2>
-                <ul>{ for given.iter().map(|claim| given_row(claim, result(claim))) }</ul>
+                <ul>
+                    { for given.iter().map(|claim| given_row(claim, result(claim))) }
+                    if let Some((title, meaning)) = availability(&store) {
+                        <li class="given"><i aria-hidden="true">{ "✓" }</i>{ term(title, meaning) }</li>
+                    }
+                </ul>
             }
             if !lacking.is_empty() {
                 <h2>{ "It doesn't guarantee" }</h2>
                 <ul>{ for lacking.iter().map(|guarantee| lacking_row(*guarantee, &showing)) }</ul>
+            }
+            if !store.workload().has_keys() && store.properties().gossips() {
+                <p><small>{ "A read can miss the latest updates of other replicas." }</small></p>
             }
             { props.store.guided_mut(numbers) }
         </div>

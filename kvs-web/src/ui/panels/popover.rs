@@ -20,6 +20,8 @@ pub struct PopoverProps {
     pub send: Callback<Command>,
     pub selected: Selection,
     pub on_close: Callback<()>,
+    /// Opens the inspector. None if there is none to open.
+    pub on_inspect: Option<Callback<MouseEvent>>,
     /// The point in the picture that the popover belongs to, in percent of the picture's width and height.
     pub at: (i32, i32),
     /// Vertical distance to that point in pixels.
@@ -56,6 +58,9 @@ pub fn Popover(props: &PopoverProps) -> Html {
                 { "✕" }</button>
             </div>
             { actions }
+            if let Some(onclick) = props.on_inspect.clone() {
+                <button class="quiet" data-testid="look-inside" {onclick}>{ "Look inside" }</button>
+            }
             if let Some(node) = renamed { { props.store.read(|player| name_field(player, node, &props.send)) } }
         </div>
     }

@@ -37,7 +37,7 @@ pub fn Verdict(props: &VerdictProps) -> Html {
             None => ("", "", "Checking this run…".into()),
             Some((Some(words), _)) => ("trouble", "✕ ", sentence(&words)),
             Some((None, true)) => ("fine", "✓ ", "Linearizable so far.".into()),
-            Some((None, false)) => ("fine", "✓ ", "No guarantee is broken so far.".into()),
+            Some((None, false)) => ("fine", "✓ ", "Its guarantees hold so far.".into()),
         };
         html! {
             <p class="verdict">

@@ -405,7 +405,7 @@ impl Frame {
             Report::Workbench(Reply::Completed(before, words)) => self.completions = (before, words),
             Report::Workbench(Reply::Drawn(picture)) => (self.picture, self.is_picture_new) = (Some(picture), true),
             Report::Workbench(Reply::Solved(None)) => {
-                self.notice = Some("The search finds no such run with this code.".into())
+                self.notice = Some("The search finds no such run with this code.".into());
             }
             Report::Workbench(reply) => self.bench.receive(reply),
             Report::Refused(why) => {
