@@ -35,10 +35,12 @@ impl EventRate {
         let window = world.now().as_us() / WINDOW.as_us();
         let before = if window == self.window { self.in_window } else { 0 };
         *self = Self { window, in_window: before + 1, in_run: world.events() };
-        // Each request, each server, and each event in the backlog of a paused one can cause a few broadcasts.
+        // Each request, each server, and each event that a pause or a hold has kept back can cause a few broadcasts.
         let causes = runner.history().operations().len() + servers + world.resumed();
         let max = EVENTS_MAX + 8 * servers * causes;
-        let what = if world.waiting() > max {
+        // On slow links, the broadcasts of a request are resent many times before the first reply arrives.
+        let resent = 32 * servers * runner.history().operations().len();
+        let what = if world.waiting() > max + resent {
             format!("more than {EVENTS_MAX} messages are in flight: do servers forward what they already have?")
         } else if self.in_window > max * servers.min(5) {
             Self::describe(runner)

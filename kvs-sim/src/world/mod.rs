@@ -367,7 +367,7 @@ impl World {
         self.queue.len() + self.nodes.iter().map(|slot| slot.queue.len()).sum::<usize>()
     }
 
-    /// Returns the number of events that have waited at paused nodes, and have come due at once when these resumed.
+    /// Returns the number of events that have waited at paused nodes or as held messages, and have since been let go.
     pub fn resumed(&self) -> usize {
         self.resumed
     }

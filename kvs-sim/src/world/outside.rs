@@ -215,6 +215,7 @@ impl World {
         let Some(envelope) = self.take_held(id) else {
             return false;
         };
+        self.resumed += 1;
         self.put_on_link(id, Envelope { sent: self.now.time, ..envelope }, observer);
         true
     }
