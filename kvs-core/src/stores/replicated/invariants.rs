@@ -554,7 +554,11 @@ impl GossipInvariants {
         }
         names.any(|version| match version {
             VersionId::Dot(dot) => stored.get::<Siblings>().is_some_and(|register| register.context().covers(*dot)),
-            VersionId::Stamp(time, replica) => lww.is_some_and(|lww| (*time, *replica) <= lww.rank()),
+            // Once the certificate of a later deletion has expired, an even older value may come back.
+            VersionId::Stamp(time, replica) => {
+                let deletion = self.deleted.get(key).map(|(rank, _)| *rank);
+                Some((*time, *replica)) <= lww.map(LastWriteWins::rank).max(deletion)
+            }
             VersionId::Causal(version) => Some(*version) <= stored.version(),
             // These types of values don't guarantee that a newer write wins.
             VersionId::Value(_) => true,
