@@ -71,7 +71,7 @@ async fn run_schedule(page: &Page, text: &str) {
 async fn open_scene(page: &Page, text: &str) {
     page.visit("local?at=1us").await;
     run_schedule(page, text).await;
-    page.shows("[data-testid=scene] :is([data-node], [data-point], [data-now])").await;
+    page.shows("[data-testid=scene] :is([data-node], [data-point], [data-now]), [data-testid=replica]").await;
 }
 
 /// Opens the end of a schedule on the page of its store, with its drawers and with time stopped.

@@ -63,7 +63,7 @@ window.reader = (() => {
       element.scrollIntoView({ behavior: "instant", block: "start" });
       // Below the book's menu bar.
       scrollBy({ top: -55, behavior: "instant" });
-      while (!scene.find("[data-node], [data-point], [data-now]")) await rendered();
+      while (!scene.find("[data-node], [data-point], [data-now], [data-testid=replica]")) await rendered();
       await observed();
       return scene;
     }
@@ -312,6 +312,16 @@ window.reader = (() => {
       }
     }
 
+    /** Asks for hints until the puzzle of a lattice is won. `afterMove` is called in each position. */
+    async climb(afterMove) {
+      const caption = () => this.find("[data-testid=caption]").textContent;
+      for (let before = caption(); await this.press("hint"); before = caption()) {
+        // A worker finds the move.
+        while (caption() === before) await rendered();
+        afterMove();
+      }
+    }
+
     /** Replays the moves of a puzzle with its rule on, or with the book's code. Returns false if it has neither. */
     async repair() {
       const control = this.find(".board-people [role=switch]") ?? this.find("[data-testid=show-code]");
@@ -324,13 +334,13 @@ window.reader = (() => {
     flaws() {
       const flaws = [];
       const ofBox = ":is(.scene, .bench-scene) > .scene-box > :is(header, .stage, .board, .scene-controls)";
-      const parts = this.all(`${ofBox}, [data-testid=scene-answer]`);
+      const parts = this.all(`${ofBox}, .workbench.lattice, [data-testid=scene-answer]`);
       const boxes = parts.map((part) => part.getBoundingClientRect());
       const height = Math.max(...boxes.map(({ bottom }) => bottom)) - boxes[0].top;
       if (height > innerHeight) flaws.push(`it is ${Math.ceil(height - innerHeight)} px too high`);
       if (boxes.some(({ left, right }) => left < 0 || right > innerWidth)) flaws.push("it is too wide");
       for (const { textContent } of this.all("kvs-listing .lacking")) flaws.push(textContent);
-      for (const picture of this.all(".canvas > svg, .sheet > svg, .board > svg")) {
+      for (const picture of this.all(".canvas > svg, .sheet > svg, .board > svg, [data-testid=lattice] > svg")) {
         const whole = picture.getBoundingClientRect();
         const texts = [...picture.querySelectorAll("text")].filter((text) => text.textContent.trim()).map(inkOf);
         for (const [index, text] of texts.entries()) {
@@ -426,8 +436,13 @@ window.reader = (() => {
   async function* look(element) {
     const [scene, flaws] = [await Scene.open(element), new Set()];
     const isOpen = () => scene.phase() === "turn" && !scene.find("[data-success]");
+    const check = () => scene.flaws().forEach((flaw) => flaws.add(flaw));
+    if (scene.find("[data-testid=replica]")) {
+      check();
+      await scene.climb(check);
+      return flaws;
+    }
     if (scene.find("[data-now]")) {
-      const check = () => scene.flaws().forEach((flaw) => flaws.add(flaw));
       check();
       yield* scene.followHints(check);
       if (await scene.repair()) check();
@@ -452,11 +467,12 @@ window.reader = (() => {
     /** Returns after how many screens the first stage is half shown, and whether it gets frames in and out of sight. */
     async first() {
       const scene = await Scene.open(document.querySelector("kvs-zoo:not(details *)"));
-      const { top, height } = scene.find(".stage").getBoundingClientRect();
+      const { top, height } = scene.find(".stage, [data-testid=lattice]").getBoundingClientRect();
       const screens = (scrollY + top + height / 2) / innerHeight;
       await scene.press("show");
       await watch(FRAME_MS);
-      const asksInSight = requested.size > 0;
+      // A lattice moves without frames.
+      const asksInSight = requested.size > 0 || !scene.find(".stage");
       const room = document.querySelector("main").appendChild(document.createElement("div"));
       room.style.height = "300vh";
       room.scrollIntoView({ behavior: "instant", block: "end" });
