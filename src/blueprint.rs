@@ -1,7 +1,7 @@
 //! Collects the parts and options of a user's store, and turns them into a store of the simulator.
 
 use kvs_core::catalog;
-use kvs_core::zoo::{Architecture, DistinctOptions, OptionError, Store, StoreInfo};
+use kvs_core::zoo::{Architecture, Store, StoreInfo};
 
 use crate::Error;
 use crate::guard::protect;
@@ -43,19 +43,7 @@ impl Blueprint {
             return Err(Error::Invalid(why.into()));
         }
         let info = StoreInfo { letter: self.store.info().letter, ..StoreInfo::named(UNNAMED) };
-        let mut store = Store::new(info, Architecture { clients, ..self.store.clone() }).architecture();
-        let mut given = DistinctOptions::default();
-        for (name, value) in &self.options {
-            match given.take(name, value).and_then(|()| store.set(name, value)) {
-                Err(OptionError::Unknown { .. }) => {
-                    let known: Vec<_> = store.options().map(|(option, _)| option.name).collect();
-                    let known = known.join(", ");
-                    return Err(Error::Invalid(format!("this store has no option `{name}`; it has {known}")));
-                }
-                result => result.map_err(Error::invalid)?,
-            }
-        }
-        given.check_effects(&store).and_then(|()| store.validate()).map_err(Error::invalid)?;
-        Ok(store)
+        let store = Store::new(info, Architecture { clients, ..self.store.clone() });
+        store.with_options(&self.options).map_err(Error::Invalid)
     }
 }

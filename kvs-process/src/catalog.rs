@@ -23,6 +23,7 @@ use crate::zoo::{AnyProtocol, Architecture, Store};
 
 static STORES: OnceBox<Vec<Store>> = OnceBox::new();
 static DEFAULT: OnceBox<Vec<Store>> = OnceBox::new();
+static ADDED: boxcar::Vec<Store> = boxcar::Vec::new();
 
 /// Why a list of stores can't be installed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -62,7 +63,13 @@ pub fn default_to(stores: fn() -> Vec<Store>) {
     DEFAULT.get_or_init(|| Box::new(stores()));
 }
 
-/// Returns all stores.
+/// Adds a store that is loaded while the program runs, such as that of a file. It isn't listed, but [`find`] knows it,
+/// and so do schedules and recordings. It hides an earlier added store with its name.
+pub fn add(store: Store) -> &'static Store {
+    &ADDED[ADDED.push(store)]
+}
+
+/// Returns the listed stores.
 pub fn stores() -> &'static [Store] {
     STORES.get().or(DEFAULT.get()).map_or(&[], Vec::as_slice)
 }
@@ -75,7 +82,8 @@ pub fn default_store() -> Option<&'static Store> {
 
 /// Returns the store with this name or other name, in upper or lower case.
 pub fn find(name: &str) -> Option<&'static Store> {
-    stores().iter().find(|store| store.is_named(name))
+    let added = || ADDED.iter().map(|(_, store)| store).filter(|store| store.is_named(name)).last();
+    stores().iter().find(|store| store.is_named(name)).or_else(added)
 }
 
 /// Returns the store with this name, for names that stand in the source code.

@@ -9,7 +9,7 @@ use alloc::string::ToString;
 use alloc::vec::Vec;
 
 use kvs_process::catalog;
-pub use kvs_process::catalog::{InstallError, install};
+pub use kvs_process::catalog::{InstallError, add, install};
 use kvs_process::options::OptionSpec;
 use kvs_process::zoo::{Architecture, Store};
 

@@ -1,3 +1,5 @@
+use serde::Deserialize;
+
 /// The color and the meaning of all messages with one name. A protocol lists its kinds in a constant, and names that
 /// [in each label](super::Label::among).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,7 +28,7 @@ impl MessageKind {
 }
 
 /// The color of a message, named after its usual purpose.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 pub enum Color {
     /// A client's request, also a forwarded one.
     Request,
@@ -53,7 +55,7 @@ pub enum Color {
 }
 
 /// Says when a message is routine. Figures draw a routine message only if it changes its receiver.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 pub enum Routine {
     /// It is sent only when something has happened.
     Never,

@@ -222,7 +222,14 @@ impl<P: Protocol<M>, M> Context<'_, P, M> {
     #[must_use]
     #[track_caller]
     pub fn rule<R: SafetyRule>(&mut self, rule: R, applies: bool) -> bool {
-        applies && is_on_or_mark(&R::OPTIONS[rule.index()], self.rules_off, self.host.effects)
+        applies && self.apply_rule(&R::OPTIONS[rule.index()])
+    }
+
+    /// Like [`rule`](Self::rule) for one that applies, if only its switch is known.
+    #[doc(hidden)]
+    #[track_caller]
+    pub fn apply_rule(&mut self, switch: &OptionSpec) -> bool {
+        is_on_or_mark(switch, self.rules_off, self.host.effects)
     }
 
     /// Refuses to start, because of this fault. The node is down after this step, and its disk unchanged if the step

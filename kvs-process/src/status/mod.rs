@@ -280,7 +280,7 @@ impl fmt::Display for Activity {
 }
 
 /// The role that a server has at present.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, IntoStaticStr)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, IntoStaticStr, Deserialize)]
 #[strum(serialize_all = "lowercase")]
 pub enum ServerRole {
     /// Has been elected.
@@ -343,7 +343,7 @@ impl ServerRole {
 }
 
 /// The period of one leader. Within a protocol, a later one is greater.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 pub enum Term {
     /// A term that begins with an election, as in Raft. An entry keeps the term in which it was created.
     Election(u64),

@@ -13,3 +13,8 @@ impl Part {
         Self { name, label }
     }
 }
+
+impl Part {
+    /// The protocol whose servers all run one [`Process`](crate::process::Process).
+    pub const PROCESS: Self = Self { name: "process", label: "Its own protocol" };
+}

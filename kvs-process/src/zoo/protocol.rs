@@ -188,6 +188,11 @@ impl Properties {
         self.slowdown.map_or(1, |factor| factor.max(1).into())
     }
 
+    /// Returns the properties of a [`Process`](crate::process::Process) whose author states none.
+    pub fn of_process() -> Self {
+        Self { has_own_journal: true, may_have_leader: true, ..Self::default() }
+    }
+
     /// Returns the properties of all protocols whose servers have the shared storage and client table.
     pub fn of_shared_server() -> Self {
         Self {

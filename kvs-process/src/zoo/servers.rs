@@ -59,7 +59,7 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
             invariant: None,
             can,
             eventually: Vec::new(),
-            stated: Properties::default(),
+            stated: Properties::of_process(),
             types: PhantomData,
         }
     }
@@ -188,7 +188,7 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
 
 impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> StoreProtocol for Servers<P, M> {
     fn part(&self) -> Part {
-        Part { name: "process", label: "Its own protocol" }
+        Part::PROCESS
     }
 
     fn build(&self, store: &Architecture, servers: &Arc<[NodeId]>) -> Vec<Server> {
@@ -222,8 +222,6 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> StoreProtocol for 
 
     fn properties(&self) -> Properties {
         Properties {
-            has_own_journal: true,
-            may_have_leader: true,
             lacks_clone: self.can.clone.is_none(),
             lacks_serde: self.can.codec.is_none(),
             lacks_invariants: self.invariant.is_none() && self.eventually.is_empty(),
@@ -232,11 +230,7 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> StoreProtocol for 
     }
 
     fn validate(&self, store: &Architecture) -> Result<(), OptionError> {
-        const SERVERS_MAX: u32 = 25;
-        let servers = store.group_size();
-        check(servers <= SERVERS_MAX, || {
-            format!("`replicas` must be a number from 1 to {SERVERS_MAX}, not `{servers}`")
-        })
+        store.check_process_count()
     }
 }
 
@@ -313,6 +307,15 @@ impl Architecture {
     pub fn without_retries(protocol: impl StoreProtocol) -> Self {
         let client = ClientOptions { retries: 0, retry_after: Span::from_secs(1), ..ClientOptions::default() };
         Self { servers: 3, client, ..Self::new(protocol) }
+    }
+
+    /// Checks the number of servers of a store whose protocol is one [`Process`].
+    pub fn check_process_count(&self) -> Result<(), OptionError> {
+        const SERVERS_MAX: u32 = 25;
+        let servers = self.group_size();
+        check(servers <= SERVERS_MAX, || {
+            format!("`replicas` must be a number from 1 to {SERVERS_MAX}, not `{servers}`")
+        })
     }
 
     /// Creates servers that all run `P`. If clients don't retry, each gets a request at most once.

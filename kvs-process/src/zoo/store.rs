@@ -1,12 +1,14 @@
 //! A store as a value: its texts, and its components with their default options.
 
+use alloc::string::{String, ToString};
 use alloc::sync::Arc;
+use alloc::vec::Vec;
 use core::fmt;
 use core::ops::Deref;
 
 use serde::{Serialize, Serializer};
 
-use super::{Architecture, Figure, Properties, ProtocolChoice};
+use super::{Architecture, DistinctOptions, Figure, OptionError, Properties, ProtocolChoice};
 use crate::status::DecodeFile;
 
 /// A store that has a name, so that links, schedules, the page and `kvs` can refer to it. Stores with equal names are
@@ -92,6 +94,26 @@ impl Store {
             debug_assert_eq!(result, Ok(()));
         }
         architecture
+    }
+
+    /// Returns the store's components with the options that its author has set, as names and values.
+    ///
+    /// # Errors
+    ///
+    /// Returns a sentence if an option is unknown, or if they don't fit together.
+    pub fn with_options(&self, options: &[(String, String)]) -> Result<Architecture, String> {
+        let (mut store, mut given) = (self.architecture(), DistinctOptions::default());
+        for (name, value) in options {
+            match given.take(name, value).and_then(|()| store.set(name, value)) {
+                Err(OptionError::Unknown { .. }) => {
+                    let known: Vec<_> = store.options().map(|(option, _)| option.name).collect();
+                    return Err(format!("this store has no option `{name}`; it has {}", known.join(", ")));
+                }
+                result => result.map_err(|error| error.to_string())?,
+            }
+        }
+        given.check_effects(&store).and_then(|()| store.validate()).map_err(|error| error.to_string())?;
+        Ok(store)
     }
 
     /// Returns the store as the page lists it: with Alice and Berlin in place of `C1` and `S1`.

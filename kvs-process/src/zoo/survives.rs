@@ -1,10 +1,12 @@
 //! The faults under which a store must go on serving its clients.
 
+use serde::Deserialize;
+
 /// How many servers a store can lose for good, and still serve its clients.
 ///
 /// With shards, this holds for each shard. If servers have different roles, it holds for each role. A store need not
 /// survive a disk that is lost or damaged.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 pub enum Survives {
     /// None, but the store serves its clients again once all faults have ended.
     TransientFaults,
