@@ -35,6 +35,7 @@ fn new_vec<T>(items: Array<T>) -> Vec<T> { identity(items) }
 fn new_range<T>(start: Option<T>, end: Option<T>, is_inclusive: bool) -> Range<T> { Range { start, end, is_inclusive } }
 fn repeated<T>(item: T, count: usize) -> Array<T> { identity(Vec::from_iter(repeat_n(item, count))) }
 
+pub fn from_ref<T>(item: &T) -> &[T] { &[*item] }
 pub fn drop<T>(value: T) {}
 pub fn replace<T>(place: &mut T, new: T) -> T { let old = *place; *place = new; old }
 pub fn take<T: Default>(place: &mut T) -> T { replace(place, T::default()) }

@@ -22,7 +22,10 @@ fn on_timer(mut server: ProcessState, timer: ProcessTimer) -> ProcessState {
     server.on_timer(timer, &mut context());
     server
 }
-impl<P> P { fn on_timer(&mut self, timer: ProcessTimer, cx: &mut Context<P>) {} }
+impl<P> P {
+    fn on_request(&mut self, request: Request, cx: &mut Context<P>) { cx.refuse(request.id) }
+    fn on_timer(&mut self, timer: ProcessTimer, cx: &mut Context<P>) {}
+}
 
 enum Leaves { AtOnce, WhenWritten, WhenSynced }
 struct Context<P>(Leaves);
@@ -71,13 +74,15 @@ impl Disk {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)] struct RuleSet<R>(u64);
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)] struct NodeId(pub u32);
-#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)] struct Ballot { pub num: u32, pub proposer_id: u32 }
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Display)] struct NodeId(pub u32);
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Display)]
+struct Ballot { pub num: u32, pub proposer_id: u32 }
 
+impl<R> RuleSet<R> { pub fn is_on(self, rule: R) -> bool { self.0 >> identity::<R, u64>(rule) & 1 == 0 } }
 impl NodeId { pub fn index(self) -> usize { self.0 as usize } }
 
 // Microseconds.
-#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)] struct Span(u64);
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Display)] struct Span(u64);
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)] struct Duration(u64);
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)] struct Instant(u64);
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)] struct Time(u64);
@@ -112,22 +117,26 @@ impl Time {
     pub fn add(self, span: Span) -> Self { Self(self.0.saturating_add(span.0)) }
 }
 
-#[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord)] struct Key(String);
-#[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord)] struct Value(String);
+#[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Display)] struct Key(String);
+#[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Display)] struct Value(String);
 
 impl Key { pub fn as_str(&self) -> &str { &self.0 } }
 impl Value { pub fn as_str(&self) -> &str { &self.0 } }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)] struct ClientId { pub node: NodeId, pub session: u32 }
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)] struct RequestId { pub client: ClientId, pub sequence: u32 }
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Display)]
+struct RequestId { pub client: ClientId, pub sequence: u32 }
 
 #[derive(Clone, PartialEq, Eq)]
 struct Request { pub id: RequestId, pub op: KVSOperation, pub called: Time, pub context: VectorClock }
 
-#[derive(Clone, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq, Display)]
 enum KVSOperation { Put(Key, Value), Get(Key), Delete(Key), Cas(Key, Value, Value) = 12 }
 
 impl KVSOperation {
+    pub fn brief(&self) -> String {
+        if let Self::Put(key, value) = self { format!("{key}={value}") } else { display(self) }
+    }
     pub fn is_write(&self) -> bool { !matches!(self, Self::Get(_)) }
     pub fn written(&self) -> Option<&Key> { if self.is_write() { self.key() } else { None } }
     pub fn key(&self) -> Option<&Key> {

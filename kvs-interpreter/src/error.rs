@@ -48,7 +48,7 @@ impl Position {
 
     /// Refuses something that may well be Rust.
     pub(crate) fn not_covered(self, what: &str) -> Error {
-        self.error(format!("this page doesn't cover {what}"))
+        self.error(format!("the interpreter doesn't cover {what}"))
     }
 }
 

@@ -74,6 +74,12 @@ pub struct LatticeListing {
 }
 
 impl LatticeListing {
+    /// Whether a text, which may have mistakes, is meant as a value that merges, and not as a `Process`.
+    pub fn is_lattice(text: &str) -> bool {
+        let implements = |name| text.lines().any(|line| line.trim_start().starts_with(&format!("impl {name} for ")));
+        !implements("Process") && (implements("Crdt") || implements("Merge"))
+    }
+
     /// Returns the names that can stand at the byte `offset` of an unfinished text, where a word begins.
     pub fn complete(text: &str, offset: usize) -> Vec<Completion> {
         files().ok().and_then(|files| assist::complete(files, text, offset)).unwrap_or_default()
@@ -130,7 +136,7 @@ impl Lattice {
     pub fn new(listing: LatticeListing, text: &str, own_lines: &[Range<u32>], checks: Vec<String>) -> Result<Self> {
         let (files, original) = (files()?, File::parse(listing.text, Origin::Module)?);
         let code = File::parse(text, Origin::Reader).and_then(|edited| {
-            edited.expect_compiled(&original.compiled)?;
+            edited.expect_fixed(&original.fixed)?;
             Code::new(&edited, &checks, OwnLines(own_lines.into()), false)
         });
         let code = code.map_err(|error| assist::with_advice(files, text, error))?;

@@ -2,7 +2,8 @@
 //!
 //! [`editable`] gives a store a [`Listing`]. It stays compiled until a [`Program`] is installed. From then on, its
 //! servers interpret that text. They can compare each step with that of another text, and keep a [`StepRecord`].
-//! A value that merges needs no store: a [`Lattice`] runs its text.
+//! [`load`] makes such a store of a file by itself. A value that merges needs no store:
+//! a [`Lattice`] runs its text.
 //!
 //! This is no general Rust: the book's page "The Rust that you can type" says what it covers. **A program that rustc
 //! accepts means the same here, or is refused.** The converse doesn't hold, because there is no borrow checker.
@@ -18,6 +19,7 @@
 //! - The folder `library` has the covered parts of `std` and of `kvs-zoo`, in the Rust that this crate interprets.
 //! - `assist` has the editor's completions, and finds the fix that an error names.
 //! - `store` converts states and messages into the compiled types. So statuses, labels and invariants exist once.
+//!   For a file without such types, `store::file` interprets those, too.
 //! - `trace` picks the values to show beside each line of a step, and `view` writes them.
 
 #![no_std]
@@ -50,8 +52,8 @@ mod view;
 pub use error::Error;
 pub use lattice::{Lattice, LatticeListing, Operation, State};
 pub use store::{
-    DIFFERENCE, Difference, ERROR, Listing, PANIC, Program, StepId, StepRecord, editable, has_differed, last_step,
-    listing,
+    DIFFERENCE, Difference, ERROR, Listing, PANIC, Program, StepId, StepRecord, complete, editable, has_differed,
+    last_step, listing, load,
 };
 pub use suggestion::{Completion, CompletionKind};
 pub use switches::without_switches;

@@ -142,7 +142,7 @@ impl<'a> Checker<'a> {
             return Ok(());
         }
         let (from, to) = (self.show(from), self.show(to));
-        Err(at.error(format!("`{from}` doesn't convert into `{to}`, or this page doesn't cover that")))
+        Err(at.error(format!("`{from}` doesn't convert into `{to}`, or the interpreter doesn't cover that")))
     }
 
     pub(super) fn expect_trait(&self, ty: &Type, name: &str, at: Position) -> Result<()> {
@@ -153,7 +153,7 @@ impl<'a> Checker<'a> {
         let is_sure = self.items.is_own(self.peeled(&ty).head) && DERIVES.contains(&name);
         let is_struct = self.items.definition(self.peeled(&ty).head).is_some_and(|definition| !definition.is_enum);
         let rest = match name {
-            _ if !is_sure => ", or this page doesn't cover that",
+            _ if !is_sure => ", or the interpreter doesn't cover that",
             // A derived order would depend on the order of the fields, which is seldom the one that is meant.
             "PartialOrd" | "Ord" if is_struct => ": compare its fields, one by one or as a tuple",
             "PartialEq" if is_struct => ": compare its fields, or derive it",
@@ -171,6 +171,9 @@ impl<'a> Checker<'a> {
             | (SHARED | Head::Function, "Clone" | "Copy")
             | (STR | STRING | BOOL, "Display") => true,
             (SHARED, "Display") => has_parts(),
+            (Head::Named(id), "Display") if !self.items.is_own(ty.head) => {
+                self.items.definitions[id].syntax.derives.iter().any(|derive| derive == name)
+            }
             (_, "Integer" | "Display") => false,
             _ if !DERIVES.contains(&name) => true,
             (SHARED, "Default") => matches!(ty.inner().head, SLICE | STR),

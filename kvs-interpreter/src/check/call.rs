@@ -95,7 +95,7 @@ impl<'a> Checker<'a> {
             self.note_unknown(name, last.at, Namespace::Scope);
             return Err(at.error(format!("nothing has the name `{name}` here")));
         }
-        Err(at.error(format!("there is no `{name}`, or this page doesn't cover it")))
+        Err(at.error(format!("there is no `{name}`, or the interpreter doesn't cover it")))
     }
 
     pub(super) fn constructor(&mut self, result: Type, variant: &'a Variant) -> Result<Callee<'a>> {
@@ -126,7 +126,7 @@ impl<'a> Checker<'a> {
     }
 
     fn lacks(&self, owner: &Type, name: &str, at: Position) -> Error {
-        let doubt = if self.items.is_own(owner.head) { "" } else { ", or this page doesn't cover it" };
+        let doubt = if self.items.is_own(owner.head) { "" } else { ", or the interpreter doesn't cover it" };
         at.error(format!("`{}` has no `{name}`{doubt}", self.show(owner)))
     }
 
@@ -141,7 +141,7 @@ impl<'a> Checker<'a> {
             };
             // Where the library calls `max` or `default`, it means that of the trait.
             let is_visible = if self.body.scope.is_library {
-                function.is_library || is_handler(name) || name == "merge"
+                function.is_library || function.syntax.describes || is_handler(name) || name == "merge"
             } else {
                 *is_public
             };

@@ -52,7 +52,7 @@ impl<'a> Scope<'a> {
 
     /// Whether a path with this root can name an item of the store.
     pub(super) fn sees_store(&self, root: Root) -> bool {
-        !self.is_library && matches!(root, Root::Variables | Root::Store)
+        root == Root::Store || (root == Root::Variables && !self.is_library)
     }
 }
 
@@ -115,7 +115,7 @@ fn unknown_type(name: &str, at: Position) -> Error {
         "HashMap" | "HashSet" => {
             at.not_covered(&format!("`{name}`, whose order is random: use `{}`", name.replace("Hash", "BTree")))
         }
-        _ => at.error(format!("there is no type `{name}`, or this page doesn't cover it")),
+        _ => at.error(format!("there is no type `{name}`, or the interpreter doesn't cover it")),
     }
 }
 

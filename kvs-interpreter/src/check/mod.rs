@@ -100,7 +100,7 @@ impl<'a> Checker<'a> {
         checker.check_definitions()?;
         // Mistakes are reported in the order of the text, also in functions that nothing calls.
         for file in files.iter().rev().filter(|file| file.origin != Origin::Library) {
-            for syntax in file.functions.iter().filter(|function| function.generics.names.is_empty()) {
+            for syntax in file.functions.iter().filter(|it| it.generics.names.is_empty() && !it.describes) {
                 let function = Item { syntax, is_library: false };
                 checker.instances.push(Instance { function, arguments: Vec::new(), at: syntax.at });
             }
@@ -110,10 +110,22 @@ impl<'a> Checker<'a> {
 
     /// Asks for a function that the reader can't see, so that the machine can call it.
     pub(crate) fn entry(&mut self, name: &str) -> Result<FunctionId> {
-        let at = self.items.process_position();
+        self.entry_at(name, self.items.process_position())
+    }
+
+    /// The same, with the place that gets the blame if that function doesn't fit the reader's.
+    pub(crate) fn entry_at(&mut self, name: &str, at: Position) -> Result<FunctionId> {
         let function = self.items.functions(name).find(|it| !it.syntax.is_public && it.syntax.owner.is_none());
         let function = function.ok_or_else(|| at.error(format!("there is no function `{name}`")))?;
         self.require(Instance { function, arguments: Vec::new(), at })
+    }
+
+    /// Returns the layout of the result of an [`entry`](Self::entry).
+    pub(crate) fn result_of(&mut self, entry: FunctionId) -> Result<Layout> {
+        let instance = self.instances[entry].clone();
+        let scope = self.scope_of(&instance)?;
+        let (_, result) = self.signature(instance.function.syntax, &scope)?;
+        self.layout(&result, 0)
     }
 
     /// Checks all functions.

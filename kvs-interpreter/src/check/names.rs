@@ -129,7 +129,7 @@ impl<'a> Checker<'a> {
             let name = syntax.name.as_str();
             let is_internal = INTERNALS.contains(&name) || (name == "index" && syntax.parameters.len() > 1);
             let callee = match namespace {
-                _ if is_library && (is_internal || !syntax.is_public) => continue,
+                _ if syntax.describes || (is_library && (is_internal || !syntax.is_public)) => continue,
                 Namespace::Scope if !is_library && syntax.owner.is_none() => {
                     let arguments = self.types.several(syntax.generics.names.len());
                     self.callee(Instance { function, arguments, at }).ok()

@@ -56,7 +56,7 @@ impl<'a> Checker<'a> {
         let is_number = source.is_integer() || source.is_unknown() || (is_plain_enum && source != ORDERING);
         if !is_number || !(target.head.is_integer() || target.head.is_unknown()) {
             let (from, to) = (self.show(&value.ty), self.show(&target));
-            return Err(at.error(format!("`{from}` can't be cast to `{to}`, or this page doesn't cover that")));
+            return Err(at.error(format!("`{from}` can't be cast to `{to}`, or the interpreter doesn't cover that")));
         }
         Ok(Typed::value(Expr::Cast { operand: value.expr.into(), integer: self.integer(&target, at) }, target))
     }

@@ -33,7 +33,8 @@ impl Machine<'_> {
                 Value::Number(number) => {
                     Value::Text(layout.variant_name(&first).map_or_else(|| number.to_string().into(), Into::into))
                 }
-                text => text,
+                Value::Text(_) => first,
+                _ => Value::Text(View::new(&first, layout).display(&mut self.fuel)?.into()),
             },
             Native::Debug | Native::DebugPretty => self.debug(&first, layout, matches!(native, Native::DebugPretty))?,
             Native::Concat => self.concat(first.parts())?,

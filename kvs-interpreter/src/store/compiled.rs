@@ -8,29 +8,24 @@ use core::fmt::Debug;
 use core::marker::PhantomData;
 
 use kvs_process::data::{Data, to_bytes};
-use kvs_process::options::{OptionSpec, OptionValue, Options};
-use kvs_process::process::{Context, PeerMessage, Process, Timer};
+use kvs_process::options::{OptionSpec, Options};
+use kvs_process::process::{PeerMessage, Process, Timer};
 use kvs_process::rules::SafetyRule;
 use kvs_process::status::{ServerStatus, ServerValues};
 use kvs_process::zoo::{AnyProtocol, ProcessOptions, Servers};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::process::Interpreted;
-
 pub(super) trait Compiled: Sync {
     fn state(&self, bytes: &[u8]) -> Option<Arc<dyn State>>;
     fn message(&self, bytes: &[u8]) -> Option<PeerMessage>;
     fn timer(&self, bytes: &[u8]) -> Option<Timer>;
-    fn encode_options(&self, protocol: &AnyProtocol) -> Vec<u8>;
-    /// Returns whether each rule is on.
-    fn rules(&self, protocol: &AnyProtocol) -> Vec<bool>;
-    /// Applies the rule with this index. None if there is none.
-    fn rule(&self, index: usize, applies: bool, cx: &mut Context<'_, Interpreted>) -> Option<bool>;
+    fn encode_options(&self, protocol: &dyn Options) -> Vec<u8>;
+    fn rules(&self) -> &'static [OptionSpec];
     fn invariant(&self, protocol: &AnyProtocol, servers: &[&dyn State]) -> Result<(), String>;
 }
 
-/// The state of a server, as the compiled type.
+/// The state of a server as pictures and checks see it, such as the compiled type.
 pub(super) trait State: Any + Debug + Send + Sync {
     fn status(&self) -> ServerStatus<'_>;
     fn values(&self) -> ServerValues<'_>;
@@ -74,7 +69,7 @@ where
         Some(Timer::new(postcard::from_bytes(bytes).ok()?, P::describe_timer))
     }
 
-    fn encode_options(&self, protocol: &AnyProtocol) -> Vec<u8> {
+    fn encode_options(&self, protocol: &dyn Options) -> Vec<u8> {
         let mut options = P::Options::default();
         for OptionSpec { name, .. } in options.specs() {
             if let Some(value) = protocol.get(name) {
@@ -84,28 +79,12 @@ where
         to_bytes(&options)
     }
 
-    fn rules(&self, protocol: &AnyProtocol) -> Vec<bool> {
-        R::OPTIONS.iter().map(|rule| protocol.get(rule.name) != Some(OptionValue::Switch(false))).collect()
-    }
-
-    fn rule(&self, index: usize, applies: bool, cx: &mut Context<'_, Interpreted>) -> Option<bool> {
-        (index < R::OPTIONS.len()).then(|| cx.rule(RuleAt::<R>(index, PhantomData), applies))
+    fn rules(&self) -> &'static [OptionSpec] {
+        R::OPTIONS
     }
 
     fn invariant(&self, protocol: &AnyProtocol, servers: &[&dyn State]) -> Result<(), String> {
         let Some(check) = protocol.downcast_ref().and_then(Servers::<P>::invariant) else { return Ok(()) };
         check(&servers.iter().filter_map(|&server| (server as &dyn Any).downcast_ref()).collect::<Vec<_>>())
-    }
-}
-
-/// The variant of `R` with this index.
-#[derive(Clone, Copy)]
-struct RuleAt<R>(usize, PhantomData<R>);
-
-impl<R: SafetyRule> SafetyRule for RuleAt<R> {
-    const OPTIONS: &'static [OptionSpec] = R::OPTIONS;
-
-    fn index(self) -> usize {
-        self.0
     }
 }

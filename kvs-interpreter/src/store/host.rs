@@ -22,7 +22,7 @@ use crate::program::HostCall;
 use crate::value::{Fuel, Value};
 
 pub(super) struct Step<'a, 'b> {
-    pub(super) code: &'a Code,
+    pub(super) code: &'a Arc<Code>,
     pub(super) cx: &'a mut Context<'b, Interpreted>,
     pub(super) usage: &'a mut Usage,
     /// The calls so far, if the program compares or records its steps.
@@ -38,7 +38,8 @@ impl Host for Step<'_, '_> {
         let result = match (kind, arguments) {
             (HostCall::RandomBelow, [_, bound]) => Value::Number(cx.random_below(bound.to()?).into()),
             (HostCall::Rule, [_, rule, applies]) => {
-                self.code.listing.compiled.rule(rule.to()?, applies.is_true(), cx).ok_or_else(Trap::invalid)?.into()
+                let (switch, _) = cx.options().rules.get(rule.index()?).ok_or_else(Trap::invalid)?;
+                (applies.is_true() && switch.is_none_or(|switch| cx.apply_rule(switch))).into()
             }
             (HostCall::Load, _) => decode_saved(cx.load().map(|Raw(bytes)| bytes), layout, fuel)?,
             (HostCall::Read, [_, file]) => read_file(cx.disk(), file, fuel)?,
@@ -161,7 +162,7 @@ pub(super) fn write_file(disk: &mut Disk, kind: HostCall, arguments: &[Value], f
     limits::check_disk(disk, fuel)
 }
 
-fn newtype(number: u64) -> Value {
+pub(super) fn newtype(number: u64) -> Value {
     Value::Data(0, [Value::Number(number.into())].into())
 }
 

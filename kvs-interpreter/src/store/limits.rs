@@ -48,7 +48,8 @@ impl Usage {
     pub(super) fn count_step(&mut self, burned: usize) -> Trapping<()> {
         self.debt = (self.debt + burned).saturating_sub(FUEL_PER_STEP);
         if self.debt > DEBT_MAX {
-            let error = Position::HIDDEN.error("this is too slow for this page: it does so much work in so many steps");
+            let error =
+                Position::HIDDEN.error("this is too slow for the interpreter: it does so much work in so many steps");
             return Err(Trap::from(error).at_limit());
         }
         Ok(())

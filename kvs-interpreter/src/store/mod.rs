@@ -1,8 +1,9 @@
-//! A store whose servers run either its compiled process, or a reader's text of it.
+//! A store whose servers run a text: a reader's change of a compiled process, or a file by itself.
 
 mod compiled;
 mod difference;
 mod effects;
+mod file;
 mod host;
 mod limits;
 mod process;
@@ -11,16 +12,17 @@ mod record;
 mod reference;
 mod text;
 
+use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::fmt;
 
-use kvs_process::invariant::InvariantList;
+use kvs_process::invariant::{ClusterView, InvariantList};
 use kvs_process::machine::KeyValue;
 use kvs_process::options::{OptionSpec, OptionValue, Options};
 use kvs_process::process::{NodeId, Server};
 use kvs_process::zoo::{
-    AnyProtocol, Architecture, Claim, OptionError, Part, Properties, Store, StoreProtocol, Survives,
+    AnyProtocol, Architecture, Claim, OptionError, Part, Properties, Store, StoreInfo, StoreProtocol, Survives,
 };
 
 pub use self::difference::Difference;
@@ -29,13 +31,39 @@ pub use self::process::{DIFFERENCE, ERROR, PANIC, has_differed};
 pub use self::program::Program;
 pub use self::record::{StepId, StepRecord, last_step};
 pub use self::text::Listing;
+use self::text::{Describer, whole_library};
+use crate::assist;
+use crate::error::Error;
+use crate::suggestion::Completion;
+
+/// Returns the store of a file that has no compiled twin. Its name is `path`, and it is [`editable`].
+///
+/// The file has an `impl Process`, and a function `server` that composes its `KVSServer`. A copy of the text is never
+/// freed, because stores name their texts for as long as the program runs.
+///
+/// # Errors
+///
+/// Returns the first mistake, or the first part that the interpreter doesn't cover.
+pub fn load(path: &str, text: &str) -> Result<Store, Error> {
+    let listing = Listing::of_file(path, text);
+    let (program, info) = (Program::new(listing, text, &[])?, StoreInfo::named(listing.path));
+    let Describer::File(file) = &program.code.describer else { unreachable!("this listing has no twin") };
+    let mut defaults = file::compose(&program, file, info)?;
+    defaults.protocol = AnyProtocol::new(Editable { original: defaults.protocol, listing, program: Some(program) });
+    Ok(Store::new(info, defaults))
+}
+
+/// Returns the names that can stand at the byte `offset` of an unfinished file for [`load`], where a word begins.
+pub fn complete(text: &str, offset: usize) -> Vec<Completion> {
+    whole_library().ok().and_then(|files| assist::complete(files, text, offset)).unwrap_or_default()
+}
 
 /// Returns a store that can also run a changed text of its listing.
 ///
 /// The store's protocol must be [`Servers`](kvs_process::zoo::Servers) of the listing's process.
 pub fn editable(store: &Store, listing: &'static Listing) -> Store {
     let mut defaults = store.architecture();
-    defaults.protocol = AnyProtocol::new(Editable { compiled: defaults.protocol, listing, program: None });
+    defaults.protocol = AnyProtocol::new(Editable { original: defaults.protocol, listing, program: None });
     Store::new(**store, defaults)
 }
 
@@ -47,7 +75,7 @@ pub fn listing(store: &Architecture) -> Option<&'static Listing> {
 #[derive(Clone)]
 struct Editable {
     /// It has the options, and says what the store promises.
-    compiled: AnyProtocol,
+    original: AnyProtocol,
     listing: &'static Listing,
     /// None while the servers run the compiled process.
     program: Option<Program>,
@@ -55,67 +83,71 @@ struct Editable {
 
 impl StoreProtocol for Editable {
     fn part(&self) -> Part {
-        self.compiled.part()
+        self.original.part()
     }
 
     fn build(&self, store: &Architecture, servers: &Arc<[NodeId]>) -> Vec<Server> {
-        let Some(program) = &self.program else { return self.compiled.build(store, servers) };
-        store.servers_running::<Interpreted, KeyValue>(Setup::new(program, &self.compiled), servers)
+        let Some(program) = &self.program else { return self.original.build(store, servers) };
+        store.servers_running::<Interpreted, KeyValue>(Setup::new(program, self), servers)
     }
 
     fn claims(&self, store: &Architecture) -> Vec<Claim> {
-        self.compiled.claims(store)
+        self.original.claims(store)
     }
 
     fn survives(&self, store: &Architecture) -> Option<Survives> {
-        self.compiled.survives(store)
+        self.original.survives(store)
+    }
+
+    fn eventually(&self, servers: &[NodeId], cluster: &dyn ClusterView) -> Option<Result<(), String>> {
+        self.original.eventually(servers, cluster)
     }
 
     fn invariants(&self, store: &Architecture, list: &mut InvariantList) {
         if self.program.is_some() {
             list.add(StepInvariant);
         }
-        self.compiled.invariants(store, list);
-        if self.program.is_some() {
+        self.original.invariants(store, list);
+        if let (Some(_), Some(twin)) = (&self.program, self.listing.twin) {
             for servers in store.groups() {
-                let (listing, protocol) = (self.listing, Arc::new(self.compiled.clone()));
-                list.add_for(servers.clone(), CompiledInvariant { servers, listing, protocol });
+                let protocol = Arc::new(self.original.clone());
+                list.add_for(servers.clone(), CompiledInvariant { servers, twin, protocol });
             }
         }
     }
 
     fn properties(&self) -> Properties {
-        let compiled = self.compiled.properties();
-        if self.program.is_some() { Properties { lacks_serde: true, slowdown: Some(20), ..compiled } } else { compiled }
+        let original = self.original.properties();
+        if self.program.is_some() { Properties { lacks_serde: true, slowdown: Some(20), ..original } } else { original }
     }
 
     fn validate(&self, store: &Architecture) -> Result<(), OptionError> {
-        self.compiled.validate(store)
+        self.original.validate(store)
     }
 }
 
 impl Options for Editable {
     fn specs(&self) -> Vec<&'static OptionSpec> {
-        self.compiled.specs()
+        self.original.specs()
     }
 
     fn get(&self, option: &str) -> Option<OptionValue> {
-        self.compiled.get(option)
+        self.original.get(option)
     }
 
     fn set(&mut self, option: &str, value: OptionValue) {
-        self.compiled.set(option, value);
+        self.original.set(option, value);
     }
 }
 
 impl PartialEq for Editable {
     fn eq(&self, other: &Self) -> bool {
-        self.compiled == other.compiled && self.program == other.program
+        self.original == other.original && self.program == other.program
     }
 }
 
 impl fmt::Debug for Editable {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.compiled.fmt(f)
+        self.original.fmt(f)
     }
 }

@@ -4,24 +4,27 @@ use alloc::borrow::Cow;
 use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
+use core::any::Any;
 use core::fmt;
 use core::ops::Range;
 
 use kvs_process::data::to_bytes;
 use kvs_process::invariant::{self, Checked, ClusterView, Facts, Invariant, violated, violated_at};
 use kvs_process::op::KVSResponse;
+use kvs_process::options::{OptionSpec, OptionValue, Options};
 use kvs_process::process::{Context, Label, NodeId, PeerMessage, Process, Server, Timer};
 use kvs_process::request::Request;
 use kvs_process::status::{ServerStatus, ServerValues};
 use kvs_process::zoo::AnyProtocol;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::compiled::State;
+use super::compiled::{Compiled, State};
+use super::file::{Labeled, Shown};
 use super::host::{Step, decode, node_value};
 use super::limits::{self, SIZE_MAX, SMALL_SIZE_MAX, Usage};
 use super::program::Program;
 use super::record::{Event, Execution, StepId, StepRecord};
-use super::text::{Code, Listing, Mirrored};
+use super::text::{Code, Describer, Mirrored};
 use crate::error::{Position, Trap, Trapping};
 use crate::machine::{self, Outcome};
 use crate::value::{Fuel, Value};
@@ -42,17 +45,24 @@ pub fn has_differed(server: &Server) -> bool {
 
 pub(super) struct Setup {
     pub(super) program: Program,
-    /// The options of the compiled process.
     pub(super) options: Value,
-    /// Whether each of its rules is on.
-    pub(super) rules: Vec<bool>,
+    /// The switch of each rule, if it has one, and whether it is on.
+    pub(super) rules: Vec<(Option<&'static OptionSpec>, bool)>,
 }
 
 impl Setup {
-    pub(super) fn new(program: &Program, protocol: &AnyProtocol) -> Self {
-        let compiled = program.code.listing.compiled;
-        let options = decode(&program.code.options, &compiled.encode_options(protocol)).unwrap_or(Value::UNSET);
-        Self { program: program.clone(), options, rules: compiled.rules(protocol) }
+    pub(super) fn new(program: &Program, protocol: &dyn Options) -> Self {
+        let layout = &program.code.options;
+        let (options, switches) = match &program.code.describer {
+            Describer::Twin(twin) => {
+                let options = decode(layout, &twin.encode_options(protocol)).unwrap_or(Value::UNSET);
+                (options, twin.rules().iter().map(Some).collect())
+            }
+            Describer::File(file) => (file.options(layout, protocol), file.rules(protocol)),
+        };
+        let is_on = |switch: &OptionSpec| protocol.get(switch.name) != Some(OptionValue::Switch(false));
+        let rules = switches.into_iter().map(|switch| (switch, switch.is_none_or(is_on))).collect();
+        Self { program: program.clone(), options, rules }
     }
 }
 
@@ -74,6 +84,11 @@ pub(super) struct Interpreted {
 }
 
 impl Interpreted {
+    /// Returns the state of a server that has no compiled twin.
+    pub(super) fn own_view(&self) -> Option<&Shown> {
+        (self.shown.as_deref()? as &dyn Any).downcast_ref()
+    }
+
     fn step(&mut self, event: Event, cx: &mut Context<'_, Self>) {
         if self.code.is_err() {
             return;
@@ -108,7 +123,7 @@ impl Interpreted {
     }
 
     /// Keeps the state after a step, or its trap, and returns it.
-    fn finish(&mut self, Outcome { result, mut fuel, own_place, .. }: Outcome, code: &Code) -> Trapping<Value> {
+    fn finish(&mut self, Outcome { result, mut fuel, own_place, .. }: Outcome, code: &Arc<Code>) -> Trapping<Value> {
         self.suspect = own_place.or(self.suspect);
         let Err(mut trap) = result.and_then(|state| self.keep(state, code, &mut fuel)) else {
             return Ok(self.state.clone());
@@ -121,11 +136,16 @@ impl Interpreted {
         Err(trap)
     }
 
-    fn keep(&mut self, state: Value, code: &Code, fuel: &mut Fuel) -> Trapping<()> {
+    fn keep(&mut self, state: Value, code: &Arc<Code>, fuel: &mut Fuel) -> Trapping<()> {
         if self.shown.is_none() || state.compare(&self.state, fuel)?.is_ne() {
             let bytes = limits::encode(&code.state.own, &state, SIZE_MAX, "such a large state", fuel)?;
-            let shown = code.state.as_shown(&state, &bytes).and_then(|bytes| code.listing.compiled.state(&bytes));
-            self.shown = Some(shown.ok_or_else(|| Trap::not_covered("a state with such large values"))?);
+            self.shown = Some(match &code.describer {
+                Describer::Twin(twin) => {
+                    let shown = code.state.as_shown(&state, &bytes).and_then(|bytes| twin.state(&bytes));
+                    shown.ok_or_else(|| Trap::not_covered("a state with such large values"))?
+                }
+                Describer::File(file) => Arc::new(Shown::new((code, file), &state, self.own_view(), fuel)?),
+            });
             self.state = state;
         }
         self.usage.count_step(Fuel::full().left() - fuel.left())
@@ -189,11 +209,11 @@ impl Process for Interpreted {
     }
 
     fn describe(message: &Self::Message) -> Label<'_> {
-        message.shown.as_ref().map_or_else(|_| Label::debug(message, "Message"), PeerMessage::label)
+        message.label(PeerMessage::label)
     }
 
     fn describe_timer(timer: &Self::Timer) -> Label<'_> {
-        timer.shown.as_ref().map_or_else(|_| Label::debug(timer, "Timer"), Timer::label)
+        timer.label(Timer::label)
     }
 }
 
@@ -207,9 +227,18 @@ impl fmt::Debug for Interpreted {
 #[derive(Clone)]
 pub(super) struct Described<T> {
     value: Value,
-    bytes: Vec<u8>,
-    /// Its compiled counterpart, or the name of a variant that the reader has added.
-    shown: Result<T, String>,
+    pub(super) bytes: Vec<u8>,
+    look: Look<T>,
+}
+
+/// The source of a label.
+#[derive(Clone)]
+enum Look<T> {
+    /// The compiled counterpart.
+    Twin(T),
+    /// The name of a variant that the compiled type lacks.
+    Added(String),
+    File(Labeled),
 }
 
 impl Mirrored {
@@ -221,23 +250,39 @@ impl Mirrored {
         Some(self.shown.as_ref()?.encode(value, &mut Fuel::full()).ok()?.into())
     }
 
-    fn describe<T>(&self, value: &Value, bytes: Vec<u8>, shown: Option<T>) -> Described<T> {
-        let shown = shown.ok_or_else(|| self.own.variant_name(value).unwrap_or("Other").into());
-        Described { value: value.clone(), bytes, shown }
+    fn twin<T>(&self, value: &Value, bytes: &[u8], decode: impl FnOnce(&[u8]) -> Option<T>) -> Look<T> {
+        let twin = self.as_shown(value, bytes).and_then(|bytes| decode(&bytes));
+        twin.map_or_else(|| Look::Added(self.own.variant_name(value).unwrap_or("Other").into()), Look::Twin)
     }
 }
 
 impl Code {
-    pub(super) fn message(&self, value: &Value, fuel: &mut Fuel) -> Trapping<Described<PeerMessage>> {
+    pub(super) fn message(self: &Arc<Self>, value: &Value, fuel: &mut Fuel) -> Trapping<Described<PeerMessage>> {
         let bytes = limits::encode(&self.message.own, value, SIZE_MAX, "such a large message", fuel)?;
-        let shown = self.message.as_shown(value, &bytes).and_then(|bytes| self.listing.compiled.message(&bytes));
-        Ok(self.message.describe(value, bytes, shown))
+        let look = match &self.describer {
+            Describer::Twin(twin) => self.message.twin(value, &bytes, |bytes| twin.message(bytes)),
+            Describer::File(file) => Look::File(Labeled::new((self, file), value, false, fuel)?),
+        };
+        Ok(Described { value: value.clone(), bytes, look })
     }
 
-    pub(super) fn timer(&self, value: &Value, fuel: &mut Fuel) -> Trapping<Described<Timer>> {
+    pub(super) fn timer(self: &Arc<Self>, value: &Value, fuel: &mut Fuel) -> Trapping<Described<Timer>> {
         let bytes = limits::encode(&self.timer.own, value, SMALL_SIZE_MAX, "such a large timer", fuel)?;
-        let shown = self.timer.as_shown(value, &bytes).and_then(|bytes| self.listing.compiled.timer(&bytes));
-        Ok(self.timer.describe(value, bytes, shown))
+        let look = match &self.describer {
+            Describer::Twin(twin) => self.timer.twin(value, &bytes, |bytes| twin.timer(bytes)),
+            Describer::File(file) => Look::File(Labeled::new((self, file), value, true, fuel)?),
+        };
+        Ok(Described { value: value.clone(), bytes, look })
+    }
+}
+
+impl<T: fmt::Debug> Described<T> {
+    fn label(&self, of_twin: fn(&T) -> Label<'_>) -> Label<'_> {
+        match &self.look {
+            Look::Twin(twin) => of_twin(twin),
+            Look::Added(_) => Label::debug(self, "Other"),
+            Look::File(labeled) => labeled.label(),
+        }
     }
 }
 
@@ -249,19 +294,20 @@ impl<T> PartialEq for Described<T> {
 
 impl<T: fmt::Debug> fmt::Debug for Described<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match &self.shown {
-            Ok(shown) => shown.fmt(f),
-            Err(name) => f.write_str(name),
+        match &self.look {
+            Look::Twin(twin) => twin.fmt(f),
+            Look::Added(name) => f.write_str(name),
+            Look::File(labeled) => labeled.fmt(f),
         }
     }
 }
 
 impl Serialize for Described<PeerMessage> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        match &self.shown {
+        match &self.look {
             _ if !serializer.is_human_readable() => super::host::serialize_raw(&self.bytes, serializer),
-            Ok(shown) => shown.serialize(serializer),
-            Err(name) => serializer.serialize_str(name),
+            Look::Twin(twin) => twin.serialize(serializer),
+            _ => serializer.collect_str(&format_args!("{self:?}")),
         }
     }
 }
@@ -297,7 +343,7 @@ impl Invariant for StepInvariant {
 #[derive(Clone)]
 pub(super) struct CompiledInvariant {
     pub(super) servers: Range<u32>,
-    pub(super) listing: &'static Listing,
+    pub(super) twin: &'static dyn Compiled,
     pub(super) protocol: Arc<AnyProtocol>,
 }
 
@@ -308,7 +354,7 @@ impl Invariant for CompiledInvariant {
             let Some(server) = cluster.node(node).get::<Interpreted>() else { continue };
             states.extend(server.shown.as_deref());
         }
-        let result = self.listing.compiled.invariant(&self.protocol, &states);
+        let result = self.twin.invariant(&self.protocol, &states);
         result.or_else(|why| violated("process", format!("the invariant is broken: {why}")))
     }
 }

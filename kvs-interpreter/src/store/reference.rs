@@ -65,9 +65,9 @@ impl Host for DryRun<'_, '_> {
     fn call(&mut self, kind: HostCall, arguments: &[Value], layout: &Arc<Layout>, fuel: &mut Fuel) -> Trapping<Value> {
         let result = match (kind, arguments) {
             (HostCall::RandomBelow, [_, bound]) => self.random_below(bound.number()?),
-            (HostCall::Rule, [_, rule, applies]) => {
-                (applies.is_true() && self.cx.options().rules.get(rule.index()?) == Some(&true)).into()
-            }
+            (HostCall::Rule, [_, rule, applies]) => (applies.is_true()
+                && self.cx.options().rules.get(rule.index()?).is_some_and(|(_, is_on)| *is_on))
+            .into(),
             (HostCall::Load, _) => self.load(layout, fuel)?,
             (HostCall::Read, [_, file]) => read_file(self.disk(), file, fuel)?,
             _ if kind.writes_file() => write_file(self.disk(), kind, arguments, fuel).map(|()| Value::UNIT)?,

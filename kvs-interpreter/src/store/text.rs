@@ -2,6 +2,7 @@
 
 use alloc::boxed::Box;
 use alloc::string::String;
+use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::data::Data;
@@ -13,6 +14,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::compiled::{Compiled, Types};
+use super::file::Description;
 use super::record::Event;
 use crate::assist;
 use crate::check::{Checker, library};
@@ -23,45 +25,69 @@ use crate::suggestion::Completion;
 use crate::syntax::{File, Origin};
 use crate::value::Value;
 
-/// The source code of a compiled [`Process`].
+/// The source code of a [`Process`].
 pub struct Listing {
     /// The path of the file in its repository.
     pub path: &'static str,
     /// The file that has `impl Process`. A reader's text replaces it.
     pub text: &'static str,
     modules: &'static [&'static str],
-    pub(super) compiled: &'static dyn Compiled,
+    /// The compiled process, if there is one.
+    pub(super) twin: Option<&'static dyn Compiled>,
     original: OnceBox<Result<Original>>,
 }
 
 /// The part of the check that all texts of a listing share.
 struct Original {
-    /// The library and the modules.
-    files: Vec<File>,
-    /// See [`File::compiled`].
-    compiled: Vec<(Position, String)>,
+    /// See [`File::fixed`].
+    fixed: Vec<(Position, String)>,
+    /// The library and the modules, and the types of the compiled process. None without one.
+    twin: Option<(Vec<File>, Layouts)>,
+}
+
+impl Original {
+    fn new(listing: &Listing) -> Result<Self> {
+        if listing.twin.is_none() {
+            return Ok(Self { fixed: File::parse(listing.text, Origin::Reader)?.fixed, twin: None });
+        }
+        let (mut files, main) = (library()?, File::parse(listing.text, Origin::Module)?);
+        for module in listing.modules {
+            files.push(File::parse(module, Origin::Module)?);
+        }
+        let layouts = Layouts::new(&mut checker(&files, &main)?)?;
+        Ok(Self { fixed: main.fixed, twin: Some((files, layouts)) })
+    }
+}
+
+/// The types of an `impl Process`.
+#[derive(Clone)]
+struct Layouts {
     state: Layout,
     message: Layout,
     timer: Layout,
     options: Layout,
 }
 
-impl Original {
-    fn new(listing: &Listing) -> Result<Self> {
-        let (mut files, main) = (library()?, File::parse(listing.text, Origin::Module)?);
-        for module in listing.modules {
-            files.push(File::parse(module, Origin::Module)?);
-        }
-        let mut checker = checker(&files, &main)?;
+impl Layouts {
+    fn new(checker: &mut Checker<'_>) -> Result<Self> {
         Ok(Self {
             state: checker.layout_of("ProcessState")?,
             message: checker.layout_of("ProcessMessage")?,
             timer: checker.layout_of("ProcessTimer")?,
             options: checker.layout_of("ProcessOptions")?,
-            compiled: main.compiled,
-            files,
         })
     }
+}
+
+/// Returns the library of a file without a compiled twin.
+pub(super) fn whole_library() -> Result<&'static [File]> {
+    static FILES: OnceBox<Vec<File>> = OnceBox::new();
+    let parse = || {
+        let mut files = library()?;
+        files.push(File::parse(include_str!("../../library/file.rs"), Origin::Library)?);
+        Ok(Box::new(files))
+    };
+    FILES.get_or_try_init(parse).map(Vec::as_slice)
 }
 
 fn checker<'a>(files: &'a [File], main: &'a File) -> Result<Checker<'a>> {
@@ -76,7 +102,21 @@ impl Listing {
         P: Process<Message: Data, Timer: Data, Options: ProcessOptions + Serialize> + DeserializeOwned,
         R: SafetyRule,
     {
-        Self { path, text, modules, compiled: &Types::<P, R>::NEW, original: OnceBox::new() }
+        Self { path, text, modules, twin: Some(&Types::<P, R>::NEW), original: OnceBox::new() }
+    }
+
+    /// Describes a file without a compiled twin. It is never freed.
+    pub(super) fn of_file(path: &str, text: &str) -> &'static Self {
+        let [path, text] = [path, text].map(|text| &*String::from(text).leak());
+        Box::leak(Self { path, text, modules: &[], twin: None, original: OnceBox::new() }.into())
+    }
+
+    /// Returns the library and the modules.
+    fn files(&self) -> Result<&[File]> {
+        match &self.original()?.twin {
+            Some((files, _)) => Ok(files),
+            None => whole_library(),
+        }
     }
 
     /// Checks the syntax, the names and the types of a changed text.
@@ -96,11 +136,11 @@ impl Listing {
     ///
     /// There are none in a comment or a string, outside of a function, or after a value whose type is unknown.
     pub fn complete(&self, text: &str, offset: usize) -> Vec<Completion> {
-        self.original().ok().and_then(|original| assist::complete(&original.files, text, offset)).unwrap_or_default()
+        self.files().ok().and_then(|files| assist::complete(files, text, offset)).unwrap_or_default()
     }
 }
 
-/// One of the reader's types that has a compiled counterpart.
+/// One of the reader's types with its compiled counterpart. Without a twin, it is its own counterpart.
 pub(super) struct Mirrored {
     pub(super) own: Layout,
     /// The [projection](Layout::project) onto the counterpart. None if the two have nothing in common.
@@ -115,10 +155,17 @@ impl Mirrored {
     }
 }
 
+/// The source of statuses, labels and invariants.
+pub(super) enum Describer {
+    Twin(&'static dyn Compiled),
+    File(Arc<Description>),
+}
+
 /// A checked text, with all that its servers need of it.
 pub(super) struct Code {
     pub(super) listing: &'static Listing,
-    text: String,
+    pub(super) text: String,
+    pub(super) describer: Describer,
     /// Whether an own line is outside the bodies of all functions, so that it may affect any step.
     pub(super) has_own_items: bool,
     boot: FunctionId,
@@ -142,20 +189,27 @@ pub(super) struct Code {
 
 impl Code {
     pub(super) fn new(listing: &'static Listing, text: &str, own_lines: OwnLines) -> Result<Self> {
-        let files = &listing.original()?.files;
+        let files = listing.files()?;
         Self::checked(listing, text, own_lines, false).map_err(|error| assist::with_advice(files, text, error))
     }
 
     fn checked(listing: &'static Listing, text: &str, own_lines: OwnLines, is_traced: bool) -> Result<Self> {
-        let (edited, original) = (File::parse(text, Origin::Reader)?, listing.original()?);
-        edited.expect_compiled(&original.compiled)?;
+        let (file, original) = (File::parse(text, Origin::Reader)?, listing.original()?);
+        file.expect_fixed(&original.fixed)?;
+        if listing.twin.is_none() {
+            Description::expect_store(&file)?;
+        }
         let has_own_items =
-            own_lines.0.iter().cloned().flatten().any(|line| !edited.functions.iter().any(|it| it.encloses(line)));
-        let mut edited = checker(&original.files, &edited)?;
+            own_lines.0.iter().cloned().flatten().any(|line| !file.functions.iter().any(|it| it.encloses(line)));
+        let mut edited = checker(listing.files()?, &file)?;
         edited.observe(own_lines, is_traced);
-        let (state, timer) = (edited.layout_of("ProcessState")?, edited.layout_of("ProcessTimer")?);
-        // Unlike a message, each state must have a counterpart.
-        state.project(&original.state, true)?;
+        let own = Layouts::new(&mut edited)?;
+        let shown = original.twin.as_ref().map_or_else(|| own.clone(), |(_, layouts)| layouts.clone());
+        let describer = match listing.twin {
+            // Unlike a message, each state must have a counterpart.
+            Some(twin) => own.state.project(&shown.state, true).map(|_| Describer::Twin(twin))?,
+            None => Describer::File(Description::new(&file, &mut edited)?.into()),
+        };
         Ok(Self {
             listing,
             text: text.into(),
@@ -164,11 +218,12 @@ impl Code {
             on_request: edited.entry("on_request")?,
             on_message: edited.entry("on_message")?,
             on_timer: edited.entry("on_timer")?,
-            state: Mirrored::new(state, &original.state),
-            message: Mirrored::new(edited.layout_of("ProcessMessage")?, &original.message),
-            action: Mirrored::new(original.timer.clone(), &timer),
-            timer: Mirrored::new(timer, &original.timer),
-            options: original.options.clone(),
+            describer,
+            state: Mirrored::new(own.state, &shown.state),
+            message: Mirrored::new(own.message, &shown.message),
+            action: Mirrored::new(shown.timer.clone(), &own.timer),
+            timer: Mirrored::new(own.timer, &shown.timer),
+            options: shown.options,
             request: edited.layout_of("Request")?,
             request_id: edited.layout_of("RequestId")?,
             response: edited.layout_of("KVSResponse")?,

@@ -15,12 +15,20 @@ use crate::value::{REVERSE, Tag};
 const GENERICS_MAX: usize = 16;
 const IMPORTS_MAX: usize = 32;
 
-/// Whether a method only describes or checks a server. Then the compiled store answers for it.
-fn is_compiled(method: &str, of_trait: &str) -> bool {
+/// Whether a method only describes or checks a server.
+fn describes(method: &str, of_trait: &str) -> bool {
     match of_trait {
-        "Process" => !is_handler(method),
-        "Crdt" => method != "update",
+        "Process" => matches!(method, "status" | "values" | "actions" | "describe" | "describe_timer"),
         _ => method == "invariant",
+    }
+}
+
+/// Whether a method never runs as text.
+fn is_skipped(method: &str, of_trait: &str) -> bool {
+    match of_trait {
+        "Process" => !is_handler(method) && !describes(method, of_trait),
+        "Crdt" => method != "update",
+        _ => false,
     }
 }
 
@@ -29,6 +37,7 @@ pub(super) struct Attributes {
     derives: Vec<String>,
     is_default: bool,
     is_public: bool,
+    is_test: bool,
 }
 
 impl Parser<'_> {
@@ -68,7 +77,9 @@ impl Parser<'_> {
                     attributes.derives.extend(self.list(')', |parser| Ok(parser.path(false)?.last.name))?);
                 }
                 "default" => attributes.is_default = true,
-                "allow" | "expect" | "doc" | "inline" | "must_use" | "track_caller" | "option" | "options" => {}
+                "allow" | "expect" | "doc" | "inline" | "must_use" | "track_caller" | "ignore" | "should_panic" => {}
+                "test" => attributes.is_test = true,
+                "cfg" if self.ahead(1).text == "test" => attributes.is_test = true,
                 other => return Err(name.at.not_covered(&format!("the attribute `{other}`"))),
             }
             self.skip_to(&["]"]);
@@ -86,16 +97,17 @@ impl Parser<'_> {
     /// Adds the next item to the file. Returns false if no item begins here.
     pub(super) fn item(&mut self, attributes: Attributes) -> Result<bool> {
         match self.peek().text {
+            // Only cargo runs tests.
+            "use" | "mod" | "fn" if attributes.is_test => self.skip_to_end_of_item(),
+            _ if attributes.is_test => return Err(self.at().not_covered("`cfg` here")),
             "use" => self.import()?,
-            "mod" if self.ahead(2).text == ";" => self.index += 3,
+            "mod" if self.ahead(2).text == ";" => self.skip_item(self.index, "a store in several files"),
             "mod" => return Err(self.at().not_covered("modules inside a file")),
             "struct" | "enum" => self.definition(attributes.derives)?,
             "type" => self.alias("")?,
             "fn" | "const" => self.function(None, attributes.is_public)?,
             "impl" => self.impl_block()?,
-            "rules" | "options" if self.file.origin == Origin::Module && self.ahead(1).text == "!" => {
-                self.settings()?;
-            }
+            "rules" | "options" if self.ahead(1).text == "!" => self.settings()?,
             _ => return Ok(false),
         }
         Ok(true)
@@ -145,28 +157,6 @@ impl Parser<'_> {
         self.file.imports.extend(self.open_imports.drain(..).map(|import| Import { scope, ..import }));
     }
 
-    /// Reads `rules!` as a plain enum, and `options!` as a plain struct.
-    fn settings(&mut self) -> Result<()> {
-        let is_rules = self.advance().text == "rules";
-        self.expect("!")?;
-        self.expect("{")?;
-        self.attributes()?;
-        let mut derives = ["Clone", "Debug", "PartialEq", "Eq"].map(String::from).to_vec();
-        if is_rules {
-            derives.push("Copy".into());
-            self.file.aliases.push(("Process::Rule".into(), Type::named(self.at(), self.ahead(1).text)));
-        }
-        self.definition(derives)?;
-        self.expect("}")
-    }
-
-    /// Skips the texts of a rule, or the default of an option.
-    fn skip_setting(&mut self) {
-        if self.file.origin == Origin::Module && self.eat("=") {
-            self.skip_to(&[",", "}"]);
-        }
-    }
-
     fn alias(&mut self, prefix: &str) -> Result<()> {
         self.expect("type")?;
         let (at, name) = (self.at(), self.name()?);
@@ -203,7 +193,6 @@ impl Parser<'_> {
         while !self.eat("}") {
             let is_default = self.attributes()?.is_default;
             let (at, name, fields) = (self.at(), self.name()?, self.fields(true)?);
-            self.skip_setting();
             if self.eat("=") {
                 match self.advance().text.parse() {
                     Ok(number) if self.file.origin == Origin::Library => tag = number,
@@ -233,7 +222,6 @@ impl Parser<'_> {
                 self.expect(":")?;
             }
             fields.push(Field { name, is_public, ty: self.ty()? });
-            self.skip_setting();
             self.comma(closing)?;
         }
         Ok(fields)
@@ -278,7 +266,8 @@ impl Parser<'_> {
         let of_trait = if self.is_at("for") { name } else { "" };
         if self.eat("for") {
             if !matches!(name, "Process" | "Merge" | "Crdt") {
-                self.skip_compiled(start);
+                let what = "an `impl` of this trait: derive it, or write a plain method";
+                self.skip_item(start, what);
                 return Ok(());
             }
             ty = self.ty()?;
@@ -290,25 +279,43 @@ impl Parser<'_> {
         self.expect("{")?;
         while !self.eat("}") {
             let is_public = self.attributes()?.is_public;
+            let (start, method) = (self.index, self.ahead(1).text);
             if !of_trait.is_empty() && self.is_at("type") {
                 self.alias(&format!("{of_trait}::"))?;
-            } else if self.is_at("fn") && is_compiled(self.ahead(1).text, of_trait) {
-                self.skip_compiled(self.index);
+            } else if is_skipped(method, of_trait) {
+                self.skip_item(start, &format!("the method `{method}`"));
             } else {
+                let (describes, first) = (describes(method, of_trait), self.file.functions.len());
                 self.function(Some(owner.clone()), is_public)?;
+                if describes {
+                    self.file.functions[first..].iter_mut().for_each(|function| function.describes = true);
+                    self.note_fixed(start);
+                }
             }
         }
         Ok(())
     }
 
-    /// Skips the item that begins with the token `start`, and notes its tokens.
-    fn skip_compiled(&mut self, start: usize) {
-        for brace in ["{", "}"] {
-            self.skip_to(&[brace]);
+    /// Skips the item that begins with the token `start`. `what` names it, for a file that can't do without it.
+    fn skip_item(&mut self, start: usize, what: &str) {
+        self.skip_to_end_of_item();
+        self.file.skipped.get_or_insert(self.tokens[start].at.not_covered(what));
+        self.note_fixed(start);
+    }
+
+    fn skip_to_end_of_item(&mut self) {
+        self.skip_to(&["{", ";"]);
+        if self.advance().text == "{" {
+            self.skip_to(&["}"]);
             self.advance();
+            self.eat(";");
         }
+    }
+
+    /// Notes the tokens of the item that has begun with the token `start`, and has just ended.
+    pub(super) fn note_fixed(&mut self, start: usize) {
         let text = self.tokens[start..self.index].iter().map(|token| token.text).collect();
-        self.file.compiled.push((self.tokens[start].at, text));
+        self.file.fixed.push((self.tokens[start].at, text));
     }
 
     fn function(&mut self, owner: Option<Impl>, is_public: bool) -> Result<()> {
@@ -319,7 +326,8 @@ impl Parser<'_> {
         let (at, name) = (self.at(), self.name()?);
         let generics = self.generics(owner.as_ref().map(|owner| owner.generics.clone()).unwrap_or_default())?;
         let (kind, parameters, result) = (FunctionKind::Plain, Vec::new(), Type::new(at, TypeKind::Tuple(Vec::new())));
-        let mut function = Function { at, name, is_public, kind, owner, generics, parameters, result, body: None };
+        let mut function =
+            Function { at, name, is_public, describes: false, kind, owner, generics, parameters, result, body: None };
         if is_constant {
             self.constant(&mut function)?;
         } else {

@@ -33,7 +33,7 @@ impl Parser<'_> {
             "assert_ne" => self.assertion(Some(Comparison::Ne), at, closing),
             // Only a trace shows their output.
             "dbg" => self.dbg(at, closing),
-            "print" | "println" | "eprint" | "eprintln" => self.print(at, closing),
+            "print" | "println" | "eprint" | "eprintln" | "note" => self.print(at, closing),
             _ => Err(at.not_covered(&format!("the macro `{name}!`"))),
         }
     }

@@ -9,6 +9,7 @@ mod item;
 mod lexer;
 mod macros;
 mod parser;
+mod settings;
 
 use alloc::boxed::Box;
 use alloc::string::String;
@@ -17,7 +18,8 @@ use core::ops::{Range, RangeInclusive};
 
 pub(crate) use self::cursor::CURSOR;
 pub(crate) use self::lexer::after;
-use crate::error::{Position, Result, Span};
+pub(crate) use self::settings::Setting;
+use crate::error::{Error, Position, Result, Span};
 use crate::integer::{Arithmetic, Integer};
 use crate::value::{Comparison, Tag};
 
@@ -45,14 +47,17 @@ pub(crate) struct File {
     pub(crate) functions: Vec<Function>,
     /// In the order in which they hide each other.
     pub(crate) imports: Vec<Import>,
-    /// The tokens of each item for which the compiled store stands in, such as `fn status`.
-    pub(crate) compiled: Vec<(Position, String)>,
+    pub(crate) settings: Vec<Setting>,
+    /// The tokens of each item that a reader can't change in another person's store, such as `fn status`.
+    pub(crate) fixed: Vec<(Position, String)>,
+    /// The first item that only compiled code can stand in for, such as an `impl Display`.
+    pub(crate) skipped: Option<Error>,
 }
 
 impl File {
-    /// Refuses a change to the items that the interpreter skips, since it would have no effect.
-    pub(crate) fn expect_compiled(&self, original: &[(Position, String)]) -> Result<()> {
-        if let Some((at, _)) = self.compiled.iter().find(|(_, own)| original.iter().all(|it| it.1 != *own)) {
+    /// Refuses a change to the fixed items. It would have no effect, or could fool the checks.
+    pub(crate) fn expect_fixed(&self, original: &[(Position, String)]) -> Result<()> {
+        if let Some((at, _)) = self.fixed.iter().find(|(_, own)| original.iter().all(|it| it.1 != *own)) {
             return Err(at.not_covered("a new `impl` of a trait, or a change to what describes or checks a server"));
         }
         Ok(())
@@ -63,8 +68,13 @@ impl File {
     }
 
     fn new(origin: Origin) -> Self {
-        let (types, aliases, functions, imports, compiled) = Default::default();
-        Self { origin, types, aliases, functions, imports, compiled }
+        let (types, aliases, functions, imports, settings, fixed, skipped) = Default::default();
+        Self { origin, types, aliases, functions, imports, settings, fixed, skipped }
+    }
+
+    /// Whether it has an `impl` of `Process`, or of `Crdt`.
+    pub(crate) fn implements(&self, name: &str) -> bool {
+        self.aliases.iter().any(|(alias, _)| alias.strip_suffix("::Self") == Some(name))
     }
 
     /// Returns the index of the innermost function whose body has this place.
@@ -126,6 +136,8 @@ pub(crate) struct Function {
     pub(crate) at: Position,
     pub(crate) name: String,
     pub(crate) is_public: bool,
+    /// Whether it only describes or checks a server. It is checked only if no compiled store answers for it.
+    pub(crate) describes: bool,
     pub(crate) kind: FunctionKind,
     pub(crate) owner: Option<Impl>,
     /// Those of the `impl` come first, and those that `impl Trait` stands for come last.

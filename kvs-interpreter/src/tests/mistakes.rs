@@ -67,7 +67,7 @@ fn rust_that_would_mean_something_else_is_refused() {
         "std::fs::read(\"secret\");",
         "(0..5).step_by(2).rev().next()",
     ];
-    assert_sentences(&texts.map(|text| (text, "this page doesn't cover")));
+    assert_sentences(&texts.map(|text| (text, "the interpreter doesn't cover")));
 }
 
 #[test]

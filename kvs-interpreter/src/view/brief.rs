@@ -45,7 +45,7 @@ const DETAILS: [Detail; 10] = [
 ];
 
 pub(crate) struct Printer<'a> {
-    names: &'a Names,
+    names: Option<&'a Names>,
     /// Pays for all comparisons. A value that shares its parts can be far larger than its memory.
     pub(crate) fuel: Fuel,
     text: String,
@@ -53,7 +53,12 @@ pub(crate) struct Printer<'a> {
 
 impl<'a> Printer<'a> {
     pub(crate) fn new(names: &'a Names) -> Self {
-        Self { names, fuel: Fuel::for_comparing(), text: String::new() }
+        Self { names: Some(names), ..Self::with_ids() }
+    }
+
+    /// Creates one that writes nodes as `n2`, for texts that get their [names](Names::replace_ids) later.
+    pub(crate) fn with_ids() -> Self {
+        Self { names: None, fuel: Fuel::for_comparing(), text: String::new() }
     }
 
     /// Writes as much of a value as fits into about `width` characters.
@@ -77,7 +82,8 @@ impl<'a> Printer<'a> {
 
     /// Returns the name of the node with this number.
     pub(crate) fn node(&self, number: i128) -> String {
-        let name = usize::try_from(number).ok().and_then(|index| self.names.iter().nth(index));
+        let Some(names) = self.names else { return format!("n{number}") };
+        let name = usize::try_from(number).ok().and_then(|index| names.iter().nth(index));
         name.map_or_else(|| format!("NodeId({number})"), Into::into)
     }
 

@@ -1,41 +1,86 @@
-//! Writes a value as `{:?}` does in the compiled program.
+//! Writes a value as `{:?}` and `{}` do in the compiled program.
 
-use alloc::string::String;
+use alloc::string::{String, ToString};
 use core::fmt::{self, Debug, Write};
 use core::time::Duration;
 
 use kvs_process::clock::ReplicaId;
-use kvs_process::op::RequestId;
-use serde::de::DeserializeOwned;
+use kvs_process::op::{KVSOperation, RequestId, Value};
+use kvs_process::process::NodeId;
+use kvs_process::status::Ballot;
+use kvs_process::time::Span;
 
 use super::{Collection, View};
 use crate::error::{Trap, Trapping};
 use crate::layout::Layout;
 use crate::value::Fuel;
 
-impl View<'_> {
+impl<'a> View<'a> {
     /// Returns the text of `{:?}`, or that of `{:#?}` if it `is_pretty`.
     pub(crate) fn debug(self, is_pretty: bool, fuel: &mut Fuel) -> Trapping<String> {
-        let mut output = Metered { text: String::new(), fuel, trap: None };
-        match if is_pretty { write!(output, "{self:#?}") } else { write!(output, "{self:?}") } {
+        let (mut output, exact) = (Metered { text: String::new(), fuel, trap: None }, self.exact());
+        match if is_pretty { write!(output, "{exact:#?}") } else { write!(output, "{exact:?}") } {
             Ok(()) => Ok(output.text),
             Err(fmt::Error) => Err(output.trap.unwrap_or_else(|| Trap::not_covered("`{:?}` for this value"))),
         }
     }
 
-    fn fmt_as<T: DeserializeOwned + Debug>(self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.layout.to_compiled::<T>(self.value, &mut Fuel::full()).map_err(|_| fmt::Error)?.fmt(f)
+    /// Returns the text of `{}` for a type of the zoo.
+    pub(crate) fn display(self, fuel: &mut Fuel) -> Trapping<String> {
+        Ok(match self.library_struct() {
+            "Key" | "Value" => self.to_compiled::<Value>(fuel)?.to_string(),
+            "NodeId" => self.to_compiled::<NodeId>(fuel)?.to_string(),
+            "RequestId" => self.to_compiled::<RequestId>(fuel)?.to_string(),
+            "Ballot" => self.to_compiled::<Ballot>(fuel)?.to_string(),
+            "Span" => self.to_compiled::<Span>(fuel)?.to_string(),
+            _ => self.to_compiled::<KVSOperation>(fuel)?.to_string(),
+        })
+    }
+
+    /// Its `Debug` fails where the compiled program might write something else.
+    fn exact(self) -> Debugged<'a> {
+        Debugged { view: self, is_exact: true }
+    }
+
+    /// Its `Debug` never fails. It is for the simulator, and no program can observe it.
+    pub(crate) fn lenient(self) -> impl Debug + 'a {
+        Debugged { view: self, is_exact: false }
+    }
+
+    /// Whether its type has an unknown `Debug`, or other fields here than in the compiled program.
+    fn has_other_debug(self) -> bool {
+        matches!(self.library_struct(), "Range" | "Request" | "RuleSet")
+            || self.variant().is_some_and(|variant| variant.has_own_debug)
+            || self.is_opaque()
+            // The library has `()` in place of the error types of `std`.
+            || (self.name() == "Err" && self.part(0).is_unit())
+    }
+}
+
+#[derive(Clone, Copy)]
+struct Debugged<'a> {
+    view: View<'a>,
+    is_exact: bool,
+}
+
+impl Debugged<'_> {
+    fn part(self, index: usize) -> Self {
+        Self { view: self.view.part(index), ..self }
+    }
+
+    fn parts(self) -> impl Iterator<Item = Self> {
+        (0..self.view.len()).map(move |index| self.part(index))
     }
 
     fn fmt_derived(self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.field_name(0).is_some() {
-            let mut fields = f.debug_struct(self.name());
-            for (index, part) in self.parts().enumerate() {
-                fields.field(self.field_name(index).unwrap_or_default(), &part);
+        if self.view.field_name(0).is_some() {
+            let mut fields = f.debug_struct(self.view.name());
+            for (name, view) in self.view.named_parts() {
+                fields.field(name, &Self { view, ..self });
             }
             return fields.finish();
         }
-        let mut fields = f.debug_tuple(self.name());
+        let mut fields = f.debug_tuple(self.view.name());
         for part in self.parts() {
             fields.field(&part);
         }
@@ -43,27 +88,24 @@ impl View<'_> {
     }
 }
 
-/// Fails for a type whose `Debug` is unknown, or that has other fields here than in the compiled program.
-impl Debug for View<'_> {
+impl Debug for Debugged<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match (self.layout, self.library_struct()) {
-            (Layout::Integer(_), _) => self.number().fmt(f),
-            (Layout::Text, _) => self.value.text().unwrap_or_default().fmt(f),
+        let view = self.view;
+        match (view.layout, view.library_struct()) {
+            (Layout::Integer(_), _) => view.number().fmt(f),
+            (Layout::Text, _) => view.value.text().unwrap_or_default().fmt(f),
             (_, "Key" | "Value") => self.part(0).fmt(f),
-            (_, "RequestId") => self.fmt_as::<RequestId>(f),
-            (_, "ReplicaId") => self.fmt_as::<ReplicaId>(f),
-            (_, "Duration") => Duration::from_micros(self.part(0).value.to().unwrap_or_default()).fmt(f),
+            (_, "RequestId") if let Ok(id) = view.to_compiled::<RequestId>(&mut Fuel::full()) => id.fmt(f),
+            (_, "ReplicaId") if let Ok(id) = view.to_compiled::<ReplicaId>(&mut Fuel::full()) => id.fmt(f),
+            (_, "Duration") => Duration::from_micros(view.part(0).value.to().unwrap_or_default()).fmt(f),
             (_, "KeyValue" | "VectorClock") => self.fmt_derived(f),
-            (_, "Range" | "Request" | "RuleSet") => Err(fmt::Error),
-            _ if self.variant().is_some_and(|variant| variant.has_own_debug) => Err(fmt::Error),
-            // The library has `()` in place of the error types of `std`.
-            _ if self.is_opaque() || (self.name() == "Err" && self.part(0).is_unit()) => Err(fmt::Error),
-            _ if self.is_unit() => f.write_str("()"),
-            _ => match self.collection() {
-                Some((Collection::List, items)) => f.debug_list().entries(items.parts()).finish(),
-                Some((Collection::Set, pairs)) => f.debug_set().entries(pairs.parts().map(|it| it.part(0))).finish(),
+            _ if self.is_exact && view.has_other_debug() => Err(fmt::Error),
+            _ if view.is_unit() => f.write_str("()"),
+            _ => match view.collection().map(|(kind, view)| (kind, Self { view, ..*self }.parts())) {
+                Some((Collection::List, items)) => f.debug_list().entries(items).finish(),
+                Some((Collection::Set, pairs)) => f.debug_set().entries(pairs.map(|pair| pair.part(0))).finish(),
                 Some((Collection::Map, pairs)) => {
-                    f.debug_map().entries(pairs.parts().map(|pair| (pair.part(0), pair.part(1)))).finish()
+                    f.debug_map().entries(pairs.map(|pair| (pair.part(0), pair.part(1)))).finish()
                 }
                 None => self.fmt_derived(f),
             },

@@ -3,8 +3,10 @@
 mod brief;
 mod debug;
 
+use serde::de::DeserializeOwned;
+
 pub(crate) use self::brief::{Printer, WIDTH, shortened};
-use crate::error::Position;
+use crate::error::{Position, Trapping};
 use crate::layout::{Layout, Variant, with_tag};
 use crate::value::{Fuel, Value};
 
@@ -103,6 +105,23 @@ impl<'a> View<'a> {
 
     pub(crate) fn parts(self) -> impl Iterator<Item = Self> {
         (0..self.len()).map(move |index| self.part(index))
+    }
+
+    pub(crate) fn named_parts(self) -> impl Iterator<Item = (&'a str, Self)> {
+        (0..self.len()).filter_map(move |index| Some((self.field_name(index)?, self.part(index))))
+    }
+
+    /// Returns the name of the first variant in it whose enum the reader's file defines.
+    pub(crate) fn own_variant(self) -> Option<&'a str> {
+        match (self.layout, self.variant()?) {
+            (Layout::Enum(_), variant) if variant.at != Position::HIDDEN => Some(&variant.name),
+            _ => self.parts().find_map(Self::own_variant),
+        }
+    }
+
+    /// Returns the compiled counterpart of a value of the library.
+    pub(crate) fn to_compiled<T: DeserializeOwned>(self, fuel: &mut Fuel) -> Trapping<T> {
+        self.layout.to_compiled(self.value, fuel)
     }
 
     /// Returns the name of a field. None in a tuple or a list.

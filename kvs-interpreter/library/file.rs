@@ -1,0 +1,217 @@
+// The part of `kvs_zoo::prelude` with which a file composes and describes its store, in the language of `std.rs`.
+//
+// `src/store/file` calls the functions `entry_…`, and knows the order of these fields and variants.
+
+fn entry_composition() -> (Vec<Claim>, Stated, &str, Vec<(String, String)>) {
+    let KVSServer::<KeyValue, Servers<ProcessState>, _> { backend, router, options } = crate::server();
+    (backend.claims, backend.stated, router.routing(), options)
+}
+fn entry_survives(options: &ProcessOptions) -> Option<Survives> { (crate::server().backend.survives?)(options) }
+fn entry_invariant(servers: &[&ProcessState]) -> Option<String> { (crate::server().backend.invariant?)(servers).err() }
+fn entry_eventually(servers: &[&ProcessState]) -> Option<String> {
+    crate::server().backend.conditions.iter().find_map(|condition| condition(servers).err())
+}
+fn entry_status(server: &ProcessState) -> (StatusHead, Option<Vec<LogEntry>>) {
+    let ServerStatus { role, leads, term, snapshot, applied, may_diverge, votes, timer, waiting, log, .. } =
+        server.status();
+    (StatusHead(role, leads, term, snapshot, applied, may_diverge, votes, timer, waiting), log)
+}
+fn entry_fields(server: &ProcessState) -> Option<Vec<Field>> { Some((server.status().fields?)()) }
+fn entry_values(server: &ProcessState) -> ServerValues { server.values() }
+fn entry_actions(server: &ProcessState) -> Vec<ProcessTimer> { server.actions() }
+fn entry_describe(message: &ProcessMessage) -> Label { ProcessState::describe(message) }
+fn entry_describe_timer(timer: &ProcessTimer) -> Label { ProcessState::describe_timer(timer) }
+
+#[derive(Clone)] struct KVSServer<V, S, R> { backend: S, router: R, options: Vec<(String, String)> }
+
+impl<V, S, R> KVSServer<V, S, R> {
+    pub fn new(backend: S, router: R) -> Self { Self { backend, router, options: vec![] } }
+    pub fn replicas(self, replicas: u32) -> Self { self.option("replicas", replicas) }
+    pub fn latency(self, min: Duration, max: Duration) -> Self {
+        self.option("latency-min", Span(min.0)).option("latency-max", Span(max.0))
+    }
+    pub fn option(mut self, name: &str, value: impl Display) -> Self {
+        let option = (name.to_owned(), value.to_string());
+        if !self.options.contains(&option) { self.options.push(option); }
+        self
+    }
+}
+
+#[derive(Clone, Copy)] struct Sticky;
+#[derive(Clone, Copy)] struct RoundRobin;
+#[derive(Clone, Copy)] struct Leader;
+
+impl Sticky { fn routing(self) -> &str { "sticky" } }
+impl RoundRobin { fn routing(self) -> &str { "round-robin" } }
+impl Leader { fn routing(self) -> &str { "leader" } }
+
+#[derive(Clone, Default)]
+struct Servers<P> {
+    claims: Vec<Claim>,
+    stated: Stated,
+    survives: Option<fn(&ProcessOptions) -> Option<Survives>>,
+    invariant: Option<fn(&[&P]) -> Result<(), String>>,
+    conditions: Vec<fn(&[&P]) -> Result<(), String>>,
+}
+
+struct Stated {
+    takes_cas: bool,
+    takes_deletes: bool,
+    takes_concurrent_requests: bool,
+    tolerates_early_timers: bool,
+    lacks_clients: bool,
+    has_invariant: bool,
+    has_conditions: bool,
+}
+
+impl<P> Servers<P> {
+    pub fn new() -> Self { Self::default() }
+    pub fn with_compare_and_set(mut self) -> Self { self.stated.takes_cas = true; self }
+    pub fn with_deletes(mut self) -> Self { self.stated.takes_deletes = true; self }
+    pub fn with_concurrent_requests(mut self) -> Self { self.stated.takes_concurrent_requests = true; self }
+    pub fn with_early_timers(mut self) -> Self { self.stated.tolerates_early_timers = true; self }
+    pub fn without_clients(mut self) -> Self { self.stated.lacks_clients = true; self }
+    pub fn claiming(mut self, claim: Claim) -> Self { self.claims.push(claim); self }
+    pub fn surviving(self, survives: Survives) -> Self { self.surviving_with(move |_| Some(survives)) }
+    pub fn surviving_with(self, survives: fn(&ProcessOptions) -> Option<Survives>) -> Self {
+        Self { survives: Some(survives), ..self }
+    }
+    pub fn with_invariant(mut self, invariant: fn(&[&P]) -> Result<(), String>) -> Self {
+        self.stated.has_invariant = true;
+        Self { invariant: Some(invariant), ..self }
+    }
+    pub fn eventually(mut self, condition: fn(&[&P]) -> Result<(), String>) -> Self {
+        self.stated.has_conditions = true;
+        self.conditions.push(condition);
+        self
+    }
+}
+
+#[derive(Clone)] struct Claim(Guarantee, Vec<Fault>);
+
+impl Claim { pub fn new(guarantee: Guarantee, ended_by: &[Fault]) -> Self { Self(guarantee, ended_by.to_vec()) } }
+
+#[derive(Clone, Copy, PartialEq, Eq)] enum Survives { TransientFaults, AnyMinority, AllBut(u32) }
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Guarantee {
+    Linearizability, SequentialConsistency = 2, CausalConvergence, CausalConsistency, CausalMemory, ReadYourWrites,
+    MonotonicReads, MonotonicWrites, WritesFollowReads, Convergence, Durability,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Fault {
+    Crash, Wipe, Skew, Tie, Drift, Roaming, Resharding, LostMemory, DamagedDisk, FlippedBit, DamagedFile, PartialView,
+    LostShard, Partition, CutLink, Loss, Duplicate, Delay, BadLinks, Pause, Overload, EarlyTimer,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum ServerRole {
+    Leader, Follower, PreCandidate, Candidate, Learner, NotAMember, Primary, Backup, Idle, Changing, Recovering, Head,
+    Middle, Tail, HeadAndTail, Replica, Acceptor, Proxy, ViewService, TimestampServer,
+}
+
+impl ServerRole {
+    pub fn is_leading(self) -> bool { matches!(self, Self::Leader | Self::Primary | Self::Head | Self::HeadAndTail) }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Term { Election(u64), Ranked(u64, NodeId), View(u32), Ballot(Ballot) }
+
+impl Ballot { pub fn as_term(self) -> Option<Term> { (self != Self::default()).then_some(Term::Ballot(self)) } }
+
+#[derive(Default)]
+struct ServerStatus {
+    pub role: Option<ServerRole>,
+    pub leads: bool,
+    pub term: Option<Term>,
+    pub may_diverge: bool,
+    pub votes: Option<(u32, u32)>,
+    pub timer: Option<(&str, Span)>,
+    pub waiting: usize,
+    snapshot: u64,
+    applied: u64,
+    log: Option<Vec<LogEntry>>,
+    fields: Option<fn() -> Vec<Field>>,
+}
+
+struct StatusHead(
+    Option<ServerRole>, bool, Option<Term>, u64, u64, bool, Option<(u32, u32)>, Option<(&str, Span)>, usize,
+);
+
+impl ServerStatus {
+    pub fn new(role: ServerRole) -> Self { Self { role: Some(role), leads: role.is_leading(), ..Self::default() } }
+    pub fn in_term(self, term: impl Into<u64>) -> Self { Self { term: Some(Term::Election(term as u64)), ..self } }
+    pub fn with_fields(self, fields: fn() -> Vec<Field>) -> Self { Self { fields: Some(fields), ..self } }
+    pub fn with_log(self, entries: impl IntoIterator<Item = LogEntry>, applied: usize) -> Self {
+        self.with_log_after(0, entries, applied as u64)
+    }
+    pub fn with_log_after(self, snapshot: u64, entries: impl IntoIterator<Item = LogEntry>, applied: u64) -> Self {
+        let log = Vec::from_iter(entries);
+        let _next_index = applied.max(snapshot + log.len() as u64) + 1;
+        Self { log: Some(log), snapshot, applied, ..self }
+    }
+}
+
+enum LogCommand { Nothing, Request(RequestId, KVSOperation), Custom(String) }
+#[derive(Clone)] struct LogEntry { command: LogCommand, pub term: Option<Term> }
+
+impl LogEntry {
+    pub fn of(id: RequestId, op: KVSOperation) -> Self { Self { command: LogCommand::Request(id, op), term: None } }
+    pub fn no_op() -> Self { Self { command: LogCommand::Nothing, term: None } }
+    pub fn custom<T>(command: &T) -> Self { Self { command: LogCommand::Custom(debug(command)), term: None } }
+    pub fn in_term(mut self, term: impl Into<u64>) -> Self { self.term = Some(Term::Election(term as u64)); self }
+}
+
+enum FieldValue { Text(String), Server(NodeId), Term(Term), Entry(LogEntry) }
+#[derive(Clone)] struct Field(&str, Option<FieldValue>);
+
+impl Field {
+    pub fn text(name: &str, value: Option<impl Display>) -> Self {
+        Self(name, value.map(|value| FieldValue::Text(display(&value))))
+    }
+    pub fn server(name: &str, server: Option<NodeId>) -> Self { Self(name, server.map(FieldValue::Server)) }
+    pub fn term(name: &str, term: Option<Term>) -> Self { Self(name, term.map(FieldValue::Term)) }
+    pub fn entry(name: &str, entry: Option<LogEntry>) -> Self { Self(name, entry.map(FieldValue::Entry)) }
+}
+
+#[derive(Debug)] enum ServerValues { Hidden, Pairs(Vec<(&Key, &Value)>), Siblings(Vec<(&Key, &Value)>) }
+
+impl ServerValues {
+    pub fn from_iter(pairs: impl IntoIterator<Item = (&Key, &Value)>) -> Self { Self::Pairs(Vec::from_iter(pairs)) }
+}
+
+#[derive(Debug)]
+struct Label {
+    pub kind: String,
+    words: String,
+    pub is_idle: bool,
+    pub is_deed: bool,
+    brief: Option<&str>,
+    look: Option<MessageKind>,
+    writes: Vec<(Key, Value)>,
+}
+
+impl Label {
+    pub fn new(kind: &str, words: impl Into<String>) -> Self {
+        let (kind, words): (String, String) = (kind.into(), words.into());
+        Self { kind, words, is_idle: false, is_deed: false, brief: None, look: None, writes: vec![] }
+    }
+    pub fn deed(kind: &str, words: &str) -> Self { Self { is_deed: true, ..Self::new(kind, words) } }
+    pub fn idle(self) -> Self { Self { is_idle: true, ..self } }
+    pub fn briefly(self, words: &str) -> Self { Self { brief: Some(words), ..self } }
+    pub fn carrying(mut self, key: &Key, value: &Value) -> Self { self.writes.push((*key, *value)); self }
+    pub fn among(self, kinds: &[MessageKind]) -> Self {
+        Self { look: kinds.iter().find(|it| it.0 == self.kind.as_str()).copied(), ..self }
+    }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)] struct MessageKind(&str, Color, &str, Routine);
+#[derive(Clone, Copy, PartialEq, Eq)] enum Routine { Never, Always, AsReply, OnceKnown }
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Color { Request, Response, Data, Proposal, Ack, Query, Answer, Repair, Election, Transfer, Rejection }
+
+impl MessageKind {
+    pub fn new(name: &str, color: Color, meaning: &str) -> Self { Self(name, color, meaning, Routine::Never) }
+    pub fn routine(self, routine: Routine) -> Self { Self(self.0, self.1, self.2, routine) }
+}

@@ -1,0 +1,121 @@
+//! A store that is one file, without a compiled twin. The functions that compose and describe it are interpreted, too.
+
+mod label;
+mod protocol;
+mod settings;
+mod status;
+
+use alloc::string::String;
+use alloc::vec::Vec;
+
+use serde::de::DeserializeOwned;
+
+pub(super) use self::label::Labeled;
+pub(super) use self::protocol::compose;
+pub(super) use self::status::Shown;
+use crate::check::Checker;
+use crate::error::{Position, Result, Trap, Trapping};
+use crate::lattice::NoHost;
+use crate::layout::Layout;
+use crate::machine::{self, Outcome};
+use crate::program::{FunctionId, Program};
+use crate::syntax::{File, Function, Setting};
+use crate::value::{Fuel, Value};
+use crate::view::shortened;
+
+/// The most characters of a label, a field or a complaint.
+const TEXT_MAX: usize = 400;
+
+/// A function of `library/file.rs`, which calls one of the file.
+struct Entry {
+    function: FunctionId,
+    result: Layout,
+    /// The place of the file's function.
+    at: Position,
+}
+
+impl Entry {
+    fn new(name: &str, called: &Function, checker: &mut Checker<'_>) -> Result<Self> {
+        let function = checker.entry_at(&format!("entry_{name}"), called.at)?;
+        Ok(Self { function, result: checker.result_of(function)?, at: called.at })
+    }
+
+    fn call(&self, program: &Program, arguments: Vec<Value>, fuel: &mut Fuel) -> Trapping<Value> {
+        let Outcome { result, fuel: rest, .. } = machine::run(program, self.function, arguments, &mut NoHost);
+        let result = result.and_then(|value| fuel.burn(Fuel::full().left() - rest.left()).map(|()| value));
+        result.map_err(|trap| trap.or_at(self.at))
+    }
+
+    fn get<T: DeserializeOwned>(&self, program: &Program, arguments: Vec<Value>, fuel: &mut Fuel) -> Trapping<T> {
+        self.result.to_compiled(&self.call(program, arguments, fuel)?, fuel).map_err(|trap| trap.or_at(self.at))
+    }
+}
+
+/// The parts of a file besides its steps.
+pub(super) struct Description {
+    settings: Vec<Setting>,
+    composition: Entry,
+    survives: Entry,
+    invariant: Entry,
+    eventually: Entry,
+    status: Option<Entry>,
+    fields: Option<Entry>,
+    values: Option<Entry>,
+    actions: Option<Entry>,
+    describe: Option<Entry>,
+    describe_timer: Option<Entry>,
+}
+
+impl Description {
+    /// Checks that a file has what a store needs, and nothing that the interpreter would skip.
+    pub(super) fn expect_store(file: &File) -> Result<()> {
+        if !file.implements("Process") {
+            return Err(Position::START.error("a store needs an `impl Process` for the state of its servers"));
+        }
+        file.skipped.clone().map_or(Ok(()), Err)
+    }
+
+    pub(super) fn new(file: &File, checker: &mut Checker<'_>) -> Result<Self> {
+        let server = file.functions.iter().find(|function| function.name == "server" && function.owner.is_none());
+        let server = server.ok_or_else(|| {
+            Position::START.error(
+                "a store needs a function `server` that says what it guarantees, such as `pub fn server() -> \
+                 KVSServer<KeyValue, Servers<Server>, Sticky> { KVSServer::new(Servers::new().claiming(\
+                 Claim::new(Guarantee::Linearizability, &[Fault::Wipe])), Sticky) }`",
+            )
+        })?;
+        let mut optional = |name, method: &str| {
+            let called = file.functions.iter().find(|function| function.describes && function.name == method);
+            called.map(|called| Entry::new(name, called, checker)).transpose()
+        };
+        Ok(Self {
+            settings: file.settings.clone(),
+            status: optional("status", "status")?,
+            fields: optional("fields", "status")?,
+            values: optional("values", "values")?,
+            actions: optional("actions", "actions")?,
+            describe: optional("describe", "describe")?,
+            describe_timer: optional("describe_timer", "describe_timer")?,
+            composition: Entry::new("composition", server, checker)?,
+            survives: Entry::new("survives", server, checker)?,
+            invariant: Entry::new("invariant", server, checker)?,
+            eventually: Entry::new("eventually", server, checker)?,
+        })
+    }
+}
+
+/// Returns a copy of a name that lives as long as the program, as names in compiled code do.
+fn intern(name: &str) -> Trapping<&'static str> {
+    static NAMES: boxcar::Vec<String> = boxcar::Vec::new();
+    intern_in(&NAMES, shortened(name, TEXT_MAX)).map(String::as_str)
+}
+
+fn intern_in<T: PartialEq>(table: &'static boxcar::Vec<T>, item: T) -> Trapping<&'static T> {
+    // Only a text that rustc rejects can make up ever new names.
+    const ITEMS_MAX: usize = 5_000;
+    match table.iter().find(|(_, known)| **known == item) {
+        Some((_, known)) => Ok(known),
+        None if table.count() >= ITEMS_MAX => Err(Trap::too_much("so many names of fields and messages")),
+        None => Ok(&table[table.push(item)]),
+    }
+}

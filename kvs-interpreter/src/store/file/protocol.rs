@@ -1,0 +1,191 @@
+//! The store that the file's function `server` composes. It acts as [`Servers`](kvs_process::zoo::Servers) does.
+
+use alloc::string::{String, ToString};
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+use core::fmt;
+use core::ops::Range;
+
+use kvs_process::fault::Fault;
+use kvs_process::invariant::{Checked, ClusterView, ConsensusInvariants, Facts, Invariant, InvariantList, violated};
+use kvs_process::machine::KeyValue;
+use kvs_process::options::{OptionSpec, OptionValue, Options};
+use kvs_process::process::{NodeId, Server};
+use kvs_process::routing::RoutingOptions;
+use kvs_process::zoo::{
+    Architecture, Claim, Guarantee, OptionError, Part, Properties, Store, StoreInfo, StoreProtocol, Survives,
+};
+use serde::Deserialize;
+
+use super::{Description, Entry, TEXT_MAX};
+use crate::error::{self, Trapping};
+use crate::store::process::{Interpreted, Setup};
+use crate::store::program::Program;
+use crate::value::Fuel;
+use crate::view::shortened;
+
+#[derive(Deserialize)]
+struct Composition {
+    claims: Vec<(Guarantee, Vec<Fault>)>,
+    stated: Stated,
+    router: String,
+    options: Vec<(String, String)>,
+}
+
+#[derive(Clone, Copy, Deserialize)]
+struct Stated {
+    takes_cas: bool,
+    takes_deletes: bool,
+    takes_concurrent_requests: bool,
+    tolerates_early_timers: bool,
+    lacks_clients: bool,
+    has_invariant: bool,
+    has_conditions: bool,
+}
+
+/// Runs the function `server`.
+pub(in crate::store) fn compose(
+    program: &Program,
+    file: &Arc<Description>,
+    info: StoreInfo,
+) -> error::Result<Architecture> {
+    let (code, at) = (&program.code, file.composition.at);
+    let Composition { claims, stated, router, options } =
+        file.composition.get(&code.program, Vec::new(), &mut Fuel::full()).map_err(|trap| *trap.error)?;
+    let protocol = Protocol {
+        program: program.clone(),
+        file: file.clone(),
+        claims: claims.iter().map(|(guarantee, ended_by)| Claim::new(*guarantee, ended_by)).collect(),
+        stated,
+        options: file.settings_of(&code.options)?.iter().map(|it| (it.spec(&code.text), it.default)).collect(),
+    };
+    let routing = match router.as_str() {
+        "leader" => RoutingOptions::Leader,
+        "round-robin" => RoutingOptions::RoundRobin,
+        _ => RoutingOptions::Sticky,
+    };
+    let store = Store::new(info, Architecture::without_retries(protocol).routed(routing));
+    let mut store = store.with_options(&options).map_err(|why| at.error(why))?;
+    store.custom.fixed_options = options.into_iter().map(|(name, _)| name).collect();
+    Ok(store)
+}
+
+#[derive(Clone)]
+struct Protocol {
+    program: Program,
+    file: Arc<Description>,
+    claims: Vec<Claim>,
+    stated: Stated,
+    options: Vec<(&'static OptionSpec, OptionValue)>,
+}
+
+impl Protocol {
+    fn stated_survival(&self) -> Trapping<Option<Survives>> {
+        let code = &self.program.code;
+        self.file.survives.get(&code.program, vec![self.file.options(&code.options, self)], &mut Fuel::full())
+    }
+}
+
+impl StoreProtocol for Protocol {
+    fn part(&self) -> Part {
+        Part::PROCESS
+    }
+
+    fn build(&self, store: &Architecture, servers: &Arc<[NodeId]>) -> Vec<Server> {
+        store.servers_running::<Interpreted, KeyValue>(Setup::new(&self.program, self), servers)
+    }
+
+    fn claims(&self, _: &Architecture) -> Vec<Claim> {
+        self.claims.clone()
+    }
+
+    fn survives(&self, _: &Architecture) -> Option<Survives> {
+        // `validate` reports a trap.
+        self.stated_survival().ok()?.or(self.stated.has_conditions.then_some(Survives::TransientFaults))
+    }
+
+    fn eventually(&self, servers: &[NodeId], cluster: &dyn ClusterView) -> Option<Result<(), String>> {
+        self.stated.has_conditions.then(|| check(|file| &file.eventually, servers.iter().copied(), cluster))
+    }
+
+    fn invariants(&self, store: &Architecture, list: &mut InvariantList) {
+        for servers in store.groups() {
+            list.add_for(servers.clone(), ConsensusInvariants::default());
+            if self.stated.has_invariant {
+                list.add_for(servers.clone(), OwnInvariant(servers));
+            }
+        }
+    }
+
+    fn properties(&self) -> Properties {
+        Properties {
+            takes_cas: self.stated.takes_cas,
+            takes_deletes: self.stated.takes_deletes,
+            takes_concurrent_requests: self.stated.takes_concurrent_requests,
+            tolerates_early_timers: self.stated.tolerates_early_timers,
+            lacks_clients: self.stated.lacks_clients,
+            lacks_invariants: !self.stated.has_invariant && !self.stated.has_conditions,
+            ..Properties::of_process()
+        }
+    }
+
+    fn validate(&self, store: &Architecture) -> Result<(), OptionError> {
+        self.stated_survival().map_err(|trap| OptionError::Contradiction(trap.error.to_string()))?;
+        store.check_process_count()
+    }
+}
+
+impl Options for Protocol {
+    fn specs(&self) -> Vec<&'static OptionSpec> {
+        self.options.iter().map(|(spec, _)| *spec).collect()
+    }
+
+    fn get(&self, option: &str) -> Option<OptionValue> {
+        self.options.iter().find(|(spec, _)| spec.name == option).map(|(_, value)| *value)
+    }
+
+    fn set(&mut self, option: &str, value: OptionValue) {
+        if let Some((_, old)) = self.options.iter_mut().find(|(spec, _)| spec.name == option) {
+            *old = value;
+        }
+    }
+}
+
+impl PartialEq for Protocol {
+    fn eq(&self, other: &Self) -> bool {
+        self.program == other.program && self.options.iter().all(|(spec, value)| other.get(spec.name) == Some(*value))
+    }
+}
+
+impl fmt::Debug for Protocol {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_map().entries(self.options.iter().map(|(spec, value)| (spec.name, value))).finish()
+    }
+}
+
+/// Calls a check with the states of those servers that run. It is that of their own text, which has their types.
+fn check(
+    entry: fn(&Description) -> &Entry,
+    servers: impl Iterator<Item = NodeId>,
+    cluster: &dyn ClusterView,
+) -> Result<(), String> {
+    let running: Vec<_> = servers.filter_map(|node| cluster.node(node).get::<Interpreted>()?.own_view()).collect();
+    let Some(first) = running.first() else { return Ok(()) };
+    let states = running.iter().map(|server| server.state.clone()).collect::<Vec<_>>().into();
+    match entry(&first.file).get::<Option<String>>(&first.code.program, vec![states], &mut Fuel::full()) {
+        Ok(None) => Ok(()),
+        Ok(Some(why)) => Err(shortened(&why, TEXT_MAX)),
+        Err(trap) => Err(format!("its check stops in {}", trap.error)),
+    }
+}
+
+/// The function of `with_invariant`, for these servers.
+#[derive(Clone)]
+struct OwnInvariant(Range<u32>);
+
+impl Invariant for OwnInvariant {
+    fn after_step(&mut self, cluster: &dyn ClusterView, _: &Facts) -> Checked {
+        let result = check(|file| &file.invariant, self.0.clone().map(NodeId), cluster);
+        result.or_else(|why| violated("process", format!("the invariant is broken: {why}")))
+    }
+}
