@@ -6,7 +6,6 @@
 pub mod causal;
 pub mod follower;
 pub mod group_commit;
-pub mod labs;
 pub mod likes;
 pub mod lock;
 pub mod overload;

@@ -1,15 +1,11 @@
 //! Judges the files in `tasks`.
 
-mod lab_command;
-
 use std::panic::catch_unwind;
 use std::process::ExitCode;
 
-use clap::{Parser, Subcommand};
-use kvs_exercises::{Exercise, Verdict, exercises, labs};
+use clap::Parser;
+use kvs_exercises::{Exercise, Verdict, exercises};
 use kvs_zoo::watch;
-
-use crate::lab_command::LabArguments;
 
 #[path = "../tasks"]
 #[allow(unreachable_pub, unused, clippy::needless_pass_by_value, reason = "a starter doesn't use all that it gets")]
@@ -26,43 +22,16 @@ mod tasks {
     pub mod write_skew;
 }
 
-#[path = "../tasks"]
-#[allow(unreachable_pub, unused, reason = "a skeleton doesn't use all that it gets")]
-mod skeletons {
-    pub mod paxos;
-    pub mod raft;
-}
-
 /// Judges your code in book/exercises/tasks.
 #[derive(Parser)]
-#[command(args_conflicts_with_subcommands = true)]
 struct Arguments {
     /// The exercise to judge. Without one, lists which exercises pass
     exercise: Option<String>,
-    #[command(subcommand)]
-    lab: Option<LabName>,
-}
-
-#[derive(Subcommand)]
-enum LabName {
-    /// Judges the lab of Paxos
-    Paxos(LabArguments),
-    /// Judges the lab of Raft
-    Raft(LabArguments),
 }
 
 fn main() -> ExitCode {
-    let Arguments { exercise, lab } = Arguments::parse();
-    match lab {
-        Some(LabName::Paxos(lab)) => lab.judge(&labs::paxos::LAB, &labs::paxos::store::<skeletons::paxos::Server>()),
-        Some(LabName::Raft(lab)) => lab.judge(&labs::raft::LAB, &labs::raft::store::<skeletons::raft::Server>()),
-        None => judge_exercise(exercise),
-    }
-}
-
-fn judge_exercise(name: Option<String>) -> ExitCode {
     let all = exercises!(tasks);
-    let Some(name) = name else { return list(&all) };
+    let Some(name) = Arguments::parse().exercise else { return list(&all) };
     match all.iter().find(|(known, _)| *known == name) {
         Some(exercise) => report(exercise),
         None => {

@@ -1,10 +1,12 @@
 //! Stage 1: terms, votes and heartbeats.
 
-use kvs_zoo::prelude::*;
+use kvs_process::time::Span;
 
 use super::steps::expect_timer_runs_on;
-use crate::labs::run::{Run, S1, S2, S3, link};
-use crate::labs::{Checked, Setup, Test, tests};
+use crate::failure::Checked;
+use crate::lab::{Test, tests};
+use crate::run::{Run, S1, S2, S3, link};
+use crate::setup::Setup;
 
 pub(super) const TESTS: &[Test] = tests! {
     first_leader, "who-leads", "The servers must elect a leader, and keep it while nothing fails.";
@@ -17,33 +19,33 @@ pub(super) const TESTS: &[Test] = tests! {
 };
 
 /// Time enough for an election that has begun to end.
-const CALM: Duration = Duration::from_secs(5);
+const CALM: Span = Span::from_secs(5);
 
-fn first_leader(setup: &Setup<'_>) -> Checked {
+fn first_leader(setup: &Setup) -> Checked {
     let mut run = Run::in_real_time(setup)?;
     run.wait(CALM)?;
-    let leader = run.await_leader(None)?;
-    let term = run.term(&leader)?;
+    let leader = run.await_leader()?;
+    let term = run.term(leader)?;
     run.wait(CALM)?;
-    let has_stayed = run.leads(&leader)? && run.term(&leader)? == term;
+    let has_stayed = run.leads(leader) && run.term(leader)? == term;
     run.expect(has_stayed, format!("{leader} no longer leads {term}, although nothing has failed"))
 }
 
-fn majority_elects(setup: &Setup<'_>) -> Checked {
+fn majority_elects(setup: &Setup) -> Checked {
     for count in [4, 5] {
         let mut run = Run::by_hand(&setup.servers(count))?;
         run.time_out(S1)?;
         run.deliver(link(S1, S2))?;
         run.deliver_and_keep(link(S2, S1))?;
         run.deliver(link(S2, S1))?;
-        run.expect(!run.leads(S1)?, format!("S1 leads {count} servers, although only S2 has voted for it"))?;
+        run.expect(!run.leads(S1), format!("S1 leads {count} servers, although only S2 has voted for it"))?;
         run.round_trip(S1, &[S3])?;
-        run.expect(run.leads(S1)?, "no progress: S1 should lead, with its own vote and those of S2 and S3")?;
+        run.expect(run.leads(S1), "no progress: S1 should lead, with its own vote and those of S2 and S3")?;
     }
     Ok(())
 }
 
-fn one_vote(setup: &Setup<'_>) -> Checked {
+fn one_vote(setup: &Setup) -> Checked {
     let mut run = Run::by_hand(setup)?;
     run.time_out(S3)?;
     run.elect(S1, &[S2])?;
@@ -53,7 +55,7 @@ fn one_vote(setup: &Setup<'_>) -> Checked {
     run.round_trip(S3, &[S2])
 }
 
-fn old_vote(setup: &Setup<'_>) -> Checked {
+fn old_vote(setup: &Setup) -> Checked {
     let mut run = Run::by_hand(&setup.servers(5))?;
     run.time_out(S1)?;
     run.deliver(link(S1, S2))?;
@@ -61,19 +63,19 @@ fn old_vote(setup: &Setup<'_>) -> Checked {
     run.deliver_and_keep(link(S2, S1))?;
     run.campaign(S1, &[S3])?;
     run.deliver(link(S2, S1))?;
-    run.expect(!run.leads(S1)?, "S1 leads 5 servers, although only S3 has voted for it in this term")
+    run.expect(!run.leads(S1), "S1 leads 5 servers, although only S3 has voted for it in this term")
 }
 
-fn split_vote(setup: &Setup<'_>) -> Checked {
+fn split_vote(setup: &Setup) -> Checked {
     let mut run = Run::by_hand(setup)?;
     for server in [S1, S2, S3] {
         run.time_out(server)?;
     }
-    run.await_leader(None)?;
+    run.await_leader()?;
     Ok(())
 }
 
-fn timer_runs_on(setup: &Setup<'_>) -> Checked {
+fn timer_runs_on(setup: &Setup) -> Checked {
     for (elections, messages) in [(1, "a vote request that it must refuse"), (2, "a vote request of an earlier term")] {
         expect_timer_runs_on(messages, || {
             let mut run = Run::by_hand(setup)?;
@@ -94,13 +96,13 @@ fn timer_runs_on(setup: &Setup<'_>) -> Checked {
     })
 }
 
-fn next_leader(setup: &Setup<'_>) -> Checked {
+fn next_leader(setup: &Setup) -> Checked {
     let mut run = Run::in_real_time(setup)?;
-    let old = run.await_leader(None)?;
-    let term = run.term(&old)?;
-    run.cut_off(&old)?;
-    run.await_leader(Some(&old))?;
-    run.cluster.heal()?;
+    let old = run.await_leader()?;
+    let term = run.term(old)?;
+    run.cut_off(old)?;
+    run.await_leader()?;
+    run.reconnect(old)?;
     run.wait(CALM)?;
-    run.expect(run.term(&old)? > term, format!("{old} stays in {term}, although a later term has a leader"))
+    run.expect(run.term(old)? > term, format!("{old} stays in {term}, although a later term has a leader"))
 }

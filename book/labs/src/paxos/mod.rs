@@ -2,13 +2,26 @@
 
 mod steps;
 
-use kvs_zoo::prelude::*;
+use kvs_process::routing::RoutingOptions;
 
-use super::run::{Name, PATIENCE, Run, S1, S2, S3, S4, S5, get, link, put, replies};
-use super::{Checked, Lab, Setup, Test, all_restart, any_minority_lost, random_crashes, random_partitions, tests};
+use crate::common::{all_restart, any_minority_lost, random_crashes, random_partitions};
+use crate::failure::Checked;
+use crate::lab::{Lab, Stage, Test, tests};
+use crate::run::{PATIENCE, Run, S1, S2, S3, S4, S5, Server, get, link, put, replies};
+use crate::setup::Setup;
 
-/// The stages and their tests.
-pub const LAB: Lab = Lab { name: "paxos", stages: &[ONE_PROPOSER, RIVALS, CRASHES] };
+/// The lab of the chapter "Paxos from scratch".
+pub static PAXOS: Lab = Lab {
+    name: "paxos",
+    title: "Paxos",
+    skeleton: include_str!("../../skeletons/paxos.rs"),
+    stages: &[
+        Stage { title: "One proposer", tests: ONE_PROPOSER },
+        Stage { title: "Rivals", tests: RIVALS },
+        Stage { title: "Crashes", tests: CRASHES },
+    ],
+    routing: RoutingOptions::Sticky,
+};
 
 const ONE_PROPOSER: &[Test] = tests! {
     put_and_get, "from-one-decision-to-a-store", "Two of three servers must decide one slot after the other.";
@@ -25,7 +38,7 @@ const RIVALS: &[Test] = tests! {
     stale_read, "from-one-decision-to-a-store", "A read needs a slot, too (rule 9).";
     duel, "duelling-proposers", "Proposers that compete must all get their requests into the log.";
     any_minority_lost, "duelling-proposers", "Any majority must serve clients, and have all confirmed writes.";
-    random_partitions, "why-it-is-right", "The store must be linearizable and make progress, on a bad network.";
+    => random_partitions, "why-it-is-right", "The store must be linearizable and make progress, on a bad network.";
 };
 
 const CRASHES: &[Test] = tests! {
@@ -33,56 +46,51 @@ const CRASHES: &[Test] = tests! {
     promise_survives, "what-must-be-on-disk", "A promise must be on disk before it leaves (rules 7 and 8).";
     ballot_survives, "what-must-be-on-disk", "A proposer uses no ballot again after a crash (rules 7 and 8).";
     all_restart, "what-must-be-on-disk", "Servers that restart must learn the log again, and go on.";
-    random_crashes, "why-it-is-right", "The store must be linearizable and make progress, with crashes.";
+    => random_crashes, "why-it-is-right", "The store must be linearizable and make progress, with crashes.";
 };
 
-/// Composes the store whose servers run `P`.
-pub fn store<P: Process<Options = (), Message: Data> + Clone>() -> KVSServer<KeyValue, Servers<P>, Sticky> {
-    KVSServer::new(Servers::new().surviving(Survives::AnyMinority), Sticky)
-}
-
-fn put_and_get(setup: &Setup<'_>) -> Checked {
+fn put_and_get(setup: &Setup) -> Checked {
     let mut run = Run::by_hand(setup)?;
     run.cut_off(S3)?;
     run.decide(S1, "1", &[S1, S2])?;
     run.finish()
 }
 
-fn majorities(setup: &Setup<'_>) -> Checked {
+fn majorities(setup: &Setup) -> Checked {
     for count in [4, 5] {
         let mut run = Run::by_hand(&setup.servers(count))?;
         run.request(S1, put("x", "1"))?;
         ask_with_duplicate(&mut run, "Prepare")?;
-        let has_proposed = run.is_in_phase_2(S1)?;
+        let has_proposed = run.is_in_phase_2(S1);
         run.expect(!has_proposed, format!("S1 sends `Accept` without the promises of 3 of {count} servers"))?;
         run.prepare(S1, &[S1, S2, S3])?;
         ask_with_duplicate(&mut run, "Accept")?;
-        run.expect(run.executed(S1)? == 0, format!("S1 learns a value that only 2 of {count} servers have accepted"))?;
+        run.expect(run.executed(S1) == 0, format!("S1 learns a value that only 2 of {count} servers have accepted"))?;
         run.choose(S1, &[S3])?;
     }
     Ok(())
 }
 
 /// Lets S1 ask itself and S2, whose answer arrives twice.
-fn ask_with_duplicate(run: &mut Run, question: Name) -> Checked {
+fn ask_with_duplicate(run: &mut Run, question: &'static str) -> Checked {
     run.deliver(link(S1, S2).kind(question))?;
     run.deliver_and_keep(link(S2, S1))?;
     run.ask(S1, &[S1, S2], question)
 }
 
-fn chosen_stays(setup: &Setup<'_>) -> Checked {
+fn chosen_stays(setup: &Setup) -> Checked {
     let mut run = Run::by_hand(setup)?;
     run.decide(S1, "1", &[S1, S2])?;
     run.decide(S3, "2", &[S3, S2])?;
     run.finish()
 }
 
-fn promise_holds(setup: &Setup<'_>) -> Checked {
+fn promise_holds(setup: &Setup) -> Checked {
     overtake(setup, &[])
 }
 
 /// S3 gets S2's promise between the two phases of S1. Then these servers reboot, and both proposers go on.
-fn overtake(setup: &Setup<'_>, rebooted: &[Name]) -> Checked {
+fn overtake(setup: &Setup, rebooted: &[Server]) -> Checked {
     let mut run = Run::by_hand(setup)?;
     run.propose(S1, "1", &[S1, S2])?;
     run.request(S3, put("x", "2"))?;
@@ -94,7 +102,7 @@ fn overtake(setup: &Setup<'_>, rebooted: &[Name]) -> Checked {
     run.choose(S3, &[S3, S2])
 }
 
-fn highest_report(setup: &Setup<'_>) -> Checked {
+fn highest_report(setup: &Setup) -> Checked {
     // The report of the chosen value is neither the first, nor the last, nor the most frequent one.
     let mut run = Run::by_hand(&setup.servers(5))?;
     run.propose(S1, "1", &[S1, S2, S3])?;
@@ -108,7 +116,7 @@ fn highest_report(setup: &Setup<'_>) -> Checked {
     run.choose(S1, &[S1, S3, S2])
 }
 
-fn same_ballot(setup: &Setup<'_>) -> Checked {
+fn same_ballot(setup: &Setup) -> Checked {
     let mut run = Run::by_hand(setup)?;
     run.propose(S1, "1", &[S1, S2])?;
     run.propose(S3, "2", &[S3, S2])?;
@@ -116,7 +124,7 @@ fn same_ballot(setup: &Setup<'_>) -> Checked {
     run.choose(S3, &[S3, S2])
 }
 
-fn late_accept(setup: &Setup<'_>) -> Checked {
+fn late_accept(setup: &Setup) -> Checked {
     let mut run = Run::by_hand(setup)?;
     run.propose(S1, "1", &[S1, S2])?;
     // S2 accepts a ballot whose first phase it has missed.
@@ -126,14 +134,14 @@ fn late_accept(setup: &Setup<'_>) -> Checked {
     run.decide(S2, "3", &[S2, S1])
 }
 
-fn old_replies(setup: &Setup<'_>) -> Checked {
+fn old_replies(setup: &Setup) -> Checked {
     let mut run = Run::by_hand(setup)?;
     run.request(S1, put("x", "1"))?;
     run.deliver(link(S1, S2))?;
     run.retry(S1)?;
     run.ask(S1, &[S1], "Prepare")?;
     run.deliver(link(S2, S1))?;
-    let has_proposed = run.is_in_phase_2(S1)?;
+    let has_proposed = run.is_in_phase_2(S1);
     run.expect(!has_proposed, "S1 sends `Accept`, although S2's promise was for an earlier ballot")?;
 
     run.prepare(S1, &[S1, S2])?;
@@ -142,10 +150,10 @@ fn old_replies(setup: &Setup<'_>) -> Checked {
     run.prepare(S1, &[S1, S3])?;
     run.ask(S1, &[S1], "Accept")?;
     run.deliver(link(S2, S1))?;
-    run.expect(run.executed(S1)? == 0, "S1 learns a value, although S2 has accepted it only in an earlier ballot")
+    run.expect(run.executed(S1) == 0, "S1 learns a value, although S2 has accepted it only in an earlier ballot")
 }
 
-fn stale_read(setup: &Setup<'_>) -> Checked {
+fn stale_read(setup: &Setup) -> Checked {
     let mut run = Run::by_hand(setup)?;
     run.decide(S1, "1", &[S1, S2])?;
     run.request(S3, get("x"))?;
@@ -153,29 +161,29 @@ fn stale_read(setup: &Setup<'_>) -> Checked {
     run.finish()
 }
 
-fn duel(setup: &Setup<'_>) -> Checked {
+fn duel(setup: &Setup) -> Checked {
     let mut run = Run::in_real_time(setup)?;
     for (server, value) in [(S1, "1"), (S2, "2"), (S3, "3")] {
         run.send(server, put("x", value))?;
     }
     run.wait(PATIENCE)?;
-    let decided = run.executed(S1)?.max(run.executed(S2)?).max(run.executed(S3)?);
-    run.expect(decided >= 3, format!("no progress: after {PATIENCE:?}, {decided} of 3 requests have a slot"))?;
+    let decided = run.executed(S1).max(run.executed(S2)).max(run.executed(S3));
+    run.expect(decided >= 3, format!("no progress: after {PATIENCE}, {decided} of 3 requests have a slot"))?;
     run.finish()
 }
 
-fn value_survives(setup: &Setup<'_>) -> Checked {
+fn value_survives(setup: &Setup) -> Checked {
     let mut run = Run::by_hand(setup)?;
     run.decide(S1, "1", &[S1, S2])?;
     run.reboot(&[S2])?;
     run.decide(S3, "2", &[S3, S2])
 }
 
-fn promise_survives(setup: &Setup<'_>) -> Checked {
+fn promise_survives(setup: &Setup) -> Checked {
     overtake(setup, &[S2])
 }
 
-fn ballot_survives(setup: &Setup<'_>) -> Checked {
+fn ballot_survives(setup: &Setup) -> Checked {
     let mut run = Run::by_hand(setup)?;
     run.request(S1, put("x", "1"))?;
     for acceptor in [S2, S3] {
@@ -186,6 +194,6 @@ fn ballot_survives(setup: &Setup<'_>) -> Checked {
     for acceptor in [S2, S3] {
         run.deliver(link(acceptor, S1))?;
     }
-    let has_proposed = run.is_in_phase_2(S1)?;
+    let has_proposed = run.is_in_phase_2(S1);
     run.expect(!has_proposed, "S1 sends `Accept` with promises that it has asked for before its crash")
 }

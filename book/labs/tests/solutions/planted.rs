@@ -1,13 +1,11 @@
 //! A Raft for all six stages, into which a test can plant a mistake, or a correct deviation from the chapter.
 
-use std::cell::Cell;
 use std::collections::BTreeSet;
 
-use kvs_exercises::labs::raft::Options;
 use kvs_zoo::prelude::*;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(crate) enum Change {
+pub enum Change {
     // Correct.
     BeginsWithNoOp,
     OneEntryAtATime,
@@ -48,18 +46,17 @@ pub(crate) enum Change {
     SnapshotClearsLog,
 }
 
-thread_local! {
-    pub(crate) static PLANTED: Cell<&'static [Change]> = const { Cell::new(&[]) };
-}
+/// Tests replace this line.
+const PLANTED: &[Change] = &[];
 
 fn has(change: Change) -> bool {
-    PLANTED.get().contains(&change)
+    PLANTED.contains(&change)
 }
 
 type Cx<'a> = Context<'a, Server>;
 
 #[derive(Clone, Debug)]
-pub(crate) struct Server {
+pub struct Server {
     saved: Saved,
     role: ServerRole,
     leader: Option<NodeId>,
@@ -80,7 +77,7 @@ struct Saved {
 
 /// The result of the entries up to `end`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Machine {
+pub struct Machine {
     end: Position,
     data: KeyValue,
     clients: BTreeMap<NodeId, (RequestId, KVSResponse)>,
@@ -88,19 +85,19 @@ pub(crate) struct Machine {
 
 /// The greater of two ends of logs is ahead.
 #[derive(Clone, Copy, Debug, Default, PartialEq, PartialOrd, Serialize, Deserialize)]
-pub(crate) struct Position {
+pub struct Position {
     term: u32,
     index: usize,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Entry {
+pub struct Entry {
     term: u32,
     request: Option<(RequestId, KVSOperation)>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) enum Message {
+pub enum Message {
     AskVote(Position),
     Vote,
     Append { after: Position, entries: Vec<Entry>, committed: usize },
@@ -110,7 +107,7 @@ pub(crate) enum Message {
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) enum Timer {
+pub enum Timer {
     Election,
     Heartbeat,
 }
@@ -181,10 +178,6 @@ impl Process for Server {
         });
         let (base, executed) = (self.base() as u64, self.machine.end.index as u64);
         ServerStatus::new(self.role).in_term(self.saved.term).with_log_after(base, log, executed)
-    }
-
-    fn describe((_, message): &(u32, Message)) -> Label<'_> {
-        Label::debug(message, "Message")
     }
 }
 
@@ -432,4 +425,19 @@ fn majority(cx: &Cx<'_>) -> usize {
 fn wait_for_leader(cx: &mut Cx<'_>) {
     let timeout = 300 + cx.random_below(300);
     cx.set_timer(Timer::Election, Span::from_ms(timeout.into()));
+}
+
+options! {
+    /// The settings that the judge gives to a server.
+    pub struct Options {
+        /// A server takes a snapshot as soon as its log has this many executed entries. Only stage 6 gets there.
+        #[option(option("snapshot-after", "Entries for a snapshot").between(1, 1_000_000))]
+        pub snapshot_after: u32 = 1_000_000,
+    }
+}
+
+/// The store that the lab asks for. The judge chooses the number of servers, the clients and the network itself.
+pub fn server() -> KVSServer<KeyValue, Servers<Server>, Leader> {
+    let linearizable = Claim::new(Guarantee::Linearizability, &[Fault::Wipe]);
+    KVSServer::new(Servers::new().claiming(linearizable).surviving(Survives::AnyMinority), Leader)
 }

@@ -5,7 +5,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kvs_exercises::labs::raft::Options;
 use kvs_zoo::prelude::*;
 
 const HEARTBEAT: Span = Span::from_ms(120);
@@ -15,7 +14,7 @@ const BATCH: usize = 4;
 type Cx<'a> = Context<'a, Server>;
 
 #[derive(Clone, Debug)]
-pub(crate) struct Server {
+pub struct Server {
     disk: Disk,
     role: Role,
     commit_index: usize,
@@ -46,20 +45,20 @@ struct Disk {
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Entry {
+pub struct Entry {
     term: u32,
     command: Option<(RequestId, KVSOperation)>,
 }
 
 /// The greater position is the more up-to-date one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, PartialOrd, Serialize, Deserialize)]
-pub(crate) struct Position {
+pub struct Position {
     term: u32,
     index: usize,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Snapshot {
+pub struct Snapshot {
     last: Position,
     machine: Machine,
 }
@@ -71,7 +70,7 @@ struct Machine {
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) enum Message {
+pub enum Message {
     RequestVote { term: u32, last: Position },
     VoteReply { term: u32, granted: bool },
     AppendEntries { term: u32, prev: Position, entries: Vec<Entry>, commit: usize },
@@ -80,14 +79,14 @@ pub(crate) enum Message {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) enum Appended {
+pub enum Appended {
     UpTo(usize),
     RetryFrom(usize),
     StaleTerm,
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) enum Timer {
+pub enum Timer {
     Election,
     Heartbeat,
 }
@@ -378,4 +377,19 @@ impl Server {
 fn restart_election_timer(cx: &mut Cx<'_>) {
     let timeout = ELECTION_TIMEOUT_MS + cx.random_below(ELECTION_TIMEOUT_MS);
     cx.set_timer(Timer::Election, Span::from_ms(timeout.into()));
+}
+
+options! {
+    /// The settings that the judge gives to a server.
+    pub struct Options {
+        /// A server takes a snapshot as soon as its log has this many executed entries. Only stage 6 gets there.
+        #[option(option("snapshot-after", "Entries for a snapshot").between(1, 1_000_000))]
+        pub snapshot_after: u32 = 1_000_000,
+    }
+}
+
+/// The store that the lab asks for. The judge chooses the number of servers, the clients and the network itself.
+pub fn server() -> KVSServer<KeyValue, Servers<Server>, Leader> {
+    let linearizable = Claim::new(Guarantee::Linearizability, &[Fault::Wipe]);
+    KVSServer::new(Servers::new().claiming(linearizable).surviving(Survives::AnyMinority), Leader)
 }

@@ -1,7 +1,9 @@
 //! Stage 2: the log, under one leader.
 
-use crate::labs::run::{Run, S1, S2, S3, S4, link, put, replies};
-use crate::labs::{Checked, Setup, Test, tests};
+use crate::failure::Checked;
+use crate::lab::{Test, tests};
+use crate::run::{Run, S1, S2, S3, S4, link, put, replies};
+use crate::setup::Setup;
 
 pub(super) const TESTS: &[Test] = tests! {
     put_and_get, "when-is-a-write-safe", "All servers must execute a put, and a get must return its value.";
@@ -10,16 +12,16 @@ pub(super) const TESTS: &[Test] = tests! {
     lost_appends, "will-it-ever-answer", "A leader must send entries again until the follower has them.";
 };
 
-fn put_and_get(setup: &Setup<'_>) -> Checked {
+fn put_and_get(setup: &Setup) -> Checked {
     let mut run = Run::with_leader(setup, &[S2, S3])?;
     run.commit(S1, &[S2, S3], put("x", "1"))?;
     for server in [S1, S2, S3] {
-        run.expect(run.executed(server)? > 0, format!("{server}'s status shows no committed entry after a put"))?;
+        run.expect(run.executed(server) > 0, format!("{server}'s status shows no committed entry after a put"))?;
     }
     run.finish()
 }
 
-fn majority_commits(setup: &Setup<'_>) -> Checked {
+fn majority_commits(setup: &Setup) -> Checked {
     for count in [4, 5] {
         let mut run = Run::with_leader(&setup.servers(count), &[S2, S3, S4])?;
         run.request(S1, put("x", "1"))?;
@@ -27,13 +29,13 @@ fn majority_commits(setup: &Setup<'_>) -> Checked {
         run.deliver(link(S1, S2))?;
         run.deliver_and_keep(link(S2, S1))?;
         run.replicate(S1, &[S2])?;
-        let is_open = run.executed(S1)? < run.length(S1)? && run.count(replies())? == 0;
+        let is_open = run.executed(S1) < run.length(S1)? && run.count(replies()) == 0;
         run.expect(is_open, format!("S1 commits or answers a put that only 2 of {count} servers have"))?;
     }
     Ok(())
 }
 
-fn follower_lost(setup: &Setup<'_>) -> Checked {
+fn follower_lost(setup: &Setup) -> Checked {
     for (lost, other) in [(S2, S3), (S3, S2)] {
         let mut run = Run::with_leader(setup, &[S2, S3])?;
         run.cut_off(lost)?;
@@ -43,7 +45,7 @@ fn follower_lost(setup: &Setup<'_>) -> Checked {
     Ok(())
 }
 
-fn lost_appends(setup: &Setup<'_>) -> Checked {
+fn lost_appends(setup: &Setup) -> Checked {
     let mut run = Run::with_leader(setup, &[S2, S3])?;
     run.commit(S1, &[S2], put("x", "1"))?;
     run.commit(S1, &[S2], put("x", "2"))?;

@@ -1,20 +1,18 @@
 //! The steps of the scripts of Paxos. They name no ballot: a proposer tries again until its own is high enough.
 
-use kvs_zoo::prelude::*;
-
-use crate::labs::Checked;
-use crate::labs::run::{Name, Run, link, put, replies, sent_by};
+use crate::failure::Checked;
+use crate::run::{Run, Server, link, put, replies, sent_by};
 
 /// More than the ballots by which a proposer of any script is behind.
 const ATTEMPTS_MAX: u32 = 8;
 
 impl Run {
     /// Lets a proposer give up its ballot, whose questions are lost, and begin the next one.
-    pub(super) fn retry(&mut self, proposer: Name) -> Checked {
+    pub(super) fn retry(&mut self, proposer: Server) -> Checked {
         self.lose(sent_by(proposer).kind("Prepare"))?;
         self.lose(sent_by(proposer).kind("Accept"))?;
         self.fire(proposer, "Retry")?;
-        if self.count(sent_by(proposer).kind("Prepare"))? == 0 {
+        if self.count(sent_by(proposer).kind("Prepare")) == 0 {
             // It may back off after a timeout, too.
             self.fire(proposer, "Retry")?;
         }
@@ -22,11 +20,11 @@ impl Run {
     }
 
     /// Delivers a proposer's questions of one kind to these acceptors, and then their answers, in this order.
-    pub(super) fn ask(&mut self, proposer: Name, acceptors: &[Name], question: Name) -> Checked {
-        for acceptor in acceptors {
+    pub(super) fn ask(&mut self, proposer: Server, acceptors: &[Server], question: &'static str) -> Checked {
+        for &acceptor in acceptors {
             self.deliver(link(proposer, acceptor).kind(question))?;
         }
-        for acceptor in acceptors {
+        for &acceptor in acceptors {
             for answer in ["Promise", "Accepted", "Refused"] {
                 self.deliver(link(acceptor, proposer).kind(answer))?;
             }
@@ -34,39 +32,39 @@ impl Run {
         Ok(())
     }
 
-    pub(super) fn is_in_phase_2(&mut self, proposer: Name) -> Result<bool, Error> {
-        Ok(self.count(sent_by(proposer).kind("Accept"))? > 0)
+    pub(super) fn is_in_phase_2(&self, proposer: Server) -> bool {
+        self.count(sent_by(proposer).kind("Accept")) > 0
     }
 
     /// Runs phase 1 with a majority until it succeeds. The messages of phase 2 stay in flight.
-    pub(super) fn prepare(&mut self, proposer: Name, acceptors: &[Name]) -> Checked {
+    pub(super) fn prepare(&mut self, proposer: Server, acceptors: &[Server]) -> Checked {
         for _ in 0..ATTEMPTS_MAX {
             self.ask(proposer, acceptors, "Prepare")?;
-            if self.is_in_phase_2(proposer)? {
+            if self.is_in_phase_2(proposer) {
                 return Ok(());
             }
             self.retry(proposer)?;
         }
         let reason = format!("no progress: {proposer} reaches a majority {ATTEMPTS_MAX} times, but sends no `Accept`");
-        Err(self.cluster.fail(reason))
+        Err(self.fail(reason))
     }
 
     /// Sends a put of `x` to a proposer, and runs phase 1.
-    pub(super) fn propose(&mut self, proposer: Name, value: &str, acceptors: &[Name]) -> Checked {
+    pub(super) fn propose(&mut self, proposer: Server, value: &str, acceptors: &[Server]) -> Checked {
         self.request(proposer, put("x", value))?;
         self.prepare(proposer, acceptors)
     }
 
     /// Runs phase 2 with a majority that has promised no higher ballot, so that the proposer must learn a value.
-    pub(super) fn choose(&mut self, proposer: Name, acceptors: &[Name]) -> Checked {
+    pub(super) fn choose(&mut self, proposer: Server, acceptors: &[Server]) -> Checked {
         self.ask(proposer, acceptors, "Accept")?;
         let reason = format!("no progress: a majority should have accepted, but {proposer}'s status shows no value");
-        self.expect(self.executed(proposer)? > 0, reason)?;
+        self.expect(self.executed(proposer) > 0, reason)?;
         self.deliver(replies())
     }
 
     /// Sends a put of `x` to a proposer, and runs both phases.
-    pub(super) fn decide(&mut self, proposer: Name, value: &str, acceptors: &[Name]) -> Checked {
+    pub(super) fn decide(&mut self, proposer: Server, value: &str, acceptors: &[Server]) -> Checked {
         self.propose(proposer, value, acceptors)?;
         self.choose(proposer, acceptors)
     }

@@ -1,6 +1,5 @@
-//! The lab of the chapter "Raft from scratch". Change anything but the names `Server`, `Election` and `Heartbeat`.
+//! The lab of the chapter "Raft from scratch". Keep the names of the timers, the option, and the function `server`.
 
-use kvs_exercises::labs::raft::Options;
 use kvs_zoo::prelude::*;
 
 const HEARTBEAT: Span = Span::from_ms(120);
@@ -72,4 +71,19 @@ impl Process for Server {
 fn restart_election_timer(cx: &mut Cx<'_>) {
     let timeout = ELECTION_TIMEOUT_MS + cx.random_below(ELECTION_TIMEOUT_MS);
     cx.set_timer(Timer::Election, Span::from_ms(timeout.into()));
+}
+
+options! {
+    /// The settings that the judge gives to a server.
+    pub struct Options {
+        /// A server takes a snapshot as soon as its log has this many executed entries. Only stage 6 gets there.
+        #[option(option("snapshot-after", "Entries for a snapshot").between(1, 1_000_000))]
+        pub snapshot_after: u32 = 1_000_000,
+    }
+}
+
+/// The store that the lab asks for. The judge chooses the number of servers, the clients and the network itself.
+pub fn server() -> KVSServer<KeyValue, Servers<Server>, Leader> {
+    let linearizable = Claim::new(Guarantee::Linearizability, &[Fault::Wipe]);
+    KVSServer::new(Servers::new().claiming(linearizable).surviving(Survives::AnyMinority), Leader)
 }

@@ -1,7 +1,10 @@
 //! Stage 4: the disk.
 
-use crate::labs::run::{Run, S1, S2, S3, link, put};
-use crate::labs::{Checked, Setup, Test, all_restart, random_crashes, tests};
+use crate::common::{all_restart, random_crashes};
+use crate::failure::Checked;
+use crate::lab::{Test, tests};
+use crate::run::{Run, S1, S2, S3, link, put};
+use crate::setup::Setup;
 
 pub(super) const TESTS: &[Test] = tests! {
     vote_survives, "the-server-in-the-middle", "A vote must be on disk before it is sent (rules 3 and 7).";
@@ -9,10 +12,10 @@ pub(super) const TESTS: &[Test] = tests! {
     entries_survive, "saved-is-not-the-same-as-on-disk", "Only a copy on disk counts, also the leader's (rule 7).";
     repair_survives, "saved-is-not-the-same-as-on-disk", "A log must also be saved if it hasn't grown (rule 7).";
     all_restart, "saved-is-not-the-same-as-on-disk", "Servers that restart must rebuild their data, and go on.";
-    random_crashes, "is-it-right-now", "The store must be linearizable and make progress, with crashes.";
+    => random_crashes, "is-it-right-now", "The store must be linearizable and make progress, with crashes.";
 };
 
-fn vote_survives(setup: &Setup<'_>) -> Checked {
+fn vote_survives(setup: &Setup) -> Checked {
     // S1 has voted, too: for itself.
     for voter in [S2, S1] {
         let mut run = Run::by_hand(setup)?;
@@ -25,19 +28,19 @@ fn vote_survives(setup: &Setup<'_>) -> Checked {
     Ok(())
 }
 
-fn term_survives(setup: &Setup<'_>) -> Checked {
+fn term_survives(setup: &Setup) -> Checked {
     let mut run = Run::by_hand(setup)?;
     run.elect(S1, &[S2])?;
     // S3 enters the term without a vote to save.
     run.lose(link(S1, S3))?;
     run.heartbeat(S1)?;
     run.deliver(link(S1, S3))?;
-    let (term, has_replied) = (run.term(S3)?, run.count(link(S3, S1))? > 0);
+    let (term, has_replied) = (run.term(S3)?, run.count(link(S3, S1)) > 0);
     run.reboot(&[S3])?;
     run.expect(!has_replied || run.term(S3)? >= term, format!("S3 has replied in {term}, and forgets it in a crash"))
 }
 
-fn entries_survive(setup: &Setup<'_>) -> Checked {
+fn entries_survive(setup: &Setup) -> Checked {
     for server in [S2, S1] {
         let mut run = Run::with_leader(setup, &[S2, S3])?;
         run.commit(S1, &[S2], put("x", "1"))?;
@@ -48,7 +51,7 @@ fn entries_survive(setup: &Setup<'_>) -> Checked {
     Ok(())
 }
 
-fn repair_survives(setup: &Setup<'_>) -> Checked {
+fn repair_survives(setup: &Setup) -> Checked {
     let mut run = Run::with_diverged_logs(setup)?;
     run.replicate(S3, &[S1])?;
     let repaired = run.length(S1)?;

@@ -1,10 +1,12 @@
 //! Stage 6: snapshots replace the beginning of the log.
 
-use kvs_zoo::prelude::*;
+use kvs_sim::search::Search;
 
 use super::retries::{late_retry, random_retries};
-use crate::labs::run::{Name, Run, S1, S2, S3, link, put};
-use crate::labs::{Checked, Setup, Test, tests};
+use crate::failure::{Checked, Failure};
+use crate::lab::{Test, tests};
+use crate::run::{Run, S1, S2, S3, Server, link, put};
+use crate::setup::Setup;
 
 pub(super) const TESTS: &[Test] = tests! {
     short_logs, "snapshots", "Each server takes a snapshot when its log has `snapshot_after` executed entries.";
@@ -14,14 +16,14 @@ pub(super) const TESTS: &[Test] = tests! {
     late_snapshot, "snapshots", "A snapshot that arrives late must take back neither commits nor entries (rule 12).";
     entries_after_snapshot, "snapshots", "A follower keeps what follows a snapshot that fits its log (rule 12).";
     retry_after_snapshot, "snapshots", "A snapshot must contain the table of clients.";
-    random_snapshots, "snapshots", "The store must be linearizable and make progress, with snapshots and retries.";
+    => random_snapshots, "snapshots", "The store must be linearizable and make progress, with snapshots and retries.";
 };
 
 /// Starts a run in which S1 and S2 have `x=1` only in their snapshots. S3 has heard of no write.
 ///
 /// Each test begins with it, so that servers without snapshots pass none.
-fn with_snapshots(setup: &Setup<'_>, snapshot_after: usize) -> Result<Run, Error> {
-    let mut run = Run::with_leader(&setup.option("snapshot-after", snapshot_after), &[S2, S3])?;
+fn with_snapshots(setup: &Setup, snapshot_after: usize) -> Result<Run, Failure> {
+    let mut run = Run::with_leader(&setup.snapshot_after(snapshot_after), &[S2, S3])?;
     run.commit(S1, &[S2], put("x", "1"))?;
     for value in 1..=snapshot_after {
         run.commit(S1, &[S2], put("y", &value.to_string()))?;
@@ -33,36 +35,36 @@ fn with_snapshots(setup: &Setup<'_>, snapshot_after: usize) -> Result<Run, Error
     Ok(run)
 }
 
-fn expect_short_log(run: &Run, server: Name, snapshot_after: usize) -> Checked {
+fn expect_short_log(run: &Run, server: Server, snapshot_after: usize) -> Checked {
     let kept = run.log(server)?.len();
     let reason = format!("{server}'s log still has {kept} executed entries, and `snapshot_after` is {snapshot_after}");
     run.expect(kept <= snapshot_after, reason)
 }
 
-fn short_logs(setup: &Setup<'_>) -> Checked {
+fn short_logs(setup: &Setup) -> Checked {
     let mut run = with_snapshots(setup, 3)?;
     run.cut_off(S3)?;
     run.finish()
 }
 
-fn snapshot_survives(setup: &Setup<'_>) -> Checked {
+fn snapshot_survives(setup: &Setup) -> Checked {
     let mut run = with_snapshots(setup, 3)?;
     run.cut_off(S3)?;
     // A server need not sync for a snapshot, but it must for the next entry.
     run.commit(S1, &[S2], put("z", "1"))?;
     run.reboot(&[S1, S2])?;
     for server in [S1, S2] {
-        run.expect(run.executed(server)? > 0, format!("{server} restarts without a snapshot"))?;
+        run.expect(run.executed(server) > 0, format!("{server} restarts without a snapshot"))?;
     }
     run.finish()
 }
 
-fn empty_log_votes(setup: &Setup<'_>) -> Checked {
+fn empty_log_votes(setup: &Setup) -> Checked {
     let mut run = with_snapshots(setup, 1)?;
     expect_defeat(&mut run)?;
 
     // Now the log that is behind has an entry of the same term, and the one that is ahead has none.
-    let mut run = Run::with_leader(&setup.option("snapshot-after", 1), &[S2, S3])?;
+    let mut run = Run::with_leader(&setup.snapshot_after(1), &[S2, S3])?;
     run.request(S1, put("x", "1"))?;
     run.heartbeat(S1)?;
     run.deliver(link(S1, S3))?;
@@ -74,10 +76,10 @@ fn empty_log_votes(setup: &Setup<'_>) -> Checked {
 /// The invariants don't see an entry that is committed and deleted in one step.
 fn expect_defeat(run: &mut Run) -> Checked {
     run.campaign(S3, &[S2])?;
-    run.expect(!run.leads(S3)?, "S3 leads, although it lacks entries that are in S2's snapshot")
+    run.expect(!run.leads(S3), "S3 leads, although it lacks entries that are in S2's snapshot")
 }
 
-fn far_behind(setup: &Setup<'_>) -> Checked {
+fn far_behind(setup: &Setup) -> Checked {
     for restarts in [false, true] {
         let mut run = with_snapshots(setup, 1)?;
         run.replicate(S1, &[S3])?;
@@ -92,7 +94,7 @@ fn far_behind(setup: &Setup<'_>) -> Checked {
     Ok(())
 }
 
-fn late_snapshot(setup: &Setup<'_>) -> Checked {
+fn late_snapshot(setup: &Setup) -> Checked {
     /// Enough for a mismatch, the snapshot, entries after it, and their commit.
     const ROUNDS: u32 = 4;
     let mut run = with_snapshots(setup, 3)?;
@@ -100,7 +102,7 @@ fn late_snapshot(setup: &Setup<'_>) -> Checked {
         run.request(S1, put("z", &round.to_string()))?;
         run.heartbeat(S1)?;
         // Each round repeats the messages of all earlier ones.
-        for _ in 0..run.count(link(S1, S3))? {
+        for _ in 0..run.count(link(S1, S3)) {
             let stored = run.length(S3)?;
             run.repeat_oldest(link(S1, S3))?;
             run.deliver_oldest(link(S1, S3))?;
@@ -111,9 +113,9 @@ fn late_snapshot(setup: &Setup<'_>) -> Checked {
     Ok(())
 }
 
-fn entries_after_snapshot(setup: &Setup<'_>) -> Checked {
+fn entries_after_snapshot(setup: &Setup) -> Checked {
     with_snapshots(setup, 1)?;
-    let mut run = Run::with_leader(&setup.option("snapshot-after", 1), &[S2, S3])?;
+    let mut run = Run::with_leader(&setup.snapshot_after(1), &[S2, S3])?;
     for (value, follower) in [("1", S2), ("2", S3)] {
         run.request(S1, put("x", value))?;
         run.heartbeat(S1)?;
@@ -127,12 +129,12 @@ fn entries_after_snapshot(setup: &Setup<'_>) -> Checked {
     run.expect(run.length(S3)? >= stored, "a snapshot makes S3 drop later entries, which it has confirmed")
 }
 
-fn retry_after_snapshot(setup: &Setup<'_>) -> Checked {
+fn retry_after_snapshot(setup: &Setup) -> Checked {
     with_snapshots(setup, 1)?;
-    late_retry(&setup.option("snapshot-after", 1))
+    late_retry(&setup.snapshot_after(1))
 }
 
-fn random_snapshots(setup: &Setup<'_>) -> Checked {
+fn random_snapshots(setup: &Setup) -> Result<Search, Failure> {
     with_snapshots(setup, 3)?;
-    random_retries(&setup.option("snapshot-after", 3))
+    random_retries(&setup.snapshot_after(3))
 }

@@ -1,8 +1,11 @@
 //! Stage 3: the log, while leaders change.
 
 use super::steps::{HEARTBEATS_MAX, expect_timer_runs_on};
-use crate::labs::run::{Run, S1, S2, S3, S4, S5, get, link, put, replies};
-use crate::labs::{Checked, Setup, Test, any_minority_lost, random_partitions, tests};
+use crate::common::{any_minority_lost, random_partitions};
+use crate::failure::Checked;
+use crate::lab::{Test, tests};
+use crate::run::{Run, S1, S2, S3, S4, S5, get, link, put, replies};
+use crate::setup::Setup;
 
 pub(super) const TESTS: &[Test] = tests! {
     old_leader, "messages-from-the-past", "A server takes no entries from the leader of an earlier term (rule 5).";
@@ -21,13 +24,13 @@ pub(super) const TESTS: &[Test] = tests! {
     old_leader_reads, "reads", "A leader that may have been replaced must not answer a read alone (rule 14).";
     leads_again, "will-it-ever-answer", "A leader that steps down must start its election timer.";
     any_minority_lost, "will-it-ever-answer", "Any majority must serve clients, and have all confirmed writes.";
-    random_partitions, "is-it-right-now", "The store must be linearizable and make progress, on a bad network.";
+    => random_partitions, "is-it-right-now", "The store must be linearizable and make progress, on a bad network.";
 };
 
 /// So many entries don't fit into one message, if a leader sends small batches.
 const MANY: u32 = 6;
 
-fn old_leader(setup: &Setup<'_>) -> Checked {
+fn old_leader(setup: &Setup) -> Checked {
     let mut run = Run::with_diverged_logs(setup)?;
     let before = run.log(S2)?;
     run.heartbeat(S1)?;
@@ -35,26 +38,26 @@ fn old_leader(setup: &Setup<'_>) -> Checked {
     run.expect(run.log(S2)? == before, "S2 changes its log for S1, whose term is over")
 }
 
-fn log_behind(setup: &Setup<'_>) -> Checked {
+fn log_behind(setup: &Setup) -> Checked {
     let mut run = Run::with_leader(setup, &[S2, S3])?;
     run.commit(S1, &[S2, S3], put("x", "1"))?;
     run.commit(S1, &[S2], put("x", "2"))?;
     run.campaign(S3, &[S2])
 }
 
-fn long_old_log(setup: &Setup<'_>) -> Checked {
+fn long_old_log(setup: &Setup) -> Checked {
     let mut run = Run::with_diverged_logs(setup)?;
     run.depose(S1, S2)?;
     run.campaign(S1, &[S2])
 }
 
 /// <https://github.com/hashicorp/raft/issues/94>
-fn short_new_log(setup: &Setup<'_>) -> Checked {
+fn short_new_log(setup: &Setup) -> Checked {
     Run::with_diverged_logs(setup)?.elect(S2, &[S1])
 }
 
 /// Otherwise a candidate that can't win holds back those that can.
-fn refused_candidate(setup: &Setup<'_>) -> Checked {
+fn refused_candidate(setup: &Setup) -> Checked {
     expect_timer_runs_on("a candidate whose log is behind", || {
         let mut run = Run::with_leader(setup, &[S2, S3])?;
         run.commit(S1, &[S2], put("x", "1"))?;
@@ -64,7 +67,7 @@ fn refused_candidate(setup: &Setup<'_>) -> Checked {
 }
 
 /// In `one_vote`, a leader's no-op would put the voter's log ahead of the second candidate's. Here it doesn't fit.
-fn vote_stays(setup: &Setup<'_>) -> Checked {
+fn vote_stays(setup: &Setup) -> Checked {
     let mut run = Run::with_leader(setup, &[S2, S3])?;
     run.commit(S1, &[S3], put("x", "1"))?;
     run.depose(S1, S2)?;
@@ -76,7 +79,7 @@ fn vote_stays(setup: &Setup<'_>) -> Checked {
     run.round_trip(S3, &[S2])
 }
 
-fn conflicts(setup: &Setup<'_>) -> Checked {
+fn conflicts(setup: &Setup) -> Checked {
     let mut run = Run::with_diverged_logs(setup)?;
     run.clear_links(S3, &[S1])?;
     run.replicate(S3, &[S1])?;
@@ -84,7 +87,7 @@ fn conflicts(setup: &Setup<'_>) -> Checked {
     run.finish()
 }
 
-fn wrong_beginning(setup: &Setup<'_>) -> Checked {
+fn wrong_beginning(setup: &Setup) -> Checked {
     let mut run = Run::with_diverged_logs(setup)?;
     // A new leader first sends what follows its own log, and S1 has another entry at that place.
     run.elect(S2, &[S3])?;
@@ -94,7 +97,7 @@ fn wrong_beginning(setup: &Setup<'_>) -> Checked {
 }
 
 /// A leader that goes back too far may send a batch that ends before the conflict, with a commit index after it.
-fn unchecked_commit(setup: &Setup<'_>) -> Checked {
+fn unchecked_commit(setup: &Setup) -> Checked {
     let mut run = Run::with_leader(setup, &[S2, S3])?;
     for value in 1..=MANY {
         run.request(S1, put("y", &value.to_string()))?;
@@ -106,7 +109,7 @@ fn unchecked_commit(setup: &Setup<'_>) -> Checked {
     run.replicate(S2, &[S1])
 }
 
-fn late_append(setup: &Setup<'_>) -> Checked {
+fn late_append(setup: &Setup) -> Checked {
     let mut run = Run::with_leader(setup, &[S2, S3])?;
     run.heartbeat(S1)?;
     for value in ["1", "2"] {
@@ -115,14 +118,14 @@ fn late_append(setup: &Setup<'_>) -> Checked {
     }
     run.deliver_and_keep(link(S1, S2))?;
     let stored = run.length(S2)?;
-    for _ in 0..run.count(link(S1, S2))? {
+    for _ in 0..run.count(link(S1, S2)) {
         run.deliver_oldest(link(S1, S2))?;
         run.expect(run.length(S2)? >= stored, "a late message makes S2 drop entries that it has confirmed")?;
     }
     run.finish()
 }
 
-fn old_copies(setup: &Setup<'_>) -> Checked {
+fn old_copies(setup: &Setup) -> Checked {
     let mut run = Run::with_leader(&setup.servers(5), &[S2, S3, S4, S5])?;
     for value in ["1", "2", "3", "4"] {
         run.request(S1, put("x", value))?;
@@ -139,10 +142,10 @@ fn old_copies(setup: &Setup<'_>) -> Checked {
     run.request(S1, put("x", "6"))?;
     run.replicate(S1, &[S4])?;
     run.deliver(link(S2, S1))?;
-    run.expect(run.executed(S1)? < run.length(S1)?, "S1 commits an entry that only 2 of 5 servers have")
+    run.expect(run.executed(S1) < run.length(S1)?, "S1 commits an entry that only 2 of 5 servers have")
 }
 
-fn figure_8(setup: &Setup<'_>) -> Checked {
+fn figure_8(setup: &Setup) -> Checked {
     let mut run = Run::with_leader(setup, &[S2, S3])?;
     run.request(S1, put("x", "1"))?;
     run.elect(S3, &[S2])?;
@@ -159,14 +162,14 @@ fn figure_8(setup: &Setup<'_>) -> Checked {
     run.finish()
 }
 
-fn figure_8_in_batches(setup: &Setup<'_>) -> Checked {
+fn figure_8_in_batches(setup: &Setup) -> Checked {
     let mut run = Run::with_leader(setup, &[S2, S3])?;
     // A leader may commit its no-op only now.
     run.heartbeat(S1)?;
     for value in 1..=MANY {
         run.request(S1, put("x", &value.to_string()))?;
     }
-    let (committed, old) = (run.executed(S1)?, run.length(S1)?);
+    let (committed, old) = (run.executed(S1), run.length(S1)?);
     run.depose(S1, S2)?;
     run.elect(S1, &[S2])?;
     run.request(S1, put("y", "1"))?;
@@ -175,13 +178,13 @@ fn figure_8_in_batches(setup: &Setup<'_>) -> Checked {
         if run.length(S2)? > old {
             break;
         }
-        run.expect(run.executed(S1)? == committed, "S1 commits entries before a majority has one of its own term")?;
+        run.expect(run.executed(S1) == committed, "S1 commits entries before a majority has one of its own term")?;
         run.heartbeat(S1)?;
     }
     Ok(())
 }
 
-fn old_leader_reads(setup: &Setup<'_>) -> Checked {
+fn old_leader_reads(setup: &Setup) -> Checked {
     let mut run = Run::with_leader(setup, &[S2, S3])?;
     run.commit(S1, &[S2, S3], put("x", "1"))?;
     run.elect(S3, &[S2])?;
@@ -191,7 +194,7 @@ fn old_leader_reads(setup: &Setup<'_>) -> Checked {
     run.finish()
 }
 
-fn leads_again(setup: &Setup<'_>) -> Checked {
+fn leads_again(setup: &Setup) -> Checked {
     let mut run = Run::with_leader(setup, &[S2, S3])?;
     run.commit(S1, &[S3], put("x", "1"))?;
     // S2 lacks the write, so only S1 can win without S3.

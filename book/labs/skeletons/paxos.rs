@@ -1,4 +1,4 @@
-//! The lab of the chapter "Paxos from scratch". Change anything but the names of `Server`, the messages and the timer.
+//! The lab of the chapter "Paxos from scratch". Keep the names of the messages and the timer, and `server`.
 
 use kvs_zoo::Ballot;
 use kvs_zoo::prelude::*;
@@ -65,4 +65,10 @@ impl Process for Server {
         let log = self.chosen.iter().map(|entry| LogEntry::of(entry.id, entry.op.clone()));
         ServerStatus::new(ServerRole::Replica).with_log(log, self.chosen.len())
     }
+}
+
+/// The store that the lab asks for. The judge chooses the number of servers, the clients and the network itself.
+pub fn server() -> KVSServer<KeyValue, Servers<Server>, Sticky> {
+    let linearizable = Claim::new(Guarantee::Linearizability, &[Fault::Wipe]);
+    KVSServer::new(Servers::new().claiming(linearizable).surviving(Survives::AnyMinority), Sticky)
 }

@@ -1,25 +1,25 @@
 //! Stage 5: clients send a request again.
 
-use kvs_zoo::prelude::*;
+use kvs_process::op::{KVSResponse, Value};
+use kvs_sim::search::Search;
 
-use crate::labs::run::{Run, S1, S2, S3, get, put, replies, requests};
-use crate::labs::{Checked, Setup, Test, random_crashes, tests};
+use crate::common::random_crashes;
+use crate::failure::{Checked, Failure};
+use crate::lab::{Test, tests};
+use crate::run::{Run, S1, S2, S3, get, put, replies, requests};
+use crate::setup::Setup;
 
 pub(super) const TESTS: &[Test] = tests! {
     lost_reply, "retries", "A request that was executed must get its reply again.";
     early_retry, "retries", "A request takes effect once, even if a copy arrives before it is committed.";
     late_retry, "retries", "A request takes effect once, even if a copy arrives after crashes and elections.";
     no_false_refusal, "retries", "A server must not refuse a request of which another copy may take effect.";
-    random_retries, "retries", "The store must be linearizable and make progress, while clients retry.";
+    => random_retries, "retries", "The store must be linearizable and make progress, while clients retry.";
 };
 
-fn with_retries<'a>(setup: &Setup<'a>) -> Setup<'a> {
-    setup.option("retries", 3).option("retry-after", "400ms")
-}
-
 /// Starts a run in which S1 has committed `x=1`. The reply is lost, and a copy of the request is on its way to S1.
-fn with_lost_reply(setup: &Setup<'_>) -> Result<Run, Error> {
-    let mut run = Run::with_leader(&with_retries(setup), &[S2, S3])?;
+fn with_lost_reply(setup: &Setup) -> Result<Run, Failure> {
+    let mut run = Run::with_leader(&setup.with_retries(), &[S2, S3])?;
     run.send(S1, put("x", "1"))?;
     run.deliver_and_keep(requests(S1))?;
     run.await_reply(S1, &[S2, S3])?;
@@ -33,15 +33,15 @@ fn expect_second_write(run: &mut Run) -> Checked {
     run.expect(read == KVSResponse::found(Some(Value::abridged("2"))), reason)
 }
 
-fn lost_reply(setup: &Setup<'_>) -> Checked {
+fn lost_reply(setup: &Setup) -> Checked {
     let mut run = with_lost_reply(setup)?;
     run.deliver(requests(S1))?;
     run.await_reply(S1, &[S2, S3])?;
     run.finish()
 }
 
-fn early_retry(setup: &Setup<'_>) -> Checked {
-    let mut run = Run::with_leader(&with_retries(setup), &[S2, S3])?;
+fn early_retry(setup: &Setup) -> Checked {
+    let mut run = Run::with_leader(&setup.with_retries(), &[S2, S3])?;
     run.send(S1, put("x", "1"))?;
     run.send(S1, put("x", "2"))?;
     run.deliver_and_keep(requests(S1))?;
@@ -52,7 +52,7 @@ fn early_retry(setup: &Setup<'_>) -> Checked {
     expect_second_write(&mut run)
 }
 
-pub(super) fn late_retry(setup: &Setup<'_>) -> Checked {
+pub(super) fn late_retry(setup: &Setup) -> Checked {
     let mut run = with_lost_reply(setup)?;
     run.elect(S2, &[S1, S3])?;
     run.commit(S2, &[S1, S3], put("x", "2"))?;
@@ -62,7 +62,7 @@ pub(super) fn late_retry(setup: &Setup<'_>) -> Checked {
     expect_second_write(&mut run)
 }
 
-fn no_false_refusal(setup: &Setup<'_>) -> Checked {
+fn no_false_refusal(setup: &Setup) -> Checked {
     let mut run = with_lost_reply(setup)?;
     run.depose(S1, S2)?;
     run.deliver(requests(S1))?;
@@ -70,6 +70,6 @@ fn no_false_refusal(setup: &Setup<'_>) -> Checked {
     run.finish()
 }
 
-pub(super) fn random_retries(setup: &Setup<'_>) -> Checked {
-    random_crashes(&with_retries(setup))
+pub(super) fn random_retries(setup: &Setup) -> Result<Search, Failure> {
+    random_crashes(&setup.with_retries())
 }
