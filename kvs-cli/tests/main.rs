@@ -7,6 +7,7 @@ mod commands;
 mod damage;
 mod draw;
 mod encodings;
+mod lab;
 mod maelstrom;
 mod my_kvs;
 mod simulate;

@@ -4,6 +4,7 @@ mod answer;
 mod check;
 mod draw;
 mod hunt;
+mod lab;
 mod load;
 mod mdbook;
 mod output;
@@ -65,6 +66,7 @@ enum Command {
     Mdbook(mdbook::Arguments),
     Hunt(hunt::Arguments),
     Check(check::Arguments),
+    Lab(lab::Arguments),
     Survey(survey::Arguments),
     Stress(stress::Arguments),
     Serve(serve::Arguments),
@@ -117,6 +119,7 @@ fn execute(Arguments { command, connection, .. }: Arguments, format: Format) -> 
         Command::Mdbook(arguments) => arguments.execute(),
         Command::Hunt(arguments) => arguments.execute(format),
         Command::Check(arguments) => arguments.execute(format),
+        Command::Lab(arguments) => arguments.execute(format),
         Command::Survey(arguments) => arguments.execute(format),
         Command::Stress(arguments) => arguments.execute(format),
         Command::Serve(arguments) => arguments.execute(format),

@@ -1,0 +1,16 @@
+//! The test that the book gives to readers who compile their solution.
+
+use crate::solutions::independent::server;
+
+#[ignore = "slow: the second tier runs it"]
+// ANCHOR: test
+#[test]
+fn passes_the_lab() -> Result<(), Box<dyn std::error::Error>> {
+    let store = server().try_into()?;
+    for (stage, test) in kvs_labs::RAFT.tests() {
+        println!("Stage {stage}, {}: {}", test.name, test.demands);
+        kvs_labs::RAFT.judge(test, &store, 1)?;
+    }
+    Ok(())
+}
+// ANCHOR_END: test
