@@ -164,6 +164,7 @@ fn in_page(run: &Recording, goal: Option<Guarantee>) -> (Verdict, Option<String>
         without: Vec::new(),
         story: Vec::new(),
         code: None,
+        lab: None,
     };
     let mut dispatcher = Dispatcher::new(order).unwrap();
     let mut jobs: Vec<Job> = (0..3).filter_map(|_| dispatcher.next_job(Vec::new())).collect();

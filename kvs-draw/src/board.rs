@@ -3,9 +3,10 @@
 
 use kvs_process::process::NodeId;
 use kvs_process::time::Time;
-use kvs_sim::Recording;
-use kvs_sim::puzzle::{Attempt, Hint, Puzzle};
+use kvs_sim::moves::Action;
+use kvs_sim::puzzle::{Attempt, Hint, Puzzle, Turn};
 use kvs_sim::story::{Culprit, Report};
+use kvs_sim::{Fate, Recording};
 
 use crate::command::Command;
 use crate::figure::{self, Circle, Controls, Drawing, Figure, Moves, Tone, View};
@@ -31,6 +32,9 @@ pub struct Board {
 }
 
 impl Board {
+    /// The attributes of the buttons in its picture. The value of each is an index.
+    pub const BUTTONS: [&str; 4] = ["data-deliver", "data-exchange", "data-offer", "data-more"];
+
     /// Returns the figure on which a puzzle is played. That of a disk has no place for messages that wait.
     pub fn figure_of(Puzzle { front, store, .. }: &Puzzle) -> Figure {
         let has_messages = store.servers > 1 || front.network.holds_clients(store);
@@ -107,6 +111,20 @@ impl Board {
     /// Returns the moves that the reader can make.
     pub fn controls(&self) -> Option<&Controls> {
         self.moves.as_ref()?.controls.as_ref()
+    }
+
+    /// Returns the turn of one of the [buttons](Self::BUTTONS). That for more messages only changes the picture.
+    pub fn press(&mut self, attribute: &str, index: usize) -> Option<Turn> {
+        let Controls { inbox, offers, .. } = self.controls()?;
+        match attribute {
+            "data-deliver" => Some(Turn::Move(Action::Message(Fate::Deliver, inbox.get(index)?.name.clone()))),
+            "data-exchange" => Some(Turn::Exchange(inbox.get(index)?.name.clone())),
+            "data-offer" => Some(Turn::Move(offers.get(index)?.action.clone())),
+            _ => {
+                self.turn_inbox(NodeId(u32::try_from(index).ok()?));
+                None
+            }
+        }
     }
 
     /// Shows the next page of a node's inbox.

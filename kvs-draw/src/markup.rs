@@ -1,17 +1,23 @@
 //! A picture as a tree of SVG elements. It is printed as text, or painted into a document by changing only what
 //! differs.
 
+use std::borrow::Cow;
 use std::fmt::Write;
 
+use serde::{Deserialize, Serialize};
+
+/// The name of a tag or an attribute. It is owned only in a picture that a worker has sent.
+pub type Name = Cow<'static, str>;
+
 /// An SVG element.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Element {
     /// Its tag name.
-    pub tag: &'static str,
+    pub tag: Name,
     /// Identifies it among its siblings, so that a moving element keeps its DOM node.
     pub key: String,
     /// Its attributes.
-    pub attributes: Vec<(&'static str, String)>,
+    pub attributes: Vec<(Name, String)>,
     /// Its text, if it has no children.
     pub text: String,
     /// Its children.
@@ -20,7 +26,7 @@ pub struct Element {
 
 /// Creates an element without attributes or children.
 pub fn element(tag: &'static str) -> Element {
-    Element { tag, key: String::new(), attributes: Vec::new(), text: String::new(), children: Vec::new() }
+    Element { tag: tag.into(), key: String::new(), attributes: Vec::new(), text: String::new(), children: Vec::new() }
 }
 
 /// Formats a number with one decimal, which is enough for a screen.
@@ -42,7 +48,7 @@ impl Element {
     /// Adds an attribute.
     #[must_use]
     pub fn with(mut self, name: &'static str, value: impl Into<String>) -> Self {
-        self.attributes.push((name, value.into()));
+        self.attributes.push((name.into(), value.into()));
         self
     }
 
@@ -76,7 +82,7 @@ impl Element {
     /// Prints it as SVG text.
     pub fn print(&self, out: &mut String) {
         out.push('<');
-        out.push_str(self.tag);
+        out.push_str(&self.tag);
         for (name, value) in &self.attributes {
             // Writing to a string can't fail.
             let _infallible = write!(out, " {name}=\"{}\"", escape(value));

@@ -134,9 +134,22 @@ impl Lattice {
     ///
     /// Returns the first mistake, or the first part that the interpreter doesn't cover.
     pub fn new(listing: LatticeListing, text: &str, own_lines: &[Range<u32>], checks: Vec<String>) -> Result<Self> {
-        let (files, original) = (files()?, File::parse(listing.text, Origin::Module)?);
+        Self::checked(Some(&File::parse(listing.text, Origin::Module)?), text, own_lines, checks)
+    }
+
+    /// Checks a file that is no change of a listing.
+    ///
+    /// # Errors
+    ///
+    /// As for [`new`](Self::new).
+    pub fn of_file(text: &str, own_lines: &[Range<u32>]) -> Result<Self> {
+        Self::checked(None, text, own_lines, Vec::new())
+    }
+
+    fn checked(original: Option<&File>, text: &str, own_lines: &[Range<u32>], checks: Vec<String>) -> Result<Self> {
+        let files = files()?;
         let code = File::parse(text, Origin::Reader).and_then(|edited| {
-            edited.expect_fixed(&original.fixed)?;
+            edited.expect_fixed(&original.unwrap_or(&edited).fixed)?;
             Code::new(&edited, &checks, OwnLines(own_lines.into()), false)
         });
         let code = code.map_err(|error| assist::with_advice(files, text, error))?;

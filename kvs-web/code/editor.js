@@ -6,19 +6,19 @@ import { bracketMatching, indentOnInput, indentService, indentUnit } from "@code
 import { setDiagnostics } from "@codemirror/lint";
 import { EditorState } from "@codemirror/state";
 import { Decoration, EditorView, highlightSpecialChars, keymap, lineNumbers } from "@codemirror/view";
-import { draftOf, hole, setScope, withHole } from "./hole.js";
+import { draftOf, hole, scope, setScope, withHole } from "./hole.js";
 import { indentOf } from "./listing.js";
 import { colorOf, tokens } from "./rust.js";
 import { theme } from "./theme.js";
-import { showValues, withValues } from "./values.js";
+import { busiest, showValues, withValues } from "./values.js";
 
 const INDENT = "    ";
 /** The most characters and lines of a file. */
 const [LENGTH_MAX, LINES_MAX] = [60_000, 2_000];
 
 /** Colors the tokens, frames the hole, and tells each line its indentation. */
-const looks = EditorView.decorations.compute(["doc"], (state) => {
-  const [marks, own] = [[], state.field(hole)];
+const looks = EditorView.decorations.compute(["doc", scope], (state) => {
+  const [marks, own] = [[], state.field(scope).hasHole ? state.field(hole) : {}];
   let from = 0;
   for (const token of tokens(state.doc.toString())) {
     const part = colorOf(token);
@@ -84,10 +84,13 @@ class KvsEditor extends HTMLElement {
     this.#shown = shown;
     if (has("revision")) view.setState(this.#stateOf(shown.draft));
     if (has("isWhole"))
-      view.dispatch({ effects: setScope.of(shown), selection: { anchor: view.state.field(hole).to } });
+      view.dispatch({ effects: setScope.of(shown), selection: { anchor: shown.hasHole ? view.state.field(hole).to : 0 } });
     if (has("values")) view.dispatch({ effects: showValues(view.state.doc, shown.values) });
     if (has("error")) view.dispatch(setDiagnostics(view.state, diagnostics(view.state, shown.error)));
-    if (has("isWhole") || (has("values") && !has("draft"))) this.#revealHole(has("isWhole"));
+    const isNewStep = has("values") && !has("draft");
+    if (shown.hasHole && (has("isWhole") || isNewStep)) this.#revealHole(has("isWhole"));
+    if (!shown.hasHole && (has("revision") || isNewStep)) this.#revealLine(has("revision") ? 1 : busiest(shown.values));
+    if (!shown.hasHole && has("error") && !view.hasFocus) this.#revealLine(shown.error?.line);
     if (shown.isWhole === !old.isWhole && !has("revision")) view.focus();
     this.#offer();
   }
@@ -141,6 +144,14 @@ class KvsEditor extends HTMLElement {
   #offer() {
     const [before, words] = this.#shown.completions;
     if (this.#completing?.before === before) this.#completing.done(words);
+  }
+
+  /** Scrolls a line near the top, but never the page. */
+  #revealLine(number) {
+    if (!(number >= 1)) return;
+    const read = (view) => view.lineBlockAt(view.state.doc.line(Math.min(number, view.state.doc.lines)).from).top;
+    const write = (top, view) => view.scrollDOM.scrollTo({ top: top - 2 * view.defaultLineHeight });
+    this.#view.requestMeasure({ read, write });
   }
 
   /** Scrolls the hole into sight, but never the page. In the whole file, the reader may be at work elsewhere. */

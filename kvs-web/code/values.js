@@ -43,3 +43,11 @@ export function showValues(doc, lines) {
   }
   return setDecorations.of(Decoration.set(all, true));
 }
+
+/** Returns the number of the line from which a screen shows the most values. Undefined if there are none. */
+export function busiest(lines) {
+  const SCREEN = 16;
+  const numbers = lines.filter(({ values }) => values.length > 0).map(({ line }) => line);
+  const shownFrom = (first) => numbers.filter((line) => first <= line && line < first + SCREEN).length;
+  return numbers.toSorted((one, other) => shownFrom(other) - shownFrom(one) || one - other)[0];
+}

@@ -59,6 +59,7 @@ fn a_search_can_break_a_guarantee_that_the_store_does_not_give() {
         without: Vec::new(),
         story: Vec::new(),
         code: None,
+        lab: None,
     };
     let last = |order: &Search| {
         let mut last = None;

@@ -39,6 +39,7 @@ fn a_search_reports_its_progress_and_the_smallest_run_it_found() {
             without: Vec::new(),
             story: Vec::new(),
             code: None,
+            lab: None,
         });
         let Some(Report::Found(found)) = reports.pop() else { panic!("nothing was found") };
         let searching = reports.iter().filter(|report| matches!(report, Report::Searching(_))).count();
@@ -68,6 +69,7 @@ fn the_replay_of_a_found_run_pauses_where_it_breaks_the_guarantee() {
             without: Vec::new(),
             story: Vec::new(),
             code: None,
+            lab: None,
         };
         let Some(Report::Found(found)) = reports(&order).pop() else { panic!("nothing was found") };
         let (recording, before) = found.replay().expect("it is one of ours");
@@ -104,6 +106,7 @@ fn a_search_without_a_result_reports_the_number_of_runs() {
         without: Vec::new(),
         story: Vec::new(),
         code: None,
+        lab: None,
     };
     let mut reports = reports(&order);
     assert!(matches!(reports.pop(), Some(Report::Nothing(5, _))));
@@ -121,6 +124,7 @@ fn a_search_rejects_an_invalid_run() {
         without: Vec::new(),
         story: Vec::new(),
         code: None,
+        lab: None,
     };
     assert!(matches!(&reports(&order)[..], [Report::Refused(why)] if why.contains("zab")));
 }

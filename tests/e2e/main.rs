@@ -24,6 +24,7 @@ mod stage;
 mod verdicts;
 mod versioned;
 mod workbench;
+mod workshop;
 mod zoo;
 
 use harness::{NARROW, Page, Screen, WIDE, browse, read, read_empty};

@@ -12,11 +12,11 @@ const TWO_VOTES: &str = include_str!("../../book/src/scenes/raft/two_votes.kvs")
 const OLD_IDS: &str = include_str!("../../book/src/scenes/one_server/old_ids.kvs");
 const GIFT: &str = include_str!("../../book/src/scenes/calm/gift.kvs");
 
-const EDITOR: &str = "document.querySelector('kvs-editor')?.shadowRoot";
+pub(crate) const EDITOR: &str = "document.querySelector('kvs-editor')?.shadowRoot";
 
 impl Page {
     /// Waits until some parts of the editor have these words.
-    async fn editor_says(&self, selector: &str, words: &str) {
+    pub(crate) async fn editor_says(&self, selector: &str, words: &str) {
         let parts = format!("[...{EDITOR}?.querySelectorAll({}) ?? []]", json!(selector));
         let has_words = format!("return {parts}.some((part) => part.textContent.includes({}))", json!(words));
         self.until(&format!("{selector} of the editor says `{words}`"), &has_words).await;
@@ -37,13 +37,13 @@ impl Page {
         self.editor_says(".hole", code).await;
     }
 
-    async fn verdict_is(&self, kind: &str) {
+    pub(crate) async fn verdict_is(&self, kind: &str) {
         self.shows(&format!("[data-verdict={kind}]:not(.stale)")).await;
         self.until("the run is small", "return !document.querySelector('[data-verdict]').innerText.includes('…')")
             .await;
     }
 
-    async fn copy_link(&self) -> String {
+    pub(crate) async fn copy_link(&self) -> String {
         let clipboard = "{ value: { writeText: async (text) => { window.link = text; } } }";
         self.script(&format!("Object.defineProperty(navigator, 'clipboard', {clipboard})")).await;
         self.click("[data-testid=more]").await;

@@ -28,6 +28,7 @@ mod time;
 mod transactions;
 mod which_store;
 mod workbench;
+mod workshop;
 mod zoo;
 
 use std::sync::Once;

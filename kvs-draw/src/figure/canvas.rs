@@ -107,7 +107,7 @@ impl Canvas {
     /// Makes an area the handle of the present, which is after `shown` of `all` steps.
     pub(super) fn slider(&mut self, area: Area, shown: usize, all: usize) {
         let mut control = outline("target", area).at("rx", 8.0).key("control").with("tabindex", "0");
-        control.attributes.extend([
+        let attributes = [
             ("role", "slider".into()),
             ("aria-label", "Now".into()),
             ("aria-valuemin", "0".into()),
@@ -115,7 +115,8 @@ impl Canvas {
             ("aria-valuenow", shown.to_string()),
             ("aria-valuetext", format!("after {shown} of {all} steps")),
             ("data-now", String::new()),
-        ]);
+        ];
+        control.attributes.extend(attributes.map(|(name, value)| (name.into(), value)));
         self.targets.insert(0, control);
     }
 
@@ -181,7 +182,7 @@ impl Canvas {
     /// Adds an attribute to the last shape.
     pub(super) fn tag(&mut self, name: &'static str, value: u64) {
         if let Some(shape) = self.shapes.last_mut() {
-            shape.attributes.push((name, value.to_string()));
+            shape.attributes.push((name.into(), value.to_string()));
         }
     }
 

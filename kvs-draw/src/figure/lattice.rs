@@ -91,7 +91,7 @@ impl Lattice {
         }
         self.draw_tags(&areas, &mut canvas);
         let (mut root, description) = canvas.finish_as("lattice", "The states, and the paths of the replicas", height);
-        root.attributes.retain(|(name, _)| !matches!(*name, "width" | "height"));
+        root.attributes.retain(|(name, _)| !matches!(&**name, "width" | "height"));
         let height = height * zoom;
         Drawing { root: root.at("width", width).at("height", height), height, description, axis: None }
     }

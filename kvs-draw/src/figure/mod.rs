@@ -146,7 +146,7 @@ pub(crate) fn draw_caption(text: &str, width: f64) -> Drawing {
     let mut canvas = Canvas::new(width);
     let height = canvas.note("strong", canvas::MARGIN, text);
     let (mut root, _) = canvas.finish(Figure::Time, height);
-    root.attributes.retain(|(name, _)| !matches!(*name, "data-figure" | "role" | "aria-label"));
+    root.attributes.retain(|(name, _)| !matches!(&**name, "data-figure" | "role" | "aria-label"));
     Drawing { root, height, description: text.into(), axis: None }
 }
 

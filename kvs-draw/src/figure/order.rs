@@ -26,7 +26,7 @@ pub fn draw(game: &Game, width: f64) -> Drawing {
     for bar in game.order() {
         description.push_str(&format!(" {}.", words(game, *bar)));
     }
-    root.attributes.retain(|(name, _)| !matches!(*name, "data-figure" | "aria-label"));
+    root.attributes.retain(|(name, _)| !matches!(&**name, "data-figure" | "aria-label"));
     Drawing { root: root.with("aria-label", &*description), height, description, axis: None }
 }
 
@@ -35,7 +35,7 @@ pub fn draw_with_sliders(game: &Game, width: f64) -> Element {
     let (puzzle, board, mut root) = (&game.puzzle, game.board(), draw(game, width).root);
     root.attributes.retain(|(name, _)| *name != "role");
     for picture in &mut root.children {
-        picture.attributes.push(("aria-hidden", "true".into()));
+        picture.attributes.push(("aria-hidden".into(), "true".into()));
     }
     for (index, bar) in puzzle.bars.iter().enumerate() {
         let position = board.position(index);

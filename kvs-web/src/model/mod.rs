@@ -5,6 +5,7 @@
 //! - `guide` has the run that components share, and `scene` the reader's place in a scene, with its task and draft.
 //! - `zoo` has the parts of a store's type, and keeps the story when one of them changes.
 //! - `work` is the long work of web workers: searches, judging, explanations and load curves.
+//! - `workbench` tests a reader's code, and `workshop` has the files that a reader writes from the start.
 //! - `route`, `share` and `embed` read addresses, links, and the attributes of `<kvs-zoo>`.
 
 pub mod anomaly;
@@ -22,10 +23,12 @@ pub mod route;
 pub mod scene;
 pub mod share;
 pub mod snippet;
+pub mod stage;
 pub mod texts;
 pub mod transcript;
 pub mod work;
 pub mod workbench;
+pub mod workshop;
 pub mod zoo;
 
 /// Sets the list of stores for a program that shows them as the page does: with plain names, such as Alice and Berlin.

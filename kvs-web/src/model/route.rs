@@ -7,6 +7,7 @@
 //! | `zoo` | the default store, with its [`Opening`] |
 //! | `schedule/…` | a scene, as encoded by [`share::encode_schedule`] |
 //! | `compare`, `compare?store=raft&…` | several stores side by side, as encoded by [`ComparisonLink`] |
+//! | `workshop`, `workshop/raft` | the Workshop, with the file that [`Shelf::open`](super::workshop::Shelf::open) finds |
 //! | `search/raft` | a store with its options and the search for a counterexample |
 //! | `replicated` | a store, with its [`Opening`] |
 //! | `replicated?seed=42&…` | a run of a store, as encoded by [`share`] |
@@ -30,6 +31,8 @@ pub enum Route {
     Front,
     /// The table of all stores.
     Stores,
+    /// The Workshop, with the part of the address after `workshop/`.
+    Workshop(String),
     /// A run of a store, or a scene.
     Run(Rc<Start>),
     /// Several stores under the same faults, side by side.
@@ -61,6 +64,9 @@ impl Route {
         if fragment == "stores" {
             // The table is about the built-in stores, which a user's catalog may lack.
             return Ok(if front::has_dare() { Self::Stores } else { Self::Run(Rc::default()) });
+        }
+        if let ("workshop", file) = fragment.split_once('/').unwrap_or((fragment, "")) {
+            return Ok(Self::Workshop(file.into()));
         }
         if ComparisonLink::is_one(fragment) {
             return Ok(Self::Comparison(Rc::new(ComparisonLink::decode(fragment)?)));

@@ -45,7 +45,7 @@ impl Painter {
 
 impl Painted {
     fn new(mut element: Element, document: &Document) -> Result<Self, JsValue> {
-        let node = document.create_element_ns(Some(SVG), element.tag)?;
+        let node = document.create_element_ns(Some(SVG), &element.tag)?;
         for (name, value) in &element.attributes {
             node.set_attribute(name, value)?;
         }
@@ -90,8 +90,8 @@ impl Painted {
             return self.children.iter_mut().zip(new).try_for_each(|(old, new)| old.become_(new, document));
         }
         // A set, because there can be a thousand children in every frame.
-        let stay: BTreeSet<(&str, &str)> = new.iter().map(|child| (child.key.as_str(), child.tag)).collect();
-        let stays = |old: &Painted| stay.contains(&(old.element.key.as_str(), old.element.tag));
+        let stay: BTreeSet<(&str, &str)> = new.iter().map(|child| (child.key.as_str(), &*child.tag)).collect();
+        let stays = |old: &Painted| stay.contains(&(old.element.key.as_str(), &*old.element.tag));
         let (kept, gone): (Vec<_>, Vec<_>) = core::mem::take(&mut self.children).into_iter().partition(stays);
         drop(stay);
         for painted in gone {

@@ -14,8 +14,12 @@ use crate::model::texts;
 pub const CHAPTERS: &str = include_str!("chapters.html");
 
 /// The links of the navigation bar: title, address, and the name in tests.
-pub const LINKS: [(&str, &str, &str); 3] =
-    [("Book", "book/index.html", "to-book"), ("Zoo", "#zoo", "to-zoo"), ("Compare", "#compare", "to-comparison")];
+pub const LINKS: [(&str, &str, &str); 4] = [
+    ("Book", "book/index.html", "to-book"),
+    ("Zoo", "#zoo", "to-zoo"),
+    ("Compare", "#compare", "to-comparison"),
+    ("Workshop", "#workshop", "to-workshop"),
+];
 
 /// What the page is, in a sentence.
 pub const HEADLINE: &str = "Break a distributed database, and see why it broke.";

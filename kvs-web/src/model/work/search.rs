@@ -19,7 +19,7 @@ use super::Report;
 use crate::model::code::place_of;
 use crate::model::share;
 use crate::model::share::ShareError;
-use crate::model::workbench::{Reply, Submission, Tester};
+use crate::model::workbench::{LabTest, Reply, Stage, Submission, Tester};
 use kvs_draw::player::violations;
 use kvs_draw::scene::Script;
 
@@ -27,7 +27,7 @@ use kvs_draw::scene::Script;
 pub const RUNS: u32 = 1_000;
 
 /// A job: which architecture to search, and how long.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Search {
     /// A run of the architecture to search, as in a link.
     pub run: String,
@@ -43,8 +43,11 @@ pub struct Search {
     pub without: Vec<Fault>,
     /// In a scene: the requests of its people. A failure is told with these if it can be.
     pub story: Vec<(NodeId, KVSOperation)>,
-    /// A reader's code, which the servers run in place of the compiled store.
+    /// A reader's code, which the servers run in place of the compiled store. A whole file decides the search by
+    /// itself, and the fields above have no effect.
     pub code: Option<Submission>,
+    /// The test whose runs take the place of that file's own search.
+    pub lab: Option<LabTest>,
 }
 
 impl Search {
@@ -59,6 +62,7 @@ impl Search {
             without: Vec::new(),
             story: script.requests.clone(),
             code,
+            lab: None,
         }
     }
 
@@ -78,6 +82,9 @@ impl Search {
     }
 
     fn prepare(&self) -> Result<search::Search, String> {
+        if let Some(file @ Submission { scene: None, .. }) = &self.code {
+            return Tester::of_valid(file)?.search_of(self.lab.as_ref());
+        }
         let mut search = self.without_code()?;
         if let Some(code) = &self.code {
             Tester::of_valid(code)?.install(&mut search);
@@ -123,8 +130,12 @@ impl Search {
                 "run {runs} fails: {}. It can't be shown, because {why}",
                 counterexample.describe()
             )),
-            Verdict::Failed { counterexample, .. } if let Some(code) = &self.code => match Tester::of_valid(code) {
+            Verdict::Failed { counterexample, runs, .. } if let Some(code) = &self.code => match Tester::of_valid(code)
+            {
                 Ok(tester) => {
+                    if code.scene.is_none() {
+                        report(Report::Workbench(Reply::Passed(Stage::Search, runs - 1)));
+                    }
                     let verdict = tester.explain(*counterexample, &mut |reply| report(Report::Workbench(reply)));
                     Report::Workbench(Reply::Tested(verdict))
                 }

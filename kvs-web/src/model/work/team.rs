@@ -3,6 +3,7 @@
 use kvs_sim::search::{Driver, SeedResult};
 
 use super::{Job, Search};
+use crate::model::workbench::{LabTest, Submission};
 
 /// The number of runs of a job. With fewer, workers would mostly wait for the page.
 const BATCH_SIZE: u32 = 20;
@@ -20,6 +21,11 @@ impl Dispatcher {
     /// Begins a search. The error says why it makes no sense.
     pub fn new(order: Search) -> Result<Self, String> {
         Ok(Self { driver: Some(order.without_code()?.start()?), order })
+    }
+
+    /// Takes over the search of a whole file, which a worker has [begun](crate::model::workbench::Task::Begin).
+    pub fn of_file(code: Submission, lab: Option<LabTest>, driver: Driver) -> Self {
+        Self { order: Search { code: Some(code), lab, ..Search::default() }, driver: Some(driver) }
     }
 
     /// Takes the results of a worker's last job, none at first, and returns its next one. None if it has no more.

@@ -28,6 +28,11 @@ pub struct Draft {
 }
 
 impl Draft {
+    /// Returns a file in which all lines are the reader's.
+    pub fn whole(text: &str) -> Self {
+        Self { before: String::new(), code: text.strip_suffix('\n').unwrap_or(text).into(), after: String::new() }
+    }
+
     /// Returns the whole file.
     pub fn text(&self) -> String {
         [&self.before, &self.code, "\n", &self.after].concat()

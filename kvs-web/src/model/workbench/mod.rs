@@ -1,30 +1,40 @@
 //! The workbench, in which a reader writes a rule, and sees the step at which it goes wrong.
 //!
-//! **The reader's text is neither checked nor run on the main thread.** [`Workbench`] is the page's state. It hands out
+//! **The reader's text is neither checked nor run on the main thread.** [`Bench`] is the page's state. It hands out
 //! [`Task`]s, a [`Tester`] executes them in a worker, and all that comes back is plain data.
 
+mod bench;
 mod exercise;
+mod file;
 pub mod lattice;
 mod link;
+pub mod live;
 mod picture;
 mod replay;
 mod task;
 mod tester;
 
-use std::iter::zip;
+use std::ops::{Deref, DerefMut};
 
+use kvs_core::catalog;
+use kvs_core::zoo::Architecture;
 use kvs_draw::scene::Script;
-use kvs_interpreter::{Error, LineValues};
+use kvs_interpreter::Error;
 use kvs_sim::schedule::Idea;
 
-use self::exercise::line_number;
+pub use self::bench::{Bench, Test};
 pub use self::exercise::{Answer, Draft, Exercise};
-use self::lattice::{Help, Session};
+pub use self::file::LabTest;
 pub use self::link::{Shared, name_of};
 pub use self::picture::{Picture, Run};
 pub use self::replay::{Replay, Step};
 pub use self::task::{Reply, Stage, Submission, Task, Verdict};
 pub use self::tester::Tester;
+
+/// Returns a store whose three servers and people have the same names as those of a whole file.
+pub fn cast() -> Architecture {
+    Architecture { servers: 3, clients: 3, ..catalog::default_store().with_plain_names().architecture() }
+}
 
 /// Where the text in the editor comes from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -39,61 +49,24 @@ pub enum Origin {
     Reader,
 }
 
-/// The test of one text.
-pub struct Test {
-    /// The text.
-    pub code: Submission,
-    /// The stages that have passed, each with its number of runs.
-    pub passed: Vec<(Stage, u32)>,
-    /// None until the first one is there. The long search can replace it by a failure.
-    pub verdict: Option<Verdict>,
-    /// The index of the step that is shown.
-    pub step: usize,
-}
-
-impl Test {
-    /// Returns the run that is shown.
-    pub fn replay(&self) -> Option<&Replay> {
-        match self.verdict.as_ref()? {
-            Verdict::Fails(replay) | Verdict::Differs(replay) => Some(replay),
-            Verdict::Error(_) | Verdict::ActsAlike(_) | Verdict::Judged(_) => None,
-        }
-    }
-
-    /// Returns the number of runs with which a stage has passed.
-    pub fn runs_of(&self, stage: Stage) -> Option<u32> {
-        self.passed.iter().find(|(passed, _)| *passed == stage).map(|(_, runs)| *runs)
-    }
-}
-
-/// A reader's work on a hole.
+/// A reader's work on a hole: a [`Bench`] with its exercise.
 pub struct Workbench {
     exercise: Exercise,
-    scene: String,
-    draft: Draft,
     origin: Origin,
-    error: Option<Error>,
-    /// It stays during edits, so that the reader can look at a failure while mending it.
-    test: Option<Test>,
-    session: Option<Session>,
+    bench: Bench,
 }
 
 impl Workbench {
     /// Opens the hole of a scene. The error tells the author what is missing.
     pub fn new(script: &Script) -> Result<Self, String> {
         let (exercise, scene) = (Exercise::new(script)?, script.text.clone().unwrap_or_default());
-        let (draft, session) = (exercise.start.clone(), script.front.lattice.as_ref().map(|_| Session::default()));
-        Ok(Self { draft, exercise, scene, origin: Origin::Start, error: None, test: None, session })
+        let bench = Bench::new(Some(scene), exercise.start.clone(), script.front.lattice.is_some());
+        Ok(Self { exercise, origin: Origin::Start, bench })
     }
 
     /// The file with its hole.
     pub fn exercise(&self) -> &Exercise {
         &self.exercise
-    }
-
-    /// The text in the editor.
-    pub fn draft(&self) -> &Draft {
-        &self.draft
     }
 
     /// Where that text comes from.
@@ -106,140 +79,45 @@ impl Workbench {
         if let Origin::Idea(index) = self.origin { self.exercise.hole.ideas.get(index) } else { None }
     }
 
-    /// The last test.
-    pub fn test(&self) -> Option<&Test> {
-        self.test.as_ref()
-    }
-
-    /// The run in the figure, if the file is a value that merges.
-    pub fn session(&self) -> Option<&Session> {
-        self.session.as_ref()
-    }
-
-    /// The same, for the reader's moves.
-    pub fn session_mut(&mut self) -> Option<&mut Session> {
-        self.session.as_mut()
-    }
-
-    /// Whether the text has changed since the last test.
-    pub fn is_stale(&self) -> bool {
-        self.test.as_ref().is_some_and(|test| test.code.draft != self.draft)
-    }
-
-    /// Returns the first error in the text, or the line at which it has panicked.
+    /// Returns the [error](Bench::error) of the text, at a line that the reader can see.
     pub fn error(&self) -> Option<Error> {
-        let of_test = match self.test.as_ref().and_then(|test| test.verdict.as_ref()) {
-            _ if self.is_stale() => None,
-            Some(Verdict::Error(error)) => Some(error),
-            Some(Verdict::Fails(replay)) => replay.panic.as_ref(),
-            Some(Verdict::Judged(judgment)) => judgment.counterexample.as_ref().and_then(|found| found.panic.as_ref()),
-            _ => None,
-        };
-        let (error, first) = (self.error.as_ref().or(of_test)?.clone(), self.draft.hole().start);
+        let (error, first) = (self.bench.error()?, self.draft().hole().start);
         // The parser can blame the book's brace for one that the reader has left open.
-        let is_early = error.line < first && self.error.is_some();
+        let is_early = error.line < first && self.bench.error.is_some();
         // A type of the reader that doesn't fit is found where the hidden lines use it.
-        let is_hidden = self.session.is_some() && !self.draft.hole().contains(&error.line);
+        let is_hidden = self.session().is_some() && !self.draft().hole().contains(&error.line);
         let is_misplaced = (is_early || is_hidden) && !self.has_changes_outside();
         Some(if is_misplaced { Error { line: first, column: 1, ..error } } else { error })
     }
 
     /// Whether the text differs from the book's outside of the hole.
     pub fn has_changes_outside(&self) -> bool {
-        self.draft.before != self.exercise.start.before || self.draft.after != self.exercise.start.after
-    }
-
-    /// Returns the values of the step that is shown. The lines that have changed since the test have none.
-    pub fn values(&self) -> Vec<LineValues> {
-        if let Some(session) = self.session.as_ref().filter(|session| !session.is_stale()) {
-            return session.view().and_then(|view| view.values.clone()).map(|(_, lines)| lines).unwrap_or_default();
-        }
-        let Some((test, replay)) = self.test.as_ref().and_then(|test| Some((test, test.replay()?))) else {
-            return Vec::new();
-        };
-        let (old, new) = (test.code.draft.text(), self.draft.text());
-        let [old_lines, new_lines] = [&old, &new].map(|text| line_number(text.lines().count()));
-        let head = line_number(zip(old.lines(), new.lines()).take_while(|(old, new)| old == new).count());
-        let tail = line_number(zip(old.lines().rev(), new.lines().rev()).take_while(|(old, new)| old == new).count());
-        let tail = tail.min(old_lines.min(new_lines) - head);
-        let mut values = replay.steps[test.step].values.clone();
-        values.retain(|values| values.line <= head || values.line > old_lines - tail);
-        for values in values.iter_mut().filter(|values| values.line > head) {
-            values.line = values.line + new_lines - old_lines;
-        }
-        values
+        self.draft().before != self.exercise.start.before || self.draft().after != self.exercise.start.after
     }
 
     /// Takes an edit of the reader.
     pub fn edit(&mut self, draft: Draft) {
-        (self.draft, self.origin, self.error) = (draft, Origin::Reader, None);
-        if let Some(session) = &mut self.session {
-            session.expire();
-        }
+        self.bench.edit(draft);
+        self.origin = Origin::Reader;
     }
 
     /// Puts another text into the editor.
     pub fn replace(&mut self, draft: Draft, origin: Origin) {
-        self.edit(draft);
-        (self.origin, self.test) = (origin, None);
+        self.bench.edit(draft);
+        (self.origin, self.bench.test) = (origin, None);
     }
+}
 
-    fn submission(&self) -> Submission {
-        Submission { scene: self.scene.clone(), draft: self.draft.clone() }
+impl Deref for Workbench {
+    type Target = Bench;
+
+    fn deref(&self) -> &Bench {
+        &self.bench
     }
+}
 
-    /// Returns the task that helps with the puzzle of a value that merges.
-    pub fn solve(&self, help: Help) -> Option<Task> {
-        let session = self.session.as_ref()?;
-        Some(Task::Solve(self.submission(), session.moves()[..session.shown()].into(), help))
-    }
-
-    /// Begins a test, and returns the code for its [task](Task::Test).
-    pub fn begin_test(&mut self) -> Submission {
-        let code = self.submission();
-        self.test = Some(Test { code: code.clone(), passed: Vec::new(), verdict: None, step: 0 });
-        code
-    }
-
-    /// Goes to a step of the run, or to its last one.
-    pub fn show(&mut self, step: usize) {
-        if let Some(session) = &mut self.session {
-            session.show(step);
-        } else if let Some(test) = &mut self.test {
-            test.step = test.replay().map_or(0, |replay| step.min(replay.steps.len() - 1));
-        }
-    }
-
-    /// Returns the task that draws the step that is shown, in a room of this size.
-    pub fn draw(&self, size: (u32, u32)) -> Option<Task> {
-        if let Some(session) = &self.session {
-            let (moves, shown) = (session.moves().into(), session.shown());
-            return Some(Task::View { code: self.submission(), moves, shown, size });
-        }
-        let test = self.test.as_ref()?;
-        Some(Task::Draw { code: test.code.clone(), run: test.replay()?.run.clone().into(), step: test.step, size })
-    }
-
-    /// Takes the reply to a check or to the present test.
-    pub fn receive(&mut self, reply: Reply) {
-        match (reply, &mut self.test) {
-            (Reply::Checked(text, error), _) if text == self.draft.text() => self.error = error,
-            (Reply::Viewed(text, view), _) if text == self.draft.text() => {
-                self.error = self.session.as_mut().and_then(|session| session.receive(view));
-            }
-            (Reply::Solved(Some(moves)), _) if let Some(session) = &mut self.session => session.replace(moves),
-            (Reply::Passed(stage, runs), Some(test)) => test.passed.push((stage, runs)),
-            (Reply::Preview(verdict) | Reply::Tested(verdict), Some(test)) => {
-                if let (Verdict::Judged(judgment), Some(session)) = (&verdict, &mut self.session)
-                    && let Some(found) = &judgment.counterexample
-                {
-                    session.replace(found.moves.clone());
-                }
-                test.verdict = Some(verdict);
-                let mistake = test.replay().and_then(|replay| replay.run.mistake);
-                self.show(mistake.unwrap_or(usize::MAX));
-            }
-            _ => {}
-        }
+impl DerefMut for Workbench {
+    fn deref_mut(&mut self) -> &mut Bench {
+        &mut self.bench
     }
 }

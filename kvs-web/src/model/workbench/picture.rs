@@ -12,8 +12,8 @@ use super::replay::running;
 /// A run with the stops of its cursor.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Run {
-    /// Its encoding has the store's name and options, but no code.
-    pub(super) recording: Recording,
+    /// The encoded [`Recording`]. It names a store that only workers may know, and has no code.
+    pub(super) recording: Vec<u8>,
     pub(super) until: Time,
     /// The instant of each move. None if the run is in real time.
     pub(super) moves: Option<Vec<Time>>,
@@ -21,7 +21,8 @@ pub struct Run {
     pub(super) holds_clients: bool,
     /// Each with the number of events and inputs up to its end.
     pub(super) stops: Vec<(u64, Stop)>,
-    /// The index of the step in which the reader's code goes wrong, or differs from the book's.
+    /// The index of the step in which the reader's code goes wrong, or differs from the book's. In a whole file, it
+    /// is the last step before a check fails.
     pub mistake: Option<usize>,
     /// False if the code only differs from the book's.
     pub has_failed: bool,
@@ -47,8 +48,12 @@ impl Picture {
 }
 
 impl Run {
-    pub(super) fn draw(&self, tester: &Tester, step: usize, (width, height): (u32, u32)) -> Picture {
-        let (recording, front) = (running(&tester.program, &self.recording), &tester.script.front);
+    pub(super) fn draw(&self, tester: &Tester, step: usize, (width, height): (u32, u32)) -> Result<Picture, String> {
+        tester.register();
+        let recording: Recording =
+            postcard::from_bytes(&self.recording).map_err(|error| format!("this run can't be drawn: {error}"))?;
+        let recording = running(&tester.program, &recording);
+        let front = tester.script.as_ref().map(|script| script.front.clone()).unwrap_or_default();
         let (progress, chosen) = self.stops[step];
         let mut runner = Runner::new(recording.clone(), &mut ());
         while runner.replay().progress() < progress && runner.step(&mut ()) {}
@@ -80,6 +85,6 @@ impl Run {
         [&diagram].into_iter().chain(&disk).for_each(|drawing| drawing.root.print(&mut svg));
         #[expect(clippy::cast_possible_truncation, reason = "coordinates are small")]
         let positions = stops.iter().filter_map(|stop| Some(diagram.axis.as_ref()?.x_of_stop(stop) as i32)).collect();
-        Picture { svg, positions, runs_down: diagram.axis.is_some_and(|axis| axis.runs_down) }
+        Ok(Picture { svg, positions, runs_down: diagram.axis.is_some_and(|axis| axis.runs_down) })
     }
 }

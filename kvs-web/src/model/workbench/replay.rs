@@ -27,7 +27,7 @@ const REPEATS_MAX: usize = 40;
 const TOLD_MAX: usize = 20;
 /// Of a run in real time, at most this many steps with the reader's lines are shown on each side of the mistake.
 const NEIGHBORS_MAX: usize = 12;
-/// The same for a run of moves, which has as many only if the code floods it with messages.
+/// The same for a whole file, and for a run of moves, which has as many only if the code floods it with messages.
 const NEIGHBORS_IN_MOVES_MAX: usize = 100;
 /// How much of a long run is shown around the mistake, and around a request that stalls.
 const ROUND: Span = Span::from_ms(500);
@@ -77,7 +77,7 @@ struct Visit {
 
 impl Case {
     pub(super) fn verdict(&self, tester: &Tester) -> Verdict {
-        let visits = visits(&self.found, tester);
+        let visits = visits(&self.found.recording, self.found.at, tester);
         match (self.found.violation.name(), visits.last().and_then(|visit| visit.record.trap.clone())) {
             (DIFFERENCE, _) => Verdict::Differs(self.replay(&visits, tester).into()),
             // That includes a server that has stopped during the check of progress, and so seems to stall.
@@ -98,12 +98,19 @@ impl Case {
             None if time == Time::ZERO => "at the start".into(),
             None => format!("at {}", duration(time.as_us())),
         };
-        let (since, until) = self.window(mistake.map(|index| visits[index].stop.at), &story);
+        // Without the book's answer, any earlier step may be the cause.
+        let knows_cause = tester.script.is_some();
+        let (since, until) = if knows_cause {
+            self.window(mistake.map(|index| visits[index].stop.at), &story)
+        } else {
+            (Time::ZERO, self.waits_since().map_or(*at, |asked| asked + ROUND))
+        };
+        let middle = mistake.unwrap_or_else(|| visits.partition_point(|visit| visit.stop.at <= until));
 
-        let neighbors = if self.play.is_some() { NEIGHBORS_IN_MOVES_MAX } else { NEIGHBORS_MAX };
+        let neighbors = if self.play.is_some() || !knows_cause { NEIGHBORS_IN_MOVES_MAX } else { NEIGHBORS_MAX };
         let mut steps: Vec<(u64, Stop, Step)> = Vec::new();
         for (index, Visit { node, record, stop, progress, event }) in visits.iter().enumerate() {
-            let is_near = index.abs_diff(mistake.unwrap_or(visits.len())) <= neighbors;
+            let is_near = index.abs_diff(middle) <= neighbors;
             if is_near && (since..=until).contains(&stop.at) {
                 let server = names.name(*node);
                 let of_move = move_at(stop.at).map(|index| story.steps[index].text.clone());
@@ -136,7 +143,8 @@ impl Case {
 
         let mistake = mistake.map(|index| &visits[index]);
         let run = Run {
-            recording: recording.clone(),
+            // Encoding plain data into memory does not fail.
+            recording: postcard::to_allocvec(recording).unwrap_or_default(),
             until: until.min(*at),
             holds_clients: self.play.as_ref().is_some_and(|play| play.network().holds_clients(&recording.architecture)),
             moves: self.play.as_ref().map(|_| instants.clone()),
@@ -152,7 +160,7 @@ impl Case {
         }
     }
 
-    fn headline(&self) -> String {
+    pub(super) fn headline(&self) -> String {
         // The report of a stall goes on with statistics.
         let outcome = self.found.outcome();
         outcome.lines().take(2).map(|line| sentence(line.trim())).collect::<Vec<_>>().join(" ")
@@ -162,6 +170,10 @@ impl Case {
     fn mistake(&self, visits: &[Visit], names: &Names, tester: &Tester) -> Option<usize> {
         if let Some(index) = visits.iter().position(|visit| visit.record.trap.is_some()) {
             return Some(index);
+        }
+        if tester.script.is_none() {
+            // No step stands out in a stall. Otherwise, the run ends where its check fails.
+            return if self.waits_since().is_some() { None } else { visits.len().checked_sub(1) };
         }
         let suspects: Vec<usize> = (0..visits.len()).filter(|&index| visits[index].record.differs()).collect();
         if let Some(asked) = self.waits_since() {
@@ -216,9 +228,16 @@ pub(super) fn running(program: &Program, recording: &Recording) -> Recording {
     recording
 }
 
-fn visits(found: &Counterexample, tester: &Tester) -> Vec<Visit> {
+/// Returns the last step that a server has taken: the name of that server, and the values of the lines.
+pub(super) fn last_values(play: &Play, tester: &Tester) -> Option<(String, Vec<LineValues>)> {
+    let (runner, names) = (play.runner(), Names::new(play.runner().architecture()));
+    let Visit { node, record, .. } = visits(runner.recording(), runner.now(), tester).pop()?;
+    Some((names.name(node).into(), record.values(&names)))
+}
+
+fn visits(recording: &Recording, until: Time, tester: &Tester) -> Vec<Visit> {
     let mut trace = Trace::default();
-    let mut runner = Runner::new(running(&tester.compared.recording_steps(), &found.recording), &mut trace);
+    let mut runner = Runner::new(running(&tester.compared.recording_steps(), recording), &mut trace);
     let mut seen: Vec<(NodeId, Option<StepId>)> = runner.architecture().server_ids().map(|id| (id, None)).collect();
     let mut visits = Vec::new();
     loop {
@@ -239,7 +258,7 @@ fn visits(found: &Counterexample, tester: &Tester) -> Vec<Visit> {
             }
         }
         let has_stopped = visits.last().is_some_and(|visit: &Visit| visit.record.trap.is_some());
-        if has_stopped || !runner.has_step_by(found.at) {
+        if has_stopped || !runner.has_step_by(until) {
             return visits;
         }
         trace = Trace::default();

@@ -5,23 +5,25 @@ use kvs_draw::scene::Script;
 use kvs_interpreter::{Completion, Error, LatticeListing, Listing};
 use kvs_sim::moves::Move;
 use kvs_sim::schedule::Schedule;
+use kvs_sim::search::Driver;
 use serde::{Deserialize, Serialize};
 
 use super::lattice::{self, Help, Judgment, Model, View};
-use super::{Draft, Picture, Replay, Run, Tester};
+use super::{Draft, LabTest, Picture, Replay, Run, Tester, live};
 
-/// A reader's code for a scene.
+/// A reader's code.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Submission {
-    /// The schedule of the scene.
-    pub scene: String,
+    /// The schedule of the scene that has the hole. None for a whole file.
+    pub scene: Option<String>,
     /// The file.
     pub draft: Draft,
 }
 
 impl Submission {
     pub(super) fn script(&self) -> Result<Script, String> {
-        let schedule = Schedule::parse(&self.scene).map_err(|error| error.to_string())?;
+        let schedule = Schedule::parse(self.scene.as_deref().ok_or("this file has no scene")?)
+            .map_err(|error| error.to_string())?;
         Script::new(&schedule).map_err(|error| error.to_string())
     }
 }
@@ -31,14 +33,14 @@ impl Submission {
 pub enum Task {
     /// Look for an error in a text.
     Check {
-        /// The name of the store.
-        store: String,
+        /// The name of the store. None for a whole file.
+        store: Option<String>,
         /// The file.
         text: String,
     },
     /// List the words that can follow.
     Complete {
-        /// The name of the store. None for a value that merges.
+        /// The name of the store. None for a whole file, and for a value that merges.
         store: Option<String>,
         /// The file up to the word.
         before: String,
@@ -54,6 +56,10 @@ pub enum Task {
         /// The schedules of the book's scenes. Those of other stores are skipped.
         scenes: Vec<String>,
     },
+    /// Begin the search of a whole file, or a test of its lab.
+    Begin(Submission, Option<LabTest>),
+    /// Go on with the cluster that runs a whole file.
+    Play(live::Order),
     /// Draw a run.
     Draw {
         /// The code that the servers run.
@@ -87,7 +93,7 @@ pub enum Task {
 pub enum Stage {
     /// The reader's own attack.
     Attack,
-    /// The runs of the book's scenes.
+    /// The runs of the book's scenes, or the script of a lab's test.
     Scenes,
     /// Random runs.
     Search,
@@ -121,6 +127,10 @@ pub enum Reply {
     Preview(Verdict),
     /// The verdict.
     Tested(Verdict),
+    /// The search of a whole file can begin with this state. It has at most so many runs.
+    Begun(Box<Driver>, u32),
+    /// The next picture of a cluster.
+    Played(Box<live::Frame>),
     /// The picture of a run.
     Drawn(Picture),
     /// The text of a value that merges, and a moment of its run.
@@ -134,14 +144,18 @@ impl Task {
     pub fn execute(self, reply: &mut dyn FnMut(Reply)) -> Result<(), String> {
         let last = match self {
             Self::Check { store, text } => {
-                let error = listing_of(&store)?.check(&text).err();
+                let error = match store {
+                    Some(store) => listing_of(&store)?.check(&text).err(),
+                    None => Tester::of(&Submission { scene: None, draft: Draft::whole(&text) })?.err(),
+                };
                 Reply::Checked(text, error)
             }
             Self::Complete { store, before, after } => {
                 let text = [&*before, &after].concat();
                 let words = match store {
                     Some(store) => listing_of(&store)?.complete(&text, before.len()),
-                    None => LatticeListing::complete(&text, before.len()),
+                    None if LatticeListing::is_lattice(&text) => LatticeListing::complete(&text, before.len()),
+                    None => kvs_interpreter::complete(&text, before.len()),
                 };
                 Reply::Completed(before, words)
             }
@@ -149,7 +163,12 @@ impl Task {
                 Ok(tester) => tester.test(&attack, &scenes, reply)?,
                 Err(error) => Verdict::Error(error),
             }),
-            Self::Draw { code, run, step, size } => Reply::Drawn(run.draw(&*Tester::of_valid(&code)?, step, size)),
+            Self::Draw { code, run, step, size } => Reply::Drawn(run.draw(&*Tester::of_valid(&code)?, step, size)?),
+            Self::Begin(code, test) => match Tester::of(&code)? {
+                Ok(tester) => tester.begin(test.as_ref())?,
+                Err(error) => Reply::Tested(Verdict::Error(error)),
+            },
+            Self::Play(order) => Reply::Played(order.execute()?.into()),
             Self::Judge(code) => {
                 Reply::Tested(Model::of(&code)?.map_or_else(Verdict::Error, |mut model| Verdict::Judged(model.judge())))
             }

@@ -7,6 +7,7 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
+use kvs_core::catalog;
 use kvs_core::choice::{Purpose, Stream};
 use kvs_core::zoo::Architecture;
 use kvs_draw::scene::Script;
@@ -19,6 +20,7 @@ use kvs_sim::schedule::Schedule;
 use kvs_sim::search::{self, Search};
 use kvs_sim::world::Moment;
 use kvs_sim::{Input, Recording};
+use xxhash_rust::xxh64::xxh64;
 
 use super::exercise::{Source, with_all_rules};
 use super::replay::Case;
@@ -43,10 +45,11 @@ thread_local! {
 
 /// A reader's code that has passed the type check, with its scene.
 pub struct Tester {
-    pub(super) script: Rc<Script>,
-    store: Architecture,
+    /// None for a whole file.
+    pub(super) script: Option<Rc<Script>>,
+    pub(super) store: Architecture,
     pub(super) program: Program,
-    /// The same, with the book's answer beside it.
+    /// The same, with the book's answer beside it if there is one.
     pub(super) compared: Program,
 }
 
@@ -56,6 +59,23 @@ impl Tester {
         if let Some((_, tester)) = LAST.with_borrow(Clone::clone).filter(|(last, _)| last == code) {
             return Ok(Ok(tester));
         }
+        let tester = match code.scene {
+            Some(_) => Self::of_hole(code)?,
+            None => Self::of_file(&code.draft.text()),
+        };
+        Ok(tester.map(Rc::new).inspect(|tester| LAST.set(Some((code.clone(), tester.clone())))))
+    }
+
+    fn of_file(text: &str) -> Result<Self, Error> {
+        // The catalog is shared by all threads, so each text has a name of its own.
+        let name = format!("file-{:x}", xxh64(text.as_bytes(), 0));
+        let store = kvs_interpreter::load(&name, text)?.with_plain_names().architecture();
+        let Some(listing) = kvs_interpreter::listing(&store) else { unreachable!("a loaded store is editable") };
+        let program = Program::new(listing, text, &[Draft::whole(text).hole()])?;
+        Ok(Self { script: None, store, compared: program.clone(), program })
+    }
+
+    fn of_hole(code: &Submission) -> Result<Result<Self, Error>, String> {
         let script = code.script()?;
         let exercise = Exercise::new(&script)?;
         let Source::Process(listing) = exercise.source else { return Err("this scene has no servers".into()) };
@@ -64,15 +84,25 @@ impl Tester {
         let reference = reference.map_err(|error| format!("the book's answer has an error in {error}"))?;
         Ok(compile(&code.draft).map(|program| {
             let compared = program.compared_with(&reference);
-            let tester = Rc::new(Self { script: script.into(), store: exercise.store, program, compared });
-            LAST.set(Some((code.clone(), tester.clone())));
-            tester
+            Self { script: Some(script.into()), store: exercise.store, program, compared }
         }))
     }
 
     /// Checks code that has had its first verdict.
     pub fn of_valid(code: &Submission) -> Result<Rc<Self>, String> {
         Self::of(code)?.map_err(|error| error.to_string())
+    }
+
+    /// Lets recordings and statements name the store of a whole file. The catalog never frees it.
+    pub(super) fn register(&self) {
+        if let (None, Some(store)) = (&self.script, &self.store.store) {
+            catalog::add(store.clone());
+        }
+    }
+
+    /// Returns the search that `hunt(&server()).check_all()` makes of a whole file.
+    pub(super) fn search(&self) -> Search {
+        Search { shrinks: false, ..Search::new(self.store.clone(), Target::Claims, &[]) }
     }
 
     /// Lets a search run the reader's code. It leaves its failure to [`explain`](Self::explain).
@@ -86,15 +116,16 @@ impl Tester {
         scenes: &[String],
         reply: &mut dyn FnMut(Reply),
     ) -> Result<Verdict, String> {
+        let own = self.script.as_ref().ok_or("this file has no scene")?;
         if !attack.is_empty() {
-            if let Some(failure) = self.failure(&Known { script: &self.script, moves: Some(attack) }) {
+            if let Some(failure) = self.failure(&Known { script: own, moves: Some(attack) }) {
                 return Ok(self.verdict(failure, reply));
             }
             reply(Reply::Passed(Stage::Attack, 1));
         }
         let strict = self.compared.failing_at_difference();
         let (mut difference, mut passed) = (None, Vec::new());
-        for script in [self.script.clone()].into_iter().chain(self.others(scenes).map(Rc::new)) {
+        for script in [own.clone()].into_iter().chain(self.others(own, scenes).map(Rc::new)) {
             let known = Known { script: &script, moves: None };
             // As long as the code acts like the book's, it needs no run of its own.
             let violation = difference.take().or_else(|| known.violation(Some(&strict)));
@@ -146,11 +177,11 @@ impl Tester {
     }
 
     /// Returns the other scenes of this store, each when its turn comes.
-    fn others(&self, scenes: &[String]) -> impl Iterator<Item = Script> {
+    fn others(&self, own: &Script, scenes: &[String]) -> impl Iterator<Item = Script> {
         let schedules =
             scenes.iter().filter(|text| text.contains(self.store.name())).flat_map(|it| Schedule::parse(it));
         schedules
-            .filter(|other| other.architecture.name() == self.store.name() && other.front != self.script.front)
+            .filter(|other| other.architecture.name() == self.store.name() && other.front != own.front)
             .flat_map(|other| Script::new(&other))
     }
 
@@ -183,6 +214,9 @@ impl Tester {
         if found.violation.property == Property::Progress {
             return Case { found: shrunk(&found, STALL_STEPS), play: None };
         }
+        if self.script.is_none() && !self.search().allows_moves() {
+            return Case { found: shrunk(&found, SHRINKING_STEPS), play: None };
+        }
         // Moves are removed much faster than events in real time, so a rough result is enough for them.
         let rough = shrunk(&found, ROUGH_STEPS);
         let reduced = match reduce(&rough) {
@@ -194,7 +228,10 @@ impl Tester {
             }
         };
         // After a difference, the run must not go on to a harm.
-        let story = if is_about_code(&found) { &[][..] } else { &self.script.requests };
+        let story = match &self.script {
+            Some(script) if !is_about_code(&found) => &script.requests[..],
+            _ => &[],
+        };
         let (play, found) = in_story(reduced, story);
         Case { found, play: Some(play) }
     }

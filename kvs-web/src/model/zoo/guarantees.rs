@@ -88,6 +88,7 @@ pub fn search_against(guarantee: Guarantee, store: &Architecture) -> Search {
         without,
         story: Vec::new(),
         code: None,
+        lab: None,
     }
 }
 

@@ -128,10 +128,12 @@ fn spare_of(event: &PointerEvent) -> Option<NodeId> {
 }
 
 fn point_at(element: &mut markup::Element, attribute: &(&'static str, String)) {
-    let pointed = ("data-pointed", String::new());
+    let pointed = ("data-pointed".into(), String::new());
     // Messages and operations have instants, too, but an instant of the evidence is that of a fault.
-    let is_other = |(name, _): &(&str, String)| *name != attribute.0 && ["data-id", "data-operation"].contains(name);
-    let is_it = element.attributes.contains(attribute) && !element.attributes.iter().any(is_other);
+    let is_other =
+        |(name, _): &(markup::Name, String)| *name != attribute.0 && ["data-id", "data-operation"].contains(&&**name);
+    let is_wanted = |(name, value): &(markup::Name, String)| *name == attribute.0 && *value == attribute.1;
+    let is_it = element.attributes.iter().any(is_wanted) && !element.attributes.iter().any(is_other);
     if is_it && !element.attributes.contains(&pointed) {
         element.attributes.push(pointed);
     }

@@ -6,8 +6,8 @@ use kvs_draw::command::Command;
 use kvs_draw::player::Player;
 use kvs_draw::player::script::Lit;
 use kvs_draw::stage::{Interaction, Point, Segment, Stage};
+use kvs_sim::Input;
 use kvs_sim::world::Sequence;
-use kvs_sim::{Input, Links};
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{Element, Event};
 use yew::prelude::*;
@@ -15,6 +15,7 @@ use yew::prelude::*;
 use super::turns::PanelGroup;
 use super::{App, Drawer, Msg, Place};
 use crate::model::guide::GuidedPlayer;
+use crate::model::stage::Part;
 use crate::ui::canvas::Canvas;
 use crate::ui::focus::{InputDevice, focus_on};
 use crate::ui::panels::anomaly::AnomalyCard;
@@ -24,30 +25,6 @@ use crate::ui::panels::transport::clock;
 
 /// How many pixels a pointer may move during a click. If it moves further, it drags.
 const SLIP: f64 = 9.0;
-/// How far a click sets a clock back, and the most that it can be behind, in microseconds.
-const CLOCK_STEP_US: i64 = 500_000;
-const CLOCK_BEHIND_MAX_US: i64 = 1_500_000;
-
-/// A part of the stage.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Part {
-    /// A server or a person.
-    Node(NodeId),
-    /// The button for a server's menu.
-    Menu(NodeId),
-    /// A server's clock.
-    Clock(NodeId),
-    /// A person's button, by its position in the direction.
-    Button(usize),
-    /// A link.
-    Link(NodeId, NodeId),
-    /// The button that heals a partition.
-    Wall,
-    /// A message.
-    Message(Sequence),
-    /// The background.
-    Ground,
-}
 
 /// What a pointer or the keyboard does on the stage. Positions are relative to the stage.
 #[derive(Clone, Copy, Debug)]
@@ -238,7 +215,7 @@ impl App {
             _ => Selection::Nothing,
         };
         if selection == Selection::Nothing {
-            let input = self.store.guided(|run| input_of(part, run));
+            let input = self.store.guided(|run| part.input(&run.player, &run.direction()));
             return self.act(ctx, input);
         }
         self.next_focus = (by == InputDevice::Key).then_some(".popover :is(.actions button:enabled, input)");
@@ -327,25 +304,8 @@ impl App {
     }
 }
 
-/// Returns the input that a click on a part stands for. None if the part has a menu, or does nothing.
-fn input_of(part: Part, run: &GuidedPlayer) -> Option<Input> {
-    let (player, world) = (&run.player, run.player.world());
-    match part {
-        Part::Node(server) => Some(popover::crash(player, server)),
-        Part::Clock(node) => {
-            let back = world.clock_offset_us(node) - CLOCK_STEP_US;
-            Some(Input::Clock { node, offset_us: if back < -CLOCK_BEHIND_MAX_US { 0 } else { back } })
-        }
-        Part::Button(index) => Some(run.direction().buttons.get(index)?.input(player)),
-        Part::Link(a, b) if world.is_cut(a, b) || world.is_cut(b, a) => Some(Input::Heal(Links::pair(a, b))),
-        Part::Link(a, b) => Some(Input::Cut(Links::pair(a, b))),
-        Part::Wall => Some(Input::HealAll),
-        Part::Menu(_) | Part::Message(_) | Part::Ground => None,
-    }
-}
-
 /// Returns the part of the stage that an event belongs to.
-fn part_of(event: &Event) -> Option<Part> {
+pub(crate) fn part_of(event: &Event) -> Option<Part> {
     let target = event.target()?.dyn_into::<Element>().ok()?;
     let Some(found) = target.closest("svg [role=button]").ok()? else { return Some(Part::Ground) };
     let number = |name: &str| found.get_attribute(name)?.parse::<u64>().ok();
@@ -368,7 +328,7 @@ fn part_of(event: &Event) -> Option<Part> {
 }
 
 /// Handles a key on the stage: Enter and Space click the focused part, Up and Down move the focus among its siblings.
-fn key_on_stage(event: &KeyboardEvent) -> Option<Gesture> {
+pub(crate) fn key_on_stage(event: &KeyboardEvent) -> Option<Gesture> {
     let gesture = match event.key().as_str() {
         "Enter" | " " => Some(Gesture::Click(part_of(event).filter(|part| *part != Part::Ground)?, InputDevice::Key)),
         key @ ("ArrowDown" | "ArrowUp") => {

@@ -1,11 +1,8 @@
 //! The picture of a puzzle or a failure: it turns clicks, keys and drags of “now” into turns.
 
 use gloo_events::{EventListener, EventListenerOptions};
-use kvs_core::process::NodeId;
 use kvs_draw::board::Board;
 use kvs_draw::figure::Axis;
-use kvs_sim::Fate;
-use kvs_sim::moves::Action;
 use kvs_sim::puzzle::Turn;
 use wasm_bindgen::JsCast;
 use web_sys::{Element, SvgElement};
@@ -130,30 +127,16 @@ impl Component for BoardView {
             drawing.root
         });
         debug_assert!(painted.is_ok(), "the board has only valid names");
-        if core::mem::take(&mut self.needs_focus) && self.find(":focus").is_none() {
-            let next = ["[data-deliver]", "[data-now]"].into_iter().find_map(|selector| self.find(selector));
-            // Any element with a `tabindex` takes the focus.
-            let _focused = next.and_then(|next| next.dyn_into::<SvgElement>().ok()).map(|next| next.focus());
+        if core::mem::take(&mut self.needs_focus) {
+            keep_focus(&self.canvas);
         }
     }
 }
 
 impl BoardView {
-    fn find(&self, selector: &str) -> Option<Element> {
-        self.canvas.node.cast::<Element>()?.query_selector(selector).ok()?
-    }
-
-    /// Returns the turn of a button. That for more messages only changes the picture.
     fn press(&mut self, target: &Element) -> Option<Turn> {
-        let index = |name: &str| target.get_attribute(name)?.parse::<usize>().ok();
-        if let Some(node) = index("data-more") {
-            self.board.turn_inbox(NodeId(u32::try_from(node).ok()?));
-        }
-        let controls = self.board.controls()?;
-        let message = |name: &str| Some(controls.inbox.get(index(name)?)?.name.clone());
-        let delivery = message("data-deliver").map(|name| Action::Message(Fate::Deliver, name));
-        let offer = index("data-offer").and_then(|index| Some(controls.offers.get(index)?.action.clone()));
-        delivery.or(offer).map(Turn::Move).or_else(|| message("data-exchange").map(Turn::Exchange))
+        let (attribute, index) = button_of(target)?;
+        self.board.press(attribute, index)
     }
 
     fn key(&mut self, target: &Element, key: &str) -> Option<Turn> {
@@ -179,6 +162,19 @@ impl BoardView {
     }
 }
 
+/// Returns the attribute and the index of a button in the picture.
+pub(super) fn button_of(target: &Element) -> Option<(&'static str, usize)> {
+    Board::BUTTONS.into_iter().find_map(|name| Some((name, target.get_attribute(name)?.parse().ok()?)))
+}
+
+/// Moves the focus to another control of the picture, if it has vanished with its button.
+pub(super) fn keep_focus(canvas: &Canvas) {
+    let find = |selector| canvas.node.cast::<Element>()?.query_selector(selector).ok()?;
+    let next = [":focus", "[data-deliver]", "[data-now]"].into_iter().find_map(find);
+    // Any element with a `tabindex` takes the focus.
+    let _focused = next.and_then(|next| next.dyn_into::<SvgElement>().ok()).map(|next| next.focus());
+}
+
 /// Lets a finger on the handle drag it, and not the page. Browsers ignore `touch-action` on a shape of a picture.
 fn keep_from_scrolling(board: &Element) -> EventListener {
     EventListener::new_with_options(board, "touchstart", EventListenerOptions::enable_prevent_default(), |event| {
@@ -188,10 +184,10 @@ fn keep_from_scrolling(board: &Element) -> EventListener {
     })
 }
 
-fn is_on_handle(event: &Event) -> bool {
+pub(super) fn is_on_handle(event: &Event) -> bool {
     target(event).is_some_and(|target| target.has_attribute("data-now"))
 }
 
-fn target(event: &Event) -> Option<Element> {
+pub(super) fn target(event: &Event) -> Option<Element> {
     event.target()?.dyn_into().ok()
 }

@@ -42,6 +42,7 @@ pub mod trial;
 pub mod verdict;
 pub mod with_texts;
 pub mod workbench;
+pub mod workshop;
 
 use wasm_bindgen::JsCast;
 use web_sys::{Event, HtmlInputElement, HtmlSelectElement, HtmlTextAreaElement, KeyboardEvent};

@@ -78,6 +78,7 @@ pub fn SearchPanel(props: &SearchProps) -> Html {
                 without: Vec::new(),
                 story: Vec::new(),
                 code: None,
+                lab: None,
             };
             let on_report = {
                 let stage = stage.clone();

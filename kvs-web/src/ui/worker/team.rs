@@ -1,6 +1,8 @@
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
+use yew::Callback;
+
 use super::Worker;
 use super::serve::REPORT_EVERY_MS;
 use crate::model::work::team::Dispatcher;
@@ -20,12 +22,17 @@ impl Team {
     /// Starts a worker for each processor core but one, which the page needs, and at least two. Passes their
     /// joint progress to `report`.
     pub fn search(order: &Search, report: impl Fn(Report) + 'static) -> Result<Self, String> {
+        Self::start(Dispatcher::new(order.clone())?, report.into())
+    }
+
+    /// Does the same for a search that has begun.
+    pub fn start(dispatcher: Dispatcher, report: Callback<Report>) -> Result<Self, String> {
         let cores = web_sys::window().map_or(1.0, |window| window.navigator().hardware_concurrency());
         #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "it is between 2 and 8")]
         let count = (cores - 1.0).clamp(2.0, WORKERS_MAX) as usize;
-        let dispatcher = Rc::new(RefCell::new(Dispatcher::new(order.clone())?));
+        let dispatcher = Rc::new(RefCell::new(dispatcher));
         let workers = Rc::<RefCell<Vec<Worker>>>::default();
-        let (report, told_ms) = (Rc::new(report), Rc::new(Cell::new(0.0)));
+        let (report, told_ms) = (move |said| report.emit(said), Rc::new(Cell::new(0.0)));
         for number in 0..count {
             let Some(first) = dispatcher.borrow_mut().next_job(Vec::new()) else { break };
             let (dispatcher, team) = (dispatcher.clone(), Rc::downgrade(&workers));

@@ -6,13 +6,14 @@ use std::iter::zip;
 use std::ops::Range;
 use std::rc::Rc;
 
-use kvs_core::zoo::Names;
+use kvs_core::zoo::{Architecture, Names};
 use kvs_interpreter::{Error, Lattice, Operation, State};
 use kvs_sim::schedule::{Check, LatticeScene};
 use serde::{Deserialize, Serialize};
 
 use super::super::exercise::Source;
-use super::super::{Exercise, Submission};
+use super::super::{Draft, Exercise, Submission, cast};
+use super::{FILE_CHECKS, FILE_SEARCHED};
 
 /// A move of a run. Replicas are numbered from 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -114,6 +115,9 @@ pub(in super::super) struct Model {
 impl Model {
     /// Checks the code. The outer error is the author's, and the inner one the reader's.
     pub(in super::super) fn of(code: &Submission) -> Result<Result<Self, Error>, String> {
+        if code.scene.is_none() {
+            return Self::of_file(&code.draft.text());
+        }
         let script = code.script()?;
         let (exercise, store) = (Exercise::new(&script)?, script.store());
         let (Source::Lattice(listing), Some(scene)) = (exercise.source, script.front.lattice.clone()) else {
@@ -125,7 +129,30 @@ impl Model {
             Ok(lattice) => lattice,
             Err(error) => return Ok(Err(error)),
         };
+        Self::new(lattice, scene, store).map(Ok)
+    }
 
+    /// Gives each of three replicas a button for each of the first updates.
+    fn of_file(text: &str) -> Result<Result<Self, Error>, String> {
+        const BUTTONS_MAX: usize = 4;
+        let lattice = match Lattice::of_file(text, &[Draft::whole(text).hole()]) {
+            Ok(lattice) if lattice.updates().len() == 0 => return Err("`updates` must return an update".into()),
+            Ok(lattice) => lattice,
+            Err(error) => return Ok(Err(error)),
+        };
+        let scene = LatticeScene {
+            searched: FILE_SEARCHED,
+            drawn: 1,
+            shows_contents: false,
+            text: String::new(),
+            replicas: vec![lattice.updates().take(BUTTONS_MAX).map(String::from).collect(); LatticeScene::REPLICAS_MAX],
+            checks: FILE_CHECKS.into(),
+            goal: None,
+        };
+        Self::new(lattice, scene, &cast()).map(Ok)
+    }
+
+    fn new(lattice: Lattice, scene: LatticeScene, store: &Architecture) -> Result<Self, String> {
         let (count, mut moves) = (scene.replicas.len(), Vec::new());
         for (replica, names) in scene.replicas.iter().enumerate() {
             for name in names {
@@ -144,7 +171,7 @@ impl Model {
         let names = Names::new(store);
         let nodes = zip(store.server_ids(), store.client_ids()).take(count);
         let places = nodes.map(|(server, client)| (names.name(server).into(), names.name(client).into())).collect();
-        Ok(Ok(Self { lattice, scene, names, places, moves, answers: BTreeMap::new(), complaints: BTreeMap::new() }))
+        Ok(Self { lattice, scene, names, places, moves, answers: BTreeMap::new(), complaints: BTreeMap::new() })
     }
 
     pub(super) fn replicas(&self) -> Range<usize> {

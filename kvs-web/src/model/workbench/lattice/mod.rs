@@ -11,6 +11,7 @@ mod view;
 use std::sync::OnceLock;
 
 use kvs_interpreter::{Error, LatticeListing};
+use kvs_sim::schedule::Check;
 use serde::{Deserialize, Serialize};
 
 pub(super) use self::cluster::Model;
@@ -20,6 +21,12 @@ pub use self::view::{ReplicaView, View};
 
 /// The most moves of a run.
 const MOVES_MAX: usize = 40;
+
+/// The demands on a whole file.
+pub const FILE_CHECKS: [Check; 5] =
+    [Check::Commutative, Check::Idempotent, Check::Associative, Check::Inflationary, Check::Convergent];
+/// The most updates in the short runs of a whole file.
+pub const FILE_SEARCHED: u8 = 3;
 
 static LISTINGS: OnceLock<&[LatticeListing]> = OnceLock::new();
 

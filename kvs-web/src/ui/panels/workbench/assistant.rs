@@ -2,38 +2,46 @@
 
 use std::mem::discriminant;
 
+use gloo_timers::callback::Timeout;
 use yew::Callback;
 
 use crate::model::work::{Job, Report};
 use crate::model::workbench::Task;
 use crate::ui::worker::Worker;
 
+/// A worker that is silent for this long is terminated: a text has got past all other limits.
+pub const SILENCE_MS: u32 = 30_000;
+pub const TOO_SLOW: &str = "this code takes too long, so it was stopped";
+
 /// A worker that starts with its first task, and gets one at a time.
-pub(super) struct Assistant {
+pub struct Assistant {
     worker: Option<Worker>,
     on_report: Callback<Report>,
-    is_busy: bool,
+    /// Refuses the present task if it takes too long. None while the worker has none.
+    deadline: Option<Timeout>,
     /// The latest task of each kind. It replaces an earlier one, whose result would be stale.
     waiting: Vec<Task>,
 }
 
 impl Assistant {
-    pub(super) fn new(on_report: Callback<Report>) -> Self {
-        Self { worker: None, on_report, is_busy: false, waiting: Vec::new() }
+    pub fn new(on_report: Callback<Report>) -> Self {
+        Self { worker: None, on_report, deadline: None, waiting: Vec::new() }
     }
 
-    pub(super) fn ask(&mut self, task: Task) {
+    pub fn ask(&mut self, task: Task) {
         self.waiting.retain(|earlier| discriminant(earlier) != discriminant(&task));
         self.waiting.push(task);
-        if !self.is_busy {
+        if self.deadline.is_none() {
             self.next();
         }
     }
 
     /// Begins the next task. Must be called after each reply.
-    pub(super) fn next(&mut self) {
-        self.is_busy = !self.waiting.is_empty();
+    pub fn next(&mut self) {
+        self.deadline = None;
         let Some(job) = self.waiting.pop().map(Job::Workbench) else { return };
+        let on_silence = self.on_report.clone();
+        self.deadline = Some(Timeout::new(SILENCE_MS, move || on_silence.emit(Report::Refused(TOO_SLOW.into()))));
         if self.worker.as_ref().is_some_and(|worker| worker.send(&job)) {
             return;
         }
@@ -45,7 +53,7 @@ impl Assistant {
     }
 
     /// Terminates the worker. Returns whether it had a task.
-    pub(super) fn stop(&mut self) -> bool {
-        std::mem::replace(self, Self::new(self.on_report.clone())).is_busy
+    pub fn stop(&mut self) -> bool {
+        std::mem::replace(self, Self::new(self.on_report.clone())).deadline.is_some()
     }
 }

@@ -2,44 +2,36 @@
 
 use yew::prelude::*;
 
-use super::editor::{Editor, EditorEvent, EditorState};
+use super::editor::EditorState;
+use super::tools::{ShareButton, whose_values};
 use super::{Drawer, Frame, Msg, Tab, address};
-use crate::model::sentence;
 use crate::model::workbench::{Answer, Origin, Shared};
-use crate::ui::fetch::EDITOR;
-use crate::ui::panels::clipboard::{download, use_copied};
+use crate::ui::panels::clipboard::download;
 use crate::ui::panels::emphasis::with_terms;
-use crate::ui::panels::with_texts::WithElement;
 
 /// The most characters with which a version is listed.
 const PREVIEW_MAX: usize = 200;
 
 impl Frame {
     pub(super) fn code(&self) -> Html {
-        let (exercise, shown, session) = (self.bench.exercise(), self.shown(), self.bench.session());
+        let (exercise, has_values) = (self.bench.exercise(), self.shown().is_some() || self.bench.session().is_some());
         let state = EditorState {
-            draft: self.bench.draft().clone(),
-            revision: self.revision,
             functions: self.script.front.listing.iter().flat_map(|listing| listing.functions.clone()).collect(),
             is_whole: self.is_whole_file,
+            has_hole: true,
             folds: exercise.folds.clone(),
-            values: if shown.is_some() || session.is_some() { self.bench.values() } else { Vec::new() },
             error: self.bench.error(),
-            completions: self.completions.clone(),
+            ..self.tools.editor_state(&self.bench, if has_values { self.bench.values() } else { Vec::new() })
         };
-        let whose = shown.map(|(replay, step)| &replay.steps[step]).map(|step| match &step.server {
-            Some(server) => format!("The values are those of {server} {}.", step.place),
-            None => format!("Your lines don't run {}.", step.place),
-        });
-        let whose = whose.or_else(|| {
-            let (replica, _) = session.filter(|session| !session.is_stale())?.view()?.values.as_ref()?;
-            Some(format!("The values are those of {replica} in move {}.", session?.shown()))
-        });
+        let whose = match self.shown().map(|(replay, step)| &replay.steps[step]) {
+            Some(step) if step.server.is_none() => Some(format!("Your lines don't run {}.", step.place)),
+            _ if has_values => whose_values(&self.bench),
+            _ => None,
+        };
         let prompt = match self.tab {
             Tab::Scene => "The servers run this code. The marked lines will be yours.",
             Tab::Code | Tab::Run => &exercise.hole.text,
         };
-        let error = self.bench.error().map(|error| format!("Line {}: {}", error.line, sentence(&error.message)));
         let toggle = |drawer: Drawer, testid: &'static str, label: &'static str| {
             html! {
                 <button aria-expanded={(self.drawer == Some(drawer)).to_string()} data-testid={testid}
@@ -52,18 +44,12 @@ impl Frame {
             .batch_callback(move |event: KeyboardEvent| (event.key() == "Escape").then_some(Msg::Toggle(open?)));
         html! { <>
             <p class="bench-prompt">{ with_terms(prompt) }<small>{ whose }</small></p>
-            <WithElement element={EDITOR}><Editor {state} on_event={self.link.callback(Msg::Editor)} /></WithElement>
-            <p class="bench-error" role="status" data-testid="code-error">
-                { error.as_deref().map(with_terms) }
-                if let Some(notice) = &self.notice { <span>{ notice }</span> }
-            </p>
+            { self.tools.editor(state) }
             // A missing sibling would make Yew create the editor anew.
             { self.origin().unwrap_or_default() }
             { self.demands().unwrap_or_default() }
             <footer {onkeydown}>
-                <button class="primary" data-testid="test-code" aria-keyshortcuts="Control+Enter"
-                    onclick={self.on(|| Msg::Editor(EditorEvent::Test))}>{ "Test it" }</button>
-                <span class="bench-key" aria-hidden="true">{ "Ctrl+Enter" }</span>
+                { self.tools.test_button() }
                 { toggle(Drawer::Ideas, "ideas", "Give me ideas") }
                 if self.drawer == Some(Drawer::Ideas) { { self.ideas() } }
                 { toggle(Drawer::More, "more", "More") }
@@ -150,16 +136,4 @@ impl Frame {
             </div>
         }
     }
-}
-
-#[derive(PartialEq, Properties)]
-struct ShareProps {
-    link: String,
-}
-
-#[component]
-fn ShareButton(props: &ShareProps) -> Html {
-    let ((copied, copy), link) = (use_copied(), props.link.clone());
-    let onclick = copy.reform(move |_: MouseEvent| (link.clone(), "The link is copied."));
-    html! { <><button data-testid="share-code" {onclick}>{ "Copy a link" }</button>{ copied }</> }
 }

@@ -27,6 +27,8 @@ pub struct EditorState {
     /// The functions that are shown, unless the whole file is.
     pub functions: Vec<String>,
     pub is_whole: bool,
+    /// False if all lines are the reader's.
+    pub has_hole: bool,
     pub folds: Vec<(String, String)>,
     pub values: Vec<LineValues>,
     pub error: Option<Error>,

@@ -1,10 +1,11 @@
 //! The frame of a scene with a hole: the code on one side, and on the other its puzzle or the verdict with its run.
 
-mod assistant;
+pub(super) mod assistant;
 mod code;
-mod editor;
-mod lattice;
+pub(super) mod editor;
+pub(super) mod lattice;
 mod run;
+pub(super) mod tools;
 mod versions;
 
 use std::mem;
@@ -12,28 +13,23 @@ use std::rc::Rc;
 
 use gloo_events::EventListener;
 use gloo_timers::callback::Timeout;
-use kvs_interpreter::Completion;
 use kvs_sim::moves::Move;
-use web_sys::Element;
 use yew::prelude::*;
 
-use self::assistant::Assistant;
+use self::assistant::{SILENCE_MS, TOO_SLOW};
 use self::editor::EditorEvent;
+use self::tools::{Action, Tools};
 use self::versions::Versions;
 use crate::model::scene::Script;
 use crate::model::sentence;
 use crate::model::work::{Job, Report, Search};
-use crate::model::workbench::lattice::{Help, Move as LatticeMove};
-use crate::model::workbench::{Answer, Draft, Origin, Picture, Reply, Shared, Task, Verdict, Workbench, name_of};
+use crate::model::workbench::lattice::Help;
+use crate::model::workbench::{Answer, Draft, Origin, Reply, Shared, Task, Verdict, Workbench, name_of};
 use crate::ui::fetch;
 use crate::ui::worker::{Team, Worker};
 
-/// The text is checked when the reader hasn't typed for this long.
-const PAUSE_MS: u32 = 600;
 /// A verdict that may still change is held back until the test is this old, so that the picture seldom jumps.
 const SUSPENSE_MS: u32 = 2_400;
-/// Workers that are silent for this long are terminated: they are idle, or a text has got past all other limits.
-const SILENCE_MS: u32 = 30_000;
 
 #[derive(Clone, PartialEq, Properties)]
 pub struct WorkbenchProps {
@@ -53,29 +49,22 @@ pub struct WorkbenchProps {
 }
 
 pub enum Msg {
-    Editor(EditorEvent),
+    Tool(Action),
     Open(Tab),
     Toggle(Drawer),
     ToggleWholeFile,
     TryIdea(usize),
     Restore(Answer),
     Reset,
-    Show(usize),
     Search,
-    Make(LatticeMove),
-    /// The replicas go back to the bottom of their lattice.
-    Clear,
     Help(Help),
     /// The address may have got an answer.
     Navigated,
-    /// The reader has stopped typing.
-    Paused,
     EndSuspense,
     Silence,
     /// The book's scenes have been fetched for the test with this number.
     Fetched(u32, Rc<[String]>),
     Tested(Report),
-    Assisted(Report),
 }
 
 /// The part of the frame that is in front. A wide frame shows the code and the run together.
@@ -123,21 +112,10 @@ struct Frame {
     tab: Tab,
     drawer: Option<Drawer>,
     is_whole_file: bool,
-    /// The number of texts that have replaced the one in the editor.
-    revision: u32,
-    completions: (String, Vec<Completion>),
-    /// A problem that is none of the code.
-    notice: Option<String>,
     /// The number of tests that have begun.
     tests: u32,
     activity: Activity,
-    assistant: Assistant,
-    room: NodeRef,
-    picture: Option<Picture>,
-    is_picture_new: bool,
-    /// The task of the last picture that was asked for.
-    drawn: Option<Task>,
-    pause: Option<Timeout>,
+    tools: Tools,
     suspense: Option<Timeout>,
     silence: Option<Timeout>,
     _on_navigation: Option<EventListener>,
@@ -154,8 +132,11 @@ impl Component for WorkbenchView {
     fn changed(&mut self, ctx: &Context<Self>, old: &WorkbenchProps) -> bool {
         let WorkbenchProps { script, attack, .. } = ctx.props();
         if !Rc::ptr_eq(script, &old.script) {
-            let revision = self.0.as_ref().map_or(0, |frame| frame.revision + 1);
-            self.0 = <Self as Component>::create(ctx).0.map(|frame| Frame { revision, ..frame });
+            let revision = self.0.as_ref().map_or(0, |frame| frame.tools.revision + 1);
+            *self = <Self as Component>::create(ctx);
+            if let Ok(frame) = &mut self.0 {
+                frame.tools.revision = revision;
+            }
         } else if let Ok(frame) = &mut self.0
             && *attack != old.attack
             && !attack.is_empty()
@@ -184,7 +165,7 @@ impl Component for WorkbenchView {
 
     fn rendered(&mut self, _: &Context<Self>, _first_render: bool) {
         if let Ok(frame) = &mut self.0 {
-            frame.draw();
+            frame.tools.draw(&frame.bench);
         }
     }
 }
@@ -205,7 +186,10 @@ impl Frame {
             _on_navigation: web_sys::window()
                 .map(|it| EventListener::new(&it, "hashchange", move |_| navigated.emit(()))),
             tab: if bench.origin() == Origin::Start { Tab::Scene } else { Tab::Code },
-            assistant: Assistant::new(link.callback(Msg::Assisted)),
+            tools: Tools::new(
+                bench.session().is_none().then(|| script.store().name().into()),
+                link.callback(Msg::Tool),
+            ),
             attack: ctx.props().attack.clone(),
             link,
             script,
@@ -213,16 +197,8 @@ impl Frame {
             versions,
             drawer: None,
             is_whole_file: false,
-            revision: 0,
-            completions: Default::default(),
-            notice: None,
             tests: 0,
             activity: Activity::None,
-            room: NodeRef::default(),
-            picture: None,
-            is_picture_new: false,
-            drawn: None,
-            pause: None,
             suspense: None,
             silence: None,
         }
@@ -230,18 +206,11 @@ impl Frame {
 
     fn update(&mut self, msg: Msg) {
         self.silence = (!matches!(msg, Msg::Silence)).then(|| self.later(SILENCE_MS, Msg::Silence));
-        let (store, exercise) = (self.script.store().name().into(), self.bench.exercise());
+        let exercise = self.bench.exercise();
         match msg {
-            Msg::Editor(EditorEvent::Edit(draft)) => self.edit(draft),
-            Msg::Editor(EditorEvent::Complete(before, after)) => {
-                let store = self.bench.session().is_none().then_some(store);
-                self.assistant.ask(Task::Complete { store, before, after });
-            }
-            Msg::Editor(EditorEvent::Test) => self.test(),
-            Msg::Editor(EditorEvent::TooLong) => self.notice = Some("That text is too long for this editor.".into()),
-            // The figure of a lattice is drawn anew, which checks the text.
-            Msg::Paused if self.bench.session().is_some() => (self.pause, self.drawn) = (None, None),
-            Msg::Paused => self.assistant.ask(Task::Check { store, text: self.bench.draft().text() }),
+            Msg::Tool(Action::Editor(EditorEvent::Edit(draft))) => self.edit(draft),
+            Msg::Tool(Action::Editor(EditorEvent::Test)) => self.test(),
+            Msg::Tool(action) => self.tools.update(action, &mut self.bench),
             // The first test shows the attack on the code as it is, with the values that the rule can use.
             Msg::Open(Tab::Code)
                 if self.tests == 0 && self.bench.origin() == Origin::Start && self.tab == Tab::Scene =>
@@ -266,15 +235,12 @@ impl Frame {
             }
             Msg::Reset => self.replace(exercise.start.clone(), Origin::Start),
             Msg::Navigated => self.follow_link(),
-            Msg::Show(step) => self.bench.show(step),
             Msg::Search => self.search(),
-            Msg::Make(next) => self.bench.session_mut().into_iter().for_each(|session| session.make(next)),
-            Msg::Clear => self.bench.session_mut().into_iter().for_each(|session| session.replace(Vec::new())),
-            Msg::Help(help) => self.bench.solve(help).into_iter().for_each(|task| self.assistant.ask(task)),
+            Msg::Help(help) => self.bench.solve(help).into_iter().for_each(|task| self.tools.assistant.ask(task)),
             Msg::EndSuspense => self.suspense = None,
             Msg::Silence => {
-                if self.assistant.stop() || self.is_busy() {
-                    self.give_up("this code takes too long, so its test was stopped");
+                if self.tools.assistant.stop() || self.is_busy() {
+                    self.give_up(TOO_SLOW);
                 }
             }
             Msg::Fetched(test, scenes) => {
@@ -283,7 +249,6 @@ impl Frame {
                 }
             }
             Msg::Tested(report) => self.take_from_test(report),
-            Msg::Assisted(report) => self.take_from_assistant(report),
         }
     }
 
@@ -298,7 +263,8 @@ impl Frame {
 
     fn edit(&mut self, draft: Draft) {
         self.bench.edit(draft);
-        (self.tab, self.pause) = (Tab::Code, Some(self.later(PAUSE_MS, Msg::Paused)));
+        self.tab = Tab::Code;
+        self.tools.check_soon();
         if self.is_busy() {
             self.activity = Activity::None;
         }
@@ -307,7 +273,7 @@ impl Frame {
 
     fn save(&mut self) {
         let is_saved = self.versions.save(self.bench.exercise().answer(self.bench.draft()));
-        self.notice = (!is_saved).then(|| "This browser doesn't save your code. To keep it, copy a link.".into());
+        self.tools.notice = (!is_saved).then(|| "This browser doesn't save your code. To keep it, copy a link.".into());
     }
 
     fn replace(&mut self, draft: Draft, origin: Origin) {
@@ -316,8 +282,8 @@ impl Frame {
         }
         self.bench.replace(draft, origin);
         self.versions.close();
-        (self.revision, self.drawn) = (self.revision + 1, None);
-        (self.activity, self.tab, self.drawer, self.notice) = (Activity::None, Tab::Code, None, None);
+        self.tools.replace_text();
+        (self.activity, self.tab, self.drawer, self.tools.notice) = (Activity::None, Tab::Code, None, None);
     }
 
     fn follow_link(&mut self) {
@@ -327,7 +293,7 @@ impl Frame {
                 self.attack = attack;
                 self.test();
             }
-            Some(Err(why)) => (self.tab, self.notice) = (Tab::Code, Some(why.into())),
+            Some(Err(why)) => (self.tab, self.tools.notice) = (Tab::Code, Some(why.into())),
             None => {}
         }
     }
@@ -336,7 +302,7 @@ impl Frame {
         self.bench.begin_test();
         self.versions.close();
         self.tests += 1;
-        (self.activity, self.tab, self.drawer, self.notice) = (Activity::Fetching, Tab::Code, None, None);
+        (self.activity, self.tab, self.drawer, self.tools.notice) = (Activity::Fetching, Tab::Code, None, None);
         self.suspense = Some(self.later(SUSPENSE_MS, Msg::EndSuspense));
         let test = self.tests;
         if self.bench.session().is_some() {
@@ -345,7 +311,7 @@ impl Frame {
             self.link.send_future(async move { Msg::Fetched(test, fetch::attacks().await) });
         }
         // This also starts the worker that will draw.
-        self.update(Msg::Paused);
+        self.tools.check(&self.bench);
     }
 
     fn start_worker(&mut self, scenes: Vec<String>) {
@@ -375,7 +341,7 @@ impl Frame {
     }
 
     fn give_up(&mut self, why: &str) {
-        (self.activity, self.notice) = (Activity::None, Some(sentence(why)));
+        (self.activity, self.tools.notice) = (Activity::None, Some(sentence(why)));
     }
 
     fn take_from_test(&mut self, report: Report) {
@@ -390,51 +356,13 @@ impl Frame {
                     (Reply::Preview(_), _) => {}
                     _ => (self.activity, self.suspense) = (Activity::None, None),
                 }
-                (self.picture, self.drawn) = (None, None);
+                self.tools.clear_picture();
                 self.bench.receive(reply);
             }
             (Report::Searching(runs), Activity::Searching { passed, .. }) => *passed = runs,
             (Report::Nothing(runs, tested), _) => self.activity = Activity::Searched(runs, tested),
             (Report::Refused(why), _) => self.give_up(&why),
             _ => {}
-        }
-    }
-
-    fn take_from_assistant(&mut self, report: Report) {
-        match report {
-            Report::Workbench(Reply::Completed(before, words)) => self.completions = (before, words),
-            Report::Workbench(Reply::Drawn(picture)) => (self.picture, self.is_picture_new) = (Some(picture), true),
-            Report::Workbench(Reply::Solved(None)) => {
-                self.notice = Some("The search finds no such run with this code.".into());
-            }
-            Report::Workbench(reply) => self.bench.receive(reply),
-            Report::Refused(why) => {
-                self.assistant.stop();
-                self.notice = Some(sentence(&why));
-            }
-            _ => {}
-        }
-        self.assistant.next();
-    }
-
-    /// Asks for a picture if the step or the size of its room has changed. Scrolls a long one to its cursor.
-    fn draw(&mut self) {
-        let Some(room) = self.room.cast::<Element>() else { return };
-        if mem::take(&mut self.is_picture_new)
-            && let Some(Picture { runs_down: true, positions, .. }) = &self.picture
-            && let Some(position) = self.bench.test().and_then(|test| positions.get(test.step))
-        {
-            room.set_scroll_top(position - room.client_height() / 2);
-        }
-        let size = (room.client_width().unsigned_abs(), room.client_height().unsigned_abs());
-        // The figure of a lattice also brings errors and values, so it is drawn while the code hides it.
-        let is_due = if self.bench.session().is_some() { self.pause.is_none() } else { size.0 > 0 };
-        if is_due
-            && let Some(task) = self.bench.draw(size)
-            && self.drawn.as_ref() != Some(&task)
-        {
-            self.drawn = Some(task.clone());
-            self.assistant.ask(task);
         }
     }
 
@@ -497,6 +425,6 @@ impl Frame {
     }
 }
 
-fn address() -> String {
+pub(super) fn address() -> String {
     web_sys::window().and_then(|window| window.location().href().ok()).unwrap_or_default()
 }

@@ -1,8 +1,8 @@
 //! The side with the run: the verdict, the picture, and the buttons that step through it.
 
-use web_sys::Element;
 use yew::prelude::*;
 
+use super::tools::{capitalized, progress};
 use super::{Activity, Frame, Msg, Tab};
 use crate::model::work::RUNS;
 use crate::model::workbench::{Replay, Stage, Step, Test, Verdict};
@@ -50,7 +50,7 @@ impl Frame {
                 <small>{ remark }</small>
             </div>
             if let Some((replay, step)) = self.shown() {
-                { self.debugger(replay, step, clients) }
+                { self.tools.debugger(replay, step, clients, if replay.run.has_failed { None } else { self.progress() }) }
             } else if let Some(test) = self.bench.test() && matches!(kind, "testing" | "alike") {
                 { self.checklist(test) }
             }
@@ -96,60 +96,7 @@ impl Frame {
 
     fn progress(&self) -> Option<Html> {
         let Activity::Searching { passed, .. } = self.activity else { return None };
-        Some(html! {
-            <label class="bench-progress">
-                <progress max={RUNS.to_string()} value={passed.to_string()} />{ format!("{passed} runs") }
-            </label>
-        })
-    }
-
-    fn debugger(&self, replay: &Replay, index: usize, clients: &[String]) -> Html {
-        let (step, last) = (&replay.steps[index], replay.steps.len() - 1);
-        let onkeydown = self.link.batch_callback(move |event: KeyboardEvent| {
-            let step = match event.key().as_str() {
-                "ArrowLeft" | "ArrowUp" => index.saturating_sub(1),
-                "ArrowRight" | "ArrowDown" => index + 1,
-                "Home" => 0,
-                "End" => last,
-                _ => return None,
-            };
-            event.prevent_default();
-            event.stop_propagation();
-            Some(Msg::Show(step))
-        });
-        let (room, picture) = (self.room.clone(), self.picture.clone());
-        let point = self.link.batch_callback(move |event: MouseEvent| {
-            if event.buttons() != 1 {
-                return None;
-            }
-            let bounds = room.cast::<Element>()?.first_element_child()?.get_bounding_client_rect();
-            let (x, y) = (f64::from(event.client_x()) - bounds.left(), f64::from(event.client_y()) - bounds.top());
-            picture.as_ref()?.step_at(x, y).map(Msg::Show)
-        });
-        let button = |to: Option<usize>, testid: &'static str, label: &'static str| {
-            let onclick = to.filter(|to| *to != index && *to <= last).map(|to| self.on(move || Msg::Show(to)));
-            html! { <button data-testid={testid} disabled={onclick.is_none()} {onclick}>{ label }</button> }
-        };
-        let caption = format!("**{}:** {}", capitalized(&step.place), step.caption);
-        html! { <>
-            <div class="bench-picture" ref={self.room.clone()} data-testid="run" role="slider" tabindex="0"
-                aria-label="Step of the run" aria-valuemin="0" aria-valuemax={last.to_string()}
-                aria-valuenow={index.to_string()} aria-valuetext={step.place.clone()}
-                {onkeydown} onmousedown={point.clone()} onmousemove={point}>
-                // Its texts are escaped.
-                { self.picture.as_ref().map(|picture| Html::from_html_unchecked(picture.svg.clone().into())) }
-            </div>
-            <p class="bench-caption" role="status" tabindex="0" data-testid="caption">
-                { with_people(&caption, clients) }
-            </p>
-            <footer>
-                { button(index.checked_sub(1), "step-before", "Back") }
-                { button(Some(index + 1), "step-after", "Next") }
-                { button(replay.run.mistake, "step-circled", "To the circle") }
-                <span class="bench-legend">{ "Your lines ran here." }</span>
-                if !replay.run.has_failed { { self.progress() } }
-            </footer>
-        </> }
+        Some(progress(passed, RUNS))
     }
 }
 
@@ -165,9 +112,4 @@ fn difference(step: &Step, has_tried: bool) -> Option<String> {
         "The book's rule acts differently here.".into()
     };
     Some(format!("**{}, {server} {own}.** {hint}", capitalized(&step.place)))
-}
-
-fn capitalized(words: &str) -> String {
-    let mut characters = words.chars();
-    characters.next().map(|first| first.to_ascii_uppercase()).into_iter().chain(characters).collect()
 }

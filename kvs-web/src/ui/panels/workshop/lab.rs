@@ -1,0 +1,64 @@
+//! The stages of a lab, with their tests.
+
+use kvs_labs::{Lab, Stage, Test};
+use yew::prelude::*;
+
+use super::{Msg, Workshop};
+use crate::ui::panels::emphasis::with_terms;
+use crate::ui::panels::workbench::tools::button;
+
+impl Workshop {
+    pub(super) fn stages(&self, lab: &Lab) -> Html {
+        html! { <>
+            { self.head() }
+            <div class={classes!("lab-stages", self.bench.is_stale().then_some("stale"))} data-testid="stages">
+                <p>{ chapter(lab, "lab-build-it-yourself", "The lab's instructions") }</p>
+                { for (1..).zip(lab.stages).map(|(number, stage)| self.stage(lab, number, stage)) }
+            </div>
+            { self.activity().unwrap_or_default() }
+        </> }
+    }
+
+    fn stage(&self, lab: &Lab, number: usize, stage: &Stage) -> Html {
+        let first = lab.tests().take_while(|(other, _)| *other < number).count();
+        let (all, tests) = (stage.tests.len(), (first..).zip(stage.tests));
+        let passed = (first..first + all).filter_map(|index| self.passed(index)).count();
+        let open = if self.tests.exam.is_some() { self.tests.stage() == Some(number) } else { number == 1 };
+        html! {
+            <details {open}>
+                <summary>
+                    <b class={(passed == all).then_some("done")}>{ format!("{number}. {}", stage.title) }</b>
+                    <span>{ format!("{passed} of {all}") }</span>
+                </summary>
+                <ul class="bench-demands">{ for tests.map(|(index, test)| self.item(index, test)) }</ul>
+                { button("Test from here", "test-stage", Some(self.on(move || Msg::TestStage(number)))) }
+            </details>
+        }
+    }
+
+    fn passed(&self, index: usize) -> Option<&str> {
+        self.tests.exam.as_ref()?.passed(index)
+    }
+
+    fn item(&self, index: usize, test: &Test) -> Html {
+        let is_present = self.tests.present().is_some_and(|present| present.index == index);
+        let class = match self.passed(index) {
+            Some(_) => "done",
+            None if is_present && self.failure().is_some() => "failed",
+            None => "open",
+        };
+        html! { <li {class}>{ with_terms(test.demands) }<small>{ self.passed(index) }</small></li> }
+    }
+
+    /// Renders the demand of the test that has failed.
+    pub(super) fn demand(&self) -> Option<Html> {
+        let (lab, test) = self.tests.present()?.find()?;
+        let words = format!("**Stage {} demands:** {} ", self.tests.stage()?, test.demands);
+        let link = chapter(lab, test.section, "Read the section");
+        Some(html! { <p class="lab-demand" data-testid="demand">{ with_terms(&words) }{ link }</p> })
+    }
+}
+
+fn chapter(lab: &Lab, section: &str, label: &'static str) -> Html {
+    html! { <a href={format!("book/{}.html#{section}", lab.name)} target="_blank">{ label }</a> }
+}

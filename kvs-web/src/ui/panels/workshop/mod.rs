@@ -1,0 +1,269 @@
+//! The Workshop: a whole file on one side, and on the other its cluster or its tests.
+
+mod cluster;
+mod files;
+mod lab;
+mod verdict;
+
+use kvs_core::zoo::Names;
+use kvs_interpreter::LineValues;
+use yew::prelude::*;
+
+use self::cluster::{Cluster, News};
+use self::files::{Change, with_shelf};
+use self::verdict::Tests;
+use super::workbench::editor::EditorEvent;
+use super::workbench::lattice;
+use super::workbench::tools::{Action, Head, Tools, whose_values};
+use crate::model::work::Report;
+use crate::model::workbench::lattice::{FILE_CHECKS, FILE_SEARCHED};
+use crate::model::workbench::live::Mode;
+use crate::model::workbench::{Bench, Draft, Reply, Submission, cast};
+use crate::model::workshop::Open;
+use crate::ui::nav::nav;
+
+#[derive(PartialEq, Properties)]
+pub struct WorkshopProps {
+    /// Counts the navigations.
+    pub number: u32,
+    /// The part of the address after `workshop/`.
+    pub file: String,
+}
+
+pub enum Msg {
+    Tool(Action),
+    Open(Side),
+    /// On a phone, the code comes to the front, or goes behind the run.
+    ShowCode(bool),
+    ToggleMore,
+    File(Change),
+    Cluster(News),
+    /// The tests of a lab begin at the stage with this number.
+    TestStage(usize),
+    /// The tests with this number have news.
+    Tested(u32, Report),
+    Stop,
+}
+
+/// The part that stands beside the code.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Side {
+    Cluster(Mode),
+    /// The list of a lab's tests.
+    Stages,
+    Verdict,
+}
+
+pub struct Workshop {
+    link: html::Scope<Self>,
+    open: Open,
+    bench: Bench,
+    tools: Tools,
+    tests: Tests,
+    /// The last text without an error. The cluster runs it.
+    valid: Option<Submission>,
+    /// The server that has taken the last step of the reader's moves, and its values.
+    moved: Option<(String, Vec<LineValues>)>,
+    people: Vec<String>,
+    side: Side,
+    shows_code: bool,
+    shows_more: bool,
+}
+
+impl Component for Workshop {
+    type Message = Msg;
+    type Properties = WorkshopProps;
+
+    fn create(ctx: &Context<Self>) -> Self {
+        let (link, open, cast) = (ctx.link().clone(), with_shelf(|shelf| shelf.latest()), cast());
+        let mut workshop = Self {
+            bench: Bench::of_file(&open.file.text),
+            tools: Tools::new(None, link.callback(Msg::Tool)),
+            tests: Tests::default(),
+            link,
+            open,
+            valid: None,
+            moved: None,
+            people: cast.client_ids().map(|client| Names::new(&cast).name(client).into()).collect(),
+            side: Side::Verdict,
+            shows_code: true,
+            shows_more: false,
+        };
+        workshop.follow(&ctx.props().file);
+        workshop
+    }
+
+    fn changed(&mut self, ctx: &Context<Self>, _: &WorkshopProps) -> bool {
+        self.follow(&ctx.props().file);
+        true
+    }
+
+    fn update(&mut self, _: &Context<Self>, msg: Msg) -> bool {
+        match msg {
+            Msg::Tool(Action::Editor(EditorEvent::Edit(draft))) => self.edit(draft.text()),
+            Msg::Tool(Action::Editor(EditorEvent::Test)) => self.test(self.tests.stage().unwrap_or(1)),
+            Msg::Tool(action) => {
+                if let Action::Assisted(Report::Workbench(Reply::Checked(text, None))) = &action
+                    && *text == self.bench.draft().text()
+                {
+                    self.valid = Some(self.bench.submission());
+                }
+                self.tools.update(action, &mut self.bench);
+            }
+            Msg::Open(side) => (self.side, self.shows_code) = (side, false),
+            Msg::ShowCode(shows_code) => self.shows_code = shows_code,
+            Msg::ToggleMore => self.shows_more = !self.shows_more,
+            Msg::File(change) => self.change(change),
+            Msg::Cluster(News::Values(values)) => self.moved = values,
+            Msg::Cluster(News::Explained(verdict)) => self.show_own_run(verdict),
+            Msg::TestStage(stage) => self.test(stage),
+            Msg::Tested(number, report) => self.take_from_test(number, report),
+            Msg::Stop => self.tests.stop(),
+        }
+        true
+    }
+
+    fn view(&self, _: &Context<Self>) -> Html {
+        let tab = |shows_code: bool, testid, label| {
+            self.tab(self.shows_code == shows_code, testid, label, move || Msg::ShowCode(shows_code))
+        };
+        html! {
+            <div class="page workshop">
+                { nav("Workshop") }
+                <main>
+                    <div class={classes!("workbench", self.bench.session().map(|_| "lattice"))} data-testid="workshop"
+                        data-tab={if self.shows_code { "code" } else { "run" }}>
+                        <header>{ self.file_menu() }{ for self.sides() }</header>
+                        <div class="bench-tabs">{ tab(true, "code-tab", "Code") }{ tab(false, "run-tab", "Run") }</div>
+                        <div class="bench-code">{ self.code() }</div>
+                        <div class="bench-run">{ self.run() }{ self.cluster().unwrap_or_default() }</div>
+                    </div>
+                </main>
+            </div>
+        }
+    }
+
+    fn rendered(&mut self, _: &Context<Self>, _first_render: bool) {
+        self.tools.draw(&self.bench);
+    }
+}
+
+impl Workshop {
+    /// Opens the file of an address. If there is none, the present file stays.
+    fn follow(&mut self, address: &str) {
+        let opened = with_shelf(|shelf| shelf.open(address));
+        let notice = opened.as_ref().err().map(ToString::to_string);
+        self.show(opened.unwrap_or_else(|_| self.open.clone()));
+        self.tools.notice = notice;
+    }
+
+    fn show(&mut self, open: Open) {
+        (self.bench, self.open) = (Bench::of_file(&open.file.text), open);
+        (self.valid, self.moved, self.shows_more, self.tools.notice) = (None, None, false, None);
+        self.side = self.first_side();
+        self.tests.clear();
+        self.tools.replace_text();
+        self.tools.check(&self.bench);
+    }
+
+    fn first_side(&self) -> Side {
+        if self.open.file.lab().is_some() { Side::Stages } else { Side::Cluster(Mode::Running) }
+    }
+
+    fn edit(&mut self, text: String) {
+        self.bench.edit(Draft::whole(&text));
+        self.tests.stop();
+        self.tools.check_soon();
+        self.save(self.open.file.clone().with_text(text));
+    }
+
+    /// Whether the cluster runs the text in the editor.
+    fn is_cluster_current(&self) -> bool {
+        self.valid.as_ref().is_some_and(|valid| valid.draft == *self.bench.draft())
+    }
+
+    /// Returns the handler of a button.
+    fn on(&self, msg: impl Fn() -> Msg + 'static) -> Callback<MouseEvent> {
+        self.link.callback(move |_| msg())
+    }
+
+    fn tab(&self, is_open: bool, testid: &'static str, label: &'static str, msg: impl Fn() -> Msg + 'static) -> Html {
+        html! { <button aria-pressed={is_open.to_string()} data-testid={testid} onclick={self.on(msg)}>{ label }</button> }
+    }
+
+    /// Renders the tabs of the side beside the code. A value that merges has only its figure.
+    fn sides(&self) -> Vec<Html> {
+        if self.bench.session().is_some() {
+            return Vec::new();
+        }
+        let tab = |side, testid, label| self.tab(self.side == side, testid, label, move || Msg::Open(side));
+        let mut tabs = vec![
+            tab(Side::Cluster(Mode::Running), "to-cluster", "Cluster"),
+            tab(Side::Cluster(Mode::Network), "to-network", "Be the network"),
+        ];
+        if self.open.file.lab().is_some() {
+            tabs.push(tab(Side::Stages, "to-stages", "Stages"));
+        }
+        tabs.push(tab(Side::Verdict, "to-verdict", "Verdict"));
+        tabs
+    }
+
+    fn code(&self) -> Html {
+        let (whose, values) = match (self.side, &self.moved) {
+            (side, _) if side == Side::Verdict || self.bench.session().is_some() => {
+                (whose_values(&self.bench), self.bench.values())
+            }
+            (Side::Cluster(Mode::Network), Some((server, values))) if self.is_cluster_current() => {
+                (Some(format!("The values are those of the last step of {server}.")), values.clone())
+            }
+            _ => (None, Vec::new()),
+        };
+        let shows_more = self.shows_more;
+        let onkeydown = self.link.batch_callback(move |event: KeyboardEvent| {
+            (shows_more && event.key() == "Escape").then_some(Msg::ToggleMore)
+        });
+        html! { <>
+            <p class="bench-prompt"><small>{ whose.map_or_else(|| self.origin(), Html::from) }</small></p>
+            { self.tools.editor(self.tools.editor_state(&self.bench, values)) }
+            // A missing sibling would make Yew create the editor anew.
+            { self.bench.session().map(|_| lattice::demands(&FILE_CHECKS, &self.bench)).unwrap_or_default() }
+            <footer {onkeydown}>
+                { self.tools.test_button() }
+                <a href="book/reference/rust.html#a-whole-store" target="_blank">{ "Reference" }</a>
+                <a href="book/reference/workshop.html" target="_blank">{ "Help" }</a>
+                <button aria-expanded={shows_more.to_string()} data-testid="more" onclick={self.on(|| Msg::ToggleMore)}>
+                    { "Share, save…" }
+                </button>
+                if shows_more { { self.more() } }
+            </footer>
+        </> }
+    }
+
+    fn run(&self) -> Html {
+        if let Some(session) = self.bench.session() {
+            let verdict = || lattice::verdict(&self.bench, self.tests.is_busy(), FILE_SEARCHED, "the five checks");
+            let head = self.tests.refusal().unwrap_or_else(verdict);
+            return self.tools.lattice(&head, session, &FILE_CHECKS, &self.people, Vec::new());
+        }
+        match self.side {
+            Side::Stages if let Some(lab) = self.open.file.lab() => self.stages(lab),
+            Side::Stages | Side::Verdict => self.verdict(),
+            Side::Cluster(_) if self.valid.is_some() => Html::default(),
+            Side::Cluster(_) => {
+                Head::new("none", "The cluster starts when the code has passed its check.", "").view(false, &[])
+            }
+        }
+    }
+
+    /// Renders the cluster. It keeps its runs while another side hides it.
+    fn cluster(&self) -> Option<Html> {
+        let mode = match self.side {
+            Side::Cluster(mode) if self.bench.session().is_none() => Some(mode),
+            _ => None,
+        };
+        Some(html! {
+            <Cluster code={self.valid.clone()?} {mode} is_current={self.is_cluster_current()}
+                people={self.people.clone()} on_news={self.link.callback(Msg::Cluster)} />
+        })
+    }
+}

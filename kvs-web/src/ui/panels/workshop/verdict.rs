@@ -1,0 +1,214 @@
+//! Tests the file on workers, and shows the verdict with its run.
+
+use gloo_timers::callback::Timeout;
+use kvs_sim::search::Driver;
+use yew::prelude::*;
+
+use super::{Msg, Side, Workshop};
+use crate::model::sentence;
+use crate::model::work::Report;
+use crate::model::work::team::Dispatcher;
+use crate::model::workbench::{LabTest, Replay, Reply, Stage, Task, Verdict};
+use crate::model::workshop::Exam;
+use crate::ui::panels::workbench::assistant::{Assistant, SILENCE_MS, TOO_SLOW};
+use crate::ui::panels::workbench::tools::{Head, button, progress};
+use crate::ui::worker::Team;
+
+/// The last tests of the file.
+#[derive(Default)]
+pub(super) struct Tests {
+    /// Reports with another number are those of tests that were stopped.
+    number: u32,
+    /// It plays scripts, and begins searches. None once the tests have ended.
+    worker: Option<Assistant>,
+    search: Option<Searching>,
+    pub(super) exam: Option<Exam>,
+    /// If no run has failed: the runs of the search in words, or why there is no verdict.
+    result: Option<Result<String, String>>,
+}
+
+struct Searching {
+    _team: Team,
+    deadline: Timeout,
+    passed: u32,
+    runs: u32,
+}
+
+impl Tests {
+    pub(super) fn is_busy(&self) -> bool {
+        self.worker.is_some()
+    }
+
+    /// Terminates the workers, and keeps their results.
+    pub(super) fn stop(&mut self) {
+        (self.number, self.worker, self.search) = (self.number + 1, None, None);
+    }
+
+    pub(super) fn clear(&mut self) {
+        *self = Self { number: self.number + 1, ..Self::default() };
+    }
+
+    pub(super) fn present(&self) -> Option<LabTest> {
+        self.exam.as_ref()?.present()
+    }
+
+    pub(super) fn stage(&self) -> Option<usize> {
+        self.exam.as_ref()?.stage()
+    }
+
+    pub(super) fn refusal(&self) -> Option<Head> {
+        Some(Head::new("error", &sentence(self.result.as_ref()?.as_ref().err()?), ""))
+    }
+
+    fn end(&mut self, result: Result<String, String>) {
+        self.stop();
+        self.result = Some(result);
+    }
+}
+
+impl Workshop {
+    /// Begins the tests; those of a lab at this stage.
+    pub(super) fn test(&mut self, stage: usize) {
+        self.tests.clear();
+        self.bench.begin_test();
+        self.tests.worker = Some(Assistant::new(self.on_report()));
+        self.tests.exam = self.open.file.lab().map(|lab| Exam::new(lab, stage));
+        (self.side, self.shows_more) = (if self.tests.exam.is_some() { Side::Stages } else { Side::Verdict }, false);
+        self.tools.check(&self.bench);
+        self.begin_next();
+    }
+
+    fn on_report(&self) -> Callback<Report> {
+        let number = self.tests.number;
+        self.link.callback(move |report| Msg::Tested(number, report))
+    }
+
+    fn begin_next(&mut self) {
+        let code = self.bench.submission();
+        let task =
+            if self.bench.session().is_some() { Task::Judge(code) } else { Task::Begin(code, self.tests.present()) };
+        if let Some(worker) = &mut self.tests.worker {
+            worker.ask(task);
+        }
+    }
+
+    pub(super) fn take_from_test(&mut self, number: u32, report: Report) {
+        if number != self.tests.number {
+            return;
+        }
+        let deadline = self.deadline();
+        if let Some(search) = &mut self.tests.search {
+            search.deadline = deadline;
+        } else if let Some(worker) = &mut self.tests.worker {
+            worker.next();
+        }
+        match report {
+            Report::Workbench(Reply::Begun(driver, runs)) => self.search(*driver, runs),
+            Report::Workbench(Reply::Passed(Stage::Scenes, _)) => self.pass(String::new()),
+            Report::Workbench(reply) => self.receive(reply),
+            Report::Searching(runs) if let Some(search) = &mut self.tests.search => search.passed = runs,
+            Report::Nothing(_, tested) => self.pass(tested),
+            Report::Refused(why) => self.tests.end(Err(why)),
+            _ => {}
+        }
+    }
+
+    fn deadline(&self) -> Timeout {
+        let on_report = self.on_report();
+        Timeout::new(SILENCE_MS, move || on_report.emit(Report::Refused(TOO_SLOW.into())))
+    }
+
+    fn search(&mut self, driver: Driver, runs: u32) {
+        let (dispatcher, on_report) =
+            (Dispatcher::of_file(self.bench.submission(), self.tests.present(), driver), self.on_report());
+        match Team::start(dispatcher, on_report) {
+            Ok(team) => self.tests.search = Some(Searching { _team: team, deadline: self.deadline(), passed: 0, runs }),
+            Err(why) => self.tests.end(Err(why)),
+        }
+    }
+
+    fn pass(&mut self, tested: String) {
+        self.tests.search = None;
+        let Some(exam) = &mut self.tests.exam else { return self.tests.end(Ok(format!("Tested: {tested}"))) };
+        exam.pass(tested);
+        match exam.present() {
+            Some(_) => self.begin_next(),
+            None => self.tests.end(Ok(String::new())),
+        }
+    }
+
+    fn receive(&mut self, reply: Reply) {
+        if matches!(reply, Reply::Tested(_)) {
+            self.tests.stop();
+        }
+        self.bench.receive(reply);
+        self.tools.clear_picture();
+        if self.side == Side::Stages && self.failure().is_some() {
+            self.side = Side::Verdict;
+        }
+    }
+
+    /// Shows the steps of a failure that the reader has caused in the cluster.
+    pub(super) fn show_own_run(&mut self, verdict: Verdict) {
+        if self.is_cluster_current() {
+            self.tests.clear();
+            self.bench.begin_test();
+            self.receive(Reply::Tested(verdict));
+            self.side = Side::Verdict;
+        }
+    }
+
+    /// Returns the run that has failed, and the index of its step.
+    pub(super) fn failure(&self) -> Option<(&Replay, usize)> {
+        let test = self.bench.test()?;
+        Some((test.replay()?, test.step))
+    }
+
+    pub(super) fn head(&self) -> Html {
+        let is_lab = self.open.file.lab().is_some();
+        let mut head = match (self.bench.test().and_then(|test| test.verdict.as_ref()), &self.tests.result) {
+            (Some(Verdict::Fails(replay)), _) => Head::new("fails", &replay.headline, &self.about(replay)),
+            (Some(Verdict::Error(error)), _) => {
+                Head::new("error", &format!("The code has an error in line {}.", error.line), "")
+            }
+            _ if let Some(refusal) = self.tests.refusal() => refusal,
+            (_, Some(Ok(tested))) => {
+                let headline = if is_lab { "**Your code passes all stages.**" } else { "**No run fails.**" };
+                Head::new("passes", headline, &format!("{tested} That is no proof."))
+            }
+            _ if self.tests.is_busy() => Head::new("testing", "Testing your code…", ""),
+            _ if is_lab => Head::new("none", "Test it. The first test that fails opens with its run.", ""),
+            _ => Head::new("none", "Test it: random runs with faults try to break the claims of `server`.", ""),
+        };
+        if self.bench.is_stale() && head.kind != "none" {
+            head.remark = "This was before your last change.".into();
+        }
+        head.view(self.bench.is_stale(), &self.people)
+    }
+
+    /// Says where a failure comes from, and what its circle means.
+    fn about(&self, replay: &Replay) -> String {
+        if self.tests.is_busy() {
+            return "Looking for a smaller run…".into();
+        }
+        let passed = self.bench.test().and_then(|test| test.runs_of(Stage::Search));
+        let found = passed.map(|passed| format!("Found in random run {}. ", passed + 1)).unwrap_or_default();
+        if self.side == Side::Verdict && replay.run.mistake.is_some() && replay.panic.is_none() {
+            found + "The circle is the last step before the check fails. The mistake may be earlier."
+        } else {
+            found
+        }
+    }
+
+    /// Renders the progress, and the button that stops the tests.
+    pub(super) fn activity(&self) -> Option<Html> {
+        let runs = self.tests.search.as_ref().map(|search| progress(search.passed, search.runs));
+        let stop = button("Stop", "stop-tests", Some(self.on(|| Msg::Stop)));
+        self.tests.is_busy().then(|| html! { <footer>{ stop }{ runs }</footer> })
+    }
+
+    pub(super) fn verdict(&self) -> Html {
+        let Some((replay, step)) = self.failure() else { return html! { <>{ self.head() }{ self.activity() }</> } };
+        html! { <>{ self.head() }<>{ self.demand() }{ self.tools.debugger(replay, step, &self.people, None) }</></> }
+    }
+}
