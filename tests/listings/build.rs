@@ -1,5 +1,16 @@
 //! Writes each listing with all of its mutants in it, so that rustc compiles them at once (Untch, Offutt and Harrold,
 //! *Mutation Analysis Using Mutant Schemata*, 1993). Also writes each mutant as a change of the listing's text.
+//! The Workshop's programs are written as they are.
+
+extern crate alloc;
+
+// A dependency on their crates would compile all stores a second time.
+#[path = "../../book/code/src/programs.rs"]
+#[allow(unreachable_pub, reason = "it is public in its own crate")]
+mod programs;
+#[path = "../../kvs-interpreter/src/switches.rs"]
+#[allow(unreachable_pub, reason = "it is public in its own crate")]
+mod switches;
 
 use std::error::Error;
 use std::path::{Path, PathBuf};
@@ -10,6 +21,8 @@ use quote::{ToTokens, quote};
 use syn::spanned::Spanned;
 use syn::visit_mut::{self, VisitMut};
 use syn::{BinOp, Expr, ImplItemFn, ItemConst, Stmt, parse_quote};
+
+use self::switches::without_switches;
 
 const SOURCES: &str = "../../book/code/src";
 const LISTINGS: [&str; 9] = ["copies", "lsm", "one_server", "paxos", "quorums", "raft", "shards", "time", "two_phase"];
@@ -35,7 +48,18 @@ fn main() -> Result<(), Box<dyn Error>> {
         modules.push(quote!(#[allow(warnings, clippy::all, clippy::pedantic, clippy::restriction)] mod #module;));
         listings.push(quote!((#module::store().unwrap(), vec![#(#changes),*])));
     }
-    let all = quote!(#(#modules)* fn schemata() -> Vec<(Store, Vec<Change>)> { vec![#(#listings),*] });
+    let mut stores = Vec::new();
+    for (file, _, text) in programs::programs() {
+        fs::write(out.join(format!("whole_{file}")), text)?;
+        let module = quote::format_ident!("whole_{}", file.trim_end_matches(".rs"));
+        modules.push(quote!(#[allow(warnings, clippy::all, clippy::pedantic, clippy::restriction)] mod #module;));
+        stores.push(quote!(#module::server().into_store(kvs_zoo::StoreInfo::named("compiled")).unwrap()));
+    }
+    let all = quote! {
+        #(#modules)*
+        fn schemata() -> Vec<(Store, Vec<Change>)> { vec![#(#listings),*] }
+        fn compiled_programs() -> Vec<Store> { vec![#(#stores),*] }
+    };
     Ok(fs::write(out.join("schemata.rs"), all.to_string())?)
 }
 

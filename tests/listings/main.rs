@@ -2,6 +2,7 @@
 
 #![expect(clippy::unwrap_used, reason = "the helpers of tests")]
 
+mod files;
 mod steps;
 
 use std::cell::Cell;

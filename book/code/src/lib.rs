@@ -11,14 +11,17 @@ pub mod merge;
 pub mod noraft;
 pub mod one_server;
 pub mod paxos;
+mod programs;
 pub mod quorums;
 pub mod raft;
 pub mod shards;
 pub mod time;
 pub mod two_phase;
 
-use kvs_interpreter::editable;
+use kvs_interpreter::{editable, without_switches};
 use kvs_zoo::{Store, catalog};
+
+pub use self::programs::programs;
 
 /// Returns the stores of the page: the built-in ones, and those of the book.
 #[expect(clippy::expect_used, reason = "a test builds this list")]

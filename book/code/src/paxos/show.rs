@@ -16,20 +16,26 @@ const KINDS: &[MessageKind] = &[
     MessageKind::new("Chosen", Color::Data, "chosen values, for a server that is behind"),
 ];
 
-/// Shows the values that a server has learned, and after them those that it has only accepted. Slots count from 1.
+/// Shows the values that a server has learned. Slots count from 1.
 pub(super) fn status(server: &SmallPaxos) -> ServerStatus<'_> {
-    let shown = |entry: &Entry| LogEntry::of(entry.id, entry.op.clone());
-    let learned = server.chosen.len();
-    let accepted = server.saved.slots.range(learned..).filter_map(move |(slot, acceptor)| {
-        let proposal = acceptor.accepted.as_ref()?;
-        Some(LogEntry { index: *slot as u64 + 1, term: Some(Term::Ballot(proposal.ballot)), ..shown(&proposal.entry) })
+    let chosen = server.chosen.iter().map(|entry| LogEntry::of(entry.id, entry.op.clone()));
+    let mut status = ServerStatus::new(ServerRole::Replica).with_log(chosen, server.chosen.len());
+    status = with_accepted(status, server);
+    status.waiting = server.waiting.len();
+    status.with_fields(|| acceptor(server))
+}
+
+/// Adds the values that it has only accepted.
+fn with_accepted<'a>(mut status: ServerStatus<'a>, server: &'a SmallPaxos) -> ServerStatus<'a> {
+    let accepted = server.saved.slots.range(server.chosen.len()..).filter_map(|(slot, acceptor)| {
+        let Proposal { ballot, entry } = acceptor.accepted.as_ref()?;
+        let (index, term) = (*slot as u64 + 1, Some(Term::Ballot(*ballot)));
+        Some(LogEntry { index, term, ..LogEntry::of(entry.id, entry.op.clone()) })
     });
-    let mut status = ServerStatus::new(ServerRole::Replica).with_log(server.chosen.iter().map(shown), learned);
     if let Some(chosen) = status.log.take() {
         status.log = Some(Box::new(chosen.chain(accepted)));
     }
-    status.waiting = server.waiting.len();
-    status.with_fields(|| acceptor(server))
+    status
 }
 
 /// Shows the acceptor of the last slot that the server has heard of.
