@@ -43,6 +43,12 @@ const indentation = indentService.of((context, position) => {
   return Math.max(indentOf(above) + steps * INDENT.length, 0);
 });
 
+/** Brings a line to the top without scrolling the page, as the editor would. */
+const scrolling = EditorView.scrollHandler.of((view, { head }, { y }) => {
+  if (y === "start") view.scrollDOM.scrollTop = view.lineBlockAt(head).top;
+  return y === "start";
+});
+
 /** Returns the mark for an error: under its word, or else under the rest of its line. */
 function diagnostics(state, error) {
   if (!(error?.line >= 1 && error.line <= state.doc.lines)) return [];
@@ -84,7 +90,10 @@ class KvsEditor extends HTMLElement {
     this.#shown = shown;
     if (has("revision")) view.setState(this.#stateOf(shown.draft));
     if (has("isWhole"))
-      view.dispatch({ effects: setScope.of(shown), selection: { anchor: shown.hasHole ? view.state.field(hole).to : 0 } });
+      view.dispatch({
+        effects: setScope.of(shown),
+        selection: { anchor: shown.hasHole ? view.state.field(hole).to : 0 },
+      });
     if (has("values")) view.dispatch({ effects: showValues(view.state.doc, shown.values) });
     if (has("error")) view.dispatch(setDiagnostics(view.state, diagnostics(view.state, shown.error)));
     const isNewStep = has("values") && !has("draft");
@@ -109,7 +118,7 @@ class KvsEditor extends HTMLElement {
     const extensions = [
       keymap.of([...keys, ...defaultKeymap, ...historyKeymap]),
       [history(), highlightSpecialChars(), bracketMatching(), lineNumbers(), EditorView.lineWrapping, theme],
-      [withHole(lengthOf(before), lengthOf(before + code)), withValues, looks],
+      [withHole(lengthOf(before), lengthOf(before + code)), withValues, looks, scrolling],
       [indentation, indentUnit.of(INDENT), indentOnInput()],
       autocompletion({ override: [(context) => this.#complete(context)], icons: false }),
       EditorState.languageData.of(() => [{ indentOnInput: /^\s*\}$/, commentTokens: { line: "//" } }]),
@@ -146,12 +155,12 @@ class KvsEditor extends HTMLElement {
     if (this.#completing?.before === before) this.#completing.done(words);
   }
 
-  /** Scrolls a line near the top, but never the page. */
+  /** Scrolls a line near the top. */
   #revealLine(number) {
     if (!(number >= 1)) return;
-    const read = (view) => view.lineBlockAt(view.state.doc.line(Math.min(number, view.state.doc.lines)).from).top;
-    const write = (top, view) => view.scrollDOM.scrollTo({ top: top - 2 * view.defaultLineHeight });
-    this.#view.requestMeasure({ read, write });
+    const { doc } = this.#view.state;
+    const { from } = doc.line(Math.min(Math.max(number - 2, 1), doc.lines));
+    this.#view.dispatch({ effects: EditorView.scrollIntoView(from, { y: "start" }) });
   }
 
   /** Scrolls the hole into sight, but never the page. In the whole file, the reader may be at work elsewhere. */

@@ -39,7 +39,7 @@ async fn the_first_store_is_broken_by_hand_and_by_the_search() {
             page.verdict_is("fails").await;
 
             page.click("[data-testid=test-code]").await;
-            page.says("[data-testid=verdict]", "Found in random run").await;
+            page.says("[data-testid=verdict]", "Random run").await;
             page.shows(".bench-picture circle.f-bad").await;
             page.editor_says(".values", "").await;
             assert_eq!(page.script("return document.documentElement.scrollHeight <= innerHeight").await, true);

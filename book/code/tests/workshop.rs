@@ -141,7 +141,7 @@ fn a_cut_link_leads_to_a_stale_read_on_the_stage() {
     let text = template("store").text;
     assert_eq!(play(&text, Mode::Running, &[Click::Stage(Part::Link(NodeId(0), NodeId(1)))]).status.failure, None);
     assert!(play(&text, Mode::Running, &[Click::Statements("crash Rome!".into())]).status.caption.contains("Line 1"));
-    let frame = play(&text, Mode::Running, &[Click::Statements("Bob: get x -> Lima".into()), Click::Explain]);
+    let frame = play(&text, Mode::Running, &[Click::Statements("Bob: get x -> Tokyo".into()), Click::Explain]);
     assert!(frame.status.failure.unwrap().contains("Bob"));
     assert!(matches!(frame.verdict, Some(Verdict::Fails(_))));
 }
@@ -163,7 +163,7 @@ fn the_moves_of_the_network_are_repeated_after_an_edit() {
     assert!(status.failure.is_some());
     let status = play(&text.replace("Linearizability", "MonotonicReads"), Mode::Network, &[]).status;
     assert!(status.failure.is_none() && status.caption.contains("Move 2"), "{status:?}");
-    assert_eq!(status.values.unwrap().0, "Lima");
+    assert_eq!(status.values.unwrap().0, "Tokyo");
 }
 
 #[test]

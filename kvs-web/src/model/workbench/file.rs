@@ -2,6 +2,8 @@
 
 use kvs_core::zoo::Names;
 use kvs_labs::{Failure, Lab, Test};
+use kvs_sim::explore::{Counterexample, shrink, with_plain_data};
+use kvs_sim::moves::reduce;
 use kvs_sim::search::Search;
 use serde::{Deserialize, Serialize};
 
@@ -10,6 +12,8 @@ use super::{Reply, Stage, Tester};
 
 /// The seed with which `kvs lab` judges by default.
 const LAB_SEED: u32 = 1;
+/// The most rounds of shrinking for a run that stays in real time. Each takes up to a few seconds.
+const ROUNDS_MAX: usize = 3;
 
 /// The name of a lab's test.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -39,6 +43,23 @@ impl Tester {
     /// Returns the search that a worker has [begun](super::Task::Begin). Fails if the test has none.
     pub fn search_of(&self, test: Option<&LabTest>) -> Result<Search, String> {
         self.start(test).map_err(|failure| failure.reason())?.ok_or_else(|| "this test has no random runs".into())
+    }
+
+    /// Shrinks a run with more effort than for a hole: no answer shows which of its steps matter.
+    pub(super) fn smallest_of_file(&self, mut found: Counterexample) -> Case {
+        for _ in 0..ROUNDS_MAX {
+            let smaller = shrink(&found, &mut |_| true);
+            if self.search().allows_moves()
+                && let Some((play, found)) = reduce(&with_plain_data(&smaller))
+            {
+                return Case { found, play: Some(play) };
+            }
+            if smaller == found {
+                break;
+            }
+            found = smaller;
+        }
+        Case { found: with_plain_data(&found), play: None }
     }
 
     /// The error says why the store can't be tested.

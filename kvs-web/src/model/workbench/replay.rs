@@ -27,7 +27,7 @@ const REPEATS_MAX: usize = 40;
 const TOLD_MAX: usize = 20;
 /// Of a run in real time, at most this many steps with the reader's lines are shown on each side of the mistake.
 const NEIGHBORS_MAX: usize = 12;
-/// The same for a whole file, and for a run of moves, which has as many only if the code floods it with messages.
+/// The same for a short run of a whole file, and for a run of moves, which has more only in a flood of messages.
 const NEIGHBORS_IN_MOVES_MAX: usize = 100;
 /// How much of a long run is shown around the mistake, and around a request that stalls.
 const ROUND: Span = Span::from_ms(500);
@@ -96,6 +96,8 @@ impl Case {
         let place = |time: Time| match move_at(time) {
             Some(index) => format!("in move {}", index + 1),
             None if time == Time::ZERO => "at the start".into(),
+            // The script of a lab takes its steps within a millisecond.
+            None if time.as_us() < 1_000 => format!("at {} µs", time.as_us()),
             None => format!("at {}", duration(time.as_us())),
         };
         // Without the book's answer, any earlier step may be the cause.
@@ -107,11 +109,13 @@ impl Case {
         };
         let middle = mistake.unwrap_or_else(|| visits.partition_point(|visit| visit.stop.at <= until));
 
-        let neighbors = if self.play.is_some() || !knows_cause { NEIGHBORS_IN_MOVES_MAX } else { NEIGHBORS_MAX };
+        let shows_all = self.play.is_some() || (!knows_cause && middle <= NEIGHBORS_IN_MOVES_MAX);
+        let neighbors = if shows_all { NEIGHBORS_IN_MOVES_MAX } else { NEIGHBORS_MAX };
         let mut steps: Vec<(u64, Stop, Step)> = Vec::new();
         for (index, Visit { node, record, stop, progress, event }) in visits.iter().enumerate() {
             let is_near = index.abs_diff(middle) <= neighbors;
-            if is_near && (since..=until).contains(&stop.at) {
+            let is_told = !knows_cause && instants.len() <= NEIGHBORS_IN_MOVES_MAX && instants.contains(&stop.at);
+            if (is_near || is_told) && (since..=until).contains(&stop.at) {
                 let server = names.name(*node);
                 let of_move = move_at(stop.at).map(|index| story.steps[index].text.clone());
                 let step = Step {
@@ -270,7 +274,12 @@ fn visits(recording: &Recording, until: Time, tester: &Tester) -> Vec<Visit> {
 fn describe(event: Option<&TraceEvent>, server: &str, names: &Names) -> String {
     match event {
         Some(TraceEvent::Delivered { from, message, .. }) => {
-            let what = message.as_request().map_or_else(|| message.kind().into(), |request| request.op.to_string());
+            let what = match message.as_request() {
+                Some(request) => request.op.to_string(),
+                // A message that is no enum has no kind of its own.
+                None if message.kind() == "Message" => message.to_string(),
+                None => message.kind().into(),
+            };
             format!("{server} gets `{what}` from {}.", names.name(*from))
         }
         Some(TraceEvent::Fired { timer, .. }) => format!("{server}'s timer `{}` fires.", timer.name()),

@@ -214,9 +214,7 @@ impl Tester {
         if found.violation.property == Property::Progress {
             return Case { found: shrunk(&found, STALL_STEPS), play: None };
         }
-        if self.script.is_none() && !self.search().allows_moves() {
-            return Case { found: shrunk(&found, SHRINKING_STEPS), play: None };
-        }
+        let Some(script) = &self.script else { return self.smallest_of_file(found) };
         // Moves are removed much faster than events in real time, so a rough result is enough for them.
         let rough = shrunk(&found, ROUGH_STEPS);
         let reduced = match reduce(&rough) {
@@ -228,10 +226,7 @@ impl Tester {
             }
         };
         // After a difference, the run must not go on to a harm.
-        let story = match &self.script {
-            Some(script) if !is_about_code(&found) => &script.requests[..],
-            _ => &[],
-        };
+        let story = if is_about_code(&found) { &[][..] } else { &script.requests };
         let (play, found) = in_story(reduced, story);
         Case { found, play: Some(play) }
     }

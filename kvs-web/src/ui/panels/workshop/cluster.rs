@@ -204,14 +204,14 @@ impl Cluster {
     fn head(&self, mode: Mode, is_current: bool) -> Head {
         let (task, hint) = match mode {
             Mode::Running => {
-                ("**The servers run this file.** Can you break it?", "Click a link to cut it, or a server to crash it.")
+                ("**The servers run your code.** Can you break it?", "Click a link to cut it, or a server to crash it.")
             }
             Mode::Network => (
                 "**You are the network.** Send a request, and deliver messages in any order.",
                 "You can also fire a timer early, which your store may not claim to survive.",
             ),
         };
-        let remark = if is_current { hint } else { "They still run your last text without an error." };
+        let remark = if is_current { hint } else { "The servers still run the last text that has passed its check." };
         match (&self.trouble, &self.status.failure) {
             (Some(why), _) => Head::new("error", why, ""),
             (None, Some(failure)) => {

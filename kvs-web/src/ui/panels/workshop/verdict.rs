@@ -115,7 +115,8 @@ impl Workshop {
 
     fn deadline(&self) -> Timeout {
         let on_report = self.on_report();
-        Timeout::new(SILENCE_MS, move || on_report.emit(Report::Refused(TOO_SLOW.into())))
+        // A worker reports nothing while it shrinks a failure.
+        Timeout::new(3 * SILENCE_MS, move || on_report.emit(Report::Refused(TOO_SLOW.into())))
     }
 
     fn search(&mut self, driver: Driver, runs: u32) {
@@ -192,9 +193,9 @@ impl Workshop {
             return "Looking for a smaller run…".into();
         }
         let passed = self.bench.test().and_then(|test| test.runs_of(Stage::Search));
-        let found = passed.map(|passed| format!("Found in random run {}. ", passed + 1)).unwrap_or_default();
+        let found = passed.map(|passed| format!("Random run {}. ", passed + 1)).unwrap_or_default();
         if self.side == Side::Verdict && replay.run.mistake.is_some() && replay.panic.is_none() {
-            found + "The circle is the last step before the check fails. The mistake may be earlier."
+            found + "The check fails after the circled step. The mistake may be earlier."
         } else {
             found
         }
