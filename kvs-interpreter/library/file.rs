@@ -2,6 +2,8 @@
 //
 // `src/store/file` calls the functions `entry_…`, and knows the order of these fields and variants.
 
+fn entry_derives() { demand::<ProcessState, ProcessMessage, ProcessTimer>() }
+fn demand<S: Clone + Debug, M: Clone + Debug + PartialEq + Serialize + Deserialize, T: Clone + Debug + PartialEq>() {}
 fn entry_composition() -> (Vec<Claim>, Stated, &str, Vec<(String, String)>) {
     let KVSServer::<KeyValue, Servers<ProcessState>, _> { backend, router, options } = crate::server();
     (backend.claims, backend.stated, router.routing(), options)

@@ -46,7 +46,7 @@ impl Context<ProcessState> {
     pub fn rule(&mut self, rule: Process::Rule, applies: bool) -> bool;
     pub fn set_timer(&mut self, timer: ProcessTimer, after: impl Into<Span>);
     pub fn cancel_timer(&mut self, timer: ProcessTimer);
-    pub fn save<T>(&mut self, state: &T);
+    pub fn save<T: Serialize>(&mut self, state: &T);
     pub fn load<T: Deserialize>(&mut self) -> Option<T>;
     pub fn disk(&mut self) -> &mut Disk { &mut Disk(()) }
     pub fn durably(&mut self) -> Self { Self(Leaves::WhenWritten) }
@@ -164,6 +164,7 @@ impl KVSResponse {
 impl KeyValue {
     pub fn get(&self, key: &Key) -> Option<&Value> { self.0.get(key) }
     pub fn iter(&self) -> Iterator<(&Key, &Value)> { self.0.iter() }
+    pub fn from_iter(pairs: impl IntoIterator<Item = (Key, Value)>) -> Self { Self(BTreeMap::from_iter(pairs)) }
     pub fn apply_command(&mut self, command: &KVSOperation) -> KVSResponse {
         match *command {
             KVSOperation::Get(key) => KVSResponse::found(self.0.get(&key).cloned()),

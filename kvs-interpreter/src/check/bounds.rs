@@ -13,6 +13,8 @@ use crate::syntax::{self, TypeKind};
 
 /// The derives that decide what a program may do.
 const DERIVES: [&str; 7] = ["Clone", "Copy", "Default", "PartialEq", "Eq", "PartialOrd", "Ord"];
+/// The derives that only cargo needs.
+const PASSIVE_DERIVES: [&str; 3] = ["Debug", "Serialize", "Deserialize"];
 
 /// The demand `ty: Name<argument>`, which waits until enough is known about its types.
 pub(super) struct Obligation<'a> {
@@ -153,6 +155,7 @@ impl<'a> Checker<'a> {
         let is_sure = self.items.is_own(self.peeled(&ty).head) && DERIVES.contains(&name);
         let is_struct = self.items.definition(self.peeled(&ty).head).is_some_and(|definition| !definition.is_enum);
         let rest = match name {
+            _ if PASSIVE_DERIVES.contains(&name) => ": add that to the `derive` of your type",
             _ if !is_sure => ", or the interpreter doesn't cover that",
             // A derived order would depend on the order of the fields, which is seldom the one that is meant.
             "PartialOrd" | "Ord" if is_struct => ": compare its fields, one by one or as a tuple",
@@ -166,24 +169,27 @@ impl<'a> Checker<'a> {
     /// Whether a type may implement a trait, as far as it is known. Traits without an effect here always hold.
     pub(super) fn implements(&self, ty: &Type, name: &str) -> bool {
         let has_parts = || ty.arguments.iter().all(|inner| self.implements(inner, name));
+        let derives = || self.items.definition(ty.head).is_some_and(|it| it.derives.iter().any(|it| it == name));
         match (ty.head, name) {
             (Head::Variable(_) | Head::IntegerVariable(_) | Head::Integer(_), _)
             | (SHARED | Head::Function, "Clone" | "Copy")
             | (STR | STRING | BOOL, "Display") => true,
             (SHARED, "Display") => has_parts(),
-            (Head::Named(id), "Display") if !self.items.is_own(ty.head) => {
-                self.items.definitions[id].syntax.derives.iter().any(|derive| derive == name)
+            (_, "Display") => derives() && !self.items.is_own(ty.head),
+            (_, "Integer") => false,
+            _ if self.items.is_whole && PASSIVE_DERIVES.contains(&name) => {
+                if self.items.is_own(ty.head) {
+                    derives()
+                } else {
+                    has_parts()
+                }
             }
-            (_, "Integer" | "Display") => false,
             _ if !DERIVES.contains(&name) => true,
             (SHARED, "Default") => matches!(ty.inner().head, SLICE | STR),
             (SHARED | Head::Tuple, _) => has_parts(),
             (MUTABLE | Head::Function, _) => false,
             // An empty collection needs no default item.
-            (Head::Named(id), _) => {
-                let derives = &self.items.definitions[id].syntax.derives;
-                derives.iter().any(|derive| derive == name) && (name == "Default" || has_parts())
-            }
+            (Head::Named(_), _) => derives() && (name == "Default" || has_parts()),
         }
     }
 }

@@ -176,7 +176,28 @@ impl<'a> Checker<'a> {
             all_diverge &= diverges;
         }
         self.body.diverges |= all_diverge;
+        if self.items.is_whole && at != Position::HIDDEN && !self.is_completing() {
+            self.expect_all_variants(&ty, &checked, at)?;
+        }
         Ok(Expr::Match(value.expr.into(), checked, at))
+    }
+
+    /// Looks for a variant that no arm names. Gaps inside of a variant show only when such a value comes.
+    fn expect_all_variants(&self, ty: &Type, arms: &[Arm], at: Position) -> Result<()> {
+        let head = self.referent(ty).head;
+        let Some(definition) = self.items.definition(head).filter(|it| it.is_enum) else { return Ok(()) };
+        let mut tags = Vec::new();
+        for pattern in arms.iter().filter(|arm| arm.guard.is_none()).flat_map(|arm| &arm.alternatives) {
+            let Pattern::Data(tag, _) = pattern else { return Ok(()) };
+            tags.push(*tag);
+        }
+        if !self.items.is_own(head) && definition.name.starts_with("KVS") {
+            return Err(at.error(format!("`{}` has more variants: add `_ => …` as the last arm", definition.name)));
+        }
+        match definition.variants.iter().find(|variant| !tags.contains(&variant.tag)) {
+            Some(missing) => Err(at.error(format!("this `match` has no arm for `{}`", missing.name))),
+            None => Ok(()),
+        }
     }
 
     fn arm(

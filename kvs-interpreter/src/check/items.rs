@@ -35,6 +35,8 @@ pub(super) struct Items<'a> {
     pub(super) functions: Vec<Item<'a, Function>>,
     /// Those of the reader's file.
     pub(super) imports: &'a [Import],
+    /// Whether that file is a whole store. Then no `impl` is hidden in compiled code.
+    pub(super) is_whole: bool,
 }
 
 /// The names of types at some place.
@@ -81,6 +83,7 @@ impl<'a> Items<'a> {
                 return Err(at.not_covered(&format!("two items with the name `{name}`")));
             }
         }
+        items.is_whole = items.definition_id("KVSServer", false).is_some();
         Ok(items)
     }
 

@@ -197,7 +197,7 @@ impl Code {
         let (file, original) = (File::parse(text, Origin::Reader)?, listing.original()?);
         file.expect_fixed(&original.fixed)?;
         if listing.twin.is_none() {
-            Description::expect_store(&file)?;
+            Description::expect_store(&file, text)?;
         }
         let has_own_items =
             own_lines.0.iter().cloned().flatten().any(|line| !file.functions.iter().any(|it| it.encloses(line)));

@@ -37,6 +37,7 @@ pub(super) struct Attributes {
     derives: Vec<String>,
     is_default: bool,
     is_public: bool,
+    pub(super) has_pub: bool,
     is_test: bool,
 }
 
@@ -90,6 +91,7 @@ impl Parser<'_> {
             self.advance();
             self.expect(")")?;
         }
+        attributes.has_pub = has_pub;
         attributes.is_public = has_pub || self.file.origin != Origin::Library;
         Ok(attributes)
     }
@@ -103,7 +105,7 @@ impl Parser<'_> {
             "use" => self.import()?,
             "mod" if self.ahead(2).text == ";" => self.skip_item(self.index, "a store in several files"),
             "mod" => return Err(self.at().not_covered("modules inside a file")),
-            "struct" | "enum" => self.definition(attributes.derives)?,
+            "struct" | "enum" => self.definition(attributes)?,
             "type" => self.alias("")?,
             "fn" | "const" => self.function(None, attributes.is_public)?,
             "impl" => self.impl_block()?,
@@ -169,7 +171,7 @@ impl Parser<'_> {
         self.expect(";")
     }
 
-    fn definition(&mut self, derives: Vec<String>) -> Result<()> {
+    fn definition(&mut self, Attributes { derives, has_pub, .. }: Attributes) -> Result<()> {
         let is_enum = self.advance().text == "enum";
         let (at, name, parameters) = (self.at(), self.name()?, self.generics(Generics::default())?.names);
         let is_library = self.file.origin == Origin::Library;
@@ -183,7 +185,7 @@ impl Parser<'_> {
             self.eat(";");
             vec![Variant { at, name: name.clone(), tag, is_default: true, fields }]
         };
-        self.file.types.push(Definition { at, name, is_enum, parameters, derives, variants });
+        self.file.types.push(Definition { at, name, has_pub, is_enum, parameters, derives, variants });
         Ok(())
     }
 

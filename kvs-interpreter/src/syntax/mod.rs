@@ -10,6 +10,7 @@ mod lexer;
 mod macros;
 mod parser;
 mod settings;
+mod visibility;
 
 use alloc::boxed::Box;
 use alloc::string::String;
@@ -97,6 +98,7 @@ pub(crate) struct Import {
 pub(crate) struct Definition {
     pub(crate) at: Position,
     pub(crate) name: String,
+    has_pub: bool,
     pub(crate) is_enum: bool,
     pub(crate) parameters: Vec<String>,
     pub(crate) derives: Vec<String>,

@@ -37,7 +37,7 @@ impl Parser<'_> {
     pub(super) fn settings(&mut self) -> Result<()> {
         let (start, is_enum) = (self.index, self.advance().text == "rules");
         self.expect_all("! {")?;
-        self.attributes()?;
+        let has_pub = self.attributes()?.has_pub;
         self.expect(if is_enum { "enum" } else { "struct" })?;
         let (at, name) = (self.at(), self.name()?);
         self.expect("{")?;
@@ -49,7 +49,7 @@ impl Parser<'_> {
         } else {
             vec![Variant { at, name: name.clone(), tag: 0, is_default: true, fields: self.list('}', Self::option)? }]
         };
-        self.file.types.push(Definition { at, name, is_enum, parameters: Vec::new(), derives, variants });
+        self.file.types.push(Definition { at, name, has_pub, is_enum, parameters: Vec::new(), derives, variants });
         self.expect("}")?;
         self.note_fixed(start);
         Ok(())

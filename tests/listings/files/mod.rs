@@ -78,6 +78,12 @@ fn each_mistake_in_a_file_gets_its_line() {
         ("-> Vec<Timer> {", "-> Vec<u32> { return vec![]; }\nfn other(&self) {", "the method `other`"),
         ("const PRIMARY", "impl Default for Timer {} const PRIMARY", "derive it"),
         ("const PRIMARY", "mod other; const PRIMARY", "several files"),
+        ("pub(crate) enum Timer", "enum Timer", "needs `pub`"),
+        ("applied: usize", "queue: VecDeque<u8>", "use std::collections::VecDeque;"),
+        ("let (is_primary,", "struct Mine; cx.save(&vec![Mine]); let (is_primary,", "`Serialize`"),
+        ("self.confirmed.clear();", "match request.op { KVSOperation::Get(_) => {} }", "add `_ =>"),
+        ("self.confirmed.clear();", "match Timer::Hurry { Timer::Hurry => {} }", "no arm for `Resend`"),
+        ("PartialEq, Serialize, Deserialize)", "PartialEq, Serialize)", "`Message` doesn't implement `Deserialize`"),
         ("u32 = 1_000", "u32 = LIMIT", "a number"),
         ("let servers =", "loop {} let servers =", "doesn't end"),
         ("self.data.iter().collect()", "self.date.iter().collect()", "did you mean `data`"),
@@ -87,6 +93,7 @@ fn each_mistake_in_a_file_gets_its_line() {
         let place = match old {
             ".replicas(2)" => "fn server()",
             "-> Vec<Timer> {" => "if self.is_primary { vec!",
+            "PartialEq, Serialize, Deserialize)" => "impl Process",
             _ => old,
         };
         assert_eq!(error.line as usize, 1 + BACKUP.lines().position(|line| line.contains(place)).unwrap(), "{error}");

@@ -68,10 +68,12 @@ pub(super) struct Description {
 
 impl Description {
     /// Checks that a file has what a store needs, and nothing that the interpreter would skip.
-    pub(super) fn expect_store(file: &File) -> Result<()> {
+    pub(super) fn expect_store(file: &File, text: &str) -> Result<()> {
         if !file.implements("Process") {
             return Err(Position::START.error("a store needs an `impl Process` for the state of its servers"));
         }
+        file.expect_imports(text)?;
+        file.expect_public_types()?;
         file.skipped.clone().map_or(Ok(()), Err)
     }
 
@@ -84,6 +86,7 @@ impl Description {
                  Claim::new(Guarantee::Linearizability, &[Fault::Wipe])), Sticky) }`",
             )
         })?;
+        checker.entry("entry_derives")?;
         let mut optional = |name, method: &str| {
             let called = file.functions.iter().find(|function| function.describes && function.name == method);
             called.map(|called| Entry::new(name, called, checker)).transpose()
