@@ -318,6 +318,7 @@ window.reader = (() => {
       for (let before = caption(); await this.press("hint"); before = caption()) {
         // A worker finds the move.
         while (caption() === before) await rendered();
+        for (const animation of this.element.shadowRoot.getAnimations()) animation.cancel();
         afterMove();
       }
     }
@@ -467,12 +468,11 @@ window.reader = (() => {
     /** Returns after how many screens the first stage is half shown, and whether it gets frames in and out of sight. */
     async first() {
       const scene = await Scene.open(document.querySelector("kvs-zoo:not(details *)"));
-      const { top, height } = scene.find(".stage, [data-testid=lattice]").getBoundingClientRect();
+      const { top, height } = scene.find(".stage").getBoundingClientRect();
       const screens = (scrollY + top + height / 2) / innerHeight;
       await scene.press("show");
       await watch(FRAME_MS);
-      // A lattice moves without frames.
-      const asksInSight = requested.size > 0 || !scene.find(".stage");
+      const asksInSight = requested.size > 0;
       const room = document.querySelector("main").appendChild(document.createElement("div"));
       room.style.height = "300vh";
       room.scrollIntoView({ behavior: "instant", block: "end" });
