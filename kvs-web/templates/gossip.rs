@@ -2,7 +2,7 @@
 
 use kvs_zoo::prelude::*;
 
-const PERIOD: Span = Span::from_ms(500);
+const PERIOD: Span = Span::from_secs(2);
 
 type Cx<'a> = Context<'a, Server>;
 /// Each value, with the number of writes that have led to it.

@@ -177,13 +177,19 @@ fn a_skeleton_fails_its_lab_with_a_run() {
 
 #[test]
 fn earlier_stages_come_last() {
-    let (mut exam, mut stages) = (Exam::new(template("raft-lab").lab().unwrap(), 3), Vec::new());
+    let lab = template("raft-lab").lab().unwrap();
+    assert_eq!(stages_of(Exam::new(lab, 3)), [3, 4, 5, 6, 1, 2]);
+    assert_eq!(stages_of(Exam::resumed(lab, 4)), [1, 2, 3, 4, 5, 6, 3], "only random runs are put off");
+}
+
+fn stages_of(mut exam: Exam) -> Vec<usize> {
+    let mut stages = Vec::new();
     while let Some(stage) = exam.stage() {
         stages.push(stage);
         exam.pass(String::new());
     }
     stages.dedup();
-    assert_eq!(stages, [3, 4, 5, 6, 1, 2]);
+    stages
 }
 
 #[derive(Clone, Default)]

@@ -38,6 +38,7 @@ serde = {{ version = "1", features = ["derive"] }}
 # A search makes many runs.
 [profile.dev]
 opt-level = 1
+debug = false
 "#
     )
 }

@@ -4,7 +4,7 @@ use kvs_labs::Lab;
 
 use crate::model::workbench::LabTest;
 
-/// The tests of a lab, up to the first that fails. They begin at one stage, and earlier stages come last.
+/// The tests of a lab, up to the first that fails.
 pub struct Exam {
     lab: &'static Lab,
     /// The indexes of all tests, in the order in which they run.
@@ -14,10 +14,24 @@ pub struct Exam {
 }
 
 impl Exam {
-    /// Begins at the stage with this number, from 1.
+    /// Begins at the stage with this number, from 1. Earlier stages come last.
     pub fn new(lab: &'static Lab, stage: usize) -> Self {
         let first = lab.tests().take_while(|(number, _)| *number < stage).count();
         Self { lab, order: (first..lab.tests().count()).chain(0..first).collect(), passed: Vec::new() }
+    }
+
+    /// Puts only the random runs of earlier stages off. Their scripts are quick, and name a new mistake more exactly.
+    pub fn resumed(lab: &'static Lab, stage: usize) -> Self {
+        let (mut order, mut last) = (Vec::new(), Vec::new());
+        for (index, (number, test)) in lab.tests().enumerate() {
+            if number < stage && test.is_random() {
+                last.push(index);
+            } else {
+                order.push(index);
+            }
+        }
+        order.extend(last);
+        Self { lab, order, passed: Vec::new() }
     }
 
     /// Returns the test that is running or has failed. None if all have passed.

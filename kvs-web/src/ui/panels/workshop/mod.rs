@@ -19,7 +19,7 @@ use crate::model::work::Report;
 use crate::model::workbench::lattice::{FILE_CHECKS, FILE_SEARCHED};
 use crate::model::workbench::live::Mode;
 use crate::model::workbench::{Bench, Draft, Reply, Submission, cast};
-use crate::model::workshop::Open;
+use crate::model::workshop::{Exam, Open};
 use crate::ui::nav::nav;
 
 #[derive(PartialEq, Properties)]
@@ -101,7 +101,9 @@ impl Component for Workshop {
     fn update(&mut self, _: &Context<Self>, msg: Msg) -> bool {
         match msg {
             Msg::Tool(Action::Editor(EditorEvent::Edit(draft))) => self.edit(draft.text()),
-            Msg::Tool(Action::Editor(EditorEvent::Test)) => self.test(self.tests.stage().unwrap_or(1)),
+            Msg::Tool(Action::Editor(EditorEvent::Test)) => {
+                self.test(self.open.file.lab().map(|lab| Exam::resumed(lab, self.tests.stage().unwrap_or(1))));
+            }
             Msg::Tool(action) => {
                 if let Action::Assisted(Report::Workbench(Reply::Checked(text, None))) = &action
                     && *text == self.bench.draft().text()
@@ -116,7 +118,7 @@ impl Component for Workshop {
             Msg::File(change) => self.change(change),
             Msg::Cluster(News::Values(values)) => self.moved = values,
             Msg::Cluster(News::Explained(verdict)) => self.show_own_run(verdict),
-            Msg::TestStage(stage) => self.test(stage),
+            Msg::TestStage(stage) => self.test(self.open.file.lab().map(|lab| Exam::new(lab, stage))),
             Msg::Tested(number, report) => self.take_from_test(number, report),
             Msg::Stop => self.tests.stop(),
         }

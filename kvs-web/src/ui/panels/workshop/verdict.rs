@@ -67,12 +67,12 @@ impl Tests {
 }
 
 impl Workshop {
-    /// Begins the tests; those of a lab at this stage.
-    pub(super) fn test(&mut self, stage: usize) {
+    /// Begins the tests of a lab, or else the search.
+    pub(super) fn test(&mut self, exam: Option<Exam>) {
         self.tests.clear();
         self.bench.begin_test();
         self.tests.worker = Some(Assistant::new(self.on_report()));
-        self.tests.exam = self.open.file.lab().map(|lab| Exam::new(lab, stage));
+        self.tests.exam = exam;
         (self.side, self.shows_more) = (if self.tests.exam.is_some() { Side::Stages } else { Side::Verdict }, false);
         self.tools.check(&self.bench);
         self.begin_next();
@@ -134,7 +134,7 @@ impl Workshop {
         exam.pass(tested);
         match exam.present() {
             Some(_) => self.begin_next(),
-            None => self.tests.end(Ok(String::new())),
+            None => self.tests.end(Ok("Each stage lists what it has tested.".into())),
         }
     }
 
