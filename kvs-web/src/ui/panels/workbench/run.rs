@@ -42,6 +42,7 @@ impl Frame {
             }
             _ => "",
         };
+        let progress = if kind == "fails" { None } else { self.progress() };
         html! { <>
             <div class={classes!("bench-verdict", self.bench.is_stale().then_some("stale"))} role="status"
                 data-testid="verdict" data-verdict={kind}>
@@ -50,7 +51,7 @@ impl Frame {
                 <small>{ remark }</small>
             </div>
             if let Some((replay, step)) = self.shown() {
-                { self.tools.debugger(replay, step, clients, if replay.run.has_failed { None } else { self.progress() }) }
+                { self.tools.debugger(replay, step, clients, progress) }
             } else if let Some(test) = self.bench.test() && matches!(kind, "testing" | "alike") {
                 { self.checklist(test) }
             }

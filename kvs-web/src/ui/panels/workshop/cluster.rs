@@ -231,7 +231,10 @@ impl Cluster {
             Gesture::Click(..) => click(&event),
             _ => None,
         });
-        html! { <div key="stage" class="canvas" data-testid="stage" ref={self.canvas.node.clone()} {onclick} {onkeydown}></div> }
+        html! {
+            <div key="stage" class="canvas" data-testid="stage" ref={self.canvas.node.clone()}
+                {onclick} {onkeydown}></div>
+        }
     }
 
     fn statements(&self, ctx: &Context<Self>) -> Html {

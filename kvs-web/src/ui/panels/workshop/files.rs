@@ -121,7 +121,8 @@ impl Workshop {
         let words = match self.open.origin {
             Origin::Shelf(_) => return "Your file. Ctrl+Space lists the names that fit.".into(),
             Origin::Deleted => {
-                return html! { <>{ "This file is deleted. " }{ self.file_button("Undo", "restore-file", Change::Restore) }</> };
+                let undo = self.file_button("Undo", "restore-file", Change::Restore);
+                return html! { <>{ "This file is deleted. " }{ undo }</> };
             }
             Origin::Template => "Change anything, and this becomes a file of your own. ",
             Origin::Outside => "This file has come with a link. A change makes it yours. ",

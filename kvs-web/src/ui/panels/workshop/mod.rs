@@ -190,7 +190,8 @@ impl Workshop {
     }
 
     fn tab(&self, is_open: bool, testid: &'static str, label: &'static str, msg: impl Fn() -> Msg + 'static) -> Html {
-        html! { <button aria-pressed={is_open.to_string()} data-testid={testid} onclick={self.on(msg)}>{ label }</button> }
+        let onclick = self.on(msg);
+        html! { <button aria-pressed={is_open.to_string()} data-testid={testid} {onclick}>{ label }</button> }
     }
 
     /// Renders the tabs of the side beside the code. A value that merges has only its figure.
