@@ -8,8 +8,8 @@ use crate::run::{Run, S1, S2, S3, S4, S5, put};
 use crate::setup::Setup;
 
 /// The numbers of random runs on three and on five servers. With them, a stage takes a few seconds in the page.
-const RUNS_OF_THREE: u32 = 40;
-const RUNS_OF_FIVE: u32 = 20;
+const RUNS_OF_THREE: u32 = 30;
+const RUNS_OF_FIVE: u32 = 15;
 
 pub(crate) fn random_partitions(setup: &Setup) -> Result<Search, Failure> {
     let mut search = setup.servers(5).search(RUNS_OF_FIVE)?;

@@ -291,7 +291,8 @@ fn a_report_tells_a_snapshot_from_a_loss() {
 fn the_chapter_lists_each_test_with_its_stage_and_link() {
     for (lab, text) in LABS.iter().zip([include_str!("../../src/paxos.md"), include_str!("../../src/raft.md")]) {
         for (number, stage) in (1..).zip(lab.stages) {
-            let links: Vec<_> = stage.tests.iter().map(|test| format!("[`{}`](#{})", test.name, test.section)).collect();
+            let links: Vec<_> =
+                stage.tests.iter().map(|test| format!("[`{}`](#{})", test.name, test.section)).collect();
             let row = text.lines().find(|line| line.starts_with(&format!("| {number}. {} |", stage.title))).unwrap();
             assert!(row.ends_with(&format!("| {} |", links.join(", "))), "{row}\nshould list {links:?}");
         }

@@ -115,7 +115,9 @@ impl Process for Server {
             Message::Prepare { slot, ballot } => send(from, self.on_prepare(slot, ballot, cx), cx),
             Message::Accept { slot, ballot, entry } => send(from, self.on_accept(slot, ballot, entry, cx), cx),
             Message::Chosen { slot, entries } => self.learn(slot, entries, cx),
-            Message::Promise { slot, ballot, accepted } if self.awaits(slot, ballot) => self.on_promise(from, accepted, cx),
+            Message::Promise { slot, ballot, accepted } if self.awaits(slot, ballot) => {
+                self.on_promise(from, accepted, cx);
+            }
             Message::Accepted { slot, ballot } if self.awaits(slot, ballot) => self.on_accepted(from, cx),
             Message::Refused { slot, ballot, promised } if self.awaits(slot, ballot) => self.on_refused(promised, cx),
             _ => {}
@@ -172,7 +174,11 @@ impl Server {
 
     fn start_phase(&mut self, ballot: Ballot, is_proposing: bool, entry: Entry, cx: &mut Cx<'_>) {
         let slot = self.chosen.len();
-        let question = if is_proposing { Message::Accept { slot, ballot, entry: entry.clone() } } else { Message::Prepare { slot, ballot } };
+        let question = if is_proposing {
+            Message::Accept { slot, ballot, entry: entry.clone() }
+        } else {
+            Message::Prepare { slot, ballot }
+        };
         for &server in cx.servers() {
             send(server, question.clone(), cx);
         }
