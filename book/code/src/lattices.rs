@@ -9,6 +9,7 @@ pub mod checkout;
 pub mod likes;
 pub mod register;
 pub mod removal;
+pub mod score;
 
 use kvs_interpreter::LatticeListing;
 use kvs_zoo::prelude::*;
@@ -23,8 +24,8 @@ macro_rules! listings {
 }
 
 /// The files that scenes can name.
-pub static LISTINGS: [LatticeListing; 6] =
-    listings!["amount.rs", "cart.rs", "checkout.rs", "likes.rs", "register.rs", "removal.rs"];
+pub static LISTINGS: [LatticeListing; 7] =
+    listings!["amount.rs", "cart.rs", "checkout.rs", "likes.rs", "register.rs", "removal.rs", "score.rs"];
 
 /// Returns the store `checkout`.
 ///

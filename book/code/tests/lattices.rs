@@ -1,6 +1,6 @@
 //! The scenes of lattices. Their verdicts are compared with those of compiled code: brute force, and the real gossip.
 
-use kvs_book::lattices::{LISTINGS, amount, cart, checkout, likes, register, removal};
+use kvs_book::lattices::{LISTINGS, amount, cart, checkout, likes, register, removal, score};
 use kvs_draw::scene::Script;
 use kvs_interpreter::{Lattice, Operation, State};
 use kvs_sim::schedule::{Check, Schedule};
@@ -263,6 +263,7 @@ fn each_file_means_the_same_as_text_and_converges_on_the_real_gossip() {
     check_file("likes.rs", &likes::Likes::updates(), likes::Likes::label);
     check_file("register.rs", &register::Stored::updates(), register::Stored::label);
     check_file("removal.rs", &removal::Milk::updates(), removal::Milk::label);
+    check_file("score.rs", &score::Score::updates(), score::Score::label);
 }
 
 #[test]

@@ -10,15 +10,9 @@ use kvs_zoo::watch;
 #[path = "../tasks"]
 #[allow(unreachable_pub, unused, clippy::needless_pass_by_value, reason = "a starter doesn't use all that it gets")]
 mod tasks {
-    pub mod causal;
-    pub mod follower;
-    pub mod group_commit;
-    pub mod likes;
     pub mod lock;
     pub mod overload;
-    pub mod retries;
     pub mod ring;
-    pub mod write_back;
     pub mod write_skew;
 }
 

@@ -29,16 +29,3 @@ pub(crate) fn code<T: Copy + 'static>() -> T {
 pub(crate) fn hunt_in_code<V, S: Backend<V>, R: Routing>(store: &KVSServer<V, S, R>) -> Hunt {
     hunt(store).threads(1)
 }
-
-/// Returns the reply to a request that must get one in this situation.
-pub(crate) fn answered<T>(situation: &str, reply: Result<T, Error>) -> Result<T, String> {
-    reply.map_err(|error| match error {
-        Error::Failed(failure) => failure.to_string(),
-        error => format!("no progress {situation}: {error}"),
-    })
-}
-
-/// Returns the number of bytes that a value takes on a disk or in a message.
-pub(crate) fn size(value: &impl Serialize) -> usize {
-    postcard::to_allocvec(value).map_or(usize::MAX, |bytes| bytes.len())
-}

@@ -32,6 +32,12 @@ fn check(replicas: &[&Leaderless]) -> Result<(), String> {
                 return Err(format!("a replica keeps {old:?}, although a client has read it and then written {new:?}"));
             }
         }
+        for write in &replica.waiting {
+            let mut afterwards = replica.clock.clone();
+            if afterwards.bump(write.dot.replica) == write.dot.count && afterwards.has_seen(&write.clock) {
+                return Err(format!("{write:?} waits, although all writes that happened before it are applied"));
+            }
+        }
         for other in replicas.iter().filter(|other| other.clock == replica.clock) {
             if let Some(write) = replica.current.iter().find(|write| !other.has(write)) {
                 return Err(format!("two replicas have applied the same writes, and only one keeps {write:?}"));

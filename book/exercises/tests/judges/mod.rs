@@ -5,15 +5,9 @@ mod mistakes;
 #[path = "../../solutions"]
 #[allow(unreachable_pub, reason = "the files look like those of the tasks")]
 mod solutions {
-    pub mod causal;
-    pub mod follower;
-    pub mod group_commit;
-    pub mod likes;
     pub mod lock;
     pub mod overload;
-    pub mod retries;
     pub mod ring;
-    pub mod write_back;
     pub mod write_skew;
 }
 
@@ -34,19 +28,13 @@ fn each_solution_passes() {
 #[ignore = "slow: the second tier runs it"]
 fn each_starter_fails_for_the_reason_that_its_text_gives() {
     let reasons = [
-        ("retries", "executed twice"),
-        ("group_commit", "not linearizable"),
-        ("follower", "Its copy should be"),
-        ("causal", "is wrong for Post"),
-        ("likes", "is undone by a merge"),
-        ("write_back", "no majority has it"),
         ("lock", "isn't greater than all earlier ones"),
         ("ring", "three different servers"),
         ("write_skew", "no doctor is on call"),
         ("overload", "doesn't recover"),
     ];
     let (code, list, _) = exercise(&[]);
-    assert_eq!((code, list.lines().nth(reasons.len())), (1, Some("0 of 10 pass")), "{list}");
+    assert_eq!((code, list.lines().nth(reasons.len())), (1, Some("0 of 4 pass")), "{list}");
     for ((name, reason), line) in reasons.into_iter().zip(list.lines()) {
         assert!(line.starts_with(&format!("FAIL  {name} ")) && line.contains(reason), "{list}");
     }
@@ -54,10 +42,10 @@ fn each_starter_fails_for_the_reason_that_its_text_gives() {
 
 #[test]
 fn the_command_prints_the_smallest_run_and_the_file_to_edit() {
-    let (code, report, _) = exercise(&["retries"]);
+    let (code, report, _) = exercise(&["lock"]);
     assert_eq!(code, 1);
-    assert!(report.contains("The smallest run") && report.contains("book/exercises/tasks/retries.rs"), "{report}");
+    assert!(report.contains("The smallest run") && report.contains("book/exercises/tasks/lock.rs"), "{report}");
 
-    let (code, _, error) = exercise(&["retires"]);
-    assert!(code == 2 && error.contains("only retries, group_commit"), "{error}");
+    let (code, _, error) = exercise(&["lcok"]);
+    assert!(code == 2 && error.contains("only lock, ring"), "{error}");
 }

@@ -1,0 +1,127 @@
+//! A leader that numbers its requests, and sends each to its follower until that confirms it.
+
+use std::collections::BTreeSet;
+
+use kvs_zoo::prelude::*;
+
+const LEADER: NodeId = NodeId(0);
+const FOLLOWER: NodeId = NodeId(1);
+const RESEND: Span = Span::from_ms(300);
+
+type Cx<'a> = Context<'a, Server>;
+type Entry = (RequestId, KVSOperation);
+
+#[derive(Clone, Debug, Default)]
+pub struct Server {
+    log: Vec<Entry>,
+    /// In the follower: entries that it has put aside, by their index in the leader's log.
+    early: BTreeMap<usize, Entry>,
+    /// In the follower: the indexes that have arrived, for the invariant.
+    arrived: BTreeSet<usize>,
+    /// In the leader: the number of entries that are confirmed, and executed on `data`.
+    confirmed: usize,
+    data: KeyValue,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum Message {
+    /// "My log has this entry at this index."
+    Entry(usize, Entry),
+    /// "I have this many of your entries."
+    Stored(usize),
+}
+
+impl Server {
+    fn on_entry(&mut self, index: usize, entry: Entry, cx: &mut Cx<'_>) {
+        if index >= self.log.len() {
+            self.early.insert(index, entry);
+        }
+        while let Some(next) = self.early.remove(&self.log.len()) {
+            self.log.push(next);
+        }
+        cx.save(&self.log);
+        cx.durably().send(LEADER, Message::Stored(self.log.len()));
+    }
+
+    fn on_stored(&mut self, length: usize, cx: &mut Cx<'_>) {
+        for (id, op) in self.log.iter().take(length).skip(self.confirmed) {
+            cx.reply(*id, self.data.apply_command(op));
+            self.confirmed += 1;
+        }
+    }
+}
+
+impl Process for Server {
+    type Message = Message;
+    type Timer = ();
+    type Options = ();
+
+    fn boot(cx: &mut Cx<'_>) -> Self {
+        if cx.me() == LEADER {
+            cx.set_timer((), RESEND);
+        }
+        Self { log: cx.load().unwrap_or_default(), ..Self::default() }
+    }
+
+    fn on_request(&mut self, Request { id, op, .. }: Request, cx: &mut Cx<'_>) {
+        if cx.me() != LEADER {
+            return cx.redirect(id, Some(LEADER));
+        }
+        self.log.push((id, op.clone()));
+        cx.save(&self.log);
+        cx.durably().send(FOLLOWER, Message::Entry(self.log.len() - 1, (id, op)));
+    }
+
+    fn on_message(&mut self, _from: NodeId, message: Message, cx: &mut Cx<'_>) {
+        match message {
+            Message::Entry(index, entry) => {
+                self.arrived.insert(index);
+                self.on_entry(index, entry, cx);
+            }
+            Message::Stored(length) => self.on_stored(length, cx),
+        }
+    }
+
+    fn on_timer(&mut self, (): (), cx: &mut Cx<'_>) {
+        for (index, entry) in self.log.iter().enumerate().skip(self.confirmed) {
+            cx.durably().send(FOLLOWER, Message::Entry(index, entry.clone()));
+        }
+        cx.set_timer((), RESEND);
+    }
+
+    fn status(&self) -> ServerStatus<'_> {
+        let log = self.log.iter().map(|(id, op)| LogEntry::of(*id, op.clone()));
+        ServerStatus::default().with_log(log, self.confirmed)
+    }
+
+    fn describe(message: &Message) -> Label<'_> {
+        match message {
+            Message::Entry(index, (_, op)) => Label::new("Entry", format!("entry {index}: {op}")),
+            Message::Stored(length) => Label::new("Stored", format!("I have {length}")),
+        }
+    }
+
+    fn describe_timer((): &()) -> Label<'_> {
+        Label::new("Resend", "time to resend").idle()
+    }
+}
+
+fn check(servers: &[&Server]) -> Result<(), String> {
+    let [leader, follower] = servers else { return Ok(()) };
+    let next = follower.log.len();
+    if !leader.log.starts_with(&follower.log) {
+        Err("the follower's log is not the beginning of the leader's".into())
+    } else if follower.arrived.contains(&next) {
+        Err(format!("entry {next} has arrived and is next, but the follower hasn't appended it"))
+    } else if follower.early.keys().any(|index| *index < next) {
+        Err("the follower keeps an entry aside that it has already appended".into())
+    } else {
+        Ok(())
+    }
+}
+
+pub fn server() -> KVSServer<KeyValue, Servers<Server>, Leader> {
+    let linearizable = Claim::new(Guarantee::Linearizability, &[Fault::Wipe]);
+    let servers = Servers::new().claiming(linearizable).surviving(Survives::TransientFaults).with_invariant(check);
+    KVSServer::new(servers, Leader).replicas(2)
+}
