@@ -44,8 +44,8 @@ fn list_item(step: &Step) -> String {
         text += &if index % 2 == 1 { format!("<code>{part}</code>") } else { part.into() };
     }
     let mut class = "";
-    if let Some(SourceLine::Compiled(line)) = step.rule {
-        text += &format!(" <small>{}:{}</small>", escape(line.file()), line.line());
+    if let Some((file, line)) = step.rule.and_then(SourceLine::place) {
+        text += &format!(" <small>{}:{line}</small>", escape(file));
         class = " class=\"rule\"";
     }
     format!("<li{class}><button>{text}</button></li>\n")

@@ -134,7 +134,7 @@ impl Lattice {
     ///
     /// Returns the first mistake, or the first part that the interpreter doesn't cover.
     pub fn new(listing: LatticeListing, text: &str, own_lines: &[Range<u32>], checks: Vec<String>) -> Result<Self> {
-        let (files, original) = (files()?, File::parse(listing.text, Origin::Module)?);
+        let (files, original) = (files()?, File::parse(listing.text, Origin::Reader)?);
         let code = File::parse(text, Origin::Reader).and_then(|edited| {
             edited.expect_fixed(&original.fixed)?;
             Code::new(&edited, &checks, OwnLines(own_lines.into()), false)

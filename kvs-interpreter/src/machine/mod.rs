@@ -26,6 +26,9 @@ const FUEL_PER_HOST_CALL: usize = 10;
 /// The outside of a program.
 pub(crate) trait Host {
     fn call(&mut self, call: HostCall, arguments: &[Value], layout: &Arc<Layout>, fuel: &mut Fuel) -> Trapping<Value>;
+
+    /// Learns the line of the text that has made the last call.
+    fn called_from(&mut self, _line: u32) {}
 }
 
 /// The end of a [`run`].
@@ -57,6 +60,7 @@ pub(crate) fn run(program: &Program, function: FunctionId, arguments: Vec<Value>
         last_own_line: None,
         costliest_loop: (Position::HIDDEN, 0),
         host_calls: 0,
+        calling_line: Position::HIDDEN.line,
         visits: Vec::new(),
     };
     let result = machine.call(function, 0);
@@ -94,6 +98,8 @@ struct Machine<'a> {
     costliest_loop: (Position, usize),
     /// The number of calls that the host has answered.
     host_calls: usize,
+    /// The line of the latest call that the text itself has made, and not the library.
+    calling_line: u32,
     visits: Vec<Visit>,
 }
 
@@ -398,6 +404,9 @@ impl<'a> Machine<'a> {
             let value = self.evaluate(argument).inspect_err(|_| self.stack.truncate(start))?;
             self.stack.push(value);
         }
+        if at.line != Position::HIDDEN.line {
+            self.calling_line = at.line;
+        }
         Ok(self.call(function, start).map_err(|trap| self.blame(trap, at))?)
     }
 
@@ -428,7 +437,9 @@ impl<'a> Machine<'a> {
             }
             Function::Host(call, layout) => {
                 self.fuel.burn(FUEL_PER_HOST_CALL)?;
-                self.host.call(*call, &self.stack[start..], layout, &mut self.fuel).inspect(|_| self.host_calls += 1)
+                let result = self.host.call(*call, &self.stack[start..], layout, &mut self.fuel);
+                self.host.called_from(self.calling_line);
+                result.inspect(|_| self.host_calls += 1)
             }
         };
         self.stack.truncate(start);

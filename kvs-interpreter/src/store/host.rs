@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 use core::fmt;
 
 use kvs_process::disk::Disk;
-use kvs_process::process::{Context, NodeId};
+use kvs_process::process::{Context, NodeId, SourceLine};
 use kvs_process::time::{Instant, Span};
 use serde::de::{SeqAccess, Visitor};
 use serde::ser::SerializeTuple;
@@ -29,12 +29,15 @@ pub(super) struct Step<'a, 'b> {
     pub(super) calls: Vec<Call>,
     /// The disk before the first write, if the program compares its steps.
     pub(super) disk_before: Option<Disk>,
+    /// The index of the first effect of the last call.
+    pub(super) first_effect: usize,
 }
 
 impl Host for Step<'_, '_> {
     /// The first argument is the context or the disk; for a message, it says when that leaves.
     fn call(&mut self, kind: HostCall, arguments: &[Value], layout: &Arc<Layout>, fuel: &mut Fuel) -> Trapping<Value> {
         let cx = &mut *self.cx;
+        self.first_effect = cx.effect_count();
         let result = match (kind, arguments) {
             (HostCall::RandomBelow, [_, bound]) => Value::Number(cx.random_below(bound.to()?).into()),
             (HostCall::Rule, [_, rule, applies]) => {
@@ -56,6 +59,10 @@ impl Host for Step<'_, '_> {
             self.calls.push(Call { kind, arguments: arguments.into(), layout: layout.clone(), result: result.clone() });
         }
         Ok(result)
+    }
+
+    fn called_from(&mut self, line: u32) {
+        self.cx.attribute_effects(self.first_effect, SourceLine::Interpreted(&self.code.listing.path, line));
     }
 }
 

@@ -100,7 +100,8 @@ impl Interpreted {
         let (code, before) = (correction.unwrap_or(&program.code).clone(), self.state.clone());
 
         let (function, arguments) = code.handler(&before, &event);
-        let mut host = Step { code: &code, cx, usage: &mut self.usage, calls: Vec::new(), disk_before: None };
+        let mut host =
+            Step { code: &code, cx, usage: &mut self.usage, calls: Vec::new(), disk_before: None, first_effect: 0 };
         let outcome = machine::run(&code.program, function, arguments, &mut host);
         let Step { calls, disk_before, .. } = host;
         program.count_step(Fuel::full().left() - outcome.fuel.left());

@@ -232,6 +232,22 @@ impl<P: Protocol<M>, M> Context<'_, P, M> {
         is_on_or_mark(switch, self.rules_off, self.host.effects)
     }
 
+    /// Returns the number of effects that this step has requested so far.
+    #[doc(hidden)]
+    pub fn effect_count(&self) -> usize {
+        self.host.effects.len()
+    }
+
+    /// Names the line that has requested the effects from index `first` on. An interpreter needs this.
+    #[doc(hidden)]
+    pub fn attribute_effects(&mut self, first: usize, source: SourceLine) {
+        for effect in self.host.effects.iter_mut().skip(first) {
+            if let Effect::Send { line, .. } | Effect::Mark { line, .. } | Effect::Changed(line) = effect {
+                *line = source;
+            }
+        }
+    }
+
     /// Refuses to start, because of this fault. The node is down after this step, and its disk unchanged if the step
     /// has not written to it.
     #[track_caller]

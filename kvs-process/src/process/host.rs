@@ -122,6 +122,8 @@ pub enum SourceLine {
     Unknown,
     /// A line of this program.
     Compiled(&'static Location<'static>),
+    /// The path of a file that is interpreted, and a line of it. The second reference keeps this type small.
+    Interpreted(&'static &'static str, u32),
 }
 
 impl SourceLine {
@@ -129,6 +131,15 @@ impl SourceLine {
     #[track_caller]
     pub const fn caller() -> Self {
         Self::Compiled(Location::caller())
+    }
+
+    /// Returns the path of the file and the number of the line, from 1.
+    pub fn place(self) -> Option<(&'static str, u32)> {
+        match self {
+            Self::Unknown => None,
+            Self::Compiled(location) => Some((location.file(), location.line())),
+            Self::Interpreted(path, line) => Some((path, line)),
+        }
     }
 
     /// Whether this is a line.

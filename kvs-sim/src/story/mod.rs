@@ -164,11 +164,11 @@ impl fmt::Display for Story {
         for passage in &passages {
             let step = &self.steps[passage.steps.start];
             let mut text = passage.text.as_ref().map_or_else(|| step.text.clone(), |text| self.with_names(text));
-            if let Some(SourceLine::Compiled(line)) = step.rule
-                && !lines_of_rules.contains(&line)
+            if let Some((file, line)) = step.rule.and_then(SourceLine::place)
+                && !lines_of_rules.contains(&(file, line))
             {
-                text += &format!(" ({}:{})", line.file(), line.line());
-                lines_of_rules.push(line);
+                text += &format!(" ({file}:{line})");
+                lines_of_rules.push((file, line));
             }
             let time = if self.outlines.is_some() { String::new() } else { format!(" {:>8} ", time(step.at.time)) };
             lines.push(wrapped(&format!("{:>width$}.{time}", passage.numbers()), &text));

@@ -40,10 +40,7 @@ impl Ran {
 
 /// Returns a line as `FILE:LINE`, if it is known.
 pub fn place_of(line: SourceLine) -> Option<String> {
-    match line {
-        SourceLine::Unknown => None,
-        SourceLine::Compiled(location) => Some(format!("{}:{}", location.file(), location.line())),
-    }
+    line.place().map(|(file, line)| format!("{file}:{line}"))
 }
 
 /// Returns the line that has sent a message. None unless the message is in flight, or was sent at the present instant.
