@@ -110,6 +110,8 @@ pub struct Hole {
     pub code: Vec<String>,
     /// The answers that the reader can try without typing.
     pub ideas: Vec<Idea>,
+    /// The files of other scenes, whose runs an answer must survive, too.
+    pub attacks: Vec<String>,
 }
 
 /// An answer for a [`Hole`].

@@ -25,7 +25,7 @@ impl fmt::Display for Schedule {
                 writeln!(f, "{word} {}", in_quotes(text))?;
             }
         }
-        write!(f, "zoo {}", self.architecture.name())?;
+        write!(f, "zoo {}", quoted(self.architecture.name()))?;
         for (option, value) in self.architecture.changes() {
             write!(f, " {}={value}", option.name)?;
         }
@@ -73,6 +73,7 @@ impl fmt::Display for Hole {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "hole {}: {}", self.lines, in_quotes(&self.text))?;
         self.folds.iter().try_for_each(|(lines, label)| writeln!(f, "fold {lines}: {}", in_quotes(label)))?;
+        self.attacks.iter().try_for_each(|path| writeln!(f, "attack {}", in_quotes(path)))?;
         self.code.iter().try_for_each(|line| writeln!(f, "| {line}"))?;
         for Idea { answer, code, changes } in &self.ideas {
             writeln!(f, "idea {answer}")?;

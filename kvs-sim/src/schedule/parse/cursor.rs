@@ -93,8 +93,16 @@ impl Cursor<'_> {
     // ---- Header
 
     pub(super) fn zoo(&mut self) -> Parsed<Architecture> {
-        let known = catalog::stores().iter().map(|store| store.name).collect::<Vec<_>>().join(", ");
-        let mut architecture = self.meaning(&format!("a store ({known})"), catalog::find)?.architecture();
+        let store = match self.peek() {
+            Some(Token::Word(name) | Token::Quoted(name)) => catalog::find(name),
+            _ => None,
+        };
+        let Some(store) = store else {
+            let known = catalog::stores().iter().map(|store| store.name).collect::<Vec<_>>().join(", ");
+            return self.expected(format!("a store ({known})"));
+        };
+        self.index += 1;
+        let mut architecture = store.architecture();
         self.settings(&mut architecture)?;
         architecture.validate().map_err(|error| ParseError { line: self.line, column: 1, problem: error.into() })?;
         Ok(architecture)

@@ -11,9 +11,9 @@ use super::cursor::{Cursor, Parsed};
 use crate::{Automatic, Sim};
 
 /// The first words of header lines.
-pub(super) const HEAD: [&str; 25] = [
+pub(super) const HEAD: [&str; 26] = [
     "zoo", "seed", "names", "title", "rule", "figure", "hide", "show", "speed", "button", "setting", "dial", "listing",
-    "hole", "fold", "idea", "also", "order", "card", "allow", "auto", "lattice", "replica", "check", "break",
+    "hole", "fold", "idea", "also", "attack", "order", "card", "allow", "auto", "lattice", "replica", "check", "break",
 ];
 
 /// A line that belongs to the statement above it.
@@ -172,7 +172,7 @@ impl Cursor<'_> {
     /// Parses `on_vote: "Write the rule."`.
     fn hole(&mut self, listed: &[String]) -> Parsed<Hole> {
         let (lines, text) = (self.excerpt(listed)?, self.words("an instruction")?);
-        Ok(Hole { lines, folds: Vec::new(), text, code: Vec::new(), ideas: Vec::new() })
+        Ok(Hole { lines, folds: Vec::new(), text, code: Vec::new(), ideas: Vec::new(), attacks: Vec::new() })
     }
 
     /// Parses `wrong "count the votes": "Why."`.
@@ -246,7 +246,7 @@ impl Cursor<'_> {
                 return self.fail(ParseProblem::TooManyControls);
             }
             "show" | "button" | "setting" | "dial" | "fold" | "idea" | "also" | "order" | "allow" | "auto"
-            | "replica" | "check" => false,
+            | "attack" | "replica" | "check" => false,
             _ => return Ok(false),
         };
         if is_there {
@@ -284,6 +284,10 @@ impl Cursor<'_> {
             "also" => match hole_of(front).and_then(|hole| hole.ideas.last_mut()) {
                 Some(idea) => idea.changes.push(self.change_of_code()?),
                 None => return self.expected("an `idea` above this line"),
+            },
+            "attack" => match hole_of(front) {
+                Some(hole) => hole.attacks.push(self.words("the path of a scene")?),
+                None => return self.expected("a `hole` above this line"),
             },
             "lattice" if front.hole().is_none() => return self.expected("a `hole` above this line"),
             "lattice" => front.lattice = Some(self.lattice()?),
