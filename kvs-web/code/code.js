@@ -5,10 +5,11 @@
 // says     what the line has done
 // rules    the safety rules that are off, each in a line: `option=value`, a space, and the option's help
 // playing  present while the run plays
+// file, text  the path and the text of the store's file, if an author's page has brought it
 
 // scripts/excerpts makes this when the page is built.
-import { files, rules } from "excerpts";
-import { rulesIn } from "./listing.js";
+import * as compiled from "excerpts";
+import { excerptsOf, rulesIn } from "./listing.js";
 import { around, colorOf, tokens } from "./rust.js";
 
 function element(name, className, ...children) {
@@ -36,8 +37,12 @@ function linesOf({ first, text }) {
   return lines;
 }
 
+/** Returns the `files` and the `rules` that an element can show. */
+const sourcesOf = (shown) =>
+  shown.hasAttribute("text") ? excerptsOf(shown.getAttribute("file"), shown.getAttribute("text")) : compiled;
+
 /** Parses the attribute `rules`. Stores can have different options of one name, but their help differs. */
-function rulesOff(text) {
+function rulesOff(text, { rules }) {
   return [...text.matchAll(/^(([\w-]+)=\S*) (.*)$/gm)].flatMap(([, setting, name, help]) => {
     const named = rules.filter((rule) => rule.name === name);
     const { places } = named.find((rule) => help.startsWith(rule.help)) ?? named[0] ?? {};
@@ -46,16 +51,17 @@ function rulesOff(text) {
 }
 
 /** Returns the path and the functions of a file. The compiler names it relative to the workspace that it builds. */
-function fileOf(name) {
-  const compiled = `/${name.replaceAll("\\", "/")}`;
+function fileOf(name, { files }) {
+  const whole = `/${name.replaceAll("\\", "/")}`;
   // An author's files come last.
-  const path = Object.keys(files).findLast((path) => compiled.endsWith(`/${path}`) || path.endsWith(compiled));
+  const path = Object.keys(files).findLast((path) => whole.endsWith(`/${path}`) || path.endsWith(whole));
   return path ? { path, functions: files[path] } : { missing: "The page was built without the text of this file." };
 }
 
 class KvsCode extends HTMLElement {
-  static observedAttributes = ["place", "says", "rules"];
+  static observedAttributes = ["place", "says", "rules", "file", "text"];
 
+  #sources;
   #says = element("p", "says");
   #file = element("p", "file");
   #rules = element("div", "rules");
@@ -80,6 +86,7 @@ class KvsCode extends HTMLElement {
   }
 
   attributeChangedCallback(name) {
+    if (name === "file" || name === "text") this.#sources = undefined;
     if (name === "says" && !this.hasAttribute("playing")) this.#rule = undefined;
     this.#update();
   }
@@ -89,11 +96,14 @@ class KvsCode extends HTMLElement {
     // Attributes that change together count as one change.
     await undefined;
     if (update !== this.#updates) return;
-    const off = rulesOff(this.getAttribute("rules") ?? "");
+    const sources = (this.#sources ??= sourcesOf(this));
+    const off = rulesOff(this.getAttribute("rules") ?? "", sources);
     const rule = off.find(({ setting }) => setting === this.#rule);
     const place = rule?.places[0] ?? this.getAttribute("place");
     const [, name, line] = /^(.*):(\d+)$/.exec(place) ?? [];
-    const file = name ? fileOf(name) : { missing: "Send a request. The code that the servers run appears here." };
+    const file = name
+      ? fileOf(name, sources)
+      : { missing: "Send a request. The code that the servers run appears here." };
     this.#says.textContent = this.#says.title = rule?.help ?? this.getAttribute("says") ?? "";
     const excerpt = around(file.functions ?? [], Number(line));
     this.#file.textContent = excerpt ? `fn ${excerpt.name} · ${file.path}:${line}` : "";
@@ -149,9 +159,10 @@ class KvsCode extends HTMLElement {
  * file, functions  the end of the file's path, and the names of the functions
  * rules            the store's rules, each in a line: `name=1` or `name=0`, a space, and its label
  * line             the number of the line that has just run
+ * text             the file, if an author's page has brought it
  */
 class KvsListing extends HTMLElement {
-  static observedAttributes = ["file", "functions", "rules", "line"];
+  static observedAttributes = ["file", "functions", "rules", "line", "text"];
 
   connectedCallback() {
     this.translate = false;
@@ -165,15 +176,18 @@ class KvsListing extends HTMLElement {
   }
 
   #show() {
-    const { path, missing, functions = [] } = fileOf(this.getAttribute("file"));
+    const sources = sourcesOf(this);
+    const { path, missing, functions = [] } = fileOf(this.getAttribute("file"), sources);
     const [names, focused] = [this.getAttribute("functions").split(" "), this.querySelector("input:focus")?.name];
-    const lines = names.flatMap((name) => this.#linesOf(functions.find((each) => each.name === name) ?? { name }));
+    const lines = names.flatMap((name) =>
+      this.#linesOf(functions.find((each) => each.name === name) ?? { name }, sources),
+    );
     this.replaceChildren(element("p", "file", missing ?? `${path}: this code runs in the servers.`), ...lines);
     this.querySelector(`[name="${focused}"]`)?.focus();
     this.#mark();
   }
 
-  #linesOf(excerpt) {
+  #linesOf(excerpt, { rules }) {
     if (!excerpt.text) return [element("p", "file lacking", `It has no function ${excerpt.name}.`)];
     const listed = [...this.getAttribute("rules").matchAll(/^([\w-]+)=(\d) (.*)$/gm)];
     const switches = new Map(listed.map(([, name, state, label]) => [name, { isOn: state === "1", label }]));

@@ -11,14 +11,30 @@ function endOfBlock(lines, start) {
   return end < 0 ? lines.length - 1 : end;
 }
 
-/** Returns a function with its doc comment, or a struct, and the number of its first line. Undefined if none. */
-export function functionOf(file, name) {
+/** Returns the functions and structs of a file, each with its doc comment and the number of its first line. */
+export function functionsOf(file) {
   const lines = file.split("\n");
-  let start = lines.findIndex((line) => line.includes(`fn ${name}(`) || line.endsWith(`struct ${name} {`));
-  if (start < 0) return undefined;
-  const end = endOfBlock(lines, start);
-  while (lines[start - 1]?.trimStart().startsWith("///")) start -= 1;
-  return { name, first: start + 1, text: lines.slice(start, end + 1).join("\n") };
+  return lines.flatMap((line, start) => {
+    const code = line.split("//")[0].trimEnd();
+    const [, name] = /\bfn (\w+)[(<]/.exec(code) ?? /\bstruct (\w+) \{$/.exec(code) ?? [];
+    if (!name) return [];
+    const end = code.endsWith("}") ? start : endOfBlock(lines, start);
+    while (lines[start - 1]?.trimStart().startsWith("///")) start -= 1;
+    return { name, first: start + 1, text: lines.slice(start, end + 1).join("\n") };
+  });
+}
+
+/** Returns the first of them with this name. Undefined if none. */
+export const functionOf = (file, name) => functionsOf(file).find((each) => each.name === name);
+
+/** Returns the `files` and the `rules` of an author's file, as scripts/excerpts does for the compiled stores. */
+export function excerptsOf(path, file) {
+  const calls = rulesIn(file);
+  const rules = [...file.matchAll(/\b([A-Z]\w*)\s*=\s*\(\s*"([\w-]+)"/g)].map(([, ident, name]) => {
+    const places = calls.filter((call) => call.ident === ident).map(({ index }) => `${path}:${index + 1}`);
+    return { name, ident, help: "", places };
+  });
+  return { files: { [path]: functionsOf(file) }, rules };
 }
 
 /**
@@ -29,7 +45,9 @@ export function rulesIn(text) {
   const lines = text.split("\n");
   return lines.flatMap((line, index) => {
     const words = tokens(line).flatMap(({ kind, text }) => (kind === "space" || kind === "comment" ? [] : [text]));
-    const starts = [...words.keys()].filter((start) => words.slice(start, start + 7).join("") === "cx.rule(Rule::");
+    const starts = [...words.keys()].filter((start) =>
+      /^\w+\.rule\(\w+::$/.test(words.slice(start, start + 7).join("")),
+    );
     return starts.map((start) => {
       let [end, depth] = [start + 4, 1];
       for (; depth > 0 && end < words.length; end += 1)

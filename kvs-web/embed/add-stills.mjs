@@ -68,19 +68,32 @@ function attributesOf(tag) {
 
 /** Whether an attribute of an element describes its run. */
 function isOfRun(name) {
-  return name === "src" || program.attributes().includes(name);
+  return name === "src" || name === "files" || program.attributes().includes(name);
 }
 
 /** Returns what `Run` takes, for the run that kvs-zoo.js starts with these attributes. */
 function startOf(page, attributes) {
   const { src, ...start } = Object.fromEntries(Object.entries(attributes).filter(([name]) => isOfRun(name)));
   // A link replaces the store and the schedule.
-  if ("run" in start || !src) return start;
-  if ("schedule" in start) throw new Error("An element takes only one schedule: remove `src` or `schedule`.");
-  const path = decodeURIComponent(src.replace(/[?#].*/, ""));
-  const file = [join(folder, path), join(folder, dirname(page), path)].find(existsSync);
-  if (!file) throw new Error(`There is no file ${path}, neither in ${folder} nor in the folder of the page.`);
-  return { ...start, schedule: readFileSync(file, "utf8") };
+  if ("run" in start) return start;
+  let folders = [folder, join(folder, dirname(page))];
+  if (src) {
+    if ("schedule" in start) throw new Error("An element takes only one schedule: remove `src` or `schedule`.");
+    const file = find(src, folders);
+    [start.schedule, folders] = [readFileSync(file, "utf8"), [dirname(file)]];
+  }
+  const files = JSON.parse(start.files ?? "{}");
+  for (const path of program.namedFiles(start.schedule, start.store))
+    files[path] ??= readFileSync(find(path, folders), "utf8");
+  return { ...start, files };
+}
+
+/** Returns the path of a file in the first of these folders that has it. */
+function find(address, folders) {
+  const path = decodeURIComponent(address.replace(/[?#].*/, ""));
+  const file = folders.map((folder) => join(folder, path)).find(existsSync);
+  if (!file) throw new Error(`There is no file ${path} in ${[...new Set(folders)].join(" or ")}.`);
+  return file;
 }
 
 /** Returns the tags of an element's pictures. */

@@ -2,6 +2,7 @@
 import { ATTRIBUTES, warnOfMistakes } from "./kvs-zoo.js";
 
 const element = document.createElement("kvs-zoo");
+element.isFromLink = true;
 const query = new URLSearchParams(location.search);
 warnOfMistakes(query.keys());
 // Only these: with others, such as `onclick`, a link to this page could run a script.

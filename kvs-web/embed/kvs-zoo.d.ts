@@ -20,6 +20,8 @@ export class KvsZoo extends HTMLElement {
   seed: string | number | bigint | null;
   schedule: string | null;
   src: string | null;
+  /** The texts of files by their paths, in JSON. Other files that the store or the schedule names are fetched. */
+  files: string | null;
   at: string | null;
   speed: string | number | null;
   autoplay: boolean;

@@ -27,6 +27,7 @@ const RUN_ATTRIBUTES = [
   "figure",
   "code",
   "src",
+  "files",
 ];
 /** The attributes that count if `run` is given. Its link replaces all others. */
 const LINK_ATTRIBUTES = ["run", "at", "speed", "autoplay", "figure", "code"];
@@ -102,6 +103,9 @@ export class KvsZoo extends HTMLElement {
   #hasFailed = false;
   /** Counts changes of attributes, so that only the last one starts a run. */
   #changes = 0;
+
+  /** Whether the attributes come from an address, which anyone can write. They must not bring code then. */
+  isFromLink = false;
 
   static observedAttributes = ATTRIBUTES;
 
@@ -283,12 +287,26 @@ export class KvsZoo extends HTMLElement {
     return Object.fromEntries(names.map((name) => [name, this.getAttribute(name)]));
   }
 
-  /** The attributes, with the schedule that `src` names. */
+  /** The attributes, with the schedule that `src` names, and its `address`. */
   async #options() {
     const { src, ...options } = this.#attributes();
     if (!src) return options;
     if ("schedule" in options) throw new Error("An element takes only one schedule: remove `src` or `schedule`.");
-    return { ...options, schedule: await textAt(src) };
+    const { text, address } = await fetchFirst(src, addressesOf(src));
+    return { ...options, schedule: text, address };
+  }
+
+  /** Fetches the files that the store or the schedule names, unless the attribute `files` has them. */
+  async #files({ store, schedule, address, files }) {
+    const texts = parseFiles(files ?? "{}");
+    for (const path of (await playground()).namedFiles(schedule, store)) {
+      const addresses = address ? [new URL(path, address).href] : addressesOf(path);
+      const isOfSite = (address) => address?.startsWith(`${HERE.origin}/`);
+      if (this.isFromLink && (files || !addresses.every(isOfSite) || (schedule !== undefined && !isOfSite(address))))
+        throw new Error(`A frame runs ${path} only if that file and its schedule are files of this site: use \`src\`.`);
+      texts[path] ??= (await fetchFirst(path, addresses)).text;
+    }
+    return texts;
   }
 
   /** The attributes, as options for `Run`. */
@@ -298,13 +316,13 @@ export class KvsZoo extends HTMLElement {
       throw new Error(`\`theme\` must be \`light\` or \`dark\`, not \`${theme}\`.`);
     if (![null, "none"].includes(controls))
       throw new Error(`\`controls\` must be \`none\` or absent, not \`${controls}\`.`);
-    const start = await this.#options();
+    const { address, ...start } = await this.#options();
     // Here, bundlers find these scripts. If one can't be loaded, the program tries again, and tells the reader.
     if (this.code) await import("./playground_code.js").catch(() => {});
     if (/^\s*hole\s/m.test(start.schedule)) import("./playground_editor.js").catch(() => {});
     // Nothing moves by itself for readers who prefer reduced motion.
     if (matchMedia("(prefers-reduced-motion: reduce)").matches) delete start.autoplay;
-    return start;
+    return { ...start, files: await this.#files({ ...start, address }) };
   }
 
   #show() {
@@ -387,12 +405,20 @@ const storeOf = ({ store, run, schedule }) =>
 /** Whether these attributes describe a scene: a schedule, but not one moment of it. */
 const isScene = ({ schedule, src, at }) => at === undefined && (schedule !== undefined || Boolean(src));
 
+function parseFiles(json) {
+  try {
+    return { ...JSON.parse(json) };
+  } catch {
+    throw new Error('`files` must be an object in JSON, such as {"mine.rs": "…"}.');
+  }
+}
+
 /**
- * Fetches a schedule. Its address is relative to the folder above this script's or to the page. The first one is the
+ * Returns where a file may be: relative to the folder above this script's, or to the page. The first one is the
  * same on all pages of a book: mdBook's print.html has the chapters of all folders, and a site without page reloads may
  * change the address of the page.
  */
-async function textAt(src) {
+function addressesOf(src) {
   // The playground's own book is in the folder of this script.
   const own = new URL("book/", HERE);
   const isInOwn = document.baseURI.startsWith(own);
@@ -400,15 +426,19 @@ async function textAt(src) {
   // The browser logs an error for each file that isn't there. A script on another host is seldom beside the book's
   // files, and neither is one whose folder contains the page.
   if (HERE.origin !== location.origin || (document.baseURI.startsWith(HERE) && !isInOwn)) addresses.reverse();
-  for (const address of new Set(addresses)) {
+  return [...new Set(addresses)];
+}
+
+/** Returns the `text` and the `address` of a file, from the first of these addresses that has it. */
+async function fetchFirst(path, addresses) {
+  for (const address of addresses) {
     // The script may be on another host, which may refuse.
     const answer = await fetch(address).catch(() => undefined);
     // Some servers send a web page instead of an error.
-    if (answer?.ok && !answer.headers.get("content-type")?.startsWith("text/html")) return answer.text();
+    if (answer?.ok && !answer.headers.get("content-type")?.startsWith("text/html"))
+      return { text: await answer.text(), address };
   }
-  throw new Error(
-    `The file ${src} could not be loaded, neither from the folder of this page nor from the top folder of the book.`,
-  );
+  throw new Error(`The file ${path} could not be loaded from ${addresses.join(" or ")}.`);
 }
 
 /**

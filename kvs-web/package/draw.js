@@ -3,7 +3,7 @@ import { copyFileSync, existsSync, fstatSync, mkdirSync, readFileSync, readdirSy
 import { statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { UsageError } from "./error.js";
-import init, { Run } from "./playground.js";
+import init, { Run, namedFiles } from "./playground.js";
 
 /** The files that the element loads. */
 const OF_ELEMENT = /^(kvs-zoo\.(js|css)|playground.*\.(js|wasm)|stills\.json|licenses\.txt)$/;
@@ -21,7 +21,7 @@ export async function draw(path, isLive) {
   const [wide, narrow] = [`${stem}.svg`, `${stem}-narrow.svg`];
   if (existsSync(wide) && isOutput(wide)) throw new UsageError(`draw writes ${wide} itself: leave out ">${wide}"`);
 
-  const run = await runOf(path);
+  const { run, named } = await runOf(path);
   const svg = run.storySvg(720);
   writeFileSync(wide, svg);
   writeFileSync(narrow, run.storySvg(375));
@@ -39,17 +39,19 @@ export async function draw(path, isLive) {
   // In Markdown, `<div>` begins a block of HTML.
   const element = `<div><kvs-zoo src="${addressOf(path)}"><noscript>\n${picture}\n</noscript></kvs-zoo></div>`;
   const html = `<script type="module" src="kvs/kvs-zoo.js"></script>\n${element}`;
-  return { html, paths: [path, wide, narrow, folder] };
+  return { html, paths: [path, ...named, wide, narrow, folder] };
 }
 
-/** Simulates a schedule. Throws if it is invalid, or if an expectation doesn't hold. */
+/** Returns the `run` of a schedule, and the files that it has `named`. Throws if it is invalid, or if it fails. */
 async function runOf(path) {
   const bytes = readFileSync(path);
   // Windows PowerShell writes UTF-16.
   const schedule = new TextDecoder(bytes[0] === 0xff ? "utf-16le" : "utf-8").decode(bytes);
   await init({ module_or_path: readFileSync(here("playground_bg.wasm")) });
   try {
-    return new Run({ schedule });
+    const [names, beside] = [namedFiles(schedule), (name) => join(dirname(path), name)];
+    const files = Object.fromEntries(names.map((name) => [name, readFileSync(beside(name), "utf8")]));
+    return { run: new Run({ schedule, files }), named: names.map(beside) };
   } catch (error) {
     const advice = /: expected .*, found /.test(error.message) ? " To see what happens, leave out that `expect`." : "";
     throw new UsageError(`${path}: ${error.message}${advice}`);

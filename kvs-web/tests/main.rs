@@ -16,7 +16,6 @@ mod long_runs;
 mod names;
 mod openings;
 mod options;
-mod reader;
 mod scenes;
 #[path = "../../tests/support/schedule.rs"]
 mod support;

@@ -1,35 +1,23 @@
-//! Plays scenes as a reader does, frame by frame: those of the book, and small ones that test the model.
-//!
-//! The book's files are read when the tests run. `KVS_SCENES=two_quorums,raft` selects those whose names contain one of
-//! these words, and `KVS_SCENES_FOLDER` names another folder.
-
-use std::env;
-use std::path::Path;
+//! Plays small scenes as a reader does, frame by frame.
 
 use kvs_core::process::NodeId;
 use kvs_core::time::Time;
 use kvs_draw::command::Command;
 use kvs_sim::{Input, Links};
+use kvs_web::model::author::{FRAME_MS, Reader, Review};
 use kvs_web::model::embed::Start;
 use kvs_web::model::scene::{Phase, SceneStep, Success, heads};
 
-use crate::reader::{FRAME_MS, Reader, check_all, check_scene, scenes_in};
-
-impl Reader {
-    fn of(text: &str) -> Self {
-        Self::new(&Start::parse([("schedule", text)]).expect("it is valid"))
-    }
-
-    fn input(&mut self, input: Input) {
-        let _changes = self.run.apply(Command::Input(input)).expect("it is valid");
-    }
+fn open(text: &str) -> Reader {
+    Reader::new(Start::parse([("schedule", text)]).unwrap().scene.unwrap()).unwrap()
 }
 
-#[test]
-fn every_scene_of_the_book_plays_to_its_end_and_is_no_race() {
-    let own = concat!(env!("CARGO_MANIFEST_DIR"), "/../book/src/scenes");
-    let folder = env::var("KVS_SCENES_FOLDER").unwrap_or_else(|_| own.into());
-    check_all(&scenes_in(Path::new(&folder)), &|_, text| check_scene(text));
+fn input(reader: &mut Reader, input: Input) {
+    let _changes = reader.run.apply(Command::Input(input)).expect("it is valid");
+}
+
+fn check_scene(text: &str) -> Result<(), String> {
+    Review::new(text).and_then(|review| review.play()).map_err(|mistake| mistake.to_string())
 }
 
 const QUORUMS: &str = r#"title "Quorums"
@@ -81,7 +69,7 @@ button put x=1 -> R1\nbutton C2: get x -> R2\ntask \"Miss it.\"\ngoal C2 none
 put x=1 -> R1\nC2: get x -> R2 expect none";
     for (text, words) in [
         (race.to_owned(), "is a race: with two seconds between the clicks, `goal C2 none` doesn't hold"),
-        (QUORUMS.replace("button C2: get x -> S3\n", ""), "line 14 (`C2: get x -> S3 expect 1`): a reader can't click"),
+        (QUORUMS.replace("button C2: get x -> S3\n", ""), "line 14 of the schedule: a reader can't click"),
         (QUORUMS.replace("goal linearizable broken", "goal C1 ok"), "doing nothing wins"),
         (QUORUMS.replace("goal linearizable broken", "goal C2 7"), "never meets all goals"),
     ] {
@@ -92,49 +80,49 @@ put x=1 -> R1\nC2: get x -> R2 expect none";
 
 #[test]
 fn a_story_stops_before_captions_and_at_questions_and_shows_nothing_early() {
-    let mut reader = Reader::of(STORY);
+    let mut reader = open(STORY);
     assert!(reader.run.player.now() > Time::ZERO, "the set-up is over");
-    reader.input(Input::Crash(NodeId(0)));
-    assert_eq!((reader.watch_passages(), reader.run.player.inputs_done()), (Phase::Waiting, 2));
-    reader.step(SceneStep::Next);
-    assert_eq!((reader.watch_passages(), reader.run.player.recording().inputs().len()), (Phase::Asking, 4));
+    input(&mut reader, Input::Crash(NodeId(0)));
+    assert_eq!((reader.watch_passages().unwrap(), reader.run.player.inputs_done()), (Phase::Waiting, 2));
+    reader.step(SceneStep::Next).unwrap();
+    assert_eq!((reader.watch_passages().unwrap(), reader.run.player.recording().inputs().len()), (Phase::Asking, 4));
     let head = reader.scene().head();
     assert_eq!((head.caption, head.question), (Some("Two."), Some("What does C2 read?")));
-    reader.step(SceneStep::Next);
-    reader.step(SceneStep::Answer(0));
-    reader.step(SceneStep::Answer(1));
+    reader.step(SceneStep::Next).unwrap();
+    reader.step(SceneStep::Answer(0)).unwrap();
+    reader.step(SceneStep::Answer(1)).unwrap();
     assert!(!reader.scene().foot().has_reasons, "the outcome plays first");
-    assert_eq!(reader.watch_passages(), Phase::End);
+    assert_eq!(reader.watch_passages().unwrap(), Phase::End);
     let foot = reader.scene().foot();
     assert_eq!((foot.chosen, foot.has_reasons, foot.rule), (Some(0), true, None));
     assert!(heads(&reader.script()).contains(&reader.scene().head()));
-    reader.input(Input::HealAll);
+    input(&mut reader, Input::HealAll);
     assert!(reader.run.player.is_playing(), "an action starts the clock");
-    reader.step(SceneStep::Next);
-    assert_eq!((reader.watch_passages(), reader.run.player.architecture().servers), (Phase::End, 4));
+    reader.step(SceneStep::Next).unwrap();
+    assert_eq!((reader.watch_passages().unwrap(), reader.run.player.architecture().servers), (Phase::End, 4));
     assert!(reader.scene().is_finished() && reader.scene().foot().rule.is_some());
 }
 
 #[test]
 fn a_setting_judges_the_goals_anew_and_again_keeps_it() {
-    let mut reader = Reader::of(QUORUMS);
+    let mut reader = open(QUORUMS);
     assert!(reader.run.player.is_playing() && reader.run.direction().notes.len() == 1);
-    reader.input(Input::Cut(Links::Between(vec![vec![NodeId(0), NodeId(1)], vec![NodeId(2)]])));
+    input(&mut reader, Input::Cut(Links::Between(vec![vec![NodeId(0), NodeId(1)], vec![NodeId(2)]])));
     for button in [0, 1] {
-        reader.step(SceneStep::Press(button));
-        reader.wait(5_000);
+        reader.step(SceneStep::Press(button)).unwrap();
+        reader.wait(5_000).unwrap();
     }
     assert!(reader.has_won() && reader.run.player.is_playing() && reader.scene().foot().question.is_some());
     for (position, has_won) in [(1, false), (0, true), (1, false)] {
-        reader.step(SceneStep::Move { control: 0, position });
-        reader.wait(FRAME_MS);
+        reader.step(SceneStep::Move { control: 0, position }).unwrap();
+        reader.wait(FRAME_MS).unwrap();
         assert_eq!(reader.has_won(), has_won);
     }
-    reader.step(SceneStep::Again);
+    reader.step(SceneStep::Again).unwrap();
     assert_eq!((reader.scene().position(0, &reader.run.player), reader.run.player.inputs_done()), (Some(1), 1));
-    reader.step(SceneStep::ShowMe);
-    reader.watch_passages();
-    reader.wait(1_000);
+    reader.step(SceneStep::ShowMe).unwrap();
+    reader.watch_passages().unwrap();
+    reader.wait(1_000).unwrap();
     assert_eq!(reader.scene().success(), Some(Success::Author));
     assert_eq!(reader.scene().position(0, &reader.run.player), Some(0));
 }
@@ -158,44 +146,44 @@ restart S1
 set r=2
 expect C2 1"#;
     assert_eq!(check_scene(text), Ok(()));
-    let mut reader = Reader::of(text);
+    let mut reader = open(text);
     assert_eq!(reader.scene().position(1, &reader.run.player), Some(0));
-    reader.step(SceneStep::ShowMe);
-    reader.watch_passages();
+    reader.step(SceneStep::ShowMe).unwrap();
+    reader.watch_passages().unwrap();
     assert_eq!([0, 1].map(|control| reader.scene().position(control, &reader.run.player)), [Some(1), Some(1)]);
 }
 
 #[test]
 fn in_the_dare_time_stands_still_and_only_the_cut_wins() {
     for (other, wins) in [(1, true), (2, false)] {
-        let mut reader = Reader::new(&kvs_web::model::front::dare());
-        reader.watch_passages();
-        reader.wait(5_000);
+        let mut reader = Reader::new(kvs_web::model::front::dare().scene.unwrap()).unwrap();
+        reader.watch_passages().unwrap();
+        reader.wait(5_000).unwrap();
         assert!(reader.scene().waits_for_action(&reader.run.player));
-        reader.input(Input::Cut(Links::pair(NodeId(0), NodeId(other))));
-        reader.step(SceneStep::Press(0));
-        assert_eq!(reader.watch(10_000, &mut Reader::has_won), wins);
+        input(&mut reader, Input::Cut(Links::pair(NodeId(0), NodeId(other))));
+        reader.step(SceneStep::Press(0)).unwrap();
+        assert_eq!(reader.watch(10_000, &mut Reader::has_won).unwrap(), wins);
     }
 }
 
 #[test]
 fn with_reduced_motion_each_action_takes_one_frame() {
-    let mut reader = Reader::new(&kvs_web::model::front::dare());
+    let mut reader = Reader::new(kvs_web::model::front::dare().scene.unwrap()).unwrap();
     reader.run.is_still = true;
-    reader.wait(FRAME_MS);
+    reader.wait(FRAME_MS).unwrap();
     assert_eq!(reader.scene().phase(), Phase::Turn);
-    reader.input(Input::Cut(Links::pair(NodeId(0), NodeId(1))));
-    reader.wait(FRAME_MS);
-    reader.step(SceneStep::Press(0));
-    reader.wait(FRAME_MS);
+    input(&mut reader, Input::Cut(Links::pair(NodeId(0), NodeId(1))));
+    reader.wait(FRAME_MS).unwrap();
+    reader.step(SceneStep::Press(0)).unwrap();
+    reader.wait(FRAME_MS).unwrap();
     assert!(reader.has_won() && !reader.run.player.is_playing());
 }
 
 #[test]
 fn a_schedule_without_texts_plays_once_from_its_first_input() {
-    let mut reader = Reader::of("zoo raft\nrun 2s\nput x=1 expect ok");
+    let mut reader = open("zoo raft\nrun 2s\nput x=1 expect ok");
     assert_eq!((reader.scene().phase(), reader.run.player.now()), (Phase::Playing, Time::from_us(2_000_000)));
-    assert_eq!(reader.watch_passages(), Phase::End);
+    assert_eq!(reader.watch_passages().unwrap(), Phase::End);
     assert!(!reader.run.player.is_playing() && !reader.script().has_stops());
 }
 
@@ -208,13 +196,13 @@ fn a_try_that_fails_is_told_the_first_goal_that_it_misses() {
         ("S1 x = 2", "S1 has “1” for “x”, and the task needs “2”."),
         ("durable broken", "No confirmed write is lost so far."),
     ] {
-        let mut reader = Reader::of(&QUORUMS.replace("goal linearizable broken", &format!("goal S1 up\ngoal {goal}")));
-        reader.wait(1_000);
+        let mut reader = open(&QUORUMS.replace("goal linearizable broken", &format!("goal S1 up\ngoal {goal}")));
+        reader.wait(1_000).unwrap();
         assert_eq!(reader.scene().foot().miss, None, "the reader hasn't tried yet");
-        reader.step(SceneStep::Press(1));
-        reader.wait(5_000);
+        reader.step(SceneStep::Press(1)).unwrap();
+        reader.wait(5_000).unwrap();
         assert_eq!(reader.scene().foot().miss, Some(words));
-        reader.step(SceneStep::ShowMe);
+        reader.step(SceneStep::ShowMe).unwrap();
         assert_eq!(reader.scene().foot().miss, None);
     }
 }
@@ -222,24 +210,24 @@ fn a_try_that_fails_is_told_the_first_goal_that_it_misses() {
 #[test]
 fn the_caption_fits_only_the_first_run_of_the_author() {
     let mut reader =
-        Reader::of("zoo replicated\ntask \"Crash it.\"\ngoal R1 down\ncrash R1\nfix replicas=4\nsay \"More.\"\nrun 1s");
-    reader.input(Input::Crash(NodeId(0)));
-    assert!(reader.watch(1_000, &mut Reader::has_won) && !reader.scene().fits_caption());
-    reader.step(SceneStep::ShowMe);
-    reader.watch_passages();
+        open("zoo replicated\ntask \"Crash it.\"\ngoal R1 down\ncrash R1\nfix replicas=4\nsay \"More.\"\nrun 1s");
+    input(&mut reader, Input::Crash(NodeId(0)));
+    assert!(reader.watch(1_000, &mut Reader::has_won).unwrap() && !reader.scene().fits_caption());
+    reader.step(SceneStep::ShowMe).unwrap();
+    reader.watch_passages().unwrap();
     assert!(reader.scene().fits_caption());
-    reader.input(Input::Restart(NodeId(0)));
+    input(&mut reader, Input::Restart(NodeId(0)));
     assert!(!reader.scene().fits_caption());
-    reader.step(SceneStep::Next);
-    assert_eq!((reader.watch_passages(), reader.scene().fits_caption()), (Phase::End, false));
+    reader.step(SceneStep::Next).unwrap();
+    assert_eq!((reader.watch_passages().unwrap(), reader.scene().fits_caption()), (Phase::End, false));
 }
 
 #[test]
 fn a_dial_follows_the_clock_that_the_reader_turns_on_the_stage() {
     let dial = "dial \"Behind\" 0 to 3 by 1: clock S2 -{}s\nsetting";
-    let mut reader = Reader::of(&QUORUMS.replace("setting", dial));
+    let mut reader = open(&QUORUMS.replace("setting", dial));
     for (offset_us, position) in [(-1_000_000, 1), (-1_800_000, 2), (500_000, 0)] {
-        reader.input(Input::Clock { node: NodeId(1), offset_us });
+        input(&mut reader, Input::Clock { node: NodeId(1), offset_us });
         assert_eq!(reader.scene().position(0, &reader.run.player), Some(position));
     }
 }

@@ -577,13 +577,42 @@ async fn elements_work_in_an_mdbook_and_in_print() {
                 return;
             }
             page.go(&format!("{}other/print.html", site())).await;
-            page.until("all chapters are there", "return document.querySelectorAll('kvs-zoo').length === 5").await;
+            page.until("all chapters are there", "return document.querySelectorAll('kvs-zoo').length === 7").await;
             page.until("the element is defined", "return customElements.get('kvs-zoo') !== undefined").await;
             page.script(load).await;
             alive(&page, "crash").await;
             let text =
                 "return document.querySelector('#stale img') !== null && document.querySelector('#stale em') !== null";
             assert_eq!(page.script(text).await, json!(true), "what is between the tags was read as Markdown");
+        })
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn an_authors_own_store_has_a_hole_and_no_link_brings_code_for_it() {
+    browse(WIDE, |page| {
+        Box::pin(async move {
+            page.go(&format!("{}other/own/store.html", site())).await;
+            page.script("document.querySelector('kvs-zoo').id = 'hole'; return true").await;
+            alive(&page, "hole").await;
+            for (button, result) in [
+                ("mend-it", "[data-verdict=fails]"),
+                ("ideas", "[data-testid=show-code]"),
+                ("show-code", "[data-verdict=alike]"),
+            ] {
+                look(&page, "hole", &format!("find('[data-testid={button}]').click()")).await;
+                until(&page, "hole", result, &format!("find('{result}') !== null")).await;
+            }
+            look(&page, "finished", "it.scrollIntoView()").await;
+            alive(&page, "finished").await;
+            look(&page, "finished", "run.input('put x=1 expect ok')").await;
+            until(&page, "finished", "her line is marked", "/PutOk/.test(find('.marked')?.textContent)").await;
+            assert_eq!(look(&page, "finished", "find('[data-testid=open-page]')").await, Value::Null);
+
+            page.go(&format!("{}other/kvs/embed.html?schedule=zoo+own/chain.rs", site())).await;
+            page.script("document.querySelector('kvs-zoo').id = 'frame'; return true").await;
+            until(&page, "frame", "it refuses", "/files of this site/.test(find('.trouble').textContent)").await;
         })
     })
     .await;

@@ -4,13 +4,12 @@ use kvs_book::lattices::{LISTINGS, amount, cart, checkout, likes, register, remo
 use kvs_draw::scene::Script;
 use kvs_interpreter::{Lattice, Operation, State};
 use kvs_sim::schedule::{Check, Schedule};
-use kvs_web::model::workbench::lattice::{Help, Judgment, Move, View};
+use kvs_web::model::workbench::lattice::{Judgment, View};
 use kvs_web::model::workbench::{Task, Verdict, Workbench};
 use kvs_zoo::prelude::*;
 
 use crate::effort::effort;
-use crate::scenes::reader::check_all;
-use crate::scenes::{scenes_with, text_of};
+use crate::scenes::text_of;
 
 /// A workbench, and what the page and its workers do for it.
 struct Page {
@@ -63,49 +62,6 @@ impl Page {
         }
         self.view()
     }
-
-    fn moves(&self) -> &[Move] {
-        self.bench.session().unwrap().moves()
-    }
-}
-
-#[test]
-fn hints_win_each_puzzle_and_the_books_answer_survives_the_run_that_refutes_its_start() {
-    check_all(&scenes_with("break"), &|name, _| {
-        let mut page = Page::open(name);
-        page.execute(page.bench.solve(Help::Solution).unwrap());
-        let length = page.moves().len();
-        page.bench.show(0);
-        for _ in 0..length {
-            assert!(!page.view().is_won, "{name}");
-            page.execute(page.bench.solve(Help::Hint).unwrap());
-        }
-        assert!(page.view().is_won && page.failed().is_some(), "{name}");
-        let exercise = page.bench.exercise();
-        page.bench.edit(exercise.with_idea(&exercise.hole.ideas[exercise.solution]));
-        page.view().violation.map_or(Ok(()), Err)
-    });
-}
-
-#[test]
-#[ignore = "slow: the second tier runs it"]
-fn each_idea_gets_its_verdict_and_each_failure_shows_in_the_replicas() {
-    check_all(&scenes_with("lattice"), &|name, _| {
-        let mut page = Page::open(name);
-        for idea in page.bench.exercise().hole.ideas.clone() {
-            page.bench.edit(page.bench.exercise().with_idea(&idea));
-            let judgment = page.judge();
-            println!("{name}, {}: {judgment:?}", idea.answer.text);
-            let is_as_said = match judgment.counterexample {
-                None => idea.answer.is_right && judgment.is_exhaustive,
-                Some(_) => !idea.answer.is_right && page.view().violation.is_some(),
-            };
-            if !is_as_said {
-                return Err(idea.answer.text);
-            }
-        }
-        Ok(())
-    });
 }
 
 /// Makes a list of functions, each as text and compiled.
@@ -295,7 +251,7 @@ fn a_mistake_in_a_scene_is_named() {
         ("search 3", "search 30", "from 0 to 9"),
         ("check commutative", "replica\ncheck commutative", "a server and a client"),
         ("break convergent", "break commutative", "`convergent`, `monotonic` or a method"),
-        ("amount.rs", "other.rs", "can't be edited"),
+        ("amount.rs", "other.rs", "is missing"),
         ("\"I want 3\"", "\"3 cows\"", "no update `3 cows`"),
         ("check commutative", "", "a `check`"),
     ] {

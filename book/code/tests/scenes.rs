@@ -1,38 +1,64 @@
-//! The scenes that run the book's own stores, which are those in the folders below `book/src/scenes`.
+//! The scenes of the book. Each passes the checks of `kvs scenes`.
 //!
-//! Each plays to its end. If it has a listing, its functions exist, and the search breaks its store. Comments in the
-//! scene can say otherwise, or more:
+//! If it has a listing, the search breaks its store. Comments in the scene can say otherwise, or more:
 //!
 //! - `# passes` says that the search doesn't break the store.
 //! - `# breaks: election safety` names the invariant or guarantee that the search finds broken in that store.
 //!
 //! `KVS_SCENES=raft/,ballot` selects scenes by their paths. With `--nocapture`, the tests print each failure's story.
 
-#[path = "../../../kvs-web/tests/reader.rs"]
-pub(crate) mod reader;
-
-use std::fs;
 use std::path::Path;
+use std::{env, fs};
 
 use kvs_draw::scene::{Moments, Picture, Script, Still};
 use kvs_sim::puzzle::Turn;
 use kvs_sim::schedule::Schedule;
+use kvs_web::model::author::{Effort, Reader, Review};
 use kvs_web::model::embed::Start;
 use kvs_web::model::guide::GuideStep;
 use kvs_web::model::scene::{Outcome, SceneStep, Trial, TrialStep};
 use kvs_web::model::work::{RUNS, Search};
 
-use self::reader::{Checked, Reader, check_all, check_scene, scenes_in};
 use crate::effort::effort;
 
 pub(crate) const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 /// A browser tries this many runs in a few seconds.
 const RUNS_TO_FAIL: u32 = 150;
 
+pub(crate) type Checked = Result<(), String>;
+
+/// Returns the name and the text of each scene in a folder. `KVS_SCENES=two_quorums,raft` selects those whose paths
+/// below `scenes` contain one of these words.
+fn scenes_in(folder: &Path) -> Vec<(String, String)> {
+    let selection = env::var("KVS_SCENES").unwrap_or_default();
+    let mut scenes = Vec::new();
+    for entry in fs::read_dir(folder).expect("a folder") {
+        let path = entry.expect("a file").path();
+        let whole = path.to_string_lossy();
+        let name = whole.rsplit("scenes/").next().expect("a name");
+        if name.ends_with(".kvs") && selection.split(',').any(|word| name.contains(word)) {
+            scenes.push((name.to_owned(), fs::read_to_string(&path).expect("text")));
+        }
+    }
+    scenes.sort();
+    scenes
+}
+
+/// Checks all scenes, and then panics with the problems of all that fail.
+pub(crate) fn check_all(scenes: &[(String, String)], check: &dyn Fn(&str, &str) -> Checked) {
+    assert!(!scenes.is_empty(), "no scene matches `KVS_SCENES`");
+    let mut failures = Vec::new();
+    for (name, text) in scenes {
+        failures.extend(check(name, text).err().map(|problem| format!("{name}: {problem}")));
+    }
+    assert!(failures.is_empty(), "{} of {} scenes fail:\n{}", failures.len(), scenes.len(), failures.join("\n"));
+}
+
 fn scenes() -> Vec<(String, String)> {
     crate::install_stores();
-    let paths = fs::read_dir(Path::new(ROOT).join("book/src/scenes")).unwrap().map(|entry| entry.unwrap().path());
-    paths.filter(|path| path.is_dir()).flat_map(|folder| scenes_in(&folder)).collect()
+    let top = Path::new(ROOT).join("book/src/scenes");
+    let paths = fs::read_dir(&top).unwrap().map(|entry| entry.unwrap().path());
+    paths.filter(|path| path.is_dir()).chain([top]).flat_map(|folder| scenes_in(&folder)).collect()
 }
 
 /// Returns the rest of the comment that begins with these words.
@@ -42,7 +68,7 @@ fn comment<'a>(text: &'a str, start: &str) -> Option<&'a str> {
 
 fn open(text: &str) -> Reader {
     crate::install_stores();
-    Reader::new(&Start::parse([("schedule", text)]).unwrap())
+    Reader::new(Start::parse([("schedule", text)]).unwrap().scene.unwrap()).unwrap()
 }
 
 pub(crate) fn text_of(name: &str) -> String {
@@ -67,6 +93,14 @@ fn the_last_picture_of_a_scene_has_the_state_that_it_is_about() {
     }
 }
 
+/// Returns the scenes of the same chapter that switch something off.
+pub(crate) fn attacks_on(name: &str) -> Vec<String> {
+    let folder = fs::read_dir(format!("{ROOT}/book/src/scenes/{}", name.split('/').next().unwrap()));
+    let mut paths: Vec<_> = folder.unwrap().map(|entry| entry.unwrap().path()).collect();
+    paths.sort();
+    paths.iter().map(|path| fs::read_to_string(path).unwrap()).filter(|text| text.contains("=off")).collect()
+}
+
 /// Returns the scenes that have a line with this first word.
 pub(crate) fn scenes_with(word: &str) -> Vec<(String, String)> {
     scenes().into_iter().filter(|(_, text)| text.contains(&format!("\n{word} "))).collect()
@@ -83,35 +117,33 @@ fn without_hole(text: &str) -> String {
     text.split_inclusive('\n').filter(|line| !is_of_hole(line)).collect()
 }
 
-impl Reader {
-    fn trial(&self) -> &Trial {
-        self.scene().trial().expect("a listing")
-    }
+fn trial_of(reader: &Reader) -> &Trial {
+    reader.scene().trial().expect("a listing")
+}
 
-    /// Returns the outcome of a search with at most this many runs.
-    fn search(&mut self, runs: u32) -> Outcome {
-        self.step(SceneStep::Trial(TrialStep::Search));
-        let job = Search { runs, ..Search::clone(self.trial().job().expect("a search")) };
-        job.execute(&mut |report| _ = self.run.step(GuideStep::Searched(report)).unwrap());
-        self.trial().outcome().expect("a search").clone()
-    }
+/// Returns the outcome of a search with at most this many runs.
+fn search(reader: &mut Reader, runs: u32) -> Outcome {
+    reader.step(SceneStep::Trial(TrialStep::Search)).unwrap();
+    let job = Search { runs, ..Search::clone(trial_of(reader).job().expect("a search")) };
+    job.execute(&mut |report| _ = reader.run.step(GuideStep::Searched(report)).unwrap());
+    trial_of(reader).outcome().expect("a search").clone()
+}
 
-    /// Checks that the search has passed the store, or that it shows a run which breaks it.
-    fn check_verdict(&self, what: &str, should_pass: bool) -> Checked {
-        let trial = self.trial();
-        match (trial.outcome(), trial.failure()) {
-            (Some(Outcome::Nothing(..)), None) if should_pass => Ok(()),
-            (outcome, Some((failure, _))) if should_pass => Err(format!("{what} fails, {outcome:?}: {}", failure.what)),
-            (outcome, Some((failure, sheet))) => {
-                println!("{what}: {outcome:?} breaks {}: {}", failure.name, failure.what);
-                sheet.captions().0.iter().for_each(|caption| println!("    {caption}"));
-                if sheet.attempt().is_some_and(|attempt| !attempt.is_won()) {
-                    return Err(format!("the moves of the failure of {what} break nothing"));
-                }
-                Ok(())
+/// Checks that the search has passed the store, or that it shows a run which breaks it.
+fn check_verdict(reader: &Reader, what: &str, should_pass: bool) -> Checked {
+    let trial = trial_of(reader);
+    match (trial.outcome(), trial.failure()) {
+        (Some(Outcome::Nothing(..)), None) if should_pass => Ok(()),
+        (outcome, Some((failure, _))) if should_pass => Err(format!("{what} fails, {outcome:?}: {}", failure.what)),
+        (outcome, Some((failure, sheet))) => {
+            println!("{what}: {outcome:?} breaks {}: {}", failure.name, failure.what);
+            sheet.captions().0.iter().for_each(|caption| println!("    {caption}"));
+            if sheet.attempt().is_some_and(|attempt| !attempt.is_won()) {
+                return Err(format!("the moves of the failure of {what} break nothing"));
             }
-            (outcome, None) => Err(format!("the search of {what} ends with {outcome:?}")),
+            Ok(())
         }
+        (outcome, None) => Err(format!("the search of {what} ends with {outcome:?}")),
     }
 }
 
@@ -119,15 +151,16 @@ impl Reader {
 fn check_listing(name: &str, text: &str) -> Checked {
     let mut reader = open(&without_hole(text));
     let listing = reader.script().front.listing.clone().expect("a listing");
+    // `kvs scenes` has only the texts that a reader can edit.
     let code = fs::read_to_string(Path::new(ROOT).join(&listing.file));
     let code = code.map_err(|error| format!("{}: {error}", listing.file))?;
     if let Some(function) = listing.functions.iter().find(|function| !code.contains(&format!("fn {function}("))) {
         return Err(format!("{} has no function `{function}`", listing.file));
     }
     let should_pass = comment(text, "# passes").is_some();
-    reader.search(if should_pass { effort(30, RUNS) } else { RUNS_TO_FAIL });
-    reader.check_verdict(name, should_pass)?;
-    match (comment(text, "# breaks:"), reader.trial().failure()) {
+    search(&mut reader, if should_pass { effort(30, RUNS) } else { RUNS_TO_FAIL });
+    check_verdict(&reader, name, should_pass)?;
+    match (comment(text, "# breaks:"), trial_of(&reader).failure()) {
         (Some(expected), Some((found, _))) if expected != found.name => {
             Err(format!("the search breaks something else: {}", found.name))
         }
@@ -137,7 +170,19 @@ fn check_listing(name: &str, text: &str) -> Checked {
 
 #[test]
 fn every_scene_plays_to_its_end_and_is_no_race() {
-    check_all(&scenes(), &|_, text| check_scene(text));
+    check_all(&scenes(), &|_, text| {
+        comment(text, "title ").ok_or("it needs a `title`")?;
+        Review::new(text).and_then(|review| review.play()).map_err(|mistake| mistake.to_string())
+    });
+}
+
+#[test]
+#[ignore = "slow: the second tier runs it"]
+fn each_idea_gets_its_verdict() {
+    check_all(&scenes_with("hole"), &|name, text| {
+        let mistakes = Review::new(text).unwrap().try_ideas(Effort { runs: effort(4, 100), scenes: &attacks_on(name) });
+        if mistakes.is_empty() { Ok(()) } else { Err(format!("{mistakes:#?}")) }
+    });
 }
 
 #[test]
@@ -151,7 +196,7 @@ fn the_check_of_listings_finds_false_claims() {
     let text = "zoo small-raft majority-elects=off\nlisting \"book/code/src/raft.rs\" on_vote\nrun 1s\n";
     assert_eq!(check_listing("raft", text), Ok(()));
     for (text, words) in [
-        (text.replace("on_vote", "on_veto"), "no function `on_veto`"),
+        (text.replace("raft.rs", "lock.rs"), "no function `on_vote`"),
         (format!("# passes\n{text}"), "raft fails"),
         (format!("# breaks: the bank\n{text}"), "something else"),
     ] {
@@ -175,8 +220,8 @@ fn workers_get_the_same_scene() {
 #[ignore = "slow: the second tier runs it"]
 fn a_failure_is_a_solved_puzzle_and_a_switch_reaches_the_scenes_own() {
     let mut reader = open(&without_hole(&text_of("raft/who_may_lead")));
-    reader.search(RUNS_TO_FAIL);
-    let (_, failure) = reader.trial().failure().expect("a failure");
+    search(&mut reader, RUNS_TO_FAIL);
+    let (_, failure) = trial_of(&reader).failure().expect("a failure");
     let (captions, _) = failure.captions();
     assert!((8..=16).contains(&captions.len()), "{captions:#?}");
     assert!(captions.iter().all(|caption| !caption.contains("x=")), "it is in the chapter's words: {captions:#?}");
@@ -184,18 +229,21 @@ fn a_failure_is_a_solved_puzzle_and_a_switch_reaches_the_scenes_own() {
     assert!(failure.status().contains("voted for a candidate whose log was behind"), "{}", failure.status());
     assert!(failure.missing_rule().is_some_and(|line| line.contains("raft.rs:")));
 
-    reader.step(SceneStep::Trial(TrialStep::Switch("compare-logs", true)));
-    reader.step(SceneStep::Trial(TrialStep::Switch("vote-once", false)));
-    assert_eq!(reader.trial().outcome(), None);
-    assert_eq!(reader.attempt().play().runner().architecture().option("vote-once").unwrap().to_string(), "off");
-    assert!(matches!(reader.search(RUNS_TO_FAIL), Outcome::Found(_)));
+    reader.step(SceneStep::Trial(TrialStep::Switch("compare-logs", true))).unwrap();
+    reader.step(SceneStep::Trial(TrialStep::Switch("vote-once", false))).unwrap();
+    assert_eq!(trial_of(&reader).outcome(), None);
+    assert_eq!(
+        reader.attempt().unwrap().play().runner().architecture().option("vote-once").unwrap().to_string(),
+        "off"
+    );
+    assert!(matches!(search(&mut reader, RUNS_TO_FAIL), Outcome::Found(_)));
 }
 
 #[test]
 fn the_vote_that_elects_the_old_log_is_blamed_and_no_vote_of_the_set_up() {
     let mut reader = open(&text_of("raft/long_log"));
-    reader.step(SceneStep::Turn(Turn::ShowMe));
-    let attempt = reader.attempt();
+    reader.step(SceneStep::Turn(Turn::ShowMe)).unwrap();
+    let attempt = reader.attempt().unwrap();
     // Berlin times out, and then Lima gets its request.
     assert_eq!(attempt.culprit().map(|culprit| (culprit.step, culprit.node.0)), Some((attempt.set_up() + 1, 1)));
 }

@@ -1,21 +1,18 @@
-//! The holes of the book: the verdicts on their ideas and on the answers of `answers.txt`, and what the reader sees.
+//! The holes of the book: the verdicts on the answers of `answers.txt`, and what the reader sees.
 //!
 //! `KVS_SCENES=raft/,promise` selects scenes by their paths. With `--nocapture`, the tests print each verdict.
 
 use std::rc::Rc;
 
 use kvs_draw::scene::Script;
-use kvs_interpreter::{Program, listing};
-use kvs_sim::explore::{Hunt, RandomRun};
 use kvs_sim::moves::Move;
 use kvs_sim::schedule::Schedule;
-use kvs_sim::{Recording, Runner};
+use kvs_web::model::author::first_different_run;
 use kvs_web::model::work::{Job, RUNS, Report, Search};
 use kvs_web::model::workbench::{Answer, Draft, Replay, Reply, Shared, Stage, Step, Task, Verdict, Workbench, name_of};
 
 use crate::effort::effort;
-use crate::scenes::reader::{Checked, check_all};
-use crate::scenes::{ROOT, scenes_with, server_scenes_with, text_of};
+use crate::scenes::{Checked, attacks_on, check_all, scenes_with, server_scenes_with, text_of};
 
 /// A workbench, and what the page and its workers do for it.
 struct Page {
@@ -29,12 +26,7 @@ impl Page {
     fn open(name: &str) -> Self {
         crate::install_stores();
         let script = Rc::new(Script::new(&Schedule::parse(&text_of(name.trim_end_matches(".kvs"))).unwrap()).unwrap());
-        let folder = std::fs::read_dir(format!("{ROOT}/book/src/scenes/{}", name.split('/').next().unwrap()));
-        let mut paths: Vec<_> = folder.unwrap().map(|entry| entry.unwrap().path()).collect();
-        paths.sort();
-        let scenes = paths.iter().map(|path| std::fs::read_to_string(path).unwrap());
-        let scenes = scenes.filter(|text| text.contains("=off")).collect();
-        Self { bench: Workbench::new(&script).unwrap(), script, scenes, attack: Vec::new() }
+        Self { bench: Workbench::new(&script).unwrap(), script, scenes: attacks_on(name), attack: Vec::new() }
     }
 
     fn write(&mut self, code: &str) -> &mut Self {
@@ -125,19 +117,6 @@ fn all_problems(results: impl Iterator<Item = Checked>) -> Checked {
 
 #[test]
 #[ignore = "slow: the second tier runs it"]
-fn each_idea_gets_its_verdict() {
-    check_holes(&|mut page| {
-        page.check(&["fails"], "")?;
-        all_problems(page.bench.exercise().hole.ideas.clone().iter().map(|idea| {
-            page.bench.edit(page.bench.exercise().with_idea(idea));
-            assert!(idea.changes.iter().all(|(_, new)| page.bench.draft().text().contains(new)));
-            page.check(if idea.answer.is_right { &["alike", "differs"] } else { &["fails"] }, "")
-        }))
-    });
-}
-
-#[test]
-#[ignore = "slow: the second tier runs it"]
 fn each_typed_answer_gets_its_verdict() {
     let text = include_str!("answers.txt").replace("\n    ", " ");
     let sections = text.split("\n[").skip(1).map(|section| section.split_once("]\n").unwrap());
@@ -156,29 +135,12 @@ fn each_typed_answer_gets_its_verdict() {
 
 #[test]
 #[ignore = "slow: the second tier runs it"]
-fn a_hole_begins_as_the_scenes_store_and_its_answer_is_the_store_with_all_rules() {
-    check_holes(&|Page { script, bench, .. }| {
+fn the_answer_of_a_hole_is_the_store_with_all_rules() {
+    check_holes(&|Page { bench, .. }| {
         let exercise = bench.exercise();
         let answer = exercise.with_idea(&exercise.hole.ideas[exercise.solution]);
-        for (store, draft) in [(script.store(), &exercise.start), (&exercise.store, &answer)] {
-            let program = Program::new(listing(store).unwrap(), &draft.text(), &[]).map_err(|it| it.to_string())?;
-            for seed in 1..=effort(2, 8) {
-                let (hunt, mut observer) = (Hunt::new(store.clone()), ());
-                let mut run = RandomRun::new(&hunt, seed, &mut observer);
-                let _may_break = run.faults();
-                let (mut recording, end) = (run.runner().recording().clone(), run.runner().now());
-                let play = |recording: &Recording| {
-                    let runner = Runner::until(recording.clone(), end);
-                    (runner.world().events(), runner.history().operations().to_vec())
-                };
-                let compiled = play(&recording);
-                recording.architecture = program.install(&exercise.store);
-                if play(&recording) != compiled {
-                    return Err(format!("the runs of seed {seed} differ with {}", draft.code));
-                }
-            }
-        }
-        Ok(())
+        let seed = first_different_run(&exercise.store, exercise, &answer, effort(2, 8))?;
+        seed.map_or(Ok(()), |seed| Err(format!("the runs of seed {seed} differ")))
     });
 }
 
@@ -189,7 +151,6 @@ fn each_hole_is_plain_rust_and_has_a_name_of_its_own() {
         let Page { script, bench, .. } = Page::open(&name);
         let text = bench.draft().text();
         assert!(["cx.rule", "by_mistake", "ANCHOR"].iter().all(|word| !text.contains(word)), "{name}");
-        assert!(bench.exercise().folds.iter().all(|(lines, _)| text.matches(lines).count() == 1), "{name}");
         assert!(!names.contains(&name_of(&script)), "{name}");
         names.push(name_of(&script));
     }

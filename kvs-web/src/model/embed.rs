@@ -10,6 +10,7 @@ use kvs_draw::figure::Figure;
 use kvs_sim::Recording;
 use kvs_sim::schedule::{ParseError, Schedule};
 
+use crate::model::author::{self, Mistake, Read};
 use crate::model::scene::Script;
 use crate::model::share::{self, Presentation, ShareError};
 
@@ -59,7 +60,7 @@ pub enum EmbedError {
     Figure(String),
     /// The schedule uses another store than the `store` attribute.
     #[error("this schedule is about the store `{0}`, not `{1}`")]
-    OtherStore(&'static str, &'static str),
+    OtherStore(&'static str, String),
     /// The value has the wrong type: attribute, expected type, value.
     #[error("`{0}` must be {1}, not `{2}`")]
     Value(&'static str, &'static str, String),
@@ -72,6 +73,12 @@ pub enum EmbedError {
     /// The schedule has a syntax error.
     #[error("the schedule has an error: {0}")]
     Parse(#[from] ParseError),
+    /// A file, or a line that names code in it, has a mistake.
+    #[error(transparent)]
+    Author(#[from] Mistake),
+    /// The file of the `store` attribute can't be read, for this reason.
+    #[error("{0}")]
+    File(String),
     /// A statement or expectation of the schedule failed.
     #[error("the schedule fails: {0}")]
     Failed(String),
@@ -124,23 +131,32 @@ impl Default for Start {
 impl Start {
     /// Parses pairs of attribute name and value.
     pub fn parse<'a>(pairs: impl IntoIterator<Item = (&'a str, &'a str)>) -> Result<Self, EmbedError> {
+        Self::with_files(&Vec::from_iter(pairs), &author::no_files)
+    }
+
+    /// Like [`parse`](Self::parse), on an author's page: the store and the schedule can name files.
+    pub fn with_files(pairs: &[(&str, &str)], read: Read<'_>) -> Result<Self, EmbedError> {
         let (mut written, mut given) = (AttributeValues::default(), DistinctOptions::default());
-        for (name, value) in pairs {
+        for &(name, value) in pairs {
             let index = ATTRIBUTES.iter().position(|known| *known == name);
             let index = index.ok_or_else(|| EmbedError::Unknown(short(name)))?;
             given.take(name, value)?;
-            written.0[index] = Some(value.trim());
+            // The lines of a schedule keep their numbers.
+            written.0[index] = Some(if name == "schedule" { value } else { value.trim() });
         }
         // The link may be a whole address.
         let link = written.get("run").and_then(|link| link.rsplit('#').next());
         let mut start = match (link, written.get("schedule")) {
             // A run has a store, options and a seed of its own.
             (Some(link), _) => match link.strip_prefix(share::SCHEDULE) {
-                Some(code) => Self::played(&share::decode_schedule(code)?, &AttributeValues::default())?,
+                Some(code) => Self::played(
+                    &author::link(&share::decode_schedule(code)?, &author::no_files)?,
+                    &AttributeValues::default(),
+                )?,
                 None => Self::link(link)?,
             },
-            (_, Some(text)) => Self::from_schedule(text, &written)?,
-            _ => Self::without_inputs(&written)?,
+            (_, Some(text)) => Self::from_schedule(&author::link(text, read)?, &written)?,
+            _ => Self::without_inputs(&written, read)?,
         };
         if let Some(text) = written.get("at") {
             let at = if text == "end" { Some(start.at) } else { parse_span(text).map(|span| Time::ZERO + span) };
@@ -195,8 +211,12 @@ impl Start {
     }
 
     /// Starts a run without inputs.
-    fn without_inputs(written: &AttributeValues<'_>) -> Result<Self, EmbedError> {
-        let store = named_store(written)?.unwrap_or_else(catalog::default_store);
+    fn without_inputs(written: &AttributeValues<'_>, read: Read<'_>) -> Result<Self, EmbedError> {
+        let store = match written.get("store") {
+            Some(path) if author::is_rust(path) => author::load_store(path, &read(path).map_err(EmbedError::File)?)?,
+            Some(name) => named_store(name)?,
+            None => catalog::default_store(),
+        };
         let architecture = written.apply_to(store.page_architecture())?;
         let recording = Recording::new(architecture, seed(written)?.unwrap_or(1));
         Ok(Self::new(recording, Time::ZERO))
@@ -221,9 +241,12 @@ impl Start {
     fn played(text: &str, written: &AttributeValues<'_>) -> Result<Self, EmbedError> {
         catalog::default_to_built_in();
         let architecture = Schedule::parse(&head(text))?.architecture;
-        let own = architecture.name();
-        if let Some(store) = named_store(written)?.filter(|store| store.name != own) {
-            return Err(EmbedError::OtherStore(own, store.name));
+        let own = author::written_name(&architecture);
+        if let Some(name) = written.get("store")
+            && name != own
+            && (author::is_rust(name) || named_store(name)?.name != own)
+        {
+            return Err(EmbedError::OtherStore(own, short(name)));
         }
         let mut schedule = Schedule::parse_for(text, written.apply_to(architecture)?)?;
         if let Some(seed) = seed(written)? {
@@ -231,14 +254,14 @@ impl Start {
             schedule.fixed.iter_mut().for_each(|fixed| fixed.seed = seed);
         }
         let script = Script::new(&schedule).map_err(|failure| EmbedError::Failed(failure.to_string()))?;
+        author::check_listing(&script, text)?;
+        Ok(Self::of_scene(script.into()))
+    }
+
+    pub(super) fn of_scene(script: Rc<Script>) -> Self {
         let (recording, end) = script.first_run();
         let start = Self::new(recording.clone(), end);
-        Ok(Self {
-            figure: script.front.figure,
-            hidden: script.front.hidden.clone(),
-            scene: Some(Rc::new(script)),
-            ..start
-        })
+        Self { figure: script.front.figure, hidden: script.front.hidden.clone(), scene: Some(script), ..start }
     }
 }
 
@@ -250,9 +273,8 @@ fn head(text: &str) -> String {
     lines[..end].join("\n")
 }
 
-fn named_store(written: &AttributeValues<'_>) -> Result<Option<&'static kvs_core::zoo::Store>, EmbedError> {
-    let find = |name: &str| catalog::find(name).ok_or_else(|| EmbedError::Store(short(name)));
-    written.get("store").map(find).transpose()
+fn named_store(name: &str) -> Result<&'static kvs_core::zoo::Store, EmbedError> {
+    catalog::find(name).ok_or_else(|| EmbedError::Store(short(name)))
 }
 
 fn seed(written: &AttributeValues<'_>) -> Result<Option<u64>, EmbedError> {

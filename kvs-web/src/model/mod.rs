@@ -5,9 +5,11 @@
 //! - `guide` has the run that components share, and `scene` the reader's place in a scene, with its task and draft.
 //! - `zoo` has the parts of a store's type, and keeps the story when one of them changes.
 //! - `work` is the long work of web workers: searches, judging, explanations and load curves.
+//! - `author` loads the files that a scene names, and checks scenes.
 //! - `route`, `share` and `embed` read addresses, links, and the attributes of `<kvs-zoo>`.
 
 pub mod anomaly;
+pub mod author;
 pub mod clerk_thoughts;
 pub mod code;
 pub mod compare;

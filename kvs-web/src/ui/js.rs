@@ -25,7 +25,7 @@ use yew::Callback;
 
 use crate::model::embed::{ATTRIBUTES, Start, with_options};
 use crate::model::guide::GuidedPlayer;
-use crate::model::sentence;
+use crate::model::{author, sentence};
 use crate::ui::app::{Embedded, Msg};
 use crate::ui::element::Mounted;
 use crate::ui::shared_player::SharedPlayer;
@@ -389,20 +389,34 @@ impl Inner {
 
 /// Converts an object to attributes. Numbers and booleans become text; null and undefined are skipped.
 fn parse(start: Option<&Object>) -> Result<Start, JsError> {
-    let mut pairs = Vec::new();
+    let (mut pairs, mut files) = (Vec::new(), JsValue::UNDEFINED);
     for entry in start.map(Object::entries).unwrap_or_default().iter() {
         let part = |index: u32| Reflect::get_u32(&entry, index).unwrap_or_default();
         let (name, value) = (part(0).as_string().unwrap_or_default(), part(1));
         let words = value.as_string().or_else(|| value.as_f64().map(|number| number.to_string()));
         let words = words.or_else(|| value.as_bool().map(|is_so| is_so.to_string()));
         match words {
+            _ if name == "files" => files = value,
             Some(words) => pairs.push((name, words)),
             None if value.is_undefined() || value.is_null() => {}
             None => return Err(wrong(&format!("`{name}` must be a text, a number or true or false"))),
         }
     }
-    let pairs = pairs.iter().map(|(name, value)| (name.as_str(), value.as_str()));
-    Start::parse(pairs).map_err(|error| wrong(&error.to_string()))
+    let pairs: Vec<_> = pairs.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
+    let read = |path: &str| {
+        let text = Reflect::get(&files, &path.into()).ok().and_then(|text| text.as_string());
+        text.ok_or_else(|| format!("`files` lacks the text of {path}"))
+    };
+    Start::with_files(&pairs, &read).map_err(|error| wrong(&error.to_string()))
+}
+
+/// The paths of the files that a schedule names, or else a store. A `Start` needs their texts in `files`.
+#[wasm_bindgen(js_name = namedFiles)]
+pub fn named_files(schedule: Option<String>, store: Option<String>) -> Vec<String> {
+    match schedule {
+        Some(schedule) => author::named_files(&schedule),
+        None => Vec::from_iter(store.filter(|name| author::is_rust(name))),
+    }
 }
 
 /// The attributes that a `<kvs-zoo>` element accepts.

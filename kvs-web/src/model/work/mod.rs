@@ -18,6 +18,7 @@ use serde::{Deserialize, Serialize};
 pub use survey::Measured;
 
 use crate::model::anomaly::Explained;
+use crate::model::author::File;
 use crate::model::workbench::{Reply, Task};
 
 /// A job for the worker.
@@ -36,6 +37,8 @@ pub enum Job {
     Explain(Explain),
     /// Measure the load curves of the stores of these runs, given as links.
     Load(Vec<String>),
+    /// Load a file of an author, which later jobs may name. Only an error is reported.
+    Learn(File),
 }
 
 impl Job {
@@ -47,6 +50,11 @@ impl Job {
             Self::Workbench(task) => {
                 if let Err(why) = task.execute(&mut |reply| report(Report::Workbench(reply))) {
                     report(Report::Refused(why));
+                }
+            }
+            Self::Learn(file) => {
+                if let Err(error) = file.load() {
+                    report(Report::Refused(error.to_string()));
                 }
             }
             Self::Load(stores) => load::load_curves(&stores, report),

@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use diffy::{DiffOptions, Line, Patch};
+use kvs_core::catalog;
 use kvs_core::zoo::{Architecture, Guarantee};
 use kvs_draw::scene::Script;
 use kvs_interpreter::{LatticeListing, Listing, without_switches};
@@ -10,6 +11,7 @@ use kvs_sim::schedule::{Excerpt, Hole, Idea};
 use serde::{Deserialize, Serialize};
 
 use super::lattice;
+use crate::model::author::file_named;
 
 /// The line that stands for the hole in the rest of a file. A reader cannot type its NUL character.
 const PLACEHOLDER: &str = "//\0\n";
@@ -39,6 +41,13 @@ impl Draft {
         first..first + line_breaks(&self.code) + 1
     }
 
+    /// Returns a file as it is, but with the starting code in its hole.
+    pub(crate) fn of_hole(hole: &Hole, file: &str) -> Result<Self, String> {
+        let Range { start, end } = find(&hole.lines, file)?;
+        let code = indented(&hole.code, indent_of(&file[start..]));
+        Ok(Self { before: file[..start].into(), code, after: file[end..].into() })
+    }
+
     fn without_hole(&self) -> String {
         [&self.before, PLACEHOLDER, &self.after].concat()
     }
@@ -60,22 +69,58 @@ pub struct Answer {
 
 /// The file that has a hole.
 #[derive(Clone, Copy)]
-pub(super) enum Source {
+pub(crate) enum Source {
     Process(&'static Listing),
     Lattice(LatticeListing),
 }
 
 impl Source {
-    fn of(script: &Script) -> Option<Self> {
-        match (&script.front.lattice, &script.front.listing) {
-            (Some(_), Some(listing)) => lattice::listing(&listing.file).map(Self::Lattice),
-            _ => kvs_interpreter::listing(script.store()).map(Self::Process),
+    /// Returns the file that a scene lists. None if that isn't the text of its store or of a lattice.
+    pub(crate) fn of(script: &Script) -> Option<Self> {
+        let file = &script.front.listing.as_ref()?.file;
+        if script.front.lattice.is_some() {
+            let own = || file_named(file).map(|file| LatticeListing { path: &file.path, text: &file.text });
+            return lattice::installed(file).or_else(own).map(Self::Lattice);
+        }
+        let listing = kvs_interpreter::listing(script.store())?;
+        (listing.path == file || listing.path.ends_with(&format!("/{file}"))).then_some(Self::Process(listing))
+    }
+
+    pub(crate) fn path_and_text(self) -> (&'static str, &'static str) {
+        match self {
+            Self::Process(&Listing { path, text, .. }) | Self::Lattice(LatticeListing { path, text }) => (path, text),
         }
     }
 
-    fn path_and_text(self) -> (&'static str, &'static str) {
-        match self {
-            Self::Process(&Listing { path, text, .. }) | Self::Lattice(LatticeListing { path, text }) => (path, text),
+    fn is_authors(self) -> bool {
+        file_named(self.path_and_text().0).is_some()
+    }
+
+    /// Returns a text of this file as the reader sees it. Only the book's files keep to the conventions by which switches
+    /// can be removed.
+    fn plain(self, text: &str) -> String {
+        if !self.is_authors() {
+            return without_switches(text);
+        }
+        text.split_inclusive('\n').filter(|line| !line.trim_start().starts_with("// ANCHOR")).collect()
+    }
+
+    /// Returns the lines of a fold.
+    pub(crate) fn fold(self, lines: &Excerpt) -> Result<String, String> {
+        let whole = self.plain(self.path_and_text().1);
+        Ok(whole[find(lines, &whole)?].trim().into())
+    }
+}
+
+fn why_no_source(script: &Script) -> String {
+    let (name, own) = (script.store().name(), "for a file of your own, write `zoo \"mine.rs\"`");
+    match kvs_interpreter::listing(script.store()) {
+        _ if script.front.lattice.is_some() => "the file of this lattice is missing".into(),
+        Some(listing) => format!("a hole of `{name}` must be in \"{}\"; {own}", listing.path),
+        None => {
+            let editable = catalog::stores().iter().filter(|it| kvs_interpreter::listing(&it.architecture()).is_some());
+            let names: Vec<&str> = editable.map(|store| store.name).collect();
+            format!("the store `{name}` can't have a hole; {own}, or choose one of these: {}", names.join(", "))
         }
     }
 }
@@ -103,18 +148,18 @@ impl Exercise {
             return Err(format!("a scene with a hole may have at most {SCENE_MAX} bytes"));
         }
         let hole = script.front.hole().ok_or("this scene has no hole")?.clone();
-        let source = Source::of(script).ok_or("the file of this scene can't be edited")?;
+        let source = Source::of(script).ok_or_else(|| why_no_source(script))?;
         let (_, file) = source.path_and_text();
         let solution = hole.ideas.iter().position(|idea| idea.answer.is_right).ok_or("a hole needs an `idea right`")?;
         let Range { start, end } = find(&hole.lines, file)?;
         let indent = indent_of(&file[start..]);
-        let plain = without_switches(&[&file[..start], indent, "// HOLE\n", &file[end..]].concat());
+        let plain = source.plain(&[&file[..start], indent, "// HOLE\n", &file[end..]].concat());
         let (before, after) = plain.split_once(&format!("{indent}// HOLE\n")).ok_or("the hole never runs")?;
         let start = Draft { before: before.into(), code: indented(&hole.code, indent), after: after.into() };
 
-        let (whole, mut folds) = (without_switches(file), Vec::new());
+        let mut folds = Vec::new();
         for (lines, label) in &hole.folds {
-            folds.push((whole[find(lines, &whole)?].trim().into(), label.clone()));
+            folds.push((source.fold(lines)?, label.clone()));
         }
         Ok(Self { source, hole, store: with_all_rules(script.store()), start, folds, solution, indent })
     }
@@ -164,9 +209,13 @@ impl Exercise {
         own
     }
 
-    /// Returns the name and the text of a program that compiles a draft, and searches it.
+    /// Returns the name and the text of a program that compiles a draft, and searches it. An author's file needs no
+    /// more than it has.
     pub fn program(&self, draft: &Draft) -> Option<(String, String)> {
         let (path, _) = self.source.path_and_text();
+        if self.source.is_authors() {
+            return Some((path.rsplit('/').next()?.into(), draft.text()));
+        }
         let (folder, module) = (path.split_once("/src/")?.0, path.strip_suffix(".rs")?.rsplit_once('/')?.1);
         let mut program = format!(
             "// Put this file into {folder}/src/bin of the repository, and run:\n//\n\
@@ -214,15 +263,7 @@ fn diff<'a>(old: &'a str, new: &'a str) -> Patch<'a, str> {
 /// Returns the bytes of some lines, in a file that rustfmt has formatted.
 fn find(Excerpt { function, from, until }: &Excerpt, file: &str) -> Result<Range<usize>, String> {
     let lines: Vec<&str> = file.split_inclusive('\n').collect();
-    let (head, anchor) = (format!("fn {function}("), format!("// ANCHOR: {function}"));
-    let (start, last_line) = if let Some(start) = lines.iter().position(|line| line.contains(&head)) {
-        (start, format!("{}}}", indent_of(lines[start])))
-    } else {
-        let start = lines.iter().position(|line| line.trim_end() == anchor);
-        (start.ok_or(format!("the file has no `fn {function}`"))?, format!("// ANCHOR_END: {function}"))
-    };
-    let mut found =
-        start + 1..(start..lines.len()).find(|&index| lines[index].trim_end() == last_line).unwrap_or(start);
+    let mut found = body_of(function, &lines)?;
     let line_with = |beginning: &str, mut among: Range<usize>| {
         let index = among.find(|&index| lines[index].trim_start().starts_with(beginning));
         index.ok_or(format!("no line of `{function}` begins with `{beginning}`"))
@@ -237,12 +278,30 @@ fn find(Excerpt { function, from, until }: &Excerpt, file: &str) -> Result<Range
     Ok(offset(found.start)..offset(found.end.max(found.start)))
 }
 
+/// Returns the indexes of the lines inside the first function with this name, or else inside such an anchor.
+fn body_of(name: &str, lines: &[&str]) -> Result<Range<usize>, String> {
+    let code = |index: usize| lines[index].split("//").next().unwrap_or_default().trim();
+    let heads = [format!("fn {name}("), format!("fn {name}<")];
+    let Some(head) = (0..lines.len()).find(|&index| heads.iter().any(|head| code(index).contains(head))) else {
+        let anchor = |word| lines.iter().position(|line| line.trim() == format!("// {word}: {name}"));
+        let (start, end) = anchor("ANCHOR").zip(anchor("ANCHOR_END")).ok_or(format!("the file has no `fn {name}`"))?;
+        return Ok(start + 1..end);
+    };
+    let is_outside =
+        |index: usize| !code(index).is_empty() && indent_of(lines[index]).len() <= indent_of(lines[head]).len();
+    let opening = (head..lines.len()).find(|&index| code(index).ends_with(['{', '}', ';'])).unwrap_or(head);
+    match (opening + 1..lines.len()).find(|&index| is_outside(index)) {
+        Some(closing) if code(opening).ends_with('{') && code(closing) == "}" => Ok(opening + 1..closing),
+        _ => Err(format!("the body of `{name}` must be on lines of its own, and indented, as rustfmt writes it")),
+    }
+}
+
 fn indented(lines: &[String], indent: &str) -> String {
     indent.to_owned() + &lines.join(&format!("\n{indent}"))
 }
 
 fn indent_of(line: &str) -> &str {
-    &line[..line.len() - line.trim_start_matches(' ').len()]
+    &line[..line.len() - line.trim_start_matches([' ', '\t']).len()]
 }
 
 fn line_breaks(text: &str) -> u32 {

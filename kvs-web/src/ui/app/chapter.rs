@@ -42,6 +42,9 @@ impl App {
                     </guarantees::Guarantees>
                 </Disclosure>
                 { self.turns.show(PanelGroup::Origin, || {
+                    if self.authors_file().is_some() {
+                        return Html::default();
+                    }
                     let link = format!("{}#{}", embedded.page, store.guided(GuidedPlayer::link));
                     html! {
                         <p class="origin">

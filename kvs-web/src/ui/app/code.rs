@@ -4,6 +4,7 @@ use yew::prelude::*;
 
 use super::turns::PanelGroup;
 use super::{App, Drawer, Msg};
+use crate::model::author::{File, file_named};
 use crate::model::code;
 use crate::ui::fetch::CODE;
 use crate::ui::panels::transport::clock;
@@ -11,6 +12,11 @@ use crate::ui::panels::with_texts::WithElement;
 use kvs_draw::Selection;
 
 impl App {
+    /// Returns the file of the store, if an author's page has brought it. No link to the playground can have it.
+    pub(super) fn authors_file(&self) -> Option<&'static File> {
+        file_named(self.store.read(|player| player.architecture().name()))
+    }
+
     /// Returns the code if the user or the author of a chapter has asked for it. On a page, a selected message shows
     /// it, too.
     pub(super) fn code(&self, ctx: &Context<Self>) -> Html {
@@ -39,12 +45,13 @@ impl App {
             true => Msg::Toggle(Drawer::Code),
             false => Msg::Select(Selection::Nothing),
         });
+        let (file, text) = self.authors_file().map(|file| (file.path.as_str(), file.running_text())).unzip();
         Some(html! {
             <section class={classes!("frame", "code", follows.then_some("follows"))} aria-label="Code" tabindex="-1"
                 data-testid="code">
                 if is_on_page { <button class="quiet close" aria-label="Close: Code" {onclick}>{ "✕" }</button> }
                 <WithElement element={CODE}>
-                    <kvs-code {place} {says} {rules} playing={is_playing.then_some("")} />
+                    <kvs-code {place} {says} {rules} {file} {text} playing={is_playing.then_some("")} />
                 </WithElement>
             </section>
         })

@@ -136,7 +136,9 @@ impl App {
                     <a class={classes!("button", "primary", (!scene.is_finished()).then_some("reserved"))}
                         href={FIRST_CHAPTER} data-testid="first-chapter">{ "Begin with chapter 1" }</a>
                 }
-                if scene.sheet().is_none() && scene.script().front.lattice.is_none() { { take_over } }
+                if scene.sheet().is_none() && scene.script().front.lattice.is_none() && self.authors_file().is_none() {
+                    { take_over }
+                }
             </p>
         }
     }

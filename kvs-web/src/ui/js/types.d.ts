@@ -1,7 +1,9 @@
 /** How a run starts: the attributes of a `<kvs-zoo>` element. */
 export interface Start {
-  /** A store of the zoo, such as "replicated". */
+  /** A store of the zoo, such as "replicated", or the path of a file, such as "mine.rs". */
   store?: string;
+  /** The texts of the files that the store or the schedule names, by their paths: see `namedFiles`. */
+  files?: Record<string, string>;
   /** The options that differ from their defaults: "replicas=5 loss=10%". */
   options?: string;
   seed?: number | string;

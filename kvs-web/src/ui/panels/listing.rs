@@ -5,6 +5,7 @@ use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
 use super::with_texts::WithElement;
+use crate::model::author::{File, file_named};
 use crate::model::scene::{Script, Trial, TrialStep};
 use crate::ui::fetch::CODE;
 
@@ -22,10 +23,11 @@ pub fn listing(script: &Script, trial: &Trial, place: Option<&str>, on_step: &Ca
     // The compiler names a file relative to the workspace that it builds.
     let is_listed = |(path, _): &(&str, &str)| path.ends_with(file) || file.ends_with(path);
     let line = place.and_then(|place| place.rsplit_once(':')).filter(is_listed).map(|(_, line)| line.to_owned());
+    let text = file_named(script.store().name()).map(File::running_text);
     html! {
         <div data-testid="listing" onchange={move |event| _ = onchange.emit(event)}>
             <WithElement element={CODE}>
-                <kvs-listing file={file.clone()} functions={functions.join(" ")} {rules} {line} />
+                <kvs-listing file={file.clone()} functions={functions.join(" ")} {rules} {line} {text} />
             </WithElement>
         </div>
     }

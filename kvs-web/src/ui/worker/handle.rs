@@ -1,17 +1,25 @@
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
 use gloo_events::EventListener;
+use js_sys::Array;
 use wasm_bindgen::prelude::*;
-use web_sys::{ErrorEvent, Event, MessageEvent, WorkerOptions, WorkerType};
+use web_sys::{Blob, BlobPropertyBag, ErrorEvent, Event, MessageEvent, Url, WorkerOptions, WorkerType};
 
 use super::{decode, encode};
+use crate::model::author;
 use crate::model::work::{Job, Report};
 use crate::ui::fetch::address_of;
+
+thread_local! {
+    static SCRIPT: Result<String, JsValue> = script();
+}
 
 /// A web worker. It is terminated when this is dropped.
 pub struct Worker {
     worker: web_sys::Worker,
+    /// The number of authors' files that it has got.
+    files: Rc<Cell<usize>>,
     _listeners: [EventListener; 2],
 }
 
@@ -27,19 +35,20 @@ impl Worker {
         let options = WorkerOptions::new();
         options.set_type(WorkerType::Module);
         let refused = |_| String::from("this browser can't start a background worker");
-        let worker = web_sys::Worker::new_with_options(&address_of("worker.js"), &options).map_err(refused)?;
+        let script = SCRIPT.with(Clone::clone).map_err(refused)?;
+        let worker = web_sys::Worker::new_with_options(&script, &options).map_err(refused)?;
         // The worker gets the compiled program, so that it neither downloads nor compiles it again.
         worker.post_message(&wasm_bindgen::module()).map_err(refused)?;
-        let report = Rc::new(report);
+        let (report, files) = (Rc::new(report), Rc::new(Cell::new(0)));
         let order = RefCell::new(Some(order));
         let on_message = {
-            let (worker, report) = (worker.clone(), report.clone());
+            let (worker, report, files) = (worker.clone(), report.clone(), files.clone());
             move |event: &Event| {
                 let Some(event) = event.dyn_ref::<MessageEvent>() else { return };
                 match decode(&event.data()) {
                     Some(Report::Ready) => {
                         if let Some(order) = order.borrow_mut().take()
-                            && !send(&worker, &order)
+                            && !send(&worker, &files, &order)
                         {
                             report(Report::Refused("the background worker doesn't accept the task".into()));
                         }
@@ -57,15 +66,30 @@ impl Worker {
         };
         let listeners =
             [EventListener::new(&worker, "message", on_message), EventListener::new(&worker, "error", on_error)];
-        Ok(Self { worker, _listeners: listeners })
+        Ok(Self { worker, files, _listeners: listeners })
     }
 
     /// Sends another order, which runs after the one before. Returns false if it can't be sent.
     pub fn send(&self, order: &Job) -> bool {
-        send(&self.worker, order)
+        send(&self.worker, &self.files, order)
     }
 }
 
-fn send(worker: &web_sys::Worker, order: &Job) -> bool {
-    worker.post_message(&encode(order)).is_ok()
+/// Sends the authors' files that the worker lacks, and then the order.
+fn send(worker: &web_sys::Worker, known_files: &Cell<usize>, order: &Job) -> bool {
+    let post = |job: &Job| worker.post_message(&encode(job)).is_ok();
+    let files = author::files_from(known_files.get());
+    known_files.set(known_files.get() + files.len());
+    files.into_iter().all(|file| post(&Job::Learn(file.clone()))) && post(order)
+}
+
+/// Returns the address of a worker's script. That must have the page's origin, but it can import one from a CDN.
+fn script() -> Result<String, JsValue> {
+    let address = address_of("worker.js");
+    if Url::new(&address)?.origin() == web_sys::window().ok_or(JsValue::NULL)?.location().origin()? {
+        return Ok(address);
+    }
+    let (text, options) = (Array::of1(&format!("import {address:?};").into()), BlobPropertyBag::new());
+    options.set_type("text/javascript");
+    Url::create_object_url_with_blob(&Blob::new_with_str_sequence_and_options(&text, &options)?)
 }

@@ -28,7 +28,7 @@ pub fn install(listings: &'static [LatticeListing]) {
     LISTINGS.get_or_init(|| listings);
 }
 
-pub(super) fn listing(path: &str) -> Option<LatticeListing> {
+pub(crate) fn installed(path: &str) -> Option<LatticeListing> {
     LISTINGS.get()?.iter().find(|listing| listing.path == path).copied()
 }
 
