@@ -1,4 +1,4 @@
-//! The command `kvs`, with the built-in stores.
+//! The command `kvs`, with the built-in stores and those of the book.
 
 use std::process::ExitCode;
 
@@ -9,5 +9,6 @@ use mimalloc::MiMalloc;
 static ALLOCATOR: MiMalloc = MiMalloc;
 
 fn main() -> ExitCode {
-    kvs_cli::main(kvs_core::catalog::built_in())
+    kvs_web::model::workbench::lattice::install(&kvs_book::lattices::LISTINGS);
+    kvs_cli::main(kvs_book::stores())
 }

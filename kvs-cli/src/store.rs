@@ -5,6 +5,7 @@ use kvs_core::process::NodeId;
 use kvs_core::zoo::Role;
 use kvs_core::zoo::Store;
 use kvs_core::zoo::{Architecture, DistinctOptions, OptionError, Sites};
+use kvs_web::model::author::is_rust;
 
 use crate::{Result, error};
 
@@ -53,6 +54,9 @@ pub(crate) fn set_options(mut architecture: Architecture, words: &[String]) -> R
 /// Parses a store and its options, such as `raft replicas=5`, with the defaults for real processes.
 pub fn parse_store(words: &[String]) -> Result<Architecture> {
     let (name, options) = words.split_first().ok_or_else(|| error("the store is missing; see `kvs stores`"))?;
+    if is_rust(name) {
+        return Err(error(format!("{name} runs only in the simulator: real processes need a compiled store")));
+    }
     let mut architecture = find_store(name)?.architecture();
     // In a cluster of three real processes, any of them may die. So each process has a proxy. The view service has a
     // process of its own, because no server can be replaced without it.

@@ -90,7 +90,7 @@ fn fenced_block_becomes_a_scene_with_its_picture() {
 
 #[test]
 fn picture_gives_away_no_answer() {
-    let html = preprocess("```kvs\ntask \"Write.\"\ngoal C1 ok\nput x=1 expect ok\n```").unwrap();
+    let html = preprocess("```kvs\nbutton put x=1\ntask \"Write.\"\ngoal C1 ok\nput x=1 expect ok\n```").unwrap();
     assert!(html.contains("\n<noscript><img ") && html.contains("</noscript><img hidden "));
 }
 
@@ -99,7 +99,7 @@ fn other_blocks_stay_and_wrong_ones_fail() {
     let quoted = "````markdown\n```kvs\nnonsense\n```\n````\n```kvsx\n```\n";
     assert_eq!(preprocess(quoted).unwrap(), quoted);
     let error = preprocess("```kvs\nrun 1s\n```\n```kvs\nget x expect 1\n```").unwrap_err();
-    assert!(error.contains("inner.md: block 2: line 1: expected 1, found none"), "{error}");
+    assert!(error.contains("inner.md:5:1: expected 1, found none"), "{error}");
 }
 
 #[test]
@@ -107,7 +107,7 @@ fn blocks_are_found_wherever_markdown_has_them() {
     let wrong = "```kvs\nget x expect 1\n```\n";
     for before in ["1. ```sh\n   echo\n   ```\n\n", "    ```\n\n", "> ```\n\n", "<!--\n```\n-->\n"] {
         let error = preprocess(&format!("{before}{wrong}")).unwrap_err();
-        assert!(error.contains("block 1: line 1: expected 1"), "{before}: {error}");
+        assert!(error.contains(&format!("inner.md:{}:1: expected 1", before.lines().count() + 2)), "{before}: {error}");
     }
     for no_block in ["    ```kvs\n    nonsense\n    ```\n", "<!--\n```kvs\nnonsense\n```\n-->\n"] {
         assert_eq!(preprocess(no_block).unwrap(), no_block);

@@ -4,6 +4,7 @@ use kvs_core::time::Time;
 use kvs_core::zoo::parse_span;
 use kvs_draw::scene::{Moments, Picture, Script, Still};
 use kvs_sim::schedule::{ParseError, Schedule};
+use kvs_web::model::author::check_listing;
 use serde_json::json;
 
 use super::output::{Format, Status, report, say};
@@ -20,7 +21,7 @@ Examples:
 #[derive(clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct Arguments {
-    /// A file, `-` for standard input, or the name of a store for its built-in schedule
+    /// A file, `-` for standard input, or a store or FILE.rs for its built-in schedule
     schedule: String,
     /// The pictures, from top to bottom: stage, time, logs, votes, versions, lineage, ring, lanes, load or disk
     /// [default: the schedule's `figure`, or else the stage]
@@ -54,7 +55,8 @@ fn moment(text: &str) -> std::result::Result<Moments, &'static str> {
 impl Arguments {
     pub(super) fn execute(self, format: Format) -> Result<Status> {
         let name = &self.schedule;
-        let schedule = parse(&stories::read(name)?).map_err(|why| error(format!("{name}: {why}")))?;
+        let text = stories::linked(name)?;
+        let schedule = parse(&text).map_err(|why| error(format!("{name}: {why}")))?;
         let script = match Script::new(&schedule) {
             Ok(script) => script,
             Err(failure) => {
@@ -62,6 +64,8 @@ impl Arguments {
                 return Ok(Status::Failure);
             }
         };
+        check_listing(&script, &text)
+            .map_err(|why| error(format!("{name}:{}:{}: {}", why.line, why.column, why.message)))?;
         let part = script.parts.get(usize::from(self.part) - 1);
         let part = part.ok_or_else(|| error(format!("{name}: there is no part 2, because there is no `fix`")))?;
         let usual = [script.main_picture()];

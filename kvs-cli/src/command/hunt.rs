@@ -1,5 +1,6 @@
 //! `kvs hunt`: searches for a run that breaks a guarantee.
 
+use std::env;
 use std::io::{IsTerminal, stdout};
 use std::num::NonZeroUsize;
 use std::time::Duration;
@@ -10,16 +11,18 @@ use kvs_core::fault::{Fault, Faults};
 use kvs_core::message::{Call, Traffic};
 use kvs_core::process::NodeId;
 use kvs_core::zoo::{Architecture, Claim, Guarantee};
+use kvs_interpreter::LatticeListing;
 use kvs_sim::explore::exhaustive::{Bounds, explore};
 use kvs_sim::explore::{Counterexample, RequestMix, Target, shrink};
 use kvs_sim::schedule::{Line, Schedule, Statement};
 use kvs_sim::search::{Limits, Progress, Search, Summary, Verdict, parse_time, setting};
 use kvs_sim::story::Report;
+use kvs_web::model::author::{file_named, is_rust};
 use serde_json::{Value, json};
 
-use super::output::{BAD, Format, Status, paint, progress, say};
-use super::run;
-use crate::{Result, error, find_store, log, print, set_options};
+use super::output::{self, BAD, Format, Status, paint, progress, say};
+use super::{lattice, run, source};
+use crate::{Result, error, log, print, set_options};
 
 const AFTER_HELP: &str = "\
 Tells the smallest run that it finds, and prints it as a schedule, which `kvs run` replays.
@@ -27,6 +30,7 @@ Tells the smallest run that it finds, and prints it as a schedule, which `kvs ru
 Examples:
   kvs hunt raft replicas=5                            does Raft keep its guarantees?
   kvs hunt gossip --guarantee linearizable            why isn't gossip linearizable?
+  kvs hunt mine.rs                                    does my store, or does my lattice obey the laws?
   kvs hunt local dedupe=off > found.kvs               what breaks without this rule?
   kvs hunt found.kvs --exhaustive --duplicates 1      try every order of the messages
 
@@ -39,7 +43,7 @@ const DEFAULT_RUNS: u32 = 10_000;
 #[derive(clap::Args)]
 #[command(after_help = AFTER_HELP)]
 pub(super) struct Arguments {
-    /// A store (see `kvs stores`), or a schedule FILE.kvs that names one (- for standard input)
+    /// A store (see `kvs stores`), a store or lattice FILE.rs, or a schedule FILE.kvs (- for standard input)
     store: String,
     /// Options of the store, such as replicas=5 (see `kvs stores STORE`)
     #[arg(value_name = "NAME=VALUE")]
@@ -60,7 +64,7 @@ struct RandomRuns {
     /// it gives]
     #[arg(long, value_name = "NAME", value_parser = parse_guarantee)]
     guarantee: Option<Guarantee>,
-    /// The number of runs [default: 10000, unless --time is given]
+    /// The number of runs [default: 10000, or 500 of a FILE.rs, unless --time is given]
     #[arg(long, value_name = "N", value_parser = value_parser!(u32).range(1..))]
     runs: Option<u32>,
     /// How long to search, such as 30s, 10min or 8h
@@ -123,6 +127,16 @@ struct EveryOrder {
 
 impl Arguments {
     pub(super) fn execute(self, format: Format) -> Result<Status> {
+        if is_rust(&self.store)
+            && let text = output::read(&self.store)?
+            && LatticeListing::is_lattice(&text)
+        {
+            let has_flags = env::args_os().any(|word| word != "--json" && word.to_string_lossy().starts_with("--"));
+            if has_flags || !self.options.is_empty() {
+                return Err(error("the search of a lattice takes no options"));
+            }
+            return lattice::hunt(&self.store, &text, format);
+        }
         let (architecture, calls) = self.target()?;
         let (verdict, search, mut summary) = if self.exhaustive.exhaustive {
             let search = Search::new(architecture.clone(), Target::Claims, &[]);
@@ -177,7 +191,7 @@ impl Arguments {
     }
 
     fn names_schedule(&self) -> bool {
-        self.store == "-" || self.store.contains(['.', '/'])
+        self.store == "-" || (self.store.contains(['.', '/']) && !is_rust(&self.store))
     }
 
     fn search(&self, store: Architecture) -> Search {
@@ -193,16 +207,24 @@ impl Arguments {
         let keys = keys.unwrap_or(hunt.workload.keys);
         hunt.workload = RequestMix { moves, keys, reads_percent: reads, deletes_percent };
         (hunt.watches_inside, hunt.checks_progress) = (!self.random.claims_only, !self.random.safety_only);
-        Search { runs: DEFAULT_RUNS, shrinks: !self.keep, ..search }
+        // A file is slower, and gets the runs that it has under `cargo test`.
+        let runs = if file_named(hunt.architecture.name()).is_some() { search.runs } else { DEFAULT_RUNS };
+        Search { runs, shrinks: !self.keep, ..search }
     }
 
     /// Returns the store, and the requests of its schedule if it has one.
     fn target(&self) -> Result<(Architecture, Vec<(NodeId, Call)>)> {
         let Self { store, options, .. } = self;
         if !self.names_schedule() {
-            return Ok((set_options(find_store(store)?.architecture(), options)?, Vec::new()));
+            return Ok((set_options(source::store(store)?.architecture(), options)?, Vec::new()));
         }
-        run::parse(store, options).map(|schedule| (schedule.architecture.clone(), calls(&schedule)))
+        let schedule = run::parse(store, options)?;
+        if file_named(schedule.architecture.name()).is_some_and(|file| file.running_text() != file.text) {
+            return Err(error(format!(
+                "{store} runs the starting code of its hole: use `kvs scenes`, or hunt its FILE.rs"
+            )));
+        }
+        Ok((schedule.architecture.clone(), calls(&schedule)))
     }
 }
 

@@ -4,12 +4,15 @@ mod answer;
 mod check;
 mod draw;
 mod hunt;
+mod lattice;
 mod load;
 mod mdbook;
 mod output;
 mod request;
 mod run;
+mod scenes;
 mod serve;
+mod source;
 mod stores;
 mod stories;
 mod stress;
@@ -35,6 +38,7 @@ Examples:
   kvs run raft                                 watch a simulated leader crash
   kvs draw story.kvs >story.svg                draw a schedule
   kvs hunt gossip --guarantee linearizable     find a stale read, and learn its cause
+  kvs hunt mine.rs                             search a store of your own, without a compiler
   kvs serve raft                               start three real processes
   kvs put x 1 && kvs get x                     use them, in another terminal
 
@@ -62,6 +66,7 @@ enum Command {
     Stores(stores::Arguments),
     Run(run::Arguments),
     Draw(draw::Arguments),
+    Scenes(scenes::Arguments),
     Mdbook(mdbook::Arguments),
     Hunt(hunt::Arguments),
     Check(check::Arguments),
@@ -114,6 +119,7 @@ fn execute(Arguments { command, connection, .. }: Arguments, format: Format) -> 
         Command::Stores(arguments) => arguments.execute(format),
         Command::Run(arguments) => arguments.execute(format),
         Command::Draw(arguments) => arguments.execute(format),
+        Command::Scenes(arguments) => arguments.execute(format),
         Command::Mdbook(arguments) => arguments.execute(),
         Command::Hunt(arguments) => arguments.execute(format),
         Command::Check(arguments) => arguments.execute(format),

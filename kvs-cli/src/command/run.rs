@@ -4,6 +4,7 @@ use std::path::Path;
 
 use clap::ValueEnum;
 use kvs_check::Budget;
+use kvs_core::quotes::quoted;
 use kvs_core::time::Time;
 use kvs_core::zoo::Architecture;
 use kvs_sim::check::explain::Experiment;
@@ -12,6 +13,7 @@ use kvs_sim::explore::{Counterexample, RunCheck, first_found, shrink_anomaly, ve
 use kvs_sim::schedule::{Schedule, ScheduleOutcome, Words};
 use kvs_sim::story::Report;
 use kvs_sim::{Runner, Trace, describe, export};
+use kvs_web::model::author::file_named;
 use serde::Serialize;
 use serde_json::json;
 
@@ -42,7 +44,7 @@ Exits with 1 if an expectation doesn't hold, or at a violation that no line expe
 #[derive(clap::Args)]
 #[command(after_help = AFTER_HELP)]
 pub(super) struct Arguments {
-    /// A schedule file, - for standard input, or the name of a store for its built-in schedule; NAME=VALUE sets an
+    /// A schedule file, - for standard input, or a store or FILE.rs for its built-in schedule; NAME=VALUE sets an
     /// option of the store
     #[arg(required = true, value_name = "SCHEDULE", value_hint = clap::ValueHint::FilePath)]
     schedules: Vec<String>,
@@ -266,7 +268,7 @@ fn first_anomaly(ScheduleOutcome { recording, history, end, .. }: &ScheduleOutco
 
 /// Parses the schedule in a file, or a built-in one, and sets these options of its store.
 pub(super) fn parse(name: &str, options: &[String]) -> Result<Schedule> {
-    let (text, invalid) = (stories::read(name)?, |why| error(format!("{name}: {why}")));
+    let (text, invalid) = (stories::linked(name)?, |why| error(format!("{name}: {why}")));
     let schedule = Schedule::parse(&text).map_err(invalid)?;
     if options.is_empty() {
         return Ok(schedule);
@@ -277,7 +279,8 @@ pub(super) fn parse(name: &str, options: &[String]) -> Result<Schedule> {
 /// Returns a store with the options that differ from its defaults, as in the first line of a schedule.
 fn store_words(architecture: &Architecture) -> String {
     let options = architecture.changes().map(|(option, value)| format!(" {}={value}", option.name));
-    architecture.info().common_name().to_owned() + &options.collect::<String>()
+    let name = file_named(architecture.name()).map_or(architecture.info().common_name(), |file| &file.path);
+    quoted(name).into_owned() + &options.collect::<String>()
 }
 
 fn print_export(name: &str, options: &[String], export: Export) -> Result<Status> {

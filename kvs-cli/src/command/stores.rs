@@ -8,13 +8,14 @@ use kvs_sim::schedule::{message_kinds, timer_names};
 use serde_json::{Value, json};
 
 use super::output::{BOLD, DIM, Format, Status, paint, say};
-use crate::{Result, find_store, set_options};
+use super::source;
+use crate::{Result, set_options};
 
 /// List the stores, or the guarantees, messages, timers and options of one
 #[derive(clap::Args)]
 #[command(after_help = "Examples:\n  kvs stores\n  kvs stores raft reads=local")]
 pub(super) struct Arguments {
-    /// The store to describe
+    /// The store to describe, which may be a FILE.rs
     store: Option<String>,
     /// Its options, which can change its guarantees
     #[arg(value_name = "NAME=VALUE")]
@@ -27,7 +28,7 @@ impl Arguments {
             (None, Format::Text) => list()?,
             (None, Format::Json) => stores().iter().try_for_each(|store| say!("{}", to_json(store)))?,
             (Some(name), _) => {
-                let store = find_store(&name)?;
+                let store = source::store(&name)?;
                 describe(store, &set_options(store.architecture(), &self.options)?, format)?;
             }
         }

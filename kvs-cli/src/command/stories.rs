@@ -1,12 +1,15 @@
 //! A short schedule for each store, so that an installed `kvs` has something to run.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use kvs_core::catalog;
+use kvs_core::quotes::in_quotes;
 use kvs_core::zoo::Store;
 use kvs_sim::schedule::Schedule;
+use kvs_web::model::author::is_rust;
 
 use super::output;
+use super::source::{self, Source};
 use crate::store::store_names;
 use crate::{Result, error, find_store, suggestion};
 
@@ -42,6 +45,10 @@ const PUT_AND_GET: &str = "C1: put x=1\nrun 2s\nC2: get x\nrun 2s\n";
 
 /// Returns the text of a schedule: that of a file, of standard input for `-`, or of the story with this name.
 pub(super) fn read(name: &str) -> Result<String> {
+    if is_rust(name) {
+        source::store(name)?;
+        return Ok(format!("zoo {}\n{PUT_AND_GET}", in_quotes(name)));
+    }
     if name == "-" || name.contains(['.', '/']) || Path::new(name).is_file() {
         return output::read(name);
     }
@@ -60,6 +67,17 @@ pub(super) fn read(name: &str) -> Result<String> {
             Err(error(format!("there is no file or schedule `{name}`; {hint}")))
         }
     }
+}
+
+/// Like [`read`], and loads the files that the schedule names.
+pub(super) fn linked(name: &str) -> Result<String> {
+    let mut source = Source::new(Path::new(name), read(name)?);
+    if is_rust(name) {
+        source.folders.clear();
+    }
+    // A counterexample names its store as the command line did, wherever it is saved.
+    source.folders.push(PathBuf::new());
+    source.link().map_err(|mistake| error(source.locate(mistake).to_string()))
 }
 
 /// Whether a schedule is one of this store.

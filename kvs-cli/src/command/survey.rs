@@ -9,7 +9,8 @@ use kvs_sim::explore::{FaultScenario, Figures};
 use serde_json::json;
 
 use super::output::{BOLD, DIM, Format, Status, paint, progress, say};
-use crate::{Result, find_store};
+use super::source;
+use crate::Result;
 
 /// The number of runs for each store and scenario. The worst one counts.
 const RUNS: u64 = 3;
@@ -34,7 +35,7 @@ pub(super) struct Arguments {
 
 impl Arguments {
     pub(super) fn execute(self, format: Format) -> Result<Status> {
-        let mut stores = self.stores.iter().map(|name| find_store(name)).collect::<Result<Vec<_>>>()?;
+        let mut stores = self.stores.iter().map(|name| source::store(name)).collect::<Result<Vec<_>>>()?;
         if stores.is_empty() {
             stores.extend(catalog::composed());
         }

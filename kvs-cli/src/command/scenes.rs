@@ -1,0 +1,111 @@
+//! `kvs scenes`: checks scenes as a reader will meet them. `kvs mdbook` does the same.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use kvs_web::model::author::{Effort, Mistake, Review};
+use serde_json::json;
+
+use super::output::{Format, GOOD, Status, paint, progress, report, say, warn};
+use super::source::{Located, Source};
+use crate::{Result, error};
+
+const AFTER_HELP: &str = "\
+A scene must play with its expectations, and its listing, hole and folds must be in their file. A reader must be able
+to win its puzzle or task, but not by doing nothing. A right idea must pass, and a wrong one must fail.
+
+Example:
+  kvs scenes src
+
+Prints each mistake as FILE:LINE:COLUMN, and then exits with 1.";
+
+/// Check scenes: that they play, that they can be won, and that their ideas get their verdicts
+#[derive(clap::Args)]
+#[command(after_help = AFTER_HELP)]
+pub(super) struct Arguments {
+    /// A scene, or a folder with files *.kvs in it or below it
+    #[arg(required = true, value_name = "PATH")]
+    paths: Vec<PathBuf>,
+    #[command(flatten)]
+    checks: Checks,
+}
+
+#[derive(clap::Args)]
+pub(super) struct Checks {
+    /// Check only the types of ideas, and don't search for their failures
+    #[arg(long)]
+    quick: bool,
+    /// The number of random runs that a right idea must pass
+    #[arg(long, value_name = "N", default_value_t = 200, conflicts_with = "quick")]
+    #[arg(value_parser = clap::value_parser!(u32).range(1..))]
+    runs: u32,
+}
+
+impl Arguments {
+    pub(super) fn execute(self, format: Format) -> Result<Status> {
+        let mut scenes = Vec::new();
+        for path in &self.paths {
+            let found = scenes_at(path)?;
+            if found.is_empty() {
+                return Err(error(format!("{} has no file *.kvs", path.display())));
+            }
+            scenes.extend(found);
+        }
+        let mistakes = self.checks.mistakes(&scenes);
+        match format {
+            Format::Json => say!("{}", json!({ "scenes": scenes.len(), "mistakes": mistakes }))?,
+            Format::Text if mistakes.is_empty() => {
+                say!("{}; scenes checked: {}", paint(GOOD, "no mistake"), scenes.len())?
+            }
+            Format::Text => mistakes.iter().for_each(|mistake| _ = report(mistake)),
+        }
+        Ok(Status::success_if(mistakes.is_empty()))
+    }
+}
+
+/// Reads a scene, or those below a folder. Leaves out the built page and packages, which have the scenes of our book.
+fn scenes_at(path: &Path) -> Result<Vec<Source>> {
+    if !path.is_dir() {
+        return Ok(vec![Source::read(path)?]);
+    }
+    let entries = fs::read_dir(path).and_then(|entries| entries.map(|entry| Ok(entry?.path())).collect());
+    let mut entries: Vec<PathBuf> = entries.map_err(|why| error(format!("{}: {why}", path.display())))?;
+    entries.sort();
+    let mut scenes = Vec::new();
+    for entry in entries {
+        let is_own_folder = entry.is_dir() && !entry.is_symlink() && !entry.join("kvs-zoo.js").exists();
+        if is_own_folder || entry.extension().is_some_and(|extension| extension == "kvs") {
+            scenes.extend(scenes_at(&entry)?);
+        }
+    }
+    Ok(scenes)
+}
+
+impl Checks {
+    /// Returns the mistakes of all scenes, and prints the warnings.
+    pub(super) fn mistakes(&self, scenes: &[Source]) -> Vec<Located> {
+        // As on the page, where the book's scenes with a rule off attack the holes of their store.
+        let attacks: Vec<String> = scenes.iter().map(|it| it.text.clone()).filter(|it| it.contains("=off")).collect();
+        let (bar, mut mistakes) = (progress(scenes.len() as u64, "{wide_bar} {pos} of {len} scenes"), Vec::new());
+        for scene in bar.wrap_iter(scenes.iter()) {
+            for mistake in self.check(scene, &attacks).unwrap_or_else(|first| vec![first]) {
+                // A mistake in a store shows in each of its scenes.
+                let mistake = scene.locate(mistake);
+                if !mistakes.contains(&mistake) {
+                    mistakes.push(mistake);
+                }
+            }
+        }
+        mistakes
+    }
+
+    /// Returns the mistakes of the ideas, or fails with an earlier one.
+    fn check(&self, scene: &Source, attacks: &[String]) -> std::result::Result<Vec<Mistake>, Mistake> {
+        let review = Review::new(&scene.link()?)?;
+        if let Some(warning) = review.unchecked_listing() {
+            warn(scene.locate(warning));
+        }
+        review.play()?;
+        Ok(if self.quick { Vec::new() } else { review.try_ideas(Effort { runs: self.runs, scenes: attacks }) })
+    }
+}
