@@ -8,6 +8,7 @@ mod commands;
 mod damage;
 mod draw;
 mod encodings;
+mod lab;
 mod maelstrom;
 mod my_kvs;
 mod simulate;
