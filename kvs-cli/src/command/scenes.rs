@@ -55,7 +55,7 @@ impl Arguments {
         match format {
             Format::Json => say!("{}", json!({ "scenes": scenes.len(), "mistakes": mistakes }))?,
             Format::Text if mistakes.is_empty() => {
-                say!("{}; scenes checked: {}", paint(GOOD, "no mistake"), scenes.len())?
+                say!("{}; scenes checked: {}", paint(GOOD, "no mistake"), scenes.len())?;
             }
             Format::Text => mistakes.iter().for_each(|mistake| _ = report(mistake)),
         }

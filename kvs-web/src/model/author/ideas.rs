@@ -74,7 +74,7 @@ impl Review {
             Source::Lattice(listing) => Lattice::new(listing, text, &[], Vec::new()).map(drop),
         };
         if let Source::Lattice(listing) = source {
-            check(listing.text).map_err(|error| Mistake::in_file(listing.path, error))?;
+            Lattice::of_file(listing.text, &[]).map_err(|error| Mistake::in_file(listing.path, error))?;
         }
         for (line, draft, _) in self.drafts(bench.exercise()) {
             check(&draft.text()).map_err(|error| mistake_in_draft(&error, &draft, line, &self.text))?;

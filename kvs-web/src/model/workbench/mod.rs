@@ -23,6 +23,7 @@ use kvs_interpreter::Error;
 use kvs_sim::schedule::Idea;
 
 pub use self::bench::{Bench, Test};
+pub(super) use self::exercise::Source;
 pub use self::exercise::{Answer, Draft, Exercise};
 pub use self::file::LabTest;
 pub use self::link::{Shared, name_of};

@@ -25,6 +25,7 @@ use xxhash_rust::xxh64::xxh64;
 use super::exercise::{Source, with_all_rules};
 use super::replay::Case;
 use super::{Draft, Exercise, Reply, Stage, Submission, Verdict};
+use crate::model::author::file_named;
 
 /// The [work](Program::take_work) for comparing steps: in variations of the scenes, and in random runs. Together they
 /// take one or two seconds.
@@ -176,19 +177,21 @@ impl Tester {
         Ok(Verdict::ActsAlike(strict.compared_steps()))
     }
 
-    /// Returns the other scenes of this store, each when its turn comes.
+    /// Returns the attacks of a hole and the other scenes of its store, each when its turn comes.
     fn others(&self, own: &Script, scenes: &[String]) -> impl Iterator<Item = Script> {
         let schedules =
             scenes.iter().filter(|text| text.contains(self.store.name())).flat_map(|it| Schedule::parse(it));
-        schedules
-            .filter(|other| other.architecture.name() == self.store.name() && other.front != own.front)
-            .flat_map(|other| Script::new(&other))
+        let of_book =
+            schedules.filter(|other| other.architecture.name() == self.store.name() && other.front != own.front);
+        // Each of these has played when it was loaded.
+        let attacks = own.front.hole().into_iter().flat_map(|hole| &hole.attacks).filter_map(|name| file_named(name));
+        attacks.flat_map(|file| Schedule::parse(&file.text)).chain(of_book).flat_map(|other| Script::new(&other))
     }
 
     fn failure(&self, known: &Known<'_>) -> Option<Case> {
         let case = known.violation(Some(&self.program))?;
-        // A scene may have options with which no code can be right.
-        known.violation(None).is_none().then_some(case)
+        // A scene of the book may have options with which no code can be right. An author chooses her attacks.
+        (file_named(self.store.name()).is_some() || known.violation(None).is_none()).then_some(case)
     }
 
     /// Makes a run of the search small, and finds the reader's mistake in it.

@@ -133,7 +133,7 @@ impl Model {
     }
 
     /// Gives each of three replicas a button for each of the first updates.
-    fn of_file(text: &str) -> Result<Result<Self, Error>, String> {
+    pub(super) fn of_file(text: &str) -> Result<Result<Self, Error>, String> {
         const BUTTONS_MAX: usize = 4;
         let lattice = match Lattice::of_file(text, &[Draft::whole(text).hole()]) {
             Ok(lattice) if lattice.updates().len() == 0 => return Err("`updates` must return an update".into()),

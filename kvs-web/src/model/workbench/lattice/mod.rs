@@ -39,6 +39,23 @@ pub(crate) fn installed(path: &str) -> Option<LatticeListing> {
     LISTINGS.get()?.iter().find(|listing| listing.path == path).copied()
 }
 
+/// Judges a whole file by the [`FILE_CHECKS`]. Also returns the moves of its counterexample, in words.
+///
+/// # Errors
+///
+/// Returns the first mistake in the text.
+pub fn judge_file(text: &str) -> Result<(Judgment, Vec<String>), Error> {
+    let mut model = Model::of_file(text).map_err(|message| Error { line: 1, column: 1, message })??;
+    let (judgment, mut told) = (model.judge(), Vec::new());
+    if let Some(Counterexample { moves, .. }) = &judgment.counterexample {
+        for (index, next) in moves.iter().enumerate() {
+            let before = model.play(&moves[..index])?;
+            told.push(model.describe(*next, &before));
+        }
+    }
+    Ok((judgment, told))
+}
+
 /// How much of a puzzle the search solves for the reader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Help {

@@ -93,7 +93,7 @@ impl Model {
         self.lattice.updates().nth(update).unwrap_or_default()
     }
 
-    fn describe(&self, next: Move, before: &Cluster) -> String {
+    pub(super) fn describe(&self, next: Move, before: &Cluster) -> String {
         let name = |replica: usize| &self.places[replica].0;
         match next {
             Move::Update { replica, update } => {

@@ -20,6 +20,7 @@ use self::assistant::{SILENCE_MS, TOO_SLOW};
 use self::editor::EditorEvent;
 use self::tools::{Action, Tools};
 use self::versions::Versions;
+use crate::model::author::written_name;
 use crate::model::scene::Script;
 use crate::model::sentence;
 use crate::model::work::{Job, Report, Search};
@@ -173,7 +174,7 @@ impl Component for WorkbenchView {
 impl Frame {
     fn new(mut bench: Workbench, ctx: &Context<WorkbenchView>) -> Self {
         let (link, script) = (ctx.link().clone(), ctx.props().script.clone());
-        let versions = Versions::new(script.store().name(), &name_of(&script));
+        let versions = Versions::new(written_name(script.store()), &name_of(&script));
         if let Some(answer) = versions.latest_first().first() {
             bench.replace(bench.exercise().with_answer(answer), Origin::Reader);
         }
