@@ -54,6 +54,7 @@ fn each_mistake_in_a_scene_gets_its_line() {
         ("hole takes", "hole takes from \"let n\"", "7:1: no line of `takes` begins with `let n`"),
         ("title \"A late copy\"", "", "7:1: a reader's code is saved under"),
         ("idea right", "idea wrong", "7:1: a hole needs an `idea right`"),
+        ("\n\nlisting", "\nhide Cpoy\nlisting", "5:1: chain.rs has no message or timer `Cpoy`"),
         ("| true", "| yes", "8:1: "),
         ("| true", "| true\nfold takes: \"It\"", "9:1: the lines of a fold must be outside"),
         ("| true", "| true\nfold on_message until \"loop\": \"It\"", "9:1: no line of `on_message`"),
@@ -61,7 +62,7 @@ fn each_mistake_in_a_scene_gets_its_line() {
         ("version + 1", "edition + 1", "12:1: "),
         ("+ 1\n", "+ 1\nalso \"u64\" -> \"u8\"", "13:1: the file has no `u64`"),
         ("button Bob: get", "# get", "15:1: a reader can't make move 4"),
-        ("goal linearizable broken", "goal Bob 7", "15:1: the solution doesn't meet all goals"),
+        ("goal linearizable broken", "goal Bob 7", "15:1: expected moves below it that reach all goals"),
         ("goal linearizable broken", "goal Berlin up", "15:1: the set-up has won"),
         ("| true", "| version > self.version", "22:1: expected"),
     ] {
@@ -99,6 +100,17 @@ fn a_file_works_in_other_layouts_or_is_told_what_to_change() {
     check(&format!("\u{feff}// fn takes(it)\n{windows}").replace('\n', "\r\n"), 0, "no mistake");
     check(&STORE.replace(&format!("\n        {RULE}\n"), RULE), 1, "a.kvs:7:1: the body of `takes` must be on lines");
     check(&STORE.replace("self.version += 1", "self.edition += 1"), 1, "src/chain.rs:37:14: ");
+}
+
+#[test]
+fn no_picture_is_drawn_of_a_scene_that_would_lack_a_part() {
+    for (lines, words) in [
+        ("put x=1\nrun 1s", "a.kvs:1:1: in chain.rs, Tokyo stops in line 55"),
+        ("listing \"chain.rs\" takes\ntask \"Do it.\"\ngoal S1 down", "a.kvs:3:1: a `listing` goes with"),
+    ] {
+        let book = Book::new().with("chain.rs", &STORE.replace(RULE, "self.version - version > 0"));
+        book.with("a.kvs", &format!("zoo chain.rs\n{lines}")).expect("draw a.kvs", 2, words);
+    }
 }
 
 #[test]

@@ -13,7 +13,7 @@ use std::{env, fs};
 use kvs_draw::scene::{Moments, Picture, Script, Still};
 use kvs_sim::puzzle::Turn;
 use kvs_sim::schedule::Schedule;
-use kvs_web::model::author::{Effort, Reader, Review};
+use kvs_web::model::author::{Effort, Reader, Review, link};
 use kvs_web::model::embed::Start;
 use kvs_web::model::guide::GuideStep;
 use kvs_web::model::scene::{Outcome, SceneStep, Trial, TrialStep};
@@ -37,7 +37,7 @@ fn scenes_in(folder: &Path) -> Vec<(String, String)> {
         let whole = path.to_string_lossy();
         let name = whole.rsplit("scenes/").next().expect("a name");
         if name.ends_with(".kvs") && selection.split(',').any(|word| name.contains(word)) {
-            scenes.push((name.to_owned(), fs::read_to_string(&path).expect("text")));
+            scenes.push((name.to_owned(), linked(&path)));
         }
     }
     scenes.sort();
@@ -72,7 +72,14 @@ fn open(text: &str) -> Reader {
 }
 
 pub(crate) fn text_of(name: &str) -> String {
-    fs::read_to_string(format!("{ROOT}/book/src/scenes/{name}.kvs")).unwrap()
+    linked(Path::new(&format!("{ROOT}/book/src/scenes/{name}.kvs")))
+}
+
+/// Reads a scene, and loads the files that it names.
+fn linked(path: &Path) -> String {
+    crate::install_stores();
+    let read = |file: &str| fs::read_to_string(path.with_file_name(file)).map_err(|why| why.to_string());
+    link(&fs::read_to_string(path).unwrap(), &read).unwrap_or_else(|why| panic!("{}: {why}", path.display()))
 }
 
 #[test]
@@ -106,9 +113,12 @@ pub(crate) fn scenes_with(word: &str) -> Vec<(String, String)> {
     scenes().into_iter().filter(|(_, text)| text.contains(&format!("\n{word} "))).collect()
 }
 
-/// Like [`scenes_with`], without the scenes of lattices, which run no servers.
+/// Like [`scenes_with`], but only those that run the servers of a compiled store.
 pub(crate) fn server_scenes_with(word: &str) -> Vec<(String, String)> {
-    scenes_with(word).into_iter().filter(|(_, text)| !text.contains("\nlattice ")).collect()
+    scenes_with(word)
+        .into_iter()
+        .filter(|(_, text)| !text.contains("\nlattice ") && !text.contains("\nzoo \""))
+        .collect()
 }
 
 /// Returns a scene whose listing has switches in place of its hole.

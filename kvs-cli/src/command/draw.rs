@@ -4,7 +4,7 @@ use kvs_core::time::Time;
 use kvs_core::zoo::parse_span;
 use kvs_draw::scene::{Moments, Picture, Script, Still};
 use kvs_sim::schedule::{ParseError, Schedule};
-use kvs_web::model::author::check_listing;
+use kvs_web::model::author::check_opening;
 use serde_json::json;
 
 use super::output::{Format, Status, report, say};
@@ -64,7 +64,7 @@ impl Arguments {
                 return Ok(Status::Failure);
             }
         };
-        check_listing(&script, &text)
+        check_opening(&schedule, &script, &text)
             .map_err(|why| error(format!("{name}:{}:{}: {}", why.line, why.column, why.message)))?;
         let part = script.parts.get(usize::from(self.part) - 1);
         let part = part.ok_or_else(|| error(format!("{name}: there is no part 2, because there is no `fix`")))?;

@@ -254,7 +254,7 @@ impl Start {
             schedule.fixed.iter_mut().for_each(|fixed| fixed.seed = seed);
         }
         let script = Script::new(&schedule).map_err(|failure| EmbedError::Failed(failure.to_string()))?;
-        author::check_listing(&script, text)?;
+        author::check_opening(&schedule, &script, text)?;
         Ok(Self::of_scene(script.into()))
     }
 

@@ -8,7 +8,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use kvs_draw::scene::{Moments, Picture, Script, Still, Text};
-use kvs_web::model::author::{Mistake, is_rust, load_store, named_files};
+use kvs_web::model::author::{Mistake, check_opening, is_rust, load_store, named_files};
 use serde_json::{Map, Value};
 
 use self::markdown::{Block, attribute, continuation, find_blocks, find_tags};
@@ -173,7 +173,9 @@ fn to_html(source: &Source, words: &[&str]) -> std::result::Result<String, Mista
             format!("this file is not included; check the path, and that book.toml has: {SETUP}"),
         ));
     }
-    let script = Script::new(&parse(&source.link()?)?)?;
+    let schedule = parse(&source.link()?)?;
+    let script = Script::new(&schedule)?;
+    check_opening(&schedule, &script, &source.text)?;
     let image = |pictures: &[Picture], moments| {
         image_attributes(&Still::new(pictures).of_script(&script, &script.parts[0], moments))
     };

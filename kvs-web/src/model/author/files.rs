@@ -33,8 +33,12 @@ enum Kind {
     /// A lattice or a scene.
     Text,
     Store,
-    /// A store whose servers run this text in place of the file: it has the starting code of a hole.
-    StoreRunning(String),
+    /// A store whose servers run a text with the starting code of a hole. It shares the listing of the `original`, so
+    /// that a reader's code fits both.
+    Variant {
+        original: String,
+        text: String,
+    },
 }
 
 fn loaded() -> MutexGuard<'static, Vec<&'static File>> {
@@ -65,7 +69,7 @@ impl File {
 
     /// Returns the text that its servers run.
     pub fn running_text(&self) -> &str {
-        if let Kind::StoreRunning(text) = &self.kind { text } else { &self.text }
+        if let Kind::Variant { text, .. } = &self.kind { text } else { &self.text }
     }
 
     /// Makes the file known to this program, unless it is already.
@@ -93,9 +97,12 @@ impl File {
     }
 
     fn store(&'static self) -> Result<Store, Error> {
-        let store = kvs_interpreter::load(&self.path, &self.text)?;
+        let store = match &self.kind {
+            Kind::Variant { original, .. } => catalog::get(original).clone(),
+            _ => kvs_interpreter::load(&self.path, &self.text)?,
+        };
         let mut defaults = store.architecture();
-        if let (Kind::StoreRunning(text), Some(listing)) = (&self.kind, kvs_interpreter::listing(&defaults)) {
+        if let (Kind::Variant { text, .. }, Some(listing)) = (&self.kind, kvs_interpreter::listing(&defaults)) {
             defaults = Program::new(listing, text, &[])?.install(&defaults);
         }
         let has_plain_names = catalog::default_store().has_plain_names;
@@ -213,7 +220,7 @@ fn with_store(scene: &str, read: Read<'_>) -> Result<String, Mistake> {
         Some(hole) if front.lattice.is_none() && architecture.rules_off().is_empty() => {
             let line = line_of("hole", scene);
             let start = Draft::of_hole(hole, &file.text).map_err(|why| Mistake::new(line, why))?;
-            file.kind = Kind::StoreRunning(start.text());
+            file.kind = Kind::Variant { original: architecture.name().into(), text: start.text() };
             let file = file.load().map_err(|error| mistake_in_draft(&error, &start, line, scene))?;
             Ok(store.renamed(&file.name, scene))
         }

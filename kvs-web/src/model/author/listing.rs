@@ -10,11 +10,7 @@ use crate::model::scene::Script;
 use crate::model::workbench::{Draft, Exercise, Source};
 
 /// Checks the listing of a scene, with its hole, its folds and the changes of its ideas. `scene` is its text.
-///
-/// # Errors
-///
-/// Returns the first line that names something which the file lacks.
-pub fn check_listing(script: &Script, scene: &str) -> Result<(), Mistake> {
+pub(super) fn check_listing(script: &Script, scene: &str) -> Result<(), Mistake> {
     let Some(listing) = &script.front.listing else { return Ok(()) };
     let at_listing = |why| Mistake::new(line_of("listing", scene), why);
     let Some(source) = Source::of(script) else {

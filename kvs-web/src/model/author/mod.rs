@@ -8,6 +8,7 @@
 mod files;
 mod ideas;
 mod listing;
+mod opening;
 mod play;
 mod reader;
 
@@ -20,7 +21,7 @@ pub use self::files::{
     File, Read, file_named, files_from, is_rust, link, load_store, named_files, no_files, written_name,
 };
 pub use self::ideas::{Effort, first_different_run};
-pub use self::listing::check_listing;
+pub use self::opening::check_opening;
 pub use self::reader::{FRAME_MS, Reader};
 use super::scene::Script;
 
@@ -88,7 +89,7 @@ impl Review {
         kvs_core::catalog::default_to_built_in();
         let schedule = Schedule::parse(text)?;
         let script = Script::new(&schedule)?;
-        check_listing(&script, text)?;
+        check_opening(&schedule, &script, text)?;
         Ok(Self { text: text.into(), schedule, script: script.into() })
     }
 

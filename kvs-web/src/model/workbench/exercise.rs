@@ -155,7 +155,6 @@ impl Exercise {
         let hole = script.front.hole().ok_or("this scene has no hole")?.clone();
         let source = Source::of(script).ok_or_else(|| why_no_source(script))?;
         let (_, file) = source.path_and_text();
-        let solution = hole.ideas.iter().position(|idea| idea.answer.is_right).ok_or("a hole needs an `idea right`")?;
         let Range { start, end } = find(&hole.lines, file)?;
         let indent = indent_of(&file[start..]);
         let plain = source.plain(&[&file[..start], indent, "// HOLE\n", &file[end..]].concat());
@@ -166,6 +165,7 @@ impl Exercise {
         for (lines, label) in &hole.folds {
             folds.push((source.fold(lines)?, label.clone()));
         }
+        let solution = hole.ideas.iter().position(|idea| idea.answer.is_right).ok_or("a hole needs an `idea right`")?;
         Ok(Self { source, hole, store: with_all_rules(script.store()), start, folds, solution, indent })
     }
 
