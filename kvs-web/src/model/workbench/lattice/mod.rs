@@ -11,6 +11,7 @@ mod view;
 use std::sync::OnceLock;
 
 use kvs_interpreter::{Error, LatticeListing};
+use kvs_sim::schedule::Check;
 use serde::{Deserialize, Serialize};
 
 pub(super) use self::cluster::Model;
@@ -21,6 +22,12 @@ pub use self::view::{ReplicaView, View};
 /// The most moves of a run.
 const MOVES_MAX: usize = 40;
 
+/// The demands on a whole file.
+pub const FILE_CHECKS: [Check; 5] =
+    [Check::Commutative, Check::Idempotent, Check::Associative, Check::Inflationary, Check::Convergent];
+/// The most updates in the short runs of a whole file.
+pub const FILE_SEARCHED: u8 = 3;
+
 static LISTINGS: OnceLock<&[LatticeListing]> = OnceLock::new();
 
 /// Sets the files that scenes with a `lattice` can name. Only the first call has an effect.
@@ -28,8 +35,25 @@ pub fn install(listings: &'static [LatticeListing]) {
     LISTINGS.get_or_init(|| listings);
 }
 
-pub(super) fn listing(path: &str) -> Option<LatticeListing> {
+pub(crate) fn installed(path: &str) -> Option<LatticeListing> {
     LISTINGS.get()?.iter().find(|listing| listing.path == path).copied()
+}
+
+/// Judges a whole file by the [`FILE_CHECKS`]. Also returns the moves of its counterexample, in words.
+///
+/// # Errors
+///
+/// Returns the first mistake in the text.
+pub fn judge_file(text: &str) -> Result<(Judgment, Vec<String>), Error> {
+    let mut model = Model::of_file(text).map_err(|message| Error { line: 1, column: 1, message })??;
+    let (judgment, mut told) = (model.judge(), Vec::new());
+    if let Some(Counterexample { moves, .. }) = &judgment.counterexample {
+        for (index, next) in moves.iter().enumerate() {
+            let before = model.play(&moves[..index])?;
+            told.push(model.describe(*next, &before));
+        }
+    }
+    Ok((judgment, told))
 }
 
 /// How much of a puzzle the search solves for the reader.
