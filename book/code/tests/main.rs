@@ -21,6 +21,7 @@ mod paxos;
 mod progress;
 mod quorums;
 mod raft;
+mod scene_files;
 mod scenes;
 mod shards;
 mod stalls;

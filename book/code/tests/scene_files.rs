@@ -1,0 +1,16 @@
+//! The stores that scenes have as files. The page only interprets them, but a reader can download and compile them.
+
+#![allow(unreachable_pub, reason = "each is a file by itself")]
+
+#[path = "../../src/scenes/copies/follower.rs"]
+mod follower;
+#[path = "../../src/scenes/one_server/group_commit.rs"]
+mod group_commit;
+
+use kvs_zoo::hunt;
+
+#[test]
+fn each_compiles_and_keeps_its_guarantees() {
+    hunt(&follower::server()).runs(20).check_all().unwrap();
+    hunt(&group_commit::server()).runs(20).check_all().unwrap();
+}
