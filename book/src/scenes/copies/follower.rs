@@ -13,6 +13,7 @@ type Entry = (RequestId, KVSOperation);
 
 #[derive(Clone, Debug, Default)]
 pub struct Server {
+    is_leader: bool,
     log: Vec<Entry>,
     /// In the follower: entries that it has put aside, by their index in the leader's log.
     early: BTreeMap<usize, Entry>,
@@ -57,14 +58,15 @@ impl Process for Server {
     type Options = ();
 
     fn boot(cx: &mut Cx<'_>) -> Self {
-        if cx.me() == LEADER {
+        let is_leader = cx.me() == LEADER;
+        if is_leader {
             cx.set_timer((), RESEND);
         }
-        Self { log: cx.load().unwrap_or_default(), ..Self::default() }
+        Self { is_leader, log: cx.load().unwrap_or_default(), ..Self::default() }
     }
 
     fn on_request(&mut self, Request { id, op, .. }: Request, cx: &mut Cx<'_>) {
-        if cx.me() != LEADER {
+        if !self.is_leader {
             return cx.redirect(id, Some(LEADER));
         }
         self.log.push((id, op.clone()));
@@ -91,12 +93,13 @@ impl Process for Server {
 
     fn status(&self) -> ServerStatus<'_> {
         let log = self.log.iter().map(|(id, op)| LogEntry::of(*id, op.clone()));
-        ServerStatus::default().with_log(log, self.confirmed)
+        let role = if self.is_leader { ServerRole::Leader } else { ServerRole::Follower };
+        ServerStatus::new(role).with_log(log, self.confirmed)
     }
 
     fn describe(message: &Message) -> Label<'_> {
         match message {
-            Message::Entry(index, (_, op)) => Label::new("Entry", format!("entry {index}: {op}")),
+            Message::Entry(index, (_, op)) => Label::new("Entry", format!("index {index}: {op}")),
             Message::Stored(length) => Label::new("Stored", format!("I have {length}")),
         }
     }
@@ -112,7 +115,7 @@ fn check(servers: &[&Server]) -> Result<(), String> {
     if !leader.log.starts_with(&follower.log) {
         Err("the follower's log is not the beginning of the leader's".into())
     } else if follower.arrived.contains(&next) {
-        Err(format!("entry {next} has arrived and is next, but the follower hasn't appended it"))
+        Err(format!("the entry for index {next} has arrived, but the follower hasn't appended it"))
     } else if follower.early.keys().any(|index| *index < next) {
         Err("the follower keeps an entry aside that it has already appended".into())
     } else {
