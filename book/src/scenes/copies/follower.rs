@@ -7,6 +7,8 @@ use kvs_zoo::prelude::*;
 const LEADER: NodeId = NodeId(0);
 const FOLLOWER: NodeId = NodeId(1);
 const RESEND: Span = Span::from_ms(300);
+/// The most entries that wait for the follower.
+const WINDOW: usize = 8;
 
 type Cx<'a> = Context<'a, Server>;
 type Entry = (RequestId, KVSOperation);
@@ -69,6 +71,9 @@ impl Process for Server {
         if !self.is_leader {
             return cx.redirect(id, Some(LEADER));
         }
+        if self.log.len() >= self.confirmed + WINDOW {
+            return cx.refuse(id);
+        }
         self.log.push((id, op.clone()));
         cx.save(&self.log);
         cx.durably().send(FOLLOWER, Message::Entry(self.log.len() - 1, (id, op)));
@@ -85,7 +90,7 @@ impl Process for Server {
     }
 
     fn on_timer(&mut self, (): (), cx: &mut Cx<'_>) {
-        for (index, entry) in self.log.iter().enumerate().skip(self.confirmed) {
+        for (index, entry) in self.log.iter().enumerate().skip(self.confirmed).take(WINDOW) {
             cx.durably().send(FOLLOWER, Message::Entry(index, entry.clone()));
         }
         cx.set_timer((), RESEND);
