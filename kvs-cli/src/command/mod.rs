@@ -5,12 +5,15 @@ mod check;
 mod draw;
 mod hunt;
 mod lab;
+mod lattice;
 mod load;
 mod mdbook;
 mod output;
 mod request;
 mod run;
+mod scenes;
 mod serve;
+mod source;
 mod stores;
 mod stories;
 mod stress;
@@ -36,6 +39,7 @@ Examples:
   kvs run raft                                 watch a simulated leader crash
   kvs draw story.kvs >story.svg                draw a schedule
   kvs hunt gossip --guarantee linearizable     find a stale read, and learn its cause
+  kvs hunt mine.rs                             search a store of your own, without a compiler
   kvs serve raft                               start three real processes
   kvs put x 1 && kvs get x                     use them, in another terminal
 
@@ -63,6 +67,7 @@ enum Command {
     Stores(stores::Arguments),
     Run(run::Arguments),
     Draw(draw::Arguments),
+    Scenes(scenes::Arguments),
     Mdbook(mdbook::Arguments),
     Hunt(hunt::Arguments),
     Check(check::Arguments),
@@ -116,6 +121,7 @@ fn execute(Arguments { command, connection, .. }: Arguments, format: Format) -> 
         Command::Stores(arguments) => arguments.execute(format),
         Command::Run(arguments) => arguments.execute(format),
         Command::Draw(arguments) => arguments.execute(format),
+        Command::Scenes(arguments) => arguments.execute(format),
         Command::Mdbook(arguments) => arguments.execute(),
         Command::Hunt(arguments) => arguments.execute(format),
         Command::Check(arguments) => arguments.execute(format),

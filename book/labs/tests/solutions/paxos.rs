@@ -116,7 +116,7 @@ impl Process for Server {
             Message::Accept { slot, ballot, entry } => send(from, self.on_accept(slot, ballot, entry, cx), cx),
             Message::Chosen { slot, entries } => self.learn(slot, entries, cx),
             Message::Promise { slot, ballot, accepted } if self.awaits(slot, ballot) => {
-                self.on_promise(from, accepted, cx)
+                self.on_promise(from, accepted, cx);
             }
             Message::Accepted { slot, ballot } if self.awaits(slot, ballot) => self.on_accepted(from, cx),
             Message::Refused { slot, ballot, promised } if self.awaits(slot, ballot) => self.on_refused(promised, cx),
