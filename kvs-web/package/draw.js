@@ -6,7 +6,7 @@ import { UsageError } from "./error.js";
 import init, { Run, namedFiles } from "./playground.js";
 
 /** The files that the element loads. */
-const OF_ELEMENT = /^(kvs-zoo\.(js|css)|playground.*\.(js|wasm)|stills\.json|licenses\.txt)$/;
+const OF_ELEMENT = /^(kvs-zoo\.(js|css)|playground.*\.(js|wasm|txt)|stills\.json|licenses\.txt)$/;
 /** The most characters of the text that replaces a picture. */
 const ALT_MAX = 500;
 

@@ -595,7 +595,7 @@ async fn an_authors_own_store_has_a_hole_and_no_link_brings_code_for_it() {
         Box::pin(async move {
             page.go(&format!("{}other/own/store.html", site())).await;
             page.script("document.querySelector('kvs-zoo').id = 'hole'; return true").await;
-            alive(&page, "hole").await;
+            until(&page, "hole", "the puzzle is drawn", "run !== undefined && find('.bench-scene svg') !== null").await;
             for (button, result) in [
                 ("mend-it", "[data-verdict=fails]"),
                 ("ideas", "[data-testid=show-code]"),
@@ -612,7 +612,7 @@ async fn an_authors_own_store_has_a_hole_and_no_link_brings_code_for_it() {
 
             page.go(&format!("{}other/kvs/embed.html?schedule=zoo+own/chain.rs", site())).await;
             page.script("document.querySelector('kvs-zoo').id = 'frame'; return true").await;
-            until(&page, "frame", "it refuses", "/files of this site/.test(find('.trouble').textContent)").await;
+            until(&page, "frame", "it refuses", "/files of this site/.test(it.shadowRoot?.textContent)").await;
         })
     })
     .await;

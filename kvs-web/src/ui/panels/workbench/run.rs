@@ -69,7 +69,10 @@ impl Frame {
     /// Renders the stages of a test.
     fn checklist(&self, test: &Test) -> Html {
         let item = |runs: Option<u32>, words: &str| match runs {
-            Some(runs) => html! { <li class="done">{ format!("{runs} {words}") }</li> },
+            Some(runs) => {
+                let words = if runs == 1 { &words.replacen("runs", "run", 1) } else { words };
+                html! { <li class="done">{ format!("{runs} {words}") }</li> }
+            }
             None => html! { <li>{ format!("The {words}") }</li> },
         };
         let (runs, tested) = match &self.activity {
