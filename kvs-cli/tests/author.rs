@@ -105,7 +105,7 @@ fn a_file_works_in_other_layouts_or_is_told_what_to_change() {
 #[test]
 fn no_picture_is_drawn_of_a_scene_that_would_lack_a_part() {
     for (lines, words) in [
-        ("put x=1\nrun 1s", "a.kvs:1:1: in chain.rs, Tokyo stops in line 55"),
+        ("put x=1\nrun 1s", "a.kvs:1:1: in chain.rs, Tokyo stops in line 59"),
         ("listing \"chain.rs\" takes\ntask \"Do it.\"\ngoal S1 down", "a.kvs:3:1: a `listing` goes with"),
     ] {
         let book = Book::new().with("chain.rs", &STORE.replace(RULE, "self.version - version > 0"));

@@ -47,6 +47,10 @@ impl Process for Server {
         }
         cx.durably().reply(id, KVSResponse::PutOk);
     }
+
+    fn values(&self) -> ServerValues<'_> {
+        self.data.iter().collect()
+    }
 }
 
 impl Server {
