@@ -3,6 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use include_dir::{Dir, File, include_dir};
 use kvs_web::model::author::{Effort, Mistake, Review};
 use serde_json::json;
 
@@ -81,11 +82,17 @@ fn scenes_at(path: &Path) -> Result<Vec<Source>> {
     Ok(scenes)
 }
 
+/// Returns the scenes with which the page attacks a hole in a store of the book: those that switch something off.
+fn attacks_of_book() -> Vec<String> {
+    static SCENES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../book/src/scenes");
+    let is_attack = |text: &&str| text.lines().any(|line| line.starts_with("zoo ") && line.contains("=off"));
+    SCENES.dirs().flat_map(Dir::files).filter_map(File::contents_utf8).filter(is_attack).map(String::from).collect()
+}
+
 impl Checks {
     /// Returns the mistakes of all scenes, and prints the warnings.
     pub(super) fn mistakes(&self, scenes: &[Source]) -> Vec<Located> {
-        // As on the page, where the book's scenes with a rule off attack the holes of their store.
-        let attacks: Vec<String> = scenes.iter().map(|it| it.text.clone()).filter(|it| it.contains("=off")).collect();
+        let attacks = attacks_of_book();
         let (bar, mut mistakes) = (progress(scenes.len() as u64, "{wide_bar} {pos} of {len} scenes"), Vec::new());
         for scene in bar.wrap_iter(scenes.iter()) {
             for mistake in self.check(scene, &attacks).unwrap_or_else(|first| vec![first]) {
