@@ -101,8 +101,8 @@ impl Source {
         file_named(self.path_and_text().0).is_some()
     }
 
-    /// Returns a text of this file as the reader sees it. Only the book's files keep to the conventions by which switches
-    /// can be removed.
+    /// Returns a text of this file as the reader sees it. Only the book's files keep to the conventions by which
+    /// switches can be removed.
     fn plain(self, text: &str) -> String {
         if !self.is_authors() {
             return without_switches(text);
