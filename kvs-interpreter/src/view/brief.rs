@@ -44,8 +44,15 @@ const DETAILS: [Detail; 10] = [
     Detail { has_ids: false, has_all_names: false, fields: 0, items: 1, depth: 0 },
 ];
 
+/// The way in which nodes are written.
+enum Nodes<'a> {
+    Named(&'a Names),
+    Ids,
+    Unnamed,
+}
+
 pub(crate) struct Printer<'a> {
-    names: Option<&'a Names>,
+    nodes: Nodes<'a>,
     /// Pays for all comparisons. A value that shares its parts can be far larger than its memory.
     pub(crate) fuel: Fuel,
     text: String,
@@ -53,12 +60,17 @@ pub(crate) struct Printer<'a> {
 
 impl<'a> Printer<'a> {
     pub(crate) fn new(names: &'a Names) -> Self {
-        Self { names: Some(names), ..Self::with_ids() }
+        Self { nodes: Nodes::Named(names), ..Self::with_ids() }
+    }
+
+    /// Creates one for texts that never get names. It writes `NodeId(2)`, and a request ID as its number alone.
+    pub(crate) fn without_names() -> Self {
+        Self { nodes: Nodes::Unnamed, ..Self::with_ids() }
     }
 
     /// Creates one that writes nodes as `n2`, for texts that get their [names](Names::replace_ids) later.
     pub(crate) fn with_ids() -> Self {
-        Self { names: None, fuel: Fuel::for_comparing(), text: String::new() }
+        Self { nodes: Nodes::Ids, fuel: Fuel::for_comparing(), text: String::new() }
     }
 
     /// Writes as much of a value as fits into about `width` characters.
@@ -82,8 +94,11 @@ impl<'a> Printer<'a> {
 
     /// Returns the name of the node with this number.
     pub(crate) fn node(&self, number: i128) -> String {
-        let Some(names) = self.names else { return format!("n{number}") };
-        let name = usize::try_from(number).ok().and_then(|index| names.iter().nth(index));
+        let name = match self.nodes {
+            Nodes::Named(names) => usize::try_from(number).ok().and_then(|index| names.iter().nth(index)),
+            Nodes::Ids => return format!("n{number}"),
+            Nodes::Unnamed => None,
+        };
         name.map_or_else(|| format!("NodeId({number})"), Into::into)
     }
 
@@ -119,6 +134,7 @@ impl<'a> Printer<'a> {
             "NodeId" => self.node(first.number()),
             "Key" | "Value" => bare(first),
             "Ballot" => format!("{}.{}", first.number(), second.number()),
+            "RequestId" if matches!(self.nodes, Nodes::Unnamed) => format!("#{}", second.number()),
             "RequestId" => format!("{}#{}", self.atom(first), second.number()),
             "Dot" => format!("{}:{}", self.atom(first), second.number()),
             "ClientId" | "ReplicaId" => match (second.number(), third.number()) {

@@ -169,7 +169,7 @@ impl Shown {
             (Collection::Map, pairs) if has_keys(pairs.layout) => Some(pairs),
             _ => None,
         });
-        let write = |part| Printer::with_ids().brief(part, FIELD_WIDTH);
+        let write = |part| Printer::without_names().brief(part, FIELD_WIDTH);
         let pairs = pairs.into_iter().flat_map(View::parts).take(LINES_MAX);
         pairs.map(|pair| format!("{} = {}", write(pair.part(0)), write(pair.part(1)))).collect()
     }
