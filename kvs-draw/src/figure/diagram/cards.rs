@@ -1,7 +1,7 @@
 //! The card of a server at the present: its name, its role, and the fields that the scene is about.
 
 use kvs_process::process::{NodeId, Server};
-use kvs_process::status::{EntryState, Field, FieldValue, LogEntry, ServerRole, Term};
+use kvs_process::status::{EntryState, Field, FieldValue, LogEntry, ServerRole, StatusSnapshot, Term};
 use kvs_sim::story::field_words;
 
 use super::lines::{entry_words, value_words};
@@ -115,11 +115,11 @@ fn fields(run: Run<'_>, node: NodeId) -> Vec<(&'static str, Content)> {
     let named = |word: &str| match word {
         "term" => Some(("term", server.status().term.map_or(Content::none("none"), Content::term))),
         "log" => {
-            let log = server.status().snapshot().map(|status| status.log).unwrap_or_default();
-            let mut content = Content::cells(log.iter().map(|entry| Cell::of_entry(run, entry)).collect());
-            // A snapshot has only the end of a long log.
+            let log: Vec<_> = server.status().log.into_iter().flatten().collect();
+            let (earlier, end) = log.split_at(log.len().saturating_sub(StatusSnapshot::LOG_MAX));
+            let mut content = Content::cells(end.iter().map(|entry| Cell::of_entry(run, entry)).collect());
             if let Content::Cells(_, left_out) = &mut content {
-                *left_out = server.status().log.map_or(0, |whole| whole.count() - log.len());
+                *left_out = earlier.len();
             }
             Some(("log", content))
         }
