@@ -75,14 +75,23 @@ impl Lab {
 
     /// Runs a whole test, with its search on all cores. Returns the summary of that search, if it has one.
     ///
+    /// `runs` replaces the number of random runs, which is so small that the page can answer in seconds.
+    ///
     /// # Errors
     ///
     /// As for [`start`](Self::start). A random run that fails is shrunk. A panic in a server's step fails its run.
-    pub fn judge(&self, test: &Test, store: &Architecture, seed: u32) -> Result<Option<Summary>, Failure> {
+    pub fn judge(
+        &self,
+        test: &Test,
+        store: &Architecture,
+        seed: u32,
+        runs: Option<u32>,
+    ) -> Result<Option<Summary>, Failure> {
         // The guard keeps the names of the servers, for its message about a hang.
         let mut store = Architecture { servers: SERVERS_MAX, ..store.clone() };
         protect(&mut store);
-        let Some(search) = self.start(test, &store, seed)? else { return Ok(None) };
+        let Some(mut search) = self.start(test, &store, seed)? else { return Ok(None) };
+        search.runs = runs.unwrap_or(search.runs);
         match search.run_on_threads(Limits::default(), &mut |_| {}) {
             Verdict::Passed(summary) => Ok(Some(*summary)),
             Verdict::Failed { counterexample, nondeterminism: None, .. } => Err(Failure::Run(counterexample)),

@@ -9,7 +9,7 @@ fn passes_the_lab() -> Result<(), Box<dyn std::error::Error>> {
     let store = server().try_into()?;
     for (stage, test) in kvs_labs::RAFT.tests() {
         println!("Stage {stage}, {}: {}", test.name, test.demands);
-        kvs_labs::RAFT.judge(test, &store, 1)?;
+        kvs_labs::RAFT.judge(test, &store, 1, Some(100))?;
     }
     Ok(())
 }

@@ -71,7 +71,7 @@ fn assert_passes_scripts(lab: &Lab, last_stage: usize, store: &Architecture, see
 
 #[track_caller]
 fn assert_passes(lab: &Lab, test: &Test, store: &Architecture, seed: u32) {
-    if let Err(failure) = lab.judge(test, store, seed) {
+    if let Err(failure) = lab.judge(test, store, seed, None) {
         panic!("{} fails with seed {seed}: {failure}", test.name);
     }
 }
@@ -80,7 +80,9 @@ fn assert_passes(lab: &Lab, test: &Test, store: &Architecture, seed: u32) {
 #[track_caller]
 fn assert_fails(lab: &Lab, name: &str, store: &Architecture, words: &str) {
     for seed in 1..=effort(1, 3) {
-        let Err(failure) = lab.judge(named(lab, name), store, seed) else { panic!("{name} passes with seed {seed}") };
+        let Err(failure) = lab.judge(named(lab, name), store, seed, None) else {
+            panic!("{name} passes with seed {seed}")
+        };
         assert!(failure.reason().contains(words), "{name}: {failure}");
     }
 }
@@ -101,7 +103,7 @@ fn a_file_gets_the_same_verdicts_as_text_and_compiled() {
     ] {
         let compiled = compiled.unwrap();
         for test in lab.stages[0].tests {
-            let reason = |store| lab.judge(test, store, 1).err().map(|failure| failure.reason());
+            let reason = |store| lab.judge(test, store, 1, None).err().map(|failure| failure.reason());
             assert_eq!((reason(&text), reason(&compiled).is_none()), (reason(&compiled), passes), "{}", test.name);
         }
     }
@@ -281,7 +283,7 @@ fn paxos_fails_without_any_of_its_rules() {
 #[test]
 fn a_report_tells_a_snapshot_from_a_loss() {
     let store = raft_with(&[Change::DoesNotSaveLeadersSnapshot]);
-    let report = RAFT.judge(named(&RAFT, "far_behind"), &store, 1).unwrap_err().to_string();
+    let report = RAFT.judge(named(&RAFT, "far_behind"), &store, 1, None).unwrap_err().to_string();
     assert!(report.contains("S1 compacts its log") && !report.contains("drops"), "{report}");
     assert!(report.contains("S1: leader in term 1, log [], committed up to 2"), "{report}");
 }

@@ -25,7 +25,7 @@ The files are interpreted, so they can reach nothing on this machine.
 
 Examples:
   kvs lab raft raft.rs --only 3
-  kvs lab raft handed-in/*.rs --seed 4711 --json";
+  kvs lab raft handed-in/*.rs --seed 4711 --runs 300 --json";
 
 /// Judge solutions of the book's lab of Paxos or Raft
 #[derive(Args)]
@@ -43,6 +43,9 @@ pub(super) struct Arguments {
     /// Choose the random runs, latencies and timeouts. The page has seed 1
     #[arg(long, default_value_t = 1)]
     seed: u32,
+    /// The runs of each random test. The page makes 15 or 30
+    #[arg(long, value_parser = clap::value_parser!(u32).range(1..=10_000))]
+    runs: Option<u32>,
     /// The most time for each file. Tests that haven't ended by then fail
     #[arg(long, value_name = "SECONDS", default_value_t = 300, value_parser = clap::value_parser!(u32).range(1..))]
     timeout: u32,
@@ -104,6 +107,9 @@ impl Arguments {
         if let Some(only) = &self.only {
             command.args(["--only", only]);
         }
+        if let Some(runs) = self.runs {
+            command.args(["--runs", &runs.to_string()]);
+        }
         if format == Format::Json {
             command.arg("--json");
         }
@@ -144,11 +150,11 @@ impl Arguments {
     /// Starts a thread that sends the verdict of each test, or why the file is no store.
     fn start_judge(&self, file: String, tests: Vec<Numbered>) -> Result<Receiver<Result<Verdict>>> {
         let (sender, receiver) = mpsc::channel();
-        let Self { lab, seed, .. } = *self;
+        let Self { lab, seed, runs, .. } = *self;
         let judge = move || match load(&file) {
             Err(why) => sender.send(Err(why)),
             Ok(store) => tests.iter().try_for_each(|(_, test)| {
-                sender.send(Ok(match lab.judge(test, &store, seed) {
+                sender.send(Ok(match lab.judge(test, &store, seed, runs) {
                     Ok(summary) => Ok(summary.as_ref().map(kvs_labs::tested)),
                     Err(failure) => Err(failure.to_string()),
                 }))
