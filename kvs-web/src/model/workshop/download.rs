@@ -33,6 +33,7 @@ edition = "2024"
 [dependencies]
 # Until kvs-zoo is on crates.io, clone its repository, and run `cargo add kvs-zoo --path PATH_OF_THE_CLONE`.
 kvs-zoo = "{version}"
+postcard = {{ version = "1", default-features = false, features = ["alloc"] }}
 serde = {{ version = "1", features = ["derive"] }}
 
 # A search makes many runs.
