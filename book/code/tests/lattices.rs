@@ -9,7 +9,7 @@ use kvs_web::model::workbench::{Task, Verdict, Workbench};
 use kvs_zoo::prelude::*;
 
 use crate::effort::effort;
-use crate::scenes::text_of;
+use crate::scenes::{check_all, scenes_with, text_of};
 
 /// A workbench, and what the page and its workers do for it.
 struct Page {
@@ -62,6 +62,22 @@ impl Page {
         }
         self.view()
     }
+}
+
+#[test]
+fn each_failure_shows_in_the_replicas_and_the_books_answer_survives_the_run_that_refutes_its_start() {
+    check_all(&scenes_with("break"), &|name, _| {
+        let mut page = Page::open(name);
+        let exercise = page.bench.exercise();
+        let answer = exercise.with_idea(&exercise.hole.ideas[exercise.solution]);
+        let wrong = exercise.hole.ideas.iter().filter(|idea| !idea.answer.is_right).map(|it| exercise.with_idea(it));
+        for draft in wrong.chain([exercise.start.clone()]).collect::<Vec<_>>() {
+            page.bench.edit(draft);
+            assert!(page.failed().is_some() && page.view().violation.is_some(), "{name}");
+        }
+        page.bench.edit(answer);
+        page.view().violation.map_or(Ok(()), Err)
+    });
 }
 
 /// Makes a list of functions, each as text and compiled.
