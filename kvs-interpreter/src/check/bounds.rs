@@ -154,8 +154,9 @@ impl<'a> Checker<'a> {
         }
         let is_sure = self.items.is_own(self.peeled(&ty).head) && DERIVES.contains(&name);
         let is_struct = self.items.definition(self.peeled(&ty).head).is_some_and(|definition| !definition.is_enum);
+        let is_for_process = is_sure && self.items.is_whole && at == Position::HIDDEN;
         let rest = match name {
-            _ if PASSIVE_DERIVES.contains(&name) => ": add that to the `derive` of your type",
+            _ if PASSIVE_DERIVES.contains(&name) || is_for_process => ": add that to the `derive` of your type",
             _ if !is_sure => ", or the interpreter doesn't cover that",
             // A derived order would depend on the order of the fields, which is seldom the one that is meant.
             "PartialOrd" | "Ord" if is_struct => ": compare its fields, one by one or as a tuple",

@@ -9,7 +9,7 @@ use super::{
     Definition, Field, File, Function, FunctionKind, Generics, Impl, Import, Origin, Pattern, PatternKind, Root,
     Segment, Type, TypeKind, Variant, is_handler,
 };
-use crate::error::{Position, Result};
+use crate::error::{Error, Position, Result};
 use crate::value::{REVERSE, Tag};
 
 const GENERICS_MAX: usize = 16;
@@ -103,7 +103,9 @@ impl Parser<'_> {
             "use" | "mod" | "fn" if attributes.is_test => self.skip_to_end_of_item(),
             _ if attributes.is_test => return Err(self.at().not_covered("`cfg` here")),
             "use" => self.import()?,
-            "mod" if self.ahead(2).text == ";" => self.skip_item(self.index, "a store in several files"),
+            "mod" if self.ahead(2).text == ";" => {
+                self.skip_item(self.index, self.at().not_covered("a store in several files"));
+            }
             "mod" => return Err(self.at().not_covered("modules inside a file")),
             "struct" | "enum" => self.definition(attributes)?,
             "type" => self.alias("")?,
@@ -124,8 +126,10 @@ impl Parser<'_> {
                 self.import_variants(root, &Segment::new(token.at, token.text))?;
             }
             self.imports.push(token.text);
-            if matches!(token.text, "as" | "btree_map") {
-                return Err(token.at.not_covered(&format!("`use` with `{}`", token.text)));
+            match token.text {
+                "as" => return Err(token.at.not_covered("`use` with `as`")),
+                "btree_map" => return Err(token.at.not_covered("`btree_map`: use `.entry(key).or_insert(…)`")),
+                _ => {}
             }
         }
         self.expect(";")
@@ -268,8 +272,8 @@ impl Parser<'_> {
         let of_trait = if self.is_at("for") { name } else { "" };
         if self.eat("for") {
             if !matches!(name, "Process" | "Merge" | "Crdt") {
-                let what = "an `impl` of this trait: derive it, or write a plain method";
-                self.skip_item(start, what);
+                let what = "an `impl` of this trait: write a plain method, unless you can derive it";
+                self.skip_item(start, self.tokens[start].at.not_covered(what));
                 return Ok(());
             }
             ty = self.ty()?;
@@ -285,7 +289,8 @@ impl Parser<'_> {
             if !of_trait.is_empty() && self.is_at("type") {
                 self.alias(&format!("{of_trait}::"))?;
             } else if is_skipped(method, of_trait) {
-                self.skip_item(start, &format!("the method `{method}`"));
+                let why = format!("`{of_trait}` has no method `{method}`, or the interpreter doesn't cover it");
+                self.skip_item(start, self.at().error(why));
             } else {
                 let (describes, first) = (describes(method, of_trait), self.file.functions.len());
                 self.function(Some(owner.clone()), is_public)?;
@@ -298,10 +303,10 @@ impl Parser<'_> {
         Ok(())
     }
 
-    /// Skips the item that begins with the token `start`. `what` names it, for a file that can't do without it.
-    fn skip_item(&mut self, start: usize, what: &str) {
+    /// Skips the item that begins with the token `start`. The error is for a file that can't do without it.
+    fn skip_item(&mut self, start: usize, error: Error) {
         self.skip_to_end_of_item();
-        self.file.skipped.get_or_insert(self.tokens[start].at.not_covered(what));
+        self.file.skipped.get_or_insert(error);
         self.note_fixed(start);
     }
 

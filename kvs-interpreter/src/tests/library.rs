@@ -21,7 +21,7 @@ fn each_public_function_is_in_a_case() {
         let owner = function.owner_name();
         // The book's tests run these in stores, and operators call the others.
         let is_elsewhere =
-            matches!(owner, Some("Context" | "Disk")) || ["add", "sub", "not"].contains(&&*function.name);
+            matches!(owner, Some("Context" | "Disk" | "RuleSet")) || ["add", "sub", "not"].contains(&&*function.name);
         let mut words = cases.split(|sign: char| !sign.is_alphanumeric() && sign != '_');
         if function.is_public && !is_elsewhere && !words.any(|word| word == function.name) {
             missing.push(function.name);
@@ -85,6 +85,7 @@ same! { iterators:
 
 same! { lists:
     { let v = &[1, 2, 3]; (v.get(3), v.get(1..), v.get(2..1), v.first(), v.last(), &v[1..][..=0], v.split_at(1)) }
+    { std::slice::from_ref(&7_u8).to_vec() }
     { let v = [1, 2, 3].as_slice(); (v.split_first(), v.split_last(), v.windows(2).collect::<Vec<_>>()) }
     { let v = [1, 2]; (v.contains(&2), v.starts_with(&[1]), v.ends_with(&[0, 1, 2]), v.partition_point(|n| *n < 2)) }
     { let mut v = vec![1, 3]; v.retain_mut(|n| { *n += 1; true }); (v.binary_search(&3), v.fill(7), v) }
@@ -151,7 +152,7 @@ same! { the_types_of_the_zoo:
         let cas = KVSOperation::Cas(key.clone(), value.clone(), Value::default());
         let (put, mut data) = (KVSOperation::Put(key, value), KeyValue::default());
         let ops = [&cas, &put, &get, &cas, &cas, &delete, &get];
-        let kinds = ops.map(|op| (op.clone(), op.is_write(), op.written() == op.key()));
+        let kinds = ops.map(|op| (op.clone(), op.brief(), op.to_string(), op.is_write(), op.written() == op.key()));
         (kinds.to_vec(), ops.map(|op| (data.apply_command(op), data.clone())).to_vec())
     }
     {

@@ -78,6 +78,41 @@ impl<'a> Printer<'a> {
         self.contrasted(view, View::ABSENT, width)
     }
 
+    /// Like [`brief`](Self::brief), but gives up the names of fields before any value. It may be three times as wide.
+    pub(crate) fn terse(&mut self, view: View<'_>, width: usize) -> String {
+        let brief = self.brief(view, width);
+        if !brief.contains('…') {
+            return brief;
+        }
+        let values = self.values(view, false);
+        if values.chars().count() <= 3 * width { values } else { brief }
+    }
+
+    /// Writes `x: (1 Tokyo) milk dirty`. A field that is a `bool` has its name if it is true.
+    fn values(&mut self, view: View<'_>, is_nested: bool) -> String {
+        if let Some((kind, items)) = view.collection() {
+            let item = |item: View<'_>| match kind {
+                Collection::List => self.values(item, false),
+                Collection::Set => self.values(item.part(0), false),
+                Collection::Map => format!("{}: {}", self.values(item.part(0), true), self.values(item.part(1), false)),
+            };
+            let text = items.parts().map(item).collect::<Vec<_>>().join(", ");
+            return if is_nested || text.is_empty() { format!("[{text}]") } else { text };
+        }
+        if view.is_atom() || view.len() == 0 {
+            return self.brief(view, WIDTH);
+        }
+        let is_named = matches!(view.layout, Layout::Enum(_)) && view.name() != "Some";
+        let mut words = Vec::from_iter(is_named.then(|| view.name().to_string()));
+        for (index, part) in view.parts().enumerate() {
+            match view.field_name(index) {
+                Some(name) if part.is_bool() => words.extend(part.value.is_true().then(|| name.into())),
+                _ => words.push(self.values(part, true)),
+            }
+        }
+        if is_nested && words.len() > 1 { format!("({})", words.join(" ")) } else { words.join(" ") }
+    }
+
     /// Like [`brief`](Self::brief), but keeps the first part in which the value differs from `other`.
     pub(crate) fn contrasted(&mut self, view: View<'_>, other: View<'_>, width: usize) -> String {
         let is_different = !other.is_opaque() && !view.is_like(other, &mut self.fuel);

@@ -75,8 +75,8 @@ fn each_mistake_in_a_file_gets_its_line() {
         (".replicas(2)", ".replicas(99)", "`replicas` must be"),
         (".replicas(2)", ".option(\"color\", 1)", "no option `color`"),
         (".with_deletes()", ".with_transactions()", "doesn't cover"),
-        ("-> Vec<Timer> {", "-> Vec<u32> { return vec![]; }\nfn other(&self) {", "the method `other`"),
-        ("const PRIMARY", "impl Default for Timer {} const PRIMARY", "derive it"),
+        ("-> Vec<Timer> {", "-> Vec<u32> { return vec![]; }\nfn other(&self) {", "no method `other`"),
+        ("const PRIMARY", "impl Default for Timer {} const PRIMARY", "plain method"),
         ("const PRIMARY", "mod other; const PRIMARY", "several files"),
         ("pub(crate) enum Timer", "enum Timer", "needs `pub`"),
         ("applied: usize", "queue: VecDeque<u8>", "use std::collections::VecDeque;"),
@@ -155,5 +155,7 @@ fn without_code_for_drawing_cards_and_arrows_come_from_fields_and_variants() {
     });
     assert!(seen.iter().any(|(names, ..)| *names == ["is primary", "log", "applied", "data", "confirmed"]));
     assert!(seen.iter().any(|(_, lines, _)| lines.iter().any(|line| line.contains(" = "))));
+    let is_whole = |label: &String| label.starts_with("Log: Log [#") && label.matches('#').count() == 4;
+    assert!(seen.iter().any(|(.., labels)| labels.iter().any(is_whole)), "a long message keeps its values");
     assert!(seen.iter().any(|(.., labels)| labels.contains(&"Stored: Stored(1)".into())));
 }

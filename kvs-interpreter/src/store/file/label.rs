@@ -127,9 +127,9 @@ impl fmt::Display for Labeled {
         let words = match view.layout {
             Layout::Struct(_) if view.len() == 0 => view.name().into(),
             Layout::Struct(_) if !view.is_atom() => {
-                format!("{} {}", view.name(), Printer::without_names().brief(view, WIDTH))
+                format!("{} {}", view.name(), Printer::without_names().terse(view, WIDTH))
             }
-            _ => Printer::without_names().brief(view, WIDTH),
+            _ => Printer::without_names().terse(view, WIDTH),
         };
         match (words.trim_start(), self.is_timer) {
             ("", true) => f.write_str("the timer fires"),

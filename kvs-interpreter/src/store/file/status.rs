@@ -158,7 +158,7 @@ impl Shown {
         let leaves = leaves(self.view()).into_iter().filter(|(name, part)| !is_in_status(name, *part));
         let field = |(name, part): (&str, View<'_>)| {
             let part = if matches!(part.name(), "None" | "Some") { part.parts().next() } else { Some(part) };
-            (name.replace('_', " "), part.map(|part| Content::Text(Printer::with_ids().brief(part, FIELD_WIDTH))))
+            (name.replace('_', " "), part.map(|part| Content::Text(Printer::with_ids().terse(part, FIELD_WIDTH))))
         };
         leaves.take(FIELDS_MAX).map(field).collect()
     }
@@ -169,7 +169,7 @@ impl Shown {
             (Collection::Map, pairs) if has_keys(pairs.layout) => Some(pairs),
             _ => None,
         });
-        let write = |part| Printer::without_names().brief(part, FIELD_WIDTH);
+        let write = |part| Printer::without_names().terse(part, FIELD_WIDTH);
         let pairs = pairs.into_iter().flat_map(View::parts).take(LINES_MAX);
         pairs.map(|pair| format!("{} = {}", write(pair.part(0)), write(pair.part(1)))).collect()
     }
