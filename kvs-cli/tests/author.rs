@@ -55,6 +55,7 @@ fn each_mistake_in_a_scene_gets_its_line() {
         ("title \"A late copy\"", "", "7:1: a reader's code is saved under"),
         ("idea right", "idea wrong", "7:1: a hole needs an `idea right`"),
         ("\n\nlisting", "\nhide Cpoy\nlisting", "5:1: chain.rs has no message or timer `Cpoy`"),
+        ("\n\nlisting", "\nbutton \"Boom\" crash Berlin; restart Berlin\nlisting", "5:1: in a puzzle, a button"),
         ("| true", "| yes", "8:1: "),
         ("| true", "| true\nfold takes: \"It\"", "9:1: the lines of a fold must be outside"),
         ("| true", "| true\nfold on_message until \"loop\": \"It\"", "9:1: no line of `on_message`"),

@@ -18,6 +18,13 @@ pub fn check_opening(schedule: &Schedule, script: &Script, scene: &str) -> Resul
     check_frame(schedule, script, scene)?;
     let Some(file) = file_named(script.store().name()) else { return Ok(()) };
     check_names(schedule, file, scene)?;
+    if script.front.hole().is_some()
+        && script.store().claims().is_empty()
+        && script.store().properties().lacks_invariants
+    {
+        let why = format!("a hole needs something to test: add `.claiming(…)` to `server` in {}", file.path);
+        return Err(Mistake::new(line_of("hole", scene), why));
+    }
     for (half, part) in schedule.halves().zip(&script.parts) {
         let is_expected = half.lines.iter().any(|line| matches!(line.statement, Statement::ExpectViolation(_)));
         if !is_expected
@@ -30,10 +37,18 @@ pub fn check_opening(schedule: &Schedule, script: &Script, scene: &str) -> Resul
     Ok(())
 }
 
-/// Refuses the lines for which the frame of a lattice or a listing has no room.
+/// Refuses the lines for which the frame of a lattice, a puzzle or a listing has no room.
 fn check_frame(schedule: &Schedule, script: &Script, scene: &str) -> Result<(), Mistake> {
     if let (Some(_), Some(line)) = (&script.front.lattice, schedule.lines.first()) {
         return Err(Mistake::new(line.number, "a scene with a `lattice` has only a header"));
+    }
+    for ((line, _), button) in lines_of("button", scene).zip(&script.front.buttons) {
+        if script.puzzle.is_some() && !matches!(button.statements[..], [Statement::Call { .. } | Statement::Act(_)]) {
+            return Err(Mistake::new(
+                line,
+                "in a puzzle, a button is one request or one fault; for a reboot, write `allow reboot`",
+            ));
+        }
     }
     if script.front.listing.is_none() || script.puzzle.is_some() {
         return Ok(());

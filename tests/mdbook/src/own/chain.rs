@@ -60,7 +60,7 @@ impl Server {
     }
 }
 
-/// Returns the store, with its guarantee.
+/// Returns the store, which is linearizable unless a disk is wiped.
 pub fn server() -> KVSServer<KeyValue, Servers<Server>, Leader> {
     let servers = Servers::new().claiming(Claim::new(Guarantee::Linearizability, &[Fault::Wipe]));
     KVSServer::new(servers, Leader).replicas(2)
