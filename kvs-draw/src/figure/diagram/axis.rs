@@ -17,6 +17,8 @@ pub struct Axis {
     pub(in crate::figure) height: f64,
     /// Whether time runs downwards, and not to the right.
     pub runs_down: bool,
+    /// The upper edge of the row of cards below the lines, if there is one.
+    pub cards_top: Option<f64>,
 }
 
 impl Axis {
@@ -37,7 +39,7 @@ impl Axis {
         // A short run doesn't fill the width, so that it can grow without moving.
         let scale = ((right - left) / f64::max(total, 1.0)).min(32.0);
         knots.iter_mut().for_each(|(_, x)| *x = left + *x * scale);
-        Self { knots, height, runs_down: false }
+        Self { knots, height, runs_down: false, cards_top: None }
     }
 
     /// Returns an axis of logical time. `columns` have their natural positions, and the first is the beginning. If they
@@ -48,7 +50,7 @@ impl Axis {
         let fitting = columns.partition_point(|(_, position)| (length - position) * scale > end - start + 0.5);
         let first = fitting.min(columns.partition_point(|(stamp, _)| *stamp <= now).saturating_sub(3));
         let place = |(stamp, position): &(Stamp, f64)| (*stamp, start + (position - columns[first].1) * scale);
-        Self { knots: columns[first..].iter().map(place).collect(), height: 0.0, runs_down: false }
+        Self { knots: columns[first..].iter().map(place).collect(), height: 0.0, runs_down: false, cards_top: None }
     }
 
     /// Returns an axis on which the beginning and these instants are equally far apart.
@@ -56,7 +58,7 @@ impl Axis {
         let pitch = (end - start) / instants.len().max(1) as f64;
         let all = [Time::ZERO].iter().chain(instants).enumerate();
         let knots = all.map(|(index, time)| ((*time, 0), start + pitch * index as f64)).collect();
-        Self { knots, height, runs_down: false }
+        Self { knots, height, runs_down: false, cards_top: None }
     }
 
     /// Returns the first moment that is shown.

@@ -233,6 +233,9 @@ pub(super) fn contents(run: Run<'_>, canvas: &mut Canvas, node: NodeId, area: Ar
         match content {
             Content::Text(words, look) => {
                 canvas.text(&look, point(x, y + LABEL + TEXT / 2.0 + 1.0), START, &fitted(&look, &words, room));
+                if breadth(&look, &words) > room {
+                    canvas.tooltip(words.clone());
+                }
                 said.push(format!("{name} {words}"));
             }
             Content::Cells(cells, left_out) => {

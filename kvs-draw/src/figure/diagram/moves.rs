@@ -113,7 +113,7 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas, states: &[ServerState], mo
     // Long words say the most, and have the fewest spots.
     arrows.sort_by_key(|arrow| arrow.words.len());
     arrows.iter().rev().for_each(|arrow| diagram.label_on_arrow(canvas, arrow));
-    Axis { height, ..diagram.axis }
+    Axis { height, cards_top: cursor.map(|_| layout.height), ..diagram.axis }
 }
 
 /// Returns the nodes that get a line: the first person, the servers, and the other people.

@@ -72,6 +72,7 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas, states: &[ServerState], ch
     diagram.contents(canvas, &events, states, changes);
     // The band of a line shows the first field.
     if cursor.is_some() || (!has_cards && run.view.card.len() > usize::from(has_bands)) {
+        diagram.axis.cards_top = Some(diagram.axis.height);
         diagram.axis.height += cards::draw_row(run, canvas, &servers, diagram.axis.height);
     }
     diagram.axis

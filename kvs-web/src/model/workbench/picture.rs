@@ -37,11 +37,16 @@ pub struct Picture {
     pub runs_down: bool,
     /// The position of each step on the axis of time, in pixels.
     pub positions: Vec<i32>,
+    /// The height of the diagram without its cards, in pixels.
+    height: i32,
 }
 
 impl Picture {
-    /// Returns the index of the step that is nearest to a point.
+    /// Returns the index of the step that is nearest to a point. None below the diagram.
     pub fn step_at(&self, x: f64, y: f64) -> Option<usize> {
+        if y > self.height.into() {
+            return None;
+        }
         let distance = |step: &usize| (f64::from(self.positions[*step]) - if self.runs_down { y } else { x }).abs();
         (0..self.positions.len()).min_by(|one, other| distance(one).total_cmp(&distance(other)))
     }
@@ -85,6 +90,8 @@ impl Run {
         [&diagram].into_iter().chain(&disk).for_each(|drawing| drawing.root.print(&mut svg));
         #[expect(clippy::cast_possible_truncation, reason = "coordinates are small")]
         let positions = stops.iter().filter_map(|stop| Some(diagram.axis.as_ref()?.x_of_stop(stop) as i32)).collect();
-        Ok(Picture { svg, positions, runs_down: diagram.axis.is_some_and(|axis| axis.runs_down) })
+        #[expect(clippy::cast_possible_truncation, reason = "coordinates are small")]
+        let height = diagram.axis.as_ref().and_then(|axis| axis.cards_top).unwrap_or(diagram.height) as i32;
+        Ok(Picture { svg, positions, height, runs_down: diagram.axis.is_some_and(|axis| axis.runs_down) })
     }
 }

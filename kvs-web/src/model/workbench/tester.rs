@@ -38,6 +38,8 @@ const CLIENTS: u32 = 5;
 const ROUGH_STEPS: u64 = 30_000;
 const STALL_STEPS: u64 = 100_000;
 const SHRINKING_STEPS: u64 = 400_000;
+/// In a whole file, no circle shows the cause of a stall, so its run has to be smaller.
+const FILE_STALL_STEPS: u64 = 2_000_000;
 
 thread_local! {
     /// A worker gets many tasks for the same code.
@@ -215,7 +217,8 @@ impl Tester {
         }
         let shrunk = |found, budget| with_plain_data(&shrink(found, &mut |progress| progress.steps < budget));
         if found.violation.property == Property::Progress {
-            return Case { found: shrunk(&found, STALL_STEPS), play: None };
+            let budget = if self.script.is_some() { STALL_STEPS } else { FILE_STALL_STEPS };
+            return Case { found: shrunk(&found, budget), play: None };
         }
         let Some(script) = &self.script else { return self.smallest_of_file(found) };
         // Moves are removed much faster than events in real time, so a rough result is enough for them.
