@@ -57,6 +57,7 @@ async fn each_link_leads_to_a_heading_or_to_a_run() {
             let (broken, routes): (Vec<String>, BTreeSet<String>) =
                 serde_json::from_value(page.script(&links).await).expect("two lists");
             assert_eq!(broken, [""; 0]);
+            let (templates, routes): (Vec<_>, Vec<_>) = routes.into_iter().partition(|it| it.starts_with("workshop"));
             for route in routes
                 .iter()
                 .filter(|route| !["", "stores", "zoo"].contains(&route.as_str()) && !route.starts_with("compare"))
@@ -67,6 +68,10 @@ async fn each_link_leads_to_a_heading_or_to_a_run() {
                     json!(route.trim_start_matches("search/"))
                 );
                 assert_eq!(page.script(&run).await, true, "{route}");
+            }
+            for name in templates.iter().filter_map(|route| route.strip_prefix("workshop/")) {
+                page.go(&format!("{}#workshop/{name}", site())).await;
+                page.says(".workbench > header", &format!("{}.rs", name.replace('-', "_"))).await;
             }
         })
     })
