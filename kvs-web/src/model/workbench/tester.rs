@@ -98,7 +98,9 @@ impl Tester {
 
     /// Lets recordings and statements name the store of a whole file. The catalog never frees it.
     pub(super) fn register(&self) {
-        if let (None, Some(store)) = (&self.script, &self.store.store) {
+        if let (None, Some(store)) = (&self.script, &self.store.store)
+            && catalog::find(store.name).is_none()
+        {
             catalog::add(store.clone());
         }
     }
