@@ -35,6 +35,8 @@ pub struct Front {
     pub controls: Vec<Control>,
     /// The code beside the stage, which the reader can change and search.
     pub listing: Option<Listing>,
+    /// The scene's place in a chapter whose rules add up to one program.
+    pub carry: Option<Carry>,
     /// The replicas and the checks, if the listing is a value that merges.
     pub lattice: Option<LatticeScene>,
     /// The puzzles about the history of the run, which the reader solves before the stage appears.
@@ -114,6 +116,20 @@ pub struct Hole {
     pub attacks: Vec<String>,
 }
 
+/// The place of a scene in a chapter whose rules add up to one program.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Carry {
+    /// The answer to its hole stays in the file of each hole with a higher number.
+    Rule {
+        /// The number of the rule in its chapter.
+        number: u32,
+        /// A few words that don't give the rule away.
+        topic: String,
+    },
+    /// It tests the program that all answers make.
+    All,
+}
+
 /// An answer for a [`Hole`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Idea {
@@ -138,6 +154,11 @@ impl Front {
     /// Returns the part of the listing that the reader writes.
     pub fn hole(&self) -> Option<&Hole> {
         self.listing.as_ref()?.hole.as_ref()
+    }
+
+    /// Whether the reader edits code in this scene.
+    pub fn has_workbench(&self) -> bool {
+        self.hole().is_some() || self.carry.is_some()
     }
 }
 

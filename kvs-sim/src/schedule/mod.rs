@@ -35,7 +35,7 @@ use alloc::vec::Vec;
 pub use self::lattice::{Check, LatticeScene};
 pub use error::{ParseError, ParseProblem};
 pub use front::{
-    Allowed, Button, Control, Dial, Excerpt, Front, Hole, Idea, Listing, Order, QuizAnswer, Setting, Task,
+    Allowed, Button, Carry, Control, Dial, Excerpt, Front, Hole, Idea, Listing, Order, QuizAnswer, Setting, Task,
 };
 use kvs_process::choice::Probability;
 use kvs_process::message::Call;

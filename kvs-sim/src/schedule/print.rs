@@ -13,8 +13,8 @@ use kvs_process::zoo::{Names, OptionValue};
 
 use super::tokens::fate_word;
 use super::{
-    Allowed, Button, Control, Dial, Excerpt, Expected, Front, Hole, Idea, Line, Listing, Order, Schedule, Setting,
-    Statement, Task,
+    Allowed, Button, Carry, Control, Dial, Excerpt, Expected, Front, Hole, Idea, Line, Listing, Order, Schedule,
+    Setting, Statement, Task,
 };
 use crate::{Input, Links, Pattern};
 
@@ -112,6 +112,11 @@ fn direction(front: &Front, names: &Names, f: &mut fmt::Formatter<'_>) -> fmt::R
         if let Some(hole) = hole {
             write!(f, "{hole}")?;
         }
+    }
+    match &front.carry {
+        Some(Carry::Rule { number, topic }) => writeln!(f, "carry {number} {}", in_quotes(topic))?,
+        Some(Carry::All) => writeln!(f, "carry all")?,
+        None => {}
     }
     if let Some(lattice) = &front.lattice {
         write!(f, "{lattice}")?;

@@ -5,15 +5,16 @@ use alloc::vec::Vec;
 
 use kvs_process::zoo::{GivenNames, Guarantee};
 
-use super::super::{Allowed, Excerpt, Figure, Front, Hole, Idea, Listing, Order, QuizAnswer, Statement};
+use super::super::{Allowed, Carry, Excerpt, Figure, Front, Hole, Idea, Listing, Order, QuizAnswer, Statement};
 use super::ParseProblem;
 use super::cursor::{Cursor, Parsed};
 use crate::{Automatic, Sim};
 
 /// The first words of header lines.
-pub(super) const HEAD: [&str; 26] = [
+pub(super) const HEAD: [&str; 27] = [
     "zoo", "seed", "names", "title", "rule", "figure", "hide", "show", "speed", "button", "setting", "dial", "listing",
-    "hole", "fold", "idea", "also", "attack", "order", "card", "allow", "auto", "lattice", "replica", "check", "break",
+    "hole", "fold", "idea", "also", "attack", "carry", "order", "card", "allow", "auto", "lattice", "replica", "check",
+    "break",
 ];
 
 /// A line that belongs to the statement above it.
@@ -239,6 +240,7 @@ impl Cursor<'_> {
             "speed" => front.speed.is_some(),
             "listing" => front.listing.is_some(),
             "hole" => hole_of(front).is_some(),
+            "carry" => front.carry.is_some(),
             "lattice" => front.lattice.is_some(),
             "break" => front.lattice.as_ref().is_some_and(|scene| scene.goal.is_some()),
             "card" => !front.card.is_empty(),
@@ -289,7 +291,12 @@ impl Cursor<'_> {
                 Some(hole) => hole.attacks.push(self.words("the path of a scene")?),
                 None => return self.expected("a `hole` above this line"),
             },
-            "lattice" if front.hole().is_none() => return self.expected("a `hole` above this line"),
+            "carry" if self.take_word("all") => front.carry = Some(Carry::All),
+            "carry" | "lattice" if front.hole().is_none() => return self.expected("a `hole` above this line"),
+            "carry" => {
+                let number = self.number("the number of the rule, or `all`")?;
+                front.carry = Some(Carry::Rule { number, topic: self.words("the topic of the rule")? });
+            }
             "lattice" => front.lattice = Some(self.lattice()?),
             "replica" | "check" | "break" => match &mut front.lattice {
                 Some(scene) => self.lattice_line(&word, scene)?,
