@@ -5,6 +5,7 @@ use kvs_process::time::Time;
 use kvs_sim::world::World;
 use serde::{Deserialize, Serialize};
 
+use super::layout::ABOVE;
 use super::lines::SIGN;
 use super::{CIRCLE, Diagram};
 use crate::figure::canvas::{Canvas, MARGIN};
@@ -59,7 +60,9 @@ impl Diagram<'_> {
                 let Some(on_line) = stop.marked.and_then(|node| self.point_of(node, stop.stamp())) else { continue };
                 // The line itself may have a token or a crown there.
                 let aside = if self.axis.runs_down { point(SIGN, -SIGN) } else { point(0.0, SIGN + 1.0) };
-                let square = Area::around(on_line + aside, SQUARE, SQUARE);
+                let middle = on_line + aside;
+                // Lines that run downwards have their names above them.
+                let square = Area::around(point(middle.x, middle.y.max(ABOVE + SQUARE / 2.0)), SQUARE, SQUARE);
                 canvas.rounded("marked", square, 2.5);
                 canvas.reserve_area(square);
             }

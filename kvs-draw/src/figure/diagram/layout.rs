@@ -18,7 +18,7 @@ const EDGE: f64 = 46.0;
 /// The natural distance between columns, if time runs to the right and if it runs downwards.
 pub(super) const COLUMN: (f64, f64) = (30.0, 27.0);
 /// The room before the first line, and after the last one for the numbers of the moves.
-const ABOVE: f64 = 20.0;
+pub(super) const ABOVE: f64 = 20.0;
 pub(super) const BELOW: f64 = 24.0;
 /// The least distance between lines, and the least length of a line that runs downwards.
 const PITCH_MIN: f64 = 76.0;

@@ -43,10 +43,13 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas, states: &[ServerState], ch
     let least = if run.view.is_file { PITCH_MIN.1 } else { PITCH_MIN.0 };
     let gaps = (rows.len() as f64 - 1.0).max(0.0);
     let cursor = run.view.cursor;
-    let room = run.view.height - cursor.map_or(0.0, |_| cards::row_height(run, &servers, canvas.width));
+    let has_bands = servers.iter().any(|server| lines::has_bands(states, *server));
+    // The band of a line shows the first field.
+    let needs_cards = run.view.card.len() > usize::from(has_bands);
+    let shares_room = cursor.is_some() || (needs_cards && canvas.width < WITH_CARDS_MIN && !run.view.is_file);
+    let room = run.view.height - if shares_room { cards::row_height(run, &servers, canvas.width) } else { 0.0 };
     let pitch = ((room - ABOVE - BELOW) / gaps.max(1.0)).clamp(least, PITCH_MAX);
     // The lines show values themselves. Cards are for what else a server has.
-    let has_bands = servers.iter().any(|server| lines::has_bands(states, *server));
     let has_more = !run.view.card.is_empty() || (has_bands && !run.view.is_file);
     let card_height = cards::height(run, &servers, cards::WIDTH);
     let has_cards = has_more && cursor.is_none() && canvas.width >= WITH_CARDS_MIN && card_height <= pitch;
@@ -70,8 +73,7 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas, states: &[ServerState], ch
         }
     }
     diagram.contents(canvas, &events, states, changes);
-    // The band of a line shows the first field.
-    if cursor.is_some() || (!has_cards && run.view.card.len() > usize::from(has_bands)) {
+    if cursor.is_some() || (!has_cards && needs_cards) {
         diagram.axis.cards_top = Some(diagram.axis.height);
         diagram.axis.height += cards::draw_row(run, canvas, &servers, diagram.axis.height);
     }
