@@ -239,13 +239,13 @@ export class KvsZoo extends HTMLElement {
       "has-controls": has("setting|dial") || /^\s*button\s+"[^"]*"\s+\w+\s/m.test(schedule),
       // A question after a task takes the room of its answers only when it is put.
       "has-question": /^\s*ask\s/m.test(schedule.replace(/^\s*task\s[^]*?(?=^\s*fix\s|(?![^]))/gm, "")),
-      "has-figure": figure === undefined ? has("figure") : figure !== "network",
-      "has-diagram": figure === undefined ? has("figure\\s+time") : figure === "time",
-      "has-code": this.code || (has("listing") && !has("hole")),
+      "has-figure": this.code || (figure === undefined ? has("figure") : figure !== "network"),
+      "has-listing": has("listing"),
       "has-hole": has("hole"),
       "has-puzzle": has("puzzle"),
     };
     for (const [name, isThere] of Object.entries(parts)) this.#still.classList.toggle(name, isThere);
+    this.toggleAttribute("data-listing", has("listing"));
     this.#still.replaceChildren();
     this.#still.hidden = false;
     this.toggleAttribute("data-workbench", has("hole"));

@@ -3,10 +3,11 @@
 use kvs_core::process::NodeId;
 use kvs_core::time::Time;
 use kvs_draw::command::Command;
+use kvs_draw::figure::Figure;
 use kvs_sim::{Input, Links};
 use kvs_web::model::author::{FRAME_MS, Reader, Review};
 use kvs_web::model::embed::Start;
-use kvs_web::model::scene::{Phase, SceneStep, Success, heads};
+use kvs_web::model::scene::{Pane, Phase, SceneStep, Success, heads};
 
 fn open(text: &str) -> Reader {
     Reader::new(Start::parse([("schedule", text)]).unwrap().scene.unwrap()).unwrap()
@@ -60,6 +61,19 @@ fix replicas=4
 say "Three."
 run 1s
 "#;
+
+#[test]
+fn the_stage_is_in_front_until_its_task_is_done_unless_the_reader_chooses() {
+    let (mut reader, figure) = (open(QUORUMS), Pane::Figure(Figure::Time));
+    let front = |reader: &Reader, chosen| {
+        let scene = reader.run.scene.as_ref().expect("a scene");
+        scene.front_pane(&scene.panes(Some(Figure::Time), false), chosen)
+    };
+    assert_eq!([front(&reader, None), front(&reader, Some(figure))], [Pane::Stage, figure]);
+    reader.step(SceneStep::ShowMe).unwrap();
+    reader.step(SceneStep::Next).unwrap();
+    assert_eq!([front(&reader, None), front(&reader, Some(Pane::Stage))], [figure, Pane::Stage]);
+}
 
 #[test]
 fn the_check_finds_races_and_tasks_that_need_no_reader() {

@@ -4,6 +4,7 @@
 
 mod goals;
 mod miss;
+mod panes;
 mod sheet;
 mod texts;
 mod trial;
@@ -24,6 +25,7 @@ use kvs_draw::stage::Direction;
 use kvs_sim::puzzle::{Attempt, Turn};
 use kvs_sim::schedule::{Control, Dial, Statement};
 use kvs_sim::{Input, Links, Recording, moves};
+pub use panes::Pane;
 pub use sheet::Sheet;
 pub use texts::{Foot, Head, feet, heads};
 pub use trial::{Outcome, Trial, TrialStep};

@@ -9,6 +9,7 @@ use super::{Drawer, Gesture};
 use crate::model::anomaly::Evidence;
 use crate::model::guide::GuideStep;
 use crate::model::keymap::KeyAction;
+use crate::model::scene::Pane;
 use crate::model::work::Verdicts;
 use kvs_draw::Selection;
 use kvs_draw::command::Command;
@@ -30,6 +31,8 @@ pub enum Msg {
     Gesture(Gesture),
     /// The shard of this spare server joins.
     Join(NodeId),
+    /// Bring a pane of the scene to the front.
+    Pane(Pane),
     /// Draw the pictures again.
     Redraw,
     /// A script changed the player.

@@ -14,6 +14,7 @@ mod listeners;
 mod memory;
 mod message;
 mod page;
+mod panes;
 mod scene;
 mod stage;
 mod turns;
@@ -38,7 +39,8 @@ use yew::prelude::*;
 
 use crate::model::anomaly::Evidence;
 use crate::model::guide::{GuideStep, GuidedPlayer};
-use crate::model::work::Verdicts;
+use crate::model::scene::Pane;
+use crate::model::work::{Report, Verdicts};
 use crate::model::{front, sentence};
 use crate::ui::frame::{FrameLoop, prefers_reduced_motion};
 use crate::ui::nav::nav;
@@ -118,6 +120,8 @@ pub struct App {
     drawers: Vec<Drawer>,
     judged: Option<Rc<Verdicts>>,
     notice: Option<AttrValue>,
+    /// The pane of a scene that the reader has chosen.
+    pane: Option<Pane>,
     stage: StageState,
     figure: FigureCanvas,
     time: FigureCanvas,
@@ -158,6 +162,7 @@ impl Component for App {
         let notice = if let Place::Page(arrival) = place { arrival.trouble.clone() } else { None };
         let searches = matches!(place, Place::Page(arrival) if arrival.start.searches);
         Self {
+            pane: None,
             stage: StageState::default(),
             store,
             selection: Selection::Nothing,
@@ -222,9 +227,14 @@ impl Component for App {
             self.name_page();
         }
         if core::mem::take(&mut self.needs_paint) {
+            let size = self.stage.canvas.size();
             self.prepare_figures(&|_| true);
             self.paint();
             self.show_figures(&|_| true);
+            // On a phone, the height of a scene's stage depends on the servers and buttons in it.
+            if self.has_scene() && self.stage.canvas.size() != size {
+                ctx.link().send_message(Msg::Redraw);
+            }
         }
         if let Some(selector) = self.next_focus.take() {
             self.bring_into_view(selector);
@@ -248,8 +258,10 @@ impl App {
         match msg {
             Msg::Command(command) => self.command(ctx, command),
             Msg::Step(step) => {
-                if matches!(step, GuideStep::Show(_)) {
-                    self.bring_into_view(".stage");
+                match step {
+                    GuideStep::Show(_) => self.bring_into_view(".stage"),
+                    GuideStep::Searched(Report::Found(_)) => self.pane = None,
+                    _ => {}
                 }
                 self.change(ctx, |run| run.step(step))
             }
@@ -261,6 +273,7 @@ impl App {
                 let join = run.player.sim().change_of_members(&shard.unwrap_or_default(), true)?;
                 run.apply(Command::Input(join))
             }),
+            Msg::Pane(pane) => self.pane.replace(pane) != Some(pane),
             Msg::Redraw => true,
             Msg::Changed(changes) => {
                 self.store.guided_mut(|run| run.changed(changes));

@@ -8,11 +8,11 @@ use kvs_sim::schedule::{Button, Control, Setting, Statement};
 use yew::prelude::*;
 
 use super::turns::PanelGroup;
-use super::{App, Msg, Place};
+use super::{App, Msg, Place, panes};
 use crate::model::code::{latest, place_of};
 use crate::model::front::FIRST_CHAPTER;
 use crate::model::guide::{GuideStep, GuidedPlayer};
-use crate::model::scene::{Phase, Scene, SceneStep, Success, Trial, clock_reading};
+use crate::model::scene::{Pane, Phase, Scene, SceneStep, Success, Trial, clock_reading};
 use crate::ui::panels::emphasis::with_people;
 use crate::ui::panels::scene_texts::{Reserved, foot, head};
 use crate::ui::panels::workbench::WorkbenchView;
@@ -43,6 +43,9 @@ impl App {
             _ if scene.waits_for_action(player) => "Time stands still until you act.",
             _ => "",
         };
+        let panes = scene.panes(run.figure, run.shows_code);
+        let front = scene.front_pane(&panes, self.pane);
+        let tabs = || panes::tabs(ctx, scene, &panes, front);
         let body = html! {
             if script.front.lattice.is_some() {
                 // The workbench draws it.
@@ -74,8 +77,13 @@ impl App {
                     </div>
                     { verbs(ctx, run, scene, &on_step) }
                 </header>
-                { self.stage(ctx) }
-                <p class="scene-time" role="status" data-testid="scene-time">{ time }</p>
+                <div class="scene-panes" data-front={panes::name(front)}>
+                    { self.stage(ctx) }
+                    if run.figure.is_some() { { self.figure_frame(ctx) } }
+                    { self.code(ctx) }
+                    { tabs() }
+                    <p class="scene-time" role="status" data-testid="scene-time">{ time }</p>
+                </div>
                 { controls(scene, player, &clients, &on_step) }
                 <div class="scene-texts">
                     <div class="scene-foot" aria-live="polite" tabindex="-1" data-testid="scene-foot">
@@ -83,7 +91,6 @@ impl App {
                     </div>
                     { reserved(false) }
                 </div>
-                if run.figure.is_some() { { self.figure_frame(ctx) } }
             </div> }
         };
         html! {
@@ -98,11 +105,14 @@ impl App {
                         on_restore={on_step.reform(|moves| SceneStep::Turn(Turn::Restore(moves)))}>
                         { body }
                     </WorkbenchView>
+                } else if let Some(trial) = scene.trial() {
+                    <div class="scene-trial" data-front={panes::name(front)}>
+                        { tabs() }{ body }{ code_and_search(ctx, run, (scene, trial), &clients) }
+                    </div>
                 } else {
                     { body }
                 }
-                { scene.trial().map(|trial| code_and_search(ctx, run, (scene, trial), &clients)) }
-                { self.code(ctx) }
+                if !panes.contains(&Pane::Code) { { self.code(ctx) } }
                 { self.scene_links(ctx, scene, &on_step) }
             </section>
         }
@@ -144,7 +154,7 @@ impl App {
     }
 }
 
-/// Returns the listing, and below it the search with its failure.
+/// Returns the listing, the search, and its failure.
 fn code_and_search(
     ctx: &Context<App>,
     run: &GuidedPlayer,
@@ -157,13 +167,11 @@ fn code_and_search(
         Some(sheet) => sheet.missing_rule(),
         None => latest(run).and_then(|latest| place_of(latest.line)),
     };
-    html! {
-        <div class="scene-box scene-search">
-            { listing::listing(scene.script(), trial, place.as_deref(), &on_step) }
-            { trial::trial(trial, clients, &on_step) }
-            if let Some(job) = trial.job().cloned() { <trial::Searcher {job} {on_report} /> }
-        </div>
-    }
+    html! { <>
+        { listing::listing(scene.script(), trial, place.as_deref(), &on_step) }
+        { trial::trial(trial, clients, &on_step) }
+        if let Some(job) = trial.job().cloned() { <trial::Searcher {job} {on_report} /> }
+    </> }
 }
 
 /// Returns Next, Show me, Again and Pause. A scene always shows the same ones, so that none of them moves.

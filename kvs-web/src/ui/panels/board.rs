@@ -10,12 +10,6 @@ use yew::prelude::*;
 
 use crate::ui::canvas::Canvas;
 
-/// The height of the picture if it is wide, and if it is narrower than `NARROW`, as in `scene.css`.
-const HEIGHTS: (f64, f64) = (440.0, 480.0);
-const NARROW: f64 = 700.0;
-/// The height of a wide picture in a panel, which shares the screen with others.
-const PANEL_HEIGHT: f64 = 270.0;
-
 /// `on_turn` is new in every render, so the picture is painted again when the window changes its size.
 #[derive(PartialEq, Properties)]
 pub struct BoardProps {
@@ -117,10 +111,9 @@ impl Component for BoardView {
         if self.on_touch.is_none() {
             self.on_touch = self.canvas.node.cast::<Element>().as_ref().map(keep_from_scrolling);
         }
-        let panel = self.canvas.node.cast::<Element>().and_then(|board| board.closest(".search").ok()?);
-        let height = if panel.is_some() { PANEL_HEIGHT } else { HEIGHTS.0 };
-        let painted = self.canvas.paint(|width, _| {
-            let drawing = self.board.draw(width, if width < NARROW { HEIGHTS.1 } else { height });
+        let painted = self.canvas.paint(|width, height| {
+            // The height may have been rounded up.
+            let drawing = self.board.draw(width, height - 1.0);
             if !self.is_dragging {
                 self.axis = drawing.axis;
             }
@@ -155,7 +148,7 @@ impl BoardView {
 
     fn drag(&self, x: f64, y: f64) -> Option<Turn> {
         let axis = self.axis.as_ref().filter(|_| self.is_dragging)?;
-        let bounds = self.canvas.node.cast::<Element>()?.get_bounding_client_rect();
+        let bounds = self.canvas.node.cast::<Element>()?.first_element_child()?.get_bounding_client_rect();
         let position = if axis.runs_down { y - bounds.top() } else { x - bounds.left() };
         let steps = self.board.steps_by(axis.nearest(position));
         (steps != self.board.progress().0).then_some(Turn::Show(steps))

@@ -25,7 +25,8 @@ pub fn listing(script: &Script, trial: &Trial, place: Option<&str>, on_step: &Ca
     let line = place.and_then(|place| place.rsplit_once(':')).filter(is_listed).map(|(_, line)| line.to_owned());
     let text = file_named(script.store().name()).map(File::running_text);
     html! {
-        <div data-testid="listing" onchange={move |event| _ = onchange.emit(event)}>
+        <div class="scene-listing" role="group" aria-label="Listing" tabindex="0" data-testid="listing"
+            onchange={move |event| _ = onchange.emit(event)}>
             <WithElement element={CODE}>
                 <kvs-listing file={file.clone()} functions={functions.join(" ")} {rules} {line} {text} />
             </WithElement>

@@ -61,19 +61,23 @@ pub fn frame(
     let own = captions.get(set_up..).unwrap_or_default();
     html! { <>
         <header><div class="scene-texts">{ head }</div><div class="scene-verbs">{ verbs }</div></header>
-        <p class="board-status" role="status" tabindex="0" data-testid="board-status">
-            { with_people(&status, clients) }
-        </p>
+        <div class="board-words">
+            <p class="board-status" role="status" tabindex="0" data-testid="board-status">
+                { with_people(&status, clients) }
+            </p>
+            <details class="board-moves">
+                <summary>{ "Moves and signs" }</summary>
+                <div role="group" aria-label="Moves and signs" tabindex="0">
+                    <ol>{ for own.iter().map(|caption| html! { <li>{ with_people(caption, clients) }</li> }) }</ol>
+                    <p>{ legend }</p>
+                </div>
+            </details>
+        </div>
         <BoardView {board} on_turn={on_turn.clone()} />
         <div class={classes!("scene-controls", "board-people", has_won.then_some("won"))}>
             { sheet.attempt().map(|attempt| people(attempt, &offers, on_turn)) }
             { for settings }
         </div>
-        <details class="board-moves">
-            <summary>{ "The run in words, and the signs" }</summary>
-            <ol>{ for own.iter().map(|caption| html! { <li>{ with_people(caption, clients) }</li> }) }</ol>
-            <p>{ legend }</p>
-        </details>
     </> }
 }
 

@@ -3,7 +3,6 @@
 use std::cmp::Ordering;
 use std::rc::Rc;
 
-use web_sys::Element;
 use yew::prelude::*;
 
 use super::emphasis::with_people;
@@ -16,30 +15,27 @@ use crate::ui::worker::Team;
 /// Renders the button that begins a search, and what that has found.
 pub fn trial(trial: &Trial, clients: &[String], on_step: &Callback<TrialStep>) -> Html {
     let on_turn = on_step.reform(TrialStep::Turn);
-    html! {
-        <div class="scene-trial">
-            <div class="scene-result">
-                <button class="primary" data-testid="scene-search" disabled={trial.job().is_some()}
-                    onclick={on_step.reform(|_: MouseEvent| TrialStep::Search)}>{ "Find a failure" }</button>
-                <div>
-                    <div role="status" data-testid="trial">{ words(trial) }</div>
-                    { trial.outcome().map(grid_of_runs) }
-                </div>
+    html! { <>
+        <div class="scene-result">
+            <button class="primary" data-testid="scene-search" disabled={trial.job().is_some()}
+                onclick={on_step.reform(|_: MouseEvent| TrialStep::Search)}>{ "Find a failure" }</button>
+            <div>
+                <div role="status" data-testid="trial">{ words(trial) }</div>
+                { trial.outcome().map(grid_of_runs) }
             </div>
-            if let Some((found, sheet)) = trial.failure() {
-                <div class="scene-box scene-board" data-testid="failure">
-                    { puzzle::frame(sheet, Some(verdict(&found.what, clients)), None, Vec::new(), clients, &on_turn) }
-                    if let Some(varied) = &found.varied { <p class="hint">{ varied }</p> }
-                    <RevealFailure />
-                </div>
-            }
         </div>
-    }
+        if let Some((found, sheet)) = trial.failure() {
+            <div class="scene-box scene-board scene-failure" data-testid="failure">
+                { puzzle::frame(sheet, Some(verdict(&found.what, clients)), None, Vec::new(), clients, &on_turn) }
+                if let Some(varied) = &found.varied { <p class="hint">{ varied }</p> }
+            </div>
+        }
+    </> }
 }
 
 fn words(trial: &Trial) -> Html {
     let result = match trial.outcome() {
-        None if trial.failure().is_some() => "The search found the run below before your last change.".into(),
+        None if trial.failure().is_some() => "The search found its failure before your last change.".into(),
         None => "The search tries this code in random runs, with crashes and lost messages.".into(),
         Some(Outcome::Searching(runs)) => {
             html! { <>{ "Searching…" }<span aria-hidden="true">{ format!(" {runs} runs") }</span></> }
@@ -64,24 +60,6 @@ fn verdict(what: &str, clients: &[String]) -> Html {
             if !rest.is_empty() { <small>{ with_people(rest, clients) }</small> }
         </p>
     }
-}
-
-/// Scrolls to the picture of a failure when it appears, unless the reader has left its listing. It shows nothing.
-#[component]
-fn RevealFailure() -> Html {
-    let node = use_node_ref();
-    use_effect_with(node.clone(), |node| {
-        let around = |selector| node.cast::<Element>()?.closest(selector).ok()?;
-        if let (Some(listing), Some(trial)) = (around(".scene-search"), around(".scene-trial"))
-            && let Some(height) = web_sys::window().and_then(|window| window.inner_height().ok()?.as_f64())
-        {
-            let bounds = listing.get_bounding_client_rect();
-            if bounds.top() < height && bounds.bottom() > 0.0 {
-                trial.scroll_into_view();
-            }
-        }
-    });
-    html! { <span ref={node} /> }
 }
 
 /// Renders the runs of a search as cells, which fill as they pass.

@@ -1,0 +1,34 @@
+//! The tabs of a scene's frame. `styles/panes.css` hides those of panes that have room beside each other.
+
+use yew::prelude::*;
+
+use super::{App, Msg};
+use crate::model::scene::{Pane, Scene};
+
+/// Returns the name of a pane in `data-front`.
+pub(super) fn name(pane: Pane) -> &'static str {
+    match pane {
+        Pane::Stage => "stage",
+        Pane::Figure(_) => "figure",
+        Pane::Code => "code",
+        Pane::Failure => "failure",
+    }
+}
+
+/// Returns a tab for each pane, if there are several.
+pub(super) fn tabs(ctx: &Context<App>, scene: &Scene, panes: &[Pane], front: Pane) -> Html {
+    let tab = |&pane: &Pane| {
+        let label = match pane {
+            Pane::Stage if scene.sheet().is_some() => "The puzzle",
+            Pane::Stage => "The cluster",
+            Pane::Figure(figure) => figure.title(),
+            Pane::Code => "The code",
+            Pane::Failure => "The failure",
+        };
+        html! {
+            <button aria-pressed={(pane == front).to_string()} data-pane={name(pane)}
+                onclick={ctx.link().callback(move |_: MouseEvent| Msg::Pane(pane))}>{ label }</button>
+        }
+    };
+    html! { if panes.len() > 1 { <div class="scene-tabs">{ for panes.iter().map(tab) }</div> } }
+}
