@@ -152,6 +152,9 @@ async fn prepare_reader(page: &Page, (width, height): (u32, u32)) {
     let source = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/reader.js")).expect("the reader");
     page.prepare_pages(&source).await;
     page.resize(width, height).await;
+    if width < height {
+        page.with_touch().await;
+    }
 }
 
 const ALL_SCENES: &str = ".kvs";
@@ -208,6 +211,13 @@ async fn every_stop_of_every_scene_fits_a_laptop_with_all_its_labels() {
 #[tokio::test]
 async fn every_stop_of_every_scene_fits_a_phone_with_all_its_labels() {
     check_scenes("look", ALL_SCENES, SCREENS[1]).await;
+}
+
+#[tokio::test]
+async fn the_failures_of_holes_and_searches_fit_both_screens() {
+    for size in SCREENS {
+        check_scenes("fail", "paxos/which_value,raft/two_votes,disk/comes_back,quorums/all_rules", size).await;
+    }
 }
 
 #[tokio::test]

@@ -388,6 +388,13 @@ impl Page {
         self.client.issue_cmd(command).await.expect("the page is resized");
     }
 
+    /// Gives the page a touch screen, on which buttons are larger. Only Chromium can.
+    pub(crate) async fn with_touch(&self) {
+        let command =
+            DevTools { command: "Emulation.setTouchEmulationEnabled", parameters: json!({ "enabled": true }) };
+        self.client.issue_cmd(command).await.expect("the page has a touch screen");
+    }
+
     /// Runs a script in each page that is opened from now on, before the page's own. Only Chromium can.
     pub(crate) async fn prepare_pages(&self, source: &str) {
         let parameters = json!({ "source": source });

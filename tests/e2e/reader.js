@@ -1,12 +1,16 @@
 // A reader of the book's scenes, with a virtual clock. book.rs runs this before each page, and moves the mouse for it.
 //
-// `reader.solve` and `reader.look` are generators. They yield the points of each click or stroke, and return their
+// `reader.solve`, `look` and `fail` are generators. They yield the points of each click or stroke, and return their
 // findings.
 window.reader = (() => {
   /** The real time between two clicks, the longest wait for something, and the time that doing nothing gets. */
   const [PAUSE_MS, PATIENCE_MS, IDLE_MS] = [2_000, 60_000, 20_000];
   /** The time between two frames. The page counts at most 250 ms. */
   const [FRAME_MS, LONG_FRAME_MS] = [100, 250];
+  /** The least height that the texts of a frame must leave to its picture or its code. */
+  const PICTURE_MIN = 200;
+  /** The parts of a frame that may scroll. */
+  const SCROLLING = ".sheet, .scene-listing, .source, kvs-editor, .bench-replicas, .bench-checks, .bench-drawer";
 
   // ---- the clock
 
@@ -52,6 +56,9 @@ window.reader = (() => {
 
   // ---- a scene
 
+  const barHeight = () => document.querySelector("#mdbook-menu-bar").offsetHeight;
+  const isShown = (element) => element.checkVisibility({ visibilityProperty: true });
+
   class Scene {
     static async open(element) {
       element.closest("details")?.setAttribute("open", "");
@@ -61,9 +68,9 @@ window.reader = (() => {
       do await rendered();
       while (!scene.find("[data-testid=embedded]") || scene.find("[data-testid=listing]:not(:has(kvs-listing))"));
       element.scrollIntoView({ behavior: "instant", block: "start" });
-      // Below the book's menu bar.
-      scrollBy({ top: -55, behavior: "instant" });
-      while (!scene.find("[data-node], [data-point], [data-now], [data-testid=replica]")) await rendered();
+      scrollBy({ top: -barHeight(), behavior: "instant" });
+      const content = "[data-node], [data-point], [data-now], [data-testid=replica], kvs-listing, .ending";
+      while (!scene.find(content)) await rendered();
       await observed();
       return scene;
     }
@@ -331,15 +338,41 @@ window.reader = (() => {
       return Boolean(control);
     }
 
+    /** Presses each of these buttons that is shown, such as tabs. `afterPress` is called after each. */
+    async visit(selector, afterPress) {
+      for (const button of this.all(selector).filter(isShown)) {
+        button.click();
+        await rendered();
+        afterPress();
+      }
+    }
+
+    /** Returns the controls and texts that reach out of the frame, or out of a part of it that hides them. */
+    outOfSight() {
+      const isOutside = (part, around) => {
+        const [inner, outer] = [part.getBoundingClientRect(), around.getBoundingClientRect()];
+        return (
+          ["top", "left"].some((side) => inner[side] < outer[side] - 2) ||
+          ["bottom", "right"].some((side) => inner[side] > outer[side] + 2)
+        );
+      };
+      const boxes = [".scene", ".workbench", ".scene-box", ".scene-texts", ".scene-board > .board"];
+      return this.all("button, input, summary, .f-target:not([data-now]), .scene-foot p")
+        .filter((part) => isShown(part) && !part.closest(SCROLLING))
+        .filter((part) => boxes.some((box) => isOutside(part, part.closest(box) ?? part)));
+    }
+
     /** Returns what doesn't fit on the screen, what a listing lacks, and the texts that overlap or are cut off. */
     flaws() {
-      const flaws = [];
-      const ofBox = ":is(.scene, .bench-scene) > .scene-box > :is(header, .stage, .board, .scene-controls)";
-      const parts = this.all(`${ofBox}, .workbench.lattice, [data-testid=scene-answer]`);
-      const boxes = parts.map((part) => part.getBoundingClientRect());
-      const height = Math.max(...boxes.map(({ bottom }) => bottom)) - boxes[0].top;
-      if (height > innerHeight) flaws.push(`it is ${Math.ceil(height - innerHeight)} px too high`);
-      if (boxes.some(({ left, right }) => left < 0 || right > innerWidth)) flaws.push("it is too wide");
+      const flaws = this.outOfSight().map((part) => `“${part.ariaLabel ?? part.textContent}” is out of sight`);
+      const frame = this.find(".root").getBoundingClientRect();
+      const excess = frame.height + barHeight() - innerHeight;
+      if (excess > 0) flaws.push(`it is ${Math.ceil(excess)} px too high`);
+      if (frame.left < 0 || frame.right > innerWidth) flaws.push("it is too wide");
+      for (const { clientHeight, className, localName } of this.all(".canvas, .bench-picture, kvs-editor").filter(
+        isShown,
+      ))
+        if (clientHeight < PICTURE_MIN) flaws.push(`its ${className || localName} is only ${clientHeight} px high`);
       for (const { textContent } of this.all("kvs-listing .lacking")) flaws.push(textContent);
       for (const picture of this.all(".canvas > svg, .sheet > svg, .board > svg, [data-testid=lattice] > svg")) {
         const whole = picture.getBoundingClientRect();
@@ -434,36 +467,57 @@ window.reader = (() => {
     }
   }
 
-  async function* look(element) {
-    const [scene, flaws] = [await Scene.open(element), new Set()];
+  /** Plays a scene to its end. `check` is called at each stop. */
+  async function* play(scene, check) {
     const isOpen = () => scene.phase() === "turn" && !scene.find("[data-success]");
-    const check = () => scene.flaws().forEach((flaw) => flaws.add(flaw));
-    if (scene.find("[data-testid=replica]")) {
-      check();
-      await scene.climb(check);
-      return flaws;
-    }
+    check();
+    if (scene.find(".ending")) return;
+    if (scene.find("[data-testid=replica]")) return scene.climb(check);
     if (scene.find("[data-now]")) {
-      check();
       yield* scene.followHints(check);
       if (await scene.repair()) check();
-      return flaws;
+      return;
     }
     while (scene.find("[data-point]"))
       for (const button of ["show", "next"]) {
-        for (const flaw of scene.flaws()) flaws.add(flaw);
+        check();
         await scene.press(button);
       }
     do {
       await scene.skip();
-      for (const flaw of scene.flaws()) flaws.add(flaw);
+      check();
     } while ((await scene.press("answer")) || (await scene.press(isOpen() ? "show" : "next")));
+  }
+
+  async function* look(element) {
+    const [scene, flaws] = [await Scene.open(element), new Set()];
+    const check = () => scene.flaws().forEach((flaw) => flaws.add(flaw));
+    yield* play(scene, check);
+    await scene.visit("[data-pane]", check);
+    return flaws;
+  }
+
+  /** Looks at the failure that the test of a hole finds, or the search of a listing without its rules. */
+  async function* fail(element) {
+    const [scene, flaws] = [await Scene.open(element), new Set()];
+    const check = () => scene.flaws().forEach((flaw) => flaws.add(flaw));
+    for (const { name } of scene.all("kvs-listing input")) await scene.visit(`[name=${name}]:checked`, check);
+    await scene.visit("[data-testid=mend-it], [data-testid=scene-search]", check);
+    for (const end = Date.now() + 2 * PATIENCE_MS; !scene.find("[data-verdict=fails], [data-testid=failure] svg");) {
+      if (Date.now() > end) throw new Error("nothing fails");
+      await new Promise((done) => setTimeout(done, FRAME_MS));
+      yield [];
+    }
+    check();
+    await scene.visit("[data-testid=ideas]", check);
+    await scene.visit("[data-pane], .bench-tabs > button", check);
     return flaws;
   }
 
   return {
     solve: (words) => each(words, solve),
     look: (words) => each(words, look),
+    fail: (words) => each(words, fail),
 
     /** Returns after how many screens the first stage is half shown, and whether it gets frames in and out of sight. */
     async first() {

@@ -6,6 +6,23 @@ use serde_json::json;
 use crate::harness::{LAPTOP, NARROW, browse, site};
 
 #[tokio::test]
+async fn on_a_phone_the_time_controls_are_at_the_bottom_and_below_the_stage_in_chromium() {
+    browse(NARROW, |page| {
+        Box::pin(async move {
+            page.resize(390, 844).await;
+            page.with_touch().await;
+            for store in ["replicated", "sharded-raft", "primary-backup"] {
+                page.visit(store).await;
+                let look = "const box = (part) => document.querySelector(part).getBoundingClientRect();
+                    return [box('.stage').bottom <= box('.transport').top, Math.round(box('.transport').bottom)]";
+                assert_eq!(page.script(look).await, json!([true, 844]), "{store}");
+            }
+        })
+    })
+    .await;
+}
+
+#[tokio::test]
 async fn every_store_is_one_screen_with_its_guarantees() {
     browse(LAPTOP, |page| {
         Box::pin(async move {
