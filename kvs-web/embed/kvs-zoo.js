@@ -242,13 +242,13 @@ export class KvsZoo extends HTMLElement {
       "has-figure": figure === undefined ? has("figure") : figure !== "network",
       "has-diagram": figure === undefined ? has("figure\\s+time") : figure === "time",
       "has-code": this.code || (has("listing") && !has("hole")),
-      "has-hole": has("hole"),
+      "has-hole": has("hole|carry"),
       "has-puzzle": has("puzzle"),
     };
     for (const [name, isThere] of Object.entries(parts)) this.#still.classList.toggle(name, isThere);
     this.#still.replaceChildren();
     this.#still.hidden = false;
-    this.toggleAttribute("data-workbench", has("hole"));
+    this.toggleAttribute("data-workbench", has("hole|carry"));
     // After a reload or Back, the reader may have been elsewhere.
     if (performance.getEntriesByType("navigation")[0]?.type === "navigate") this.#followAnswer();
   }
@@ -319,7 +319,7 @@ export class KvsZoo extends HTMLElement {
     const { address, ...start } = await this.#options();
     // Here, bundlers find these scripts. If one can't be loaded, the program tries again, and tells the reader.
     if (this.code) await import("./playground_code.js").catch(() => {});
-    if (/^\s*hole\s/m.test(start.schedule)) import("./playground_editor.js").catch(() => {});
+    if (/^\s*(hole|carry)\s/m.test(start.schedule)) import("./playground_editor.js").catch(() => {});
     // Nothing moves by itself for readers who prefer reduced motion.
     if (matchMedia("(prefers-reduced-motion: reduce)").matches) delete start.autoplay;
     return { ...start, files: await this.#files({ ...start, address }) };

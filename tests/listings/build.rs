@@ -6,7 +6,7 @@ extern crate alloc;
 
 // A dependency on their crates would compile all stores a second time.
 #[path = "../../book/code/src/programs.rs"]
-#[allow(unreachable_pub, reason = "it is public in its own crate")]
+#[allow(unreachable_pub, dead_code, reason = "it is public in its own crate")]
 mod programs;
 #[path = "../../kvs-interpreter/src/switches.rs"]
 #[allow(unreachable_pub, reason = "it is public in its own crate")]

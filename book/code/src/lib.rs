@@ -21,7 +21,7 @@ pub mod two_phase;
 use kvs_interpreter::{editable, without_switches};
 use kvs_zoo::{Store, catalog};
 
-pub use self::programs::programs;
+pub use self::programs::{program_with, programs};
 
 /// Returns the stores of the page: the built-in ones, and those of the book.
 #[expect(clippy::expect_used, reason = "a test builds this list")]

@@ -44,12 +44,21 @@ const BOOK_ONLY: [&str; 8] =
 
 /// Returns the name, the title and the text of each chapter's finished program.
 pub fn programs() -> Vec<(&'static str, &'static str, String)> {
-    CHAPTERS.iter().map(|chapter| (chapter.file, chapter.title, chapter.text())).collect()
+    CHAPTERS
+        .iter()
+        .map(|chapter| (chapter.file, chapter.title, chapter.text(&without_switches(chapter.listing))))
+        .collect()
+}
+
+/// Returns the program whose listing has this path, with a reader's text in the place of that listing.
+pub fn program_with(path: &str, listing: &str) -> Option<String> {
+    let file = path.strip_prefix("book/code/src/")?;
+    Some(CHAPTERS.iter().find(|chapter| chapter.file == file)?.text(listing))
 }
 
 impl Chapter {
-    fn text(&self) -> String {
-        let mut all = items(&without_switches(self.listing));
+    fn text(&self, listing: &str) -> String {
+        let mut all = items(listing);
         for module in self.modules {
             all.extend(items(module).into_iter().filter(|item| !item.starts_with("use ") && !item.starts_with("//!")));
         }

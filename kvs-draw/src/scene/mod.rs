@@ -128,7 +128,7 @@ impl Script {
         }
         let games = games(schedule, parts[0].last())?;
         let (puzzle, requests) = (Puzzle::new(schedule)?.map(Rc::new), requests_of(schedule));
-        let text = schedule.front.hole().map(|_| schedule.to_string());
+        let text = schedule.front.has_workbench().then(|| schedule.to_string());
         Ok(Self { front: schedule.front.clone(), key: only_key(schedule), parts, games, puzzle, requests, text })
     }
 

@@ -6,7 +6,7 @@ use kvs_interpreter::{Error, LatticeListing, LineValues};
 
 use super::exercise::line_number;
 use super::lattice::{Help, Session};
-use super::{Draft, Replay, Reply, Stage, Submission, Task, Verdict};
+use super::{Chapter, Draft, Replay, Reply, Stage, Submission, Task, Verdict};
 
 /// The test of one text.
 pub struct Test {
@@ -38,6 +38,7 @@ impl Test {
 /// A reader's text, in a hole or as a whole file, and all that workers have said about it.
 pub struct Bench {
     scene: Option<String>,
+    pub(super) chapter: Chapter,
     draft: Draft,
     pub(super) error: Option<Error>,
     /// It stays during edits, so that the reader can look at a failure while mending it.
@@ -47,7 +48,14 @@ pub struct Bench {
 
 impl Bench {
     pub(super) fn new(scene: Option<String>, draft: Draft, is_lattice: bool) -> Self {
-        Self { scene, draft, error: None, test: None, session: is_lattice.then(Session::default) }
+        Self {
+            scene,
+            chapter: Chapter::default(),
+            draft,
+            error: None,
+            test: None,
+            session: is_lattice.then(Session::default),
+        }
     }
 
     /// Opens a file that has no scene.
@@ -126,7 +134,7 @@ impl Bench {
 
     /// Returns the text for a worker.
     pub fn submission(&self) -> Submission {
-        Submission { scene: self.scene.clone(), draft: self.draft.clone() }
+        Submission { scene: self.scene.clone(), chapter: self.chapter.clone(), draft: self.draft.clone() }
     }
 
     /// Returns the task that helps with the puzzle of a value that merges.

@@ -1,16 +1,18 @@
 //! A file with a hole, and a reader's changes to it.
 
+use std::iter::zip;
 use std::ops::Range;
+use std::slice;
 
 use diffy::{DiffOptions, Line, Patch};
 use kvs_core::catalog;
-use kvs_core::zoo::{Architecture, Guarantee};
+use kvs_core::zoo::Architecture;
 use kvs_draw::scene::Script;
 use kvs_interpreter::{LatticeListing, Listing, without_switches};
-use kvs_sim::schedule::{Excerpt, Hole, Idea};
+use kvs_sim::schedule::{self, Excerpt, Hole, Idea};
 use serde::{Deserialize, Serialize};
 
-use super::lattice;
+use super::{Chapter, Rule, lattice};
 use crate::model::author::file_named;
 
 /// The line that stands for the hole in the rest of a file. A reader cannot type its NUL character.
@@ -82,7 +84,10 @@ pub(crate) enum Source {
 impl Source {
     /// Returns the file that a scene lists. None if that isn't the text of its store or of a lattice.
     pub(crate) fn of(script: &Script) -> Option<Self> {
-        let file = &script.front.listing.as_ref()?.file;
+        Self::named(&script.front.listing.as_ref()?.file, script)
+    }
+
+    fn named(file: &str, script: &Script) -> Option<Self> {
         if script.front.lattice.is_some() {
             let own = || file_named(file).map(|file| LatticeListing { path: &file.path, text: &file.text });
             return lattice::installed(file).or_else(own).map(Self::Lattice);
@@ -110,6 +115,32 @@ impl Source {
         text.split_inclusive('\n').filter(|line| !line.trim_start().starts_with("// ANCHOR")).collect()
     }
 
+    /// Returns the plain file, with a [`mark`] in the place of each hole.
+    fn with_marks(self, holes: &[Hole]) -> Result<String, String> {
+        let (_, file) = self.path_and_text();
+        let mut places = Vec::new();
+        for (index, hole) in holes.iter().enumerate() {
+            let Range { start, end } = find(&hole.lines, file)?;
+            places.push((start, end, index));
+        }
+        places.sort_unstable();
+        let (mut text, mut copied) = (String::new(), 0);
+        for (start, end, index) in places {
+            text += file.get(copied..start).ok_or("two holes of this chapter overlap")?;
+            // Switches are found by their indentation.
+            text.extend([indent_of(&file[start..]), &mark(index)]);
+            copied = end;
+        }
+        let plain = self.plain(&(text + &file[copied..]));
+        let lines = plain.split_inclusive('\n');
+        Ok(lines.map(|line| if line.contains('\0') { line.trim_start() } else { line }).collect())
+    }
+
+    fn indent_of(self, hole: &Hole) -> Result<&'static str, String> {
+        let (_, file) = self.path_and_text();
+        Ok(indent_of(&file[find(&hole.lines, file)?.start..]))
+    }
+
     /// Returns the lines of a fold.
     pub(crate) fn fold(self, lines: &Excerpt) -> Result<String, String> {
         let whole = self.plain(self.path_and_text().1);
@@ -133,6 +164,8 @@ fn why_no_source(script: &Script) -> String {
 /// The file of a scene's store as plain Rust, with a hole.
 pub struct Exercise {
     pub(super) source: Source,
+    /// The names of the functions that are shown.
+    pub functions: Vec<String>,
     /// The author's instruction and ideas.
     pub hole: Hole,
     /// The scene's store with all rules on, because the reader's code takes their place.
@@ -141,6 +174,8 @@ pub struct Exercise {
     pub start: Draft,
     /// The texts that are folded away, each with its label.
     pub folds: Vec<(String, String)>,
+    /// The lines of each rule of the chapter, with its heading.
+    rules: Vec<String>,
     /// The index of the idea that is the book's answer.
     pub solution: usize,
     indent: &'static str,
@@ -149,24 +184,35 @@ pub struct Exercise {
 impl Exercise {
     /// Reads the hole of a scene. The error tells the author what is missing.
     pub fn new(script: &Script) -> Result<Self, String> {
+        Self::in_chapter(script, &Chapter::default())
+    }
+
+    /// Reads the hole of a chapter's open rule, or else that of the scene. The other holes get their answers.
+    pub(super) fn in_chapter(script: &Script, chapter: &Chapter) -> Result<Self, String> {
         if script.text.as_ref().is_some_and(|text| text.len() > SCENE_MAX) {
             return Err(format!("a scene with a hole may have at most {SCENE_MAX} bytes"));
         }
-        let hole = script.front.hole().ok_or("this scene has no hole")?.clone();
-        let source = Source::of(script).ok_or_else(|| why_no_source(script))?;
-        let (_, file) = source.path_and_text();
-        let Range { start, end } = find(&hole.lines, file)?;
-        let indent = indent_of(&file[start..]);
-        let plain = source.plain(&[&file[..start], indent, "// HOLE\n", &file[end..]].concat());
-        let (before, after) = plain.split_once(&format!("{indent}// HOLE\n")).ok_or("the hole never runs")?;
-        let start = Draft { before: before.into(), code: indented(&hole.code, indent), after: after.into() };
+        let listing = chapter.open_rule().map_or_else(|| script.front.listing.clone(), Rule::listing);
+        let Some(schedule::Listing { file, functions, hole: Some(hole) }) = listing else {
+            return Err("this scene has no hole".into());
+        };
+        let source = Source::named(&file, script).ok_or_else(|| why_no_source(script))?;
+        let (rest, rules) = match chapter.open_rule() {
+            Some(_) => around_open_rule(source, chapter)?,
+            None => (source.with_marks(slice::from_ref(&hole))?.replace(&mark(0), PLACEHOLDER), Vec::new()),
+        };
+        let indent = source.indent_of(&hole)?;
+        let start = Draft::around(indented(&hole.code, indent), &rest).ok_or("the hole never runs")?;
 
         let mut folds = Vec::new();
         for (lines, label) in &hole.folds {
             folds.push((source.fold(lines)?, label.clone()));
         }
-        let solution = hole.ideas.iter().position(|idea| idea.answer.is_right).ok_or("a hole needs an `idea right`")?;
-        Ok(Self { source, hole, store: with_all_rules(script.store()), start, folds, solution, indent })
+        for index in (0..rules.len()).filter(|index| *index != chapter.open) {
+            folds.push((rules[index].trim().into(), chapter.label(index)));
+        }
+        let (store, solution) = (with_all_rules(script.store()), solution_of(&hole)?);
+        Ok(Self { source, functions, hole, store, start, folds, rules, solution, indent })
     }
 
     /// Returns the book's file with these lines in its hole.
@@ -184,15 +230,21 @@ impl Exercise {
         draft
     }
 
+    /// Returns the file with the book's answer.
+    pub fn with_solution(&self) -> Draft {
+        self.with_idea(&self.hole.ideas[self.solution])
+    }
+
     /// Returns the file with a reader's changes. A patch that no longer fits follows the code as a comment.
     pub fn with_answer(&self, Answer { code, patch }: &Answer) -> Draft {
-        let patched = || diffy::apply(&self.start.without_hole(), &Patch::from_str(patch).ok()?).ok();
-        patched().and_then(|rest| Draft::around(code.clone(), &rest)).unwrap_or_else(|| {
-            let changes = patch.lines().filter(|line| line.starts_with(['+', '-'])).skip(2);
-            let mut comment = vec!["// These changes of yours no longer fit the book's file:".into()];
-            comment.extend(changes.map(|line| format!("// {line}")));
-            Draft { code: format!("{code}\n{}", indented(&comment, self.indent)), ..self.start.clone() }
-        })
+        patched(&self.start.without_hole(), patch).and_then(|rest| Draft::around(code.clone(), &rest)).unwrap_or_else(
+            || {
+                let changes = patch.lines().filter(|line| line.starts_with(['+', '-'])).skip(2);
+                let mut comment = vec!["// These changes of yours no longer fit the book's file:".into()];
+                comment.extend(changes.map(|line| format!("// {line}")));
+                Draft { code: format!("{code}\n{}", indented(&comment, self.indent)), ..self.start.clone() }
+            },
+        )
     }
 
     /// Returns the changes that lead to a draft.
@@ -214,42 +266,57 @@ impl Exercise {
         own
     }
 
-    /// Returns the name and the text of a program that compiles a draft, and searches it. An author's file needs no
-    /// more than it has.
-    pub fn program(&self, draft: &Draft) -> Option<(String, String)> {
-        let (path, _) = self.source.path_and_text();
-        if self.source.is_authors() {
-            return Some((path.rsplit('/').next()?.into(), draft.text()));
-        }
-        let (folder, module) = (path.split_once("/src/")?.0, path.strip_suffix(".rs")?.rsplit_once('/')?.1);
-        let mut program = format!(
-            "// Put this file into {folder}/src/bin of the repository, and run:\n//\n\
-             //     cargo run -p kvs-book --bin my_{module}\n\n"
-        );
-        for line in draft.text().lines() {
-            if let Some(name) = line.strip_prefix("mod ").and_then(|rest| rest.strip_suffix(';')) {
-                program += &format!("#[path = \"../{module}/{name}.rs\"]\n");
-            }
-            program.extend([line, "\n"]);
-        }
-        let (servers, guarantees) = match self.source {
-            Source::Process(_) => {
-                let options =
-                    self.store.changes().map(|(option, value)| format!(".option(\"{}\", \"{value}\")", option.name));
-                let guarantees = self.store.own_claims().into_iter().map(|claim| claim.guarantee).collect();
-                (format!("server(){}", options.collect::<String>()), guarantees)
-            }
-            Source::Lattice(_) => {
-                let value = program.split_once("impl Crdt for ")?.1.split(' ').next()?;
-                (format!("KVSServer::<{value}, _, _>::new(Gossip::default(), Sticky)"), vec![Guarantee::Convergence])
-            }
-        };
-        program += &format!("\nfn main() -> Result<(), Error> {{\n    let servers = {servers};\n");
-        for guarantee in guarantees {
-            program += &format!("    println!(\"{{}}\", hunt(&servers).check(Guarantee::{guarantee:?})?);\n");
-        }
-        Some((format!("my_{module}.rs"), program + "    Ok(())\n}\n"))
+    /// Returns the index of the chapter's rule that has a line of a draft.
+    pub(super) fn rule_at(&self, line: u32, draft: &Draft) -> Option<usize> {
+        let text = draft.text();
+        self.rules.iter().position(|lines| {
+            let first = text.find(lines).map(|offset| line_breaks(&text[..offset]) + 1);
+            first.is_some_and(|first| (first..first + line_breaks(lines)).contains(&line))
+        })
     }
+}
+
+/// Returns the file with all answers, and a placeholder for that of the open rule. Also returns each rule's lines.
+fn around_open_rule(source: Source, chapter: &Chapter) -> Result<(String, Vec<String>), String> {
+    let holes: Option<Vec<Hole>> = chapter.rules.iter().map(|rule| rule.listing()?.hole).collect();
+    let holes = holes.ok_or("a rule of this chapter has no hole")?;
+    let (mut text, mut parts) = (source.with_marks(&holes)?, Vec::new());
+    for (index, (rule, hole)) in zip(&chapter.rules, &holes).enumerate() {
+        let indent = source.indent_of(hole)?;
+        let heading = format!("{indent}{}\n", rule.heading());
+        let code = match &rule.answer {
+            Some(answer) => answer.code.clone(),
+            None => indented(&hole.ideas[solution_of(hole)?].code, indent),
+        };
+        let lines = format!("{heading}{code}\n");
+        text = text.replace(&mark(index), &lines);
+        parts.push((heading + PLACEHOLDER, lines));
+    }
+    for (index, (rule, (blank, lines))) in zip(&chapter.rules, &parts).enumerate() {
+        // A patch that no longer fits is left out. If its rule needs it, the test of that rule fails.
+        if index != chapter.open
+            && let Some(Answer { patch, .. }) = &rule.answer
+            && let Some(changed) = patched(&text.replace(lines, blank), patch).map(|it| it.replace(blank, lines))
+            && parts.iter().all(|(_, lines)| changed.contains(lines))
+        {
+            text = changed;
+        }
+    }
+    let (blank, lines) = &parts[chapter.open];
+    Ok((text.replacen(lines, blank, 1), parts.into_iter().map(|(_, lines)| lines).collect()))
+}
+
+/// Returns the line that stands for the hole with this index.
+fn mark(index: usize) -> String {
+    format!("// \0{index}\n")
+}
+
+fn solution_of(hole: &Hole) -> Result<usize, &'static str> {
+    hole.ideas.iter().position(|idea| idea.answer.is_right).ok_or("a hole needs an `idea right`")
+}
+
+fn patched(text: &str, patch: &str) -> Option<String> {
+    diffy::apply(text, &Patch::from_str(patch).ok()?).ok()
 }
 
 pub(super) fn with_all_rules(store: &Architecture) -> Architecture {

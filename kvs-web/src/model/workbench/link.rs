@@ -45,6 +45,10 @@ impl Shared {
 
 /// Returns the name of a scene in links and in the browser's storage: the words of its title, with hyphens.
 pub fn name_of(script: &Script) -> String {
-    let words = script.front.title.as_deref().unwrap_or_default().split(|sign: char| !sign.is_ascii_alphanumeric());
+    name_of_title(script.front.title.as_deref().unwrap_or_default())
+}
+
+pub(super) fn name_of_title(title: &str) -> String {
+    let words = title.split(|sign: char| !sign.is_ascii_alphanumeric());
     words.filter(|word| !word.is_empty()).collect::<Vec<_>>().join("-").to_ascii_lowercase()
 }

@@ -4,6 +4,7 @@
 //! [`Task`]s, a [`Tester`] executes them in a worker, and all that comes back is plain data.
 
 mod bench;
+mod chapter;
 mod exercise;
 mod file;
 pub mod lattice;
@@ -14,6 +15,7 @@ mod replay;
 mod task;
 mod tester;
 
+use std::mem;
 use std::ops::{Deref, DerefMut};
 
 use kvs_core::catalog;
@@ -23,6 +25,7 @@ use kvs_interpreter::Error;
 use kvs_sim::schedule::Idea;
 
 pub use self::bench::{Bench, Test};
+pub use self::chapter::{Chapter, Rule, schedules_of};
 pub(super) use self::exercise::Source;
 pub use self::exercise::{Answer, Draft, Exercise};
 pub use self::file::LabTest;
@@ -44,6 +47,8 @@ pub enum Origin {
     Start,
     /// The idea with this index.
     Idea(usize),
+    /// It is the book's answer.
+    Book,
     /// A link has brought it.
     Link,
     /// The reader has typed it.
@@ -60,9 +65,79 @@ pub struct Workbench {
 impl Workbench {
     /// Opens the hole of a scene. The error tells the author what is missing.
     pub fn new(script: &Script) -> Result<Self, String> {
-        let (exercise, scene) = (Exercise::new(script)?, script.text.clone().unwrap_or_default());
-        let bench = Bench::new(Some(scene), exercise.start.clone(), script.front.lattice.is_some());
-        Ok(Self { exercise, origin: Origin::Start, bench })
+        Self::in_chapter(script, Chapter::default())
+    }
+
+    /// Opens a rule of a chapter, with its answer. The runs are those of the scene, whichever rule that is.
+    pub fn in_chapter(script: &Script, chapter: Chapter) -> Result<Self, String> {
+        let (exercise, scene) = (Exercise::in_chapter(script, &chapter)?, script.text.clone().unwrap_or_default());
+        let (draft, origin) = match chapter.open_rule().and_then(|rule| rule.answer.as_ref()) {
+            Some(answer) => (exercise.with_answer(answer), origin_of(answer, &exercise)),
+            None if chapter.is_revisiting() => (exercise.with_solution(), Origin::Book),
+            None => (exercise.start.clone(), Origin::Start),
+        };
+        let mut bench = Bench::new(Some(scene), draft, script.front.lattice.is_some());
+        bench.chapter = chapter;
+        Ok(Self { exercise, origin, bench })
+    }
+
+    /// Takes over the test of another bench, if that has tested the same program.
+    pub fn adopt_test(&mut self, other: Self) {
+        let same = other.bench.test.filter(|test| test.code.draft.text() == self.draft().text());
+        self.bench.test = same.map(|test| Test { code: self.submission(), ..test });
+    }
+
+    /// The rules of the program.
+    pub fn chapter(&self) -> &Chapter {
+        &self.bench.chapter
+    }
+
+    /// Returns the reader's changes to the file.
+    pub fn answer(&self) -> Answer {
+        self.exercise.answer(self.draft())
+    }
+
+    /// Returns the answer that the open rule is to have if the text in the editor passes.
+    ///
+    /// In the rule's own scene, a reader who looks at ideas, or at the book's answer, keeps what she has typed.
+    pub fn answer_to_keep(&self) -> Option<Answer> {
+        let (kept, is_revisiting) = (&self.chapter().open_rule()?.answer, self.chapter().is_revisiting());
+        let is_typed = kept.as_ref().is_some_and(|kept| origin_of(kept, &self.exercise) == Origin::Reader);
+        match self.origin {
+            Origin::Reader => Some(self.answer()),
+            Origin::Idea(_) if is_revisiting || !is_typed => Some(self.answer()),
+            Origin::Book if is_revisiting => None,
+            Origin::Idea(_) | Origin::Book | Origin::Start | Origin::Link => kept.clone(),
+        }
+    }
+
+    /// Gives the open rule an answer, and returns the one that it had.
+    pub fn keep(&mut self, answer: Option<Answer>) -> Option<Answer> {
+        let Chapter { rules, open, .. } = &mut self.bench.chapter;
+        mem::replace(&mut rules.get_mut(*open)?.answer, answer)
+    }
+
+    /// Returns the index of the rule that has the mistake, if that is one of the reader's, and isn't open.
+    pub fn culprit(&self) -> Option<usize> {
+        let test = self.test()?;
+        let index = match test.verdict.as_ref()? {
+            Verdict::Fails(replay) => replay.rule,
+            Verdict::Error(error) => self.exercise.rule_at(error.line, &test.code.draft)?,
+            _ => return None,
+        };
+        (index != self.chapter().open && self.chapter().rules.get(index)?.answer.is_some()).then_some(index)
+    }
+
+    /// Returns the path of the file, and its text, in which the headings say which rules are the reader's.
+    pub fn program(&self) -> (&'static str, String) {
+        let mut text = self.draft().text();
+        for (index, rule) in self.chapter().rules.iter().enumerate() {
+            let is_open = index == self.chapter().open;
+            let is_readers = if is_open { self.origin != Origin::Book } else { rule.answer.is_some() };
+            let author = if is_readers { "yours" } else { "the book's" };
+            text = text.replacen(&rule.heading(), &format!("{} ({author})", rule.heading()), 1);
+        }
+        (self.exercise.source.path_and_text().0, text)
     }
 
     /// The file with its hole.
@@ -77,14 +152,18 @@ impl Workbench {
 
     /// Returns the idea that is in the editor.
     pub fn idea(&self) -> Option<&Idea> {
-        if let Origin::Idea(index) = self.origin { self.exercise.hole.ideas.get(index) } else { None }
+        match self.origin {
+            Origin::Idea(index) => self.exercise.hole.ideas.get(index),
+            Origin::Book => self.exercise.hole.ideas.get(self.exercise.solution),
+            Origin::Start | Origin::Link | Origin::Reader => None,
+        }
     }
 
     /// Returns the [error](Bench::error) of the text, at a line that the reader can see.
     pub fn error(&self) -> Option<Error> {
         let (error, first) = (self.bench.error()?, self.draft().hole().start);
         // The parser can blame the book's brace for one that the reader has left open.
-        let is_early = error.line < first && self.bench.error.is_some();
+        let is_early = error.line < first && self.bench.error.is_some() && self.culprit().is_none();
         // A type of the reader that doesn't fit is found where the hidden lines use it.
         let is_hidden = self.session().is_some() && !self.draft().hole().contains(&error.line);
         let is_misplaced = (is_early || is_hidden) && !self.has_changes_outside();
@@ -107,6 +186,11 @@ impl Workbench {
         self.bench.edit(draft);
         (self.origin, self.bench.test) = (origin, None);
     }
+}
+
+fn origin_of(answer: &Answer, exercise: &Exercise) -> Origin {
+    let draft = exercise.with_answer(answer);
+    exercise.hole.ideas.iter().position(|idea| exercise.with_idea(idea) == draft).map_or(Origin::Reader, Origin::Idea)
 }
 
 impl Deref for Workbench {

@@ -9,14 +9,14 @@ use kvs_core::zoo::Names;
 use kvs_draw::figure::{Stop, duration};
 use kvs_interpreter::{DIFFERENCE, Error, LineValues, PANIC, Program, StepId, StepRecord, last_step};
 use kvs_sim::check::Property;
-use kvs_sim::explore::{Counterexample, first_violation};
+use kvs_sim::explore::{Counterexample, Tally, first_violation, stall_after};
 use kvs_sim::moves::Play;
 use kvs_sim::story::Story;
 use kvs_sim::{Recording, Runner, Trace, TraceEvent};
 use serde::{Deserialize, Serialize};
 
 use super::tester::is_about_code;
-use super::{Run, Tester, Verdict};
+use super::{Chapter, Rule, Run, Tester, Verdict};
 use crate::model::sentence;
 
 /// The most steps that are tried as the cause of a failure.
@@ -43,6 +43,8 @@ pub struct Replay {
     pub run: Run,
     /// The line at which the code panics, if it does.
     pub panic: Option<Error>,
+    /// The index of the chapter's rule that has the mistake. The steps are those in which its lines have run.
+    pub rule: usize,
 }
 
 /// A step of a [`Replay`].
@@ -77,6 +79,8 @@ struct Visit {
 
 impl Case {
     pub(super) fn verdict(&self, tester: &Tester) -> Verdict {
+        let other = self.other_culprit(tester);
+        let tester = other.as_ref().unwrap_or(tester);
         let visits = visits(&self.found.recording, self.found.at, tester);
         match (self.found.violation.name(), visits.last().and_then(|visit| visit.record.trap.clone())) {
             (DIFFERENCE, _) => Verdict::Differs(self.replay(&visits, tester).into()),
@@ -84,6 +88,28 @@ impl Case {
             (name, Some(error)) if name != PANIC => Verdict::Error(error),
             _ => Verdict::Fails(self.replay(&visits, tester).into()),
         }
+    }
+
+    /// If the mistake is in another rule of the reader than the open one, returns a tester in which that is open.
+    ///
+    /// The culprit is a rule with which the run also fails among the book's rules. If it takes several, it is one
+    /// without which the run doesn't fail.
+    fn other_culprit(&self, tester: &Tester) -> Option<Tester> {
+        let Chapter { rules, open, .. } = &tester.chapter;
+        let order = (*open..rules.len()).chain(0..*open);
+        let suspects: Vec<usize> = order.filter(|&index| rules[index].answer.is_some()).collect();
+        if self.found.violation.name() == DIFFERENCE || suspects == [*open] {
+            return None;
+        }
+        let fails = |stays: &dyn Fn(&Rule) -> bool| {
+            let chapter =
+                tester.chapter.clone().with_answers(|rule| if stays(rule) { rule.answer.clone() } else { None });
+            Some(self.fails_with(&tester.with_chapter(chapter)?.program))
+        };
+        let suffices = |&&index: &&usize| fails(&|rule| *rule == rules[index]) == Some(true);
+        let is_needed = |&&index: &&usize| fails(&|rule| *rule != rules[index]) == Some(false);
+        let culprit = suspects.iter().find(suffices).or_else(|| suspects.iter().find(is_needed))?;
+        if culprit == open { None } else { tester.with_chapter(Chapter { open: *culprit, ..tester.chapter.clone() }) }
     }
 
     fn replay(&self, visits: &[Visit], tester: &Tester) -> Replay {
@@ -161,6 +187,7 @@ impl Case {
             steps: steps.into_iter().map(|(.., step)| step).collect(),
             panic: mistake.and_then(|visit| visit.record.trap.clone()),
             run,
+            rule: tester.chapter.open,
         }
     }
 
@@ -199,6 +226,9 @@ impl Case {
 
     fn fails_with(&self, program: &Program) -> bool {
         let mut recording = running(program, &self.found.recording);
+        if self.waits_since().is_some() {
+            return stall_after(&recording, &mut Tally::default()).is_some();
+        }
         if let Some(play) = &self.play {
             let again = Play::new(&recording.architecture, recording.seed, play.network().clone()).after(play.moves());
             recording = again.runner().recording().clone();

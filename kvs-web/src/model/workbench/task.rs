@@ -9,13 +9,15 @@ use kvs_sim::search::Driver;
 use serde::{Deserialize, Serialize};
 
 use super::lattice::{self, Help, Judgment, Model, View};
-use super::{Draft, LabTest, Picture, Replay, Run, Tester, live};
+use super::{Bench, Chapter, Draft, LabTest, Picture, Replay, Run, Tester, live};
 
 /// A reader's code.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Submission {
     /// The schedule of the scene that has the hole. None for a whole file.
     pub scene: Option<String>,
+    /// The other rules of the file.
+    pub chapter: Chapter,
     /// The file.
     pub draft: Draft,
 }
@@ -146,7 +148,7 @@ impl Task {
             Self::Check { store, text } => {
                 let error = match store {
                     Some(store) => listing_of(&store)?.check(&text).err(),
-                    None => Tester::of(&Submission { scene: None, draft: Draft::whole(&text) })?.err(),
+                    None => Tester::of(&Bench::of_file(&text).submission())?.err(),
                 };
                 Reply::Checked(text, error)
             }

@@ -24,7 +24,7 @@ use xxhash_rust::xxh64::xxh64;
 
 use super::exercise::{Source, with_all_rules};
 use super::replay::Case;
-use super::{Draft, Exercise, Reply, Stage, Submission, Verdict};
+use super::{Chapter, Draft, Exercise, Reply, Stage, Submission, Verdict, schedules_of};
 use crate::model::author::file_named;
 
 /// The [work](Program::take_work) for comparing steps: in variations of the scenes, and in random runs. Together they
@@ -54,6 +54,8 @@ pub struct Tester {
     pub(super) program: Program,
     /// The same, with the book's answer beside it if there is one.
     pub(super) compared: Program,
+    /// The rules of the program, with the tested code as the answer to the open one.
+    pub(super) chapter: Chapter,
 }
 
 impl Tester {
@@ -63,7 +65,10 @@ impl Tester {
             return Ok(Ok(tester));
         }
         let tester = match code.scene {
-            Some(_) => Self::of_hole(code)?,
+            Some(_) => {
+                let script = Rc::new(code.script()?);
+                Self::of_hole(&script, code.chapter.clone(), |_| code.draft.clone())?
+            }
             None => Self::of_file(&code.draft.text()),
         };
         Ok(tester.map(Rc::new).inspect(|tester| LAST.set(Some((code.clone(), tester.clone())))))
@@ -75,20 +80,36 @@ impl Tester {
         let store = kvs_interpreter::load(&name, text)?.with_plain_names().architecture();
         let Some(listing) = kvs_interpreter::listing(&store) else { unreachable!("a loaded store is editable") };
         let program = Program::new(listing, text, &[Draft::whole(text).hole()])?;
-        Ok(Self { script: None, store, compared: program.clone(), program })
+        Ok(Self { script: None, store, compared: program.clone(), program, chapter: Chapter::default() })
     }
 
-    fn of_hole(code: &Submission) -> Result<Result<Self, Error>, String> {
-        let script = code.script()?;
-        let exercise = Exercise::new(&script)?;
+    fn of_hole(
+        script: &Rc<Script>,
+        mut chapter: Chapter,
+        draft_of: impl FnOnce(&Exercise) -> Draft,
+    ) -> Result<Result<Self, Error>, String> {
+        let exercise = Exercise::in_chapter(script, &chapter)?;
         let Source::Process(listing) = exercise.source else { return Err("this scene has no servers".into()) };
         let compile = |draft: &Draft| Program::new(listing, &draft.text(), &exercise.own_lines(draft));
-        let reference = compile(&exercise.with_idea(&exercise.hole.ideas[exercise.solution]));
+        let draft = draft_of(&exercise);
+        if let Some(rule) = chapter.rules.get_mut(chapter.open) {
+            rule.answer = (draft != exercise.with_solution()).then(|| exercise.answer(&draft));
+        }
+        let program = match compile(&draft) {
+            Ok(program) => program,
+            Err(error) => return Ok(Err(error)),
+        };
+        let reference = compile(&exercise.with_solution());
         let reference = reference.map_err(|error| format!("the book's answer has an error in {error}"))?;
-        Ok(compile(&code.draft).map(|program| {
-            let compared = program.compared_with(&reference);
-            Self { script: Some(script.into()), store: exercise.store, program, compared }
-        }))
+        let compared = program.compared_with(&reference);
+        Ok(Ok(Self { script: Some(script.clone()), store: exercise.store, program, compared, chapter }))
+    }
+
+    /// Returns the tester of a program with other answers, or with another open rule. None if that has an error.
+    pub(super) fn with_chapter(&self, chapter: Chapter) -> Option<Self> {
+        let answer = chapter.open_rule()?.answer.clone();
+        let draft_of = |it: &Exercise| answer.map_or_else(|| it.with_solution(), |answer| it.with_answer(&answer));
+        Self::of_hole(self.script.as_ref()?, chapter, draft_of).ok()?.ok()
     }
 
     /// Checks code that has had its first verdict.
@@ -183,10 +204,7 @@ impl Tester {
 
     /// Returns the attacks of a hole and the other scenes of its store, each when its turn comes.
     fn others(&self, own: &Script, scenes: &[String]) -> impl Iterator<Item = Script> {
-        let schedules =
-            scenes.iter().filter(|text| text.contains(self.store.name())).flat_map(|it| Schedule::parse(it));
-        let of_book =
-            schedules.filter(|other| other.architecture.name() == self.store.name() && other.front != own.front);
+        let of_book = schedules_of(self.store.name(), scenes).filter(|other| other.front != own.front);
         // Each of these has played when it was loaded.
         let attacks = own.front.hole().into_iter().flat_map(|hole| &hole.attacks).filter_map(|name| file_named(name));
         attacks.flat_map(|file| Schedule::parse(&file.text)).chain(of_book).flat_map(|other| Script::new(&other))

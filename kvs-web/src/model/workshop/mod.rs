@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 pub use self::exam::Exam;
 pub use self::shelf::{Open, Origin, Saved, Shelf, Storage};
 use super::share::encode_data;
+use super::workbench::Workbench;
 
 /// The most UTF-16 code units and lines of a file, as in the editor.
 const LENGTH_MAX: usize = 60_000;
@@ -27,8 +28,14 @@ const STARTERS: [(&str, &str, &str); 4] = [
     ("lattice.rs", "A value that merges", include_str!("../../../templates/lattice.rs")),
 ];
 
-/// Returns the finished programs of a book, each with the name of its file, its title and its text.
-pub type Programs = fn() -> Vec<(&'static str, &'static str, String)>;
+/// The finished programs of a book.
+#[derive(Clone, Copy)]
+pub struct Programs {
+    /// Returns each with the name of its file, its title and its text.
+    pub all: fn() -> Vec<(&'static str, &'static str, String)>,
+    /// Takes the path of a listing and another text for it. Returns its program, if it needs more than that text.
+    pub with_listing: fn(&str, &str) -> Option<String>,
+}
 
 static PROGRAMS: OnceLock<Programs> = OnceLock::new();
 
@@ -55,6 +62,13 @@ impl File {
             return Err("That file is too long for this editor.");
         }
         Ok(Self { name: String::new(), text, lab: None }.named(name))
+    }
+
+    /// Returns the whole program that is on a workbench.
+    pub fn of_bench(bench: &Workbench) -> Self {
+        let (path, listing) = bench.program();
+        let text = PROGRAMS.get().and_then(|programs| (programs.with_listing)(path, &listing)).unwrap_or(listing);
+        Self { name: String::new(), text, lab: None }.named(path.rsplit('/').next().unwrap_or(path))
     }
 
     /// Returns it with the most similar name that fits a crate.
@@ -119,7 +133,7 @@ pub fn templates() -> &'static [Template] {
         for lab in kvs_labs::LABS {
             add("Labs", &format!("{}_lab.rs", lab.name), lab.title, lab.skeleton, Some(lab.name));
         }
-        for (name, title, text) in PROGRAMS.get().map(|programs| programs()).unwrap_or_default() {
+        for (name, title, text) in PROGRAMS.get().map(|programs| (programs.all)()).unwrap_or_default() {
             add("The book's finished programs", name, title, &text, None);
         }
         all

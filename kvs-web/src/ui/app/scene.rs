@@ -92,8 +92,9 @@ impl App {
                 data-captioned={scene.fits_caption().then_some("")}
                 data-stroke={scene.awaits_stroke(player).then_some("")}>
                 { notice::notice(self.notice.as_ref(), ctx.link().callback(|()| Msg::Notice(None))) }
-                if script.front.hole().is_some() {
+                if script.front.has_workbench() {
                     <WorkbenchView script={script.clone()} clients={clients.clone()} attack={scene.attack().to_vec()}
+                        page={ctx.props().embedded().map(|embedded| embedded.page.to_string()).unwrap_or_default()}
                         is_finished={scene.is_finished()} on_reveal={ctx.link().callback(|()| Msg::Redraw)}
                         on_restore={on_step.reform(|moves| SceneStep::Turn(Turn::Restore(moves)))}>
                         { body }
@@ -136,7 +137,7 @@ impl App {
                     <a class={classes!("button", "primary", (!scene.is_finished()).then_some("reserved"))}
                         href={FIRST_CHAPTER} data-testid="first-chapter">{ "Begin with chapter 1" }</a>
                 }
-                if scene.sheet().is_none() && scene.script().front.lattice.is_none() && self.authors_file().is_none() {
+                if scene.sheet().is_none() && !scene.script().front.has_workbench() && self.authors_file().is_none() {
                     { take_over }
                 }
             </p>

@@ -1,4 +1,4 @@
-//! The cluster that runs a whole file. A worker holds it: the page sends clicks, and gets pictures back.
+//! The cluster that runs a reader's program. A worker holds it: the page sends clicks, and gets pictures back.
 
 mod network;
 mod running;

@@ -1,4 +1,4 @@
-//! A whole file as a puzzle: the reader is the network, and any violation wins.
+//! A reader's program as a puzzle: the reader is the network, and any violation wins.
 
 use kvs_core::message::Call;
 use kvs_core::op::{KVSOperation, Key, Value};
@@ -27,7 +27,8 @@ pub(super) struct Network {
 impl Network {
     /// Begins with those of the moves that are possible.
     pub(super) fn new(tester: &Tester, moves: &[Move]) -> Self {
-        Self::after(Play::new(&tester.search().hunt.architecture, 1, ManualNetwork::default()).after(moves))
+        let store = tester.program.install(&tester.search().hunt.architecture);
+        Self::after(Play::new(&store, 1, ManualNetwork::default()).after(moves))
     }
 
     /// Makes the puzzle of a run. Its buttons and its goal depend on the moves so far.

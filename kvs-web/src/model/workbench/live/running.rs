@@ -1,4 +1,4 @@
-//! A whole file on the stage.
+//! A reader's program on the stage.
 
 use kvs_core::time::{Span, Time};
 use kvs_draw::command::Command;
@@ -29,7 +29,7 @@ pub(super) struct Running {
 
 impl Running {
     pub(super) fn new(tester: &Tester) -> Self {
-        let recording = Recording::new(tester.store.clone(), 1);
+        let recording = Recording::new(tester.program.install(&tester.store), 1);
         let (mut player, mut check) = (Player::new(recording.clone()), RunCheck::for_invariants(&tester.store));
         player.set_standard(Standard::OwnGuarantees);
         player.set_stops(true);

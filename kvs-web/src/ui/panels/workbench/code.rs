@@ -6,7 +6,6 @@ use super::editor::EditorState;
 use super::tools::{ShareButton, whose_values};
 use super::{Drawer, Frame, Msg, Tab, address};
 use crate::model::workbench::{Answer, Origin, Shared};
-use crate::ui::panels::clipboard::download;
 use crate::ui::panels::emphasis::with_terms;
 
 /// The most characters with which a version is listed.
@@ -16,7 +15,7 @@ impl Frame {
     pub(super) fn code(&self) -> Html {
         let (exercise, has_values) = (self.bench.exercise(), self.shown().is_some() || self.bench.session().is_some());
         let state = EditorState {
-            functions: self.script.front.listing.iter().flat_map(|listing| listing.functions.clone()).collect(),
+            functions: exercise.functions.clone(),
             is_whole: self.is_whole_file,
             has_hole: true,
             folds: exercise.folds.clone(),
@@ -29,8 +28,11 @@ impl Frame {
             _ => None,
         };
         let prompt = match self.tab {
+            Tab::Scene if self.bench.chapter().open > 0 => {
+                "The marked lines will be yours. While you attack, the other rules are the book's."
+            }
             Tab::Scene => "The servers run this code. The marked lines will be yours.",
-            Tab::Code | Tab::Run => &exercise.hole.text,
+            Tab::Code | Tab::Run | Tab::Cluster(_) => &exercise.hole.text,
         };
         let toggle = |drawer: Drawer, testid: &'static str, label: &'static str| {
             html! {
@@ -43,6 +45,7 @@ impl Frame {
             .link
             .batch_callback(move |event: KeyboardEvent| (event.key() == "Escape").then_some(Msg::Toggle(open?)));
         html! { <>
+            { if self.is_ending() { self.rule_list() } else { Html::default() } }
             <p class="bench-prompt">{ with_terms(prompt) }<small>{ whose }</small></p>
             { self.tools.editor(state) }
             // A missing sibling would make Yew create the editor anew.
@@ -64,6 +67,7 @@ impl Frame {
         let words = match self.bench.origin() {
             Origin::Reader => return None,
             Origin::Start => own.as_ref().map(|_| "The scene begins with this code.".into())?,
+            Origin::Book => "This is the book's answer.".into(),
             Origin::Link => "This code has come with a link.".into(),
             Origin::Idea(_) => format!("The idea: {}.", self.bench.idea()?.answer.text),
         };
@@ -85,7 +89,7 @@ impl Frame {
     }
 
     fn ideas(&self) -> Html {
-        let (ideas, solution) = (&self.bench.exercise().hole.ideas, self.bench.exercise().solution);
+        let ideas = &self.bench.exercise().hole.ideas;
         html! {
             <div class="bench-drawer">
                 // A single idea is the answer.
@@ -97,7 +101,7 @@ impl Frame {
                         </button>
                     }
                 }
-                <button class="quiet" data-testid="show-code" onclick={self.on(move || Msg::TryIdea(solution))}>
+                <button class="quiet" data-testid="show-code" onclick={self.on(|| Msg::ShowSolution)}>
                     { "Show the book's answer" }
                 </button>
             </div>
@@ -105,9 +109,8 @@ impl Frame {
     }
 
     fn more(&self) -> Html {
-        let (exercise, draft, versions) = (self.bench.exercise(), self.bench.draft(), self.versions.latest_first());
-        let link =
-            Shared { answer: exercise.answer(draft), attack: self.attack.clone() }.link(&address(), &self.script);
+        let versions = self.versions.latest_first();
+        let link = Shared { answer: self.bench.answer(), attack: self.attack.clone() }.link(&address(), &self.script);
         let version = |answer: &Answer| {
             let words = answer.code.split_whitespace().flat_map(|word| word.chars().chain([' ']));
             let more = if answer.patch.is_empty() { "" } else { "// and other lines" };
@@ -125,12 +128,8 @@ impl Frame {
                     { if self.is_whole_file { "Close the file" } else { "Edit the whole file" } }
                 </button>
                 <button data-testid="reset-code" onclick={self.on(|| Msg::Reset)}>{ "Start over" }</button>
-                if let Some((name, program)) = exercise.program(draft) {
-                    <button data-testid="download-code" onclick={move |_| download(&name, &program)}>
-                        { "Download" }
-                    </button>
-                }
-                <ShareButton {link} />
+                { for self.ways_out() }
+                if !self.bench.chapter().is_revisiting() { <ShareButton {link} /> }
                 if !versions.is_empty() { <p>{ "Your versions, the latest first:" }</p> }
                 { for versions.into_iter().map(version) }
             </div>

@@ -1,9 +1,12 @@
 //! The frame of a scene with a hole: the code on one side, and on the other its puzzle or the verdict with its run.
 
 pub(super) mod assistant;
+pub(super) mod cluster;
 mod code;
 pub(super) mod editor;
+mod ending;
 pub(super) mod lattice;
+mod rules;
 mod run;
 pub(super) mod tools;
 mod versions;
@@ -14,18 +17,24 @@ use std::rc::Rc;
 use gloo_events::EventListener;
 use gloo_timers::callback::Timeout;
 use kvs_sim::moves::Move;
+use kvs_sim::schedule::Carry;
 use yew::prelude::*;
 
 use self::assistant::{SILENCE_MS, TOO_SLOW};
 use self::editor::EditorEvent;
-use self::tools::{Action, Tools};
+use self::rules::{RULE_EVENT, Replaced, with_kept_rules};
+use self::tools::{Action, Tools, download_crate};
 use self::versions::Versions;
 use crate::model::author::written_name;
 use crate::model::scene::Script;
 use crate::model::sentence;
 use crate::model::work::{Job, Report, Search};
 use crate::model::workbench::lattice::Help;
-use crate::model::workbench::{Answer, Draft, Origin, Reply, Shared, Task, Verdict, Workbench, name_of};
+use crate::model::workbench::live::Mode;
+use crate::model::workbench::{
+    Answer, Chapter, Draft, Origin, Reply, Shared, Task, Verdict, Workbench, name_of, schedules_of,
+};
+use crate::model::workshop::File;
 use crate::ui::fetch;
 use crate::ui::worker::{Team, Worker};
 
@@ -35,6 +44,8 @@ const SUSPENSE_MS: u32 = 2_400;
 #[derive(Clone, PartialEq, Properties)]
 pub struct WorkbenchProps {
     pub script: Rc<Script>,
+    /// The address of the playground's page.
+    pub page: String,
     /// The names of the people.
     pub clients: Vec<String>,
     /// The moves with which the reader has won the puzzle.
@@ -55,6 +66,17 @@ pub enum Msg {
     Toggle(Drawer),
     ToggleWholeFile,
     TryIdea(usize),
+    ShowSolution,
+    /// The chapter's rule with this index comes into the editor.
+    OpenRule(usize),
+    /// Another frame or tab may have changed a rule.
+    RulesChanged,
+    /// The book's scenes have been fetched, with the other holes of the chapter.
+    Loaded(Rc<[String]>),
+    /// The reader has broken her program by hand, and wants to see why.
+    Explained(Verdict),
+    Download,
+    ToWorkshop,
     Restore(Answer),
     Reset,
     Search,
@@ -74,6 +96,7 @@ pub enum Tab {
     Scene,
     Code,
     Run,
+    Cluster(Mode),
 }
 
 /// A part that opens below the code.
@@ -98,8 +121,8 @@ enum Activity {
     Searched(u32, String),
 }
 
-/// Shows the workbench, or tells the author what its scene lacks.
-pub struct WorkbenchView(Result<Frame, String>);
+/// Shows the workbench, or tells the author what its scene lacks. None while the end of a chapter waits for its rules.
+pub struct WorkbenchView(Option<Result<Frame, String>>);
 
 type Link = html::Scope<WorkbenchView>;
 
@@ -108,6 +131,12 @@ struct Frame {
     script: Rc<Script>,
     bench: Workbench,
     versions: Versions,
+    replaced: Option<Replaced>,
+    /// Whether the other rules of the chapter are unknown, and so can't be folded yet.
+    is_loading: bool,
+    /// At the end of a chapter: the titles of its attacks.
+    attacks: Vec<String>,
+    page: String,
     /// The attack that tests begin with: the reader's, or that of a link.
     attack: Vec<Move>,
     tab: Tab,
@@ -119,7 +148,7 @@ struct Frame {
     tools: Tools,
     suspense: Option<Timeout>,
     silence: Option<Timeout>,
-    _on_navigation: Option<EventListener>,
+    _listeners: [Option<EventListener>; 3],
 }
 
 impl Component for WorkbenchView {
@@ -127,18 +156,23 @@ impl Component for WorkbenchView {
     type Properties = WorkbenchProps;
 
     fn create(ctx: &Context<Self>) -> Self {
-        Self(Workbench::new(&ctx.props().script).map(|bench| Frame::new(bench, ctx)))
+        let script = &ctx.props().script;
+        if script.front.carry.is_some() {
+            ctx.link().send_future(async { Msg::Loaded(fetch::attacks().await) });
+        }
+        let has_hole = script.front.carry != Some(Carry::All);
+        Self(has_hole.then(|| Workbench::new(script).map(|bench| Frame::new(bench, ctx))))
     }
 
     fn changed(&mut self, ctx: &Context<Self>, old: &WorkbenchProps) -> bool {
         let WorkbenchProps { script, attack, .. } = ctx.props();
         if !Rc::ptr_eq(script, &old.script) {
-            let revision = self.0.as_ref().map_or(0, |frame| frame.tools.revision + 1);
+            let revision = self.frame().map_or(0, |frame| frame.tools.revision + 1);
             *self = <Self as Component>::create(ctx);
-            if let Ok(frame) = &mut self.0 {
+            if let Some(frame) = self.frame() {
                 frame.tools.revision = revision;
             }
-        } else if let Ok(frame) = &mut self.0
+        } else if let Some(frame) = self.frame()
             && *attack != old.attack
             && !attack.is_empty()
         {
@@ -154,24 +188,45 @@ impl Component for WorkbenchView {
         if matches!(msg, Msg::Open(Tab::Scene)) {
             ctx.props().on_reveal.emit(());
         }
-        self.0.as_mut().map(|frame| frame.update(msg)).is_ok()
+        match (&mut self.0, msg) {
+            (Some(Ok(frame)), msg) => frame.update(msg),
+            (None, Msg::Loaded(scenes)) => self.0 = Some(Frame::of_ending(&scenes, ctx)),
+            _ => return false,
+        }
+        true
     }
 
     fn view(&self, ctx: &Context<Self>) -> Html {
         match &self.0 {
-            Ok(frame) => frame.view(ctx.props()),
-            Err(why) => html! { <>{ ctx.props().children.clone() }<p class="trouble">{ sentence(why) }</p></> },
+            None => html! { <div class="workbench"></div> },
+            Some(Ok(frame)) => frame.view(ctx.props()),
+            Some(Err(why)) => html! { <>{ ctx.props().children.clone() }<p class="trouble">{ sentence(why) }</p></> },
         }
     }
 
     fn rendered(&mut self, _: &Context<Self>, _first_render: bool) {
-        if let Ok(frame) = &mut self.0 {
+        if let Some(frame) = self.frame() {
             frame.tools.draw(&frame.bench);
         }
     }
 }
 
+impl WorkbenchView {
+    fn frame(&mut self) -> Option<&mut Frame> {
+        self.0.as_mut()?.as_mut().ok()
+    }
+}
+
 impl Frame {
+    fn of_ending(scenes: &[String], ctx: &Context<WorkbenchView>) -> Result<Self, String> {
+        let script = &ctx.props().script;
+        let chapter = Chapter::of(script, scenes).ok_or("the rules of this chapter can't be loaded")?;
+        let versions = Versions::new(script.store().name(), &chapter.rules[chapter.open].name);
+        let attacks = schedules_of(script.store().name(), scenes).filter_map(|scene| scene.front.title).collect();
+        let bench = Workbench::in_chapter(script, with_kept_rules(chapter, script))?;
+        Ok(Self { versions, attacks, is_loading: false, tab: Tab::Run, ..Self::new(bench, ctx) })
+    }
+
     fn new(mut bench: Workbench, ctx: &Context<WorkbenchView>) -> Self {
         let (link, script) = (ctx.link().clone(), ctx.props().script.clone());
         let versions = Versions::new(written_name(script.store()), &name_of(&script));
@@ -181,11 +236,18 @@ impl Frame {
         if let Some(moves) = versions.attack() {
             ctx.props().on_restore.emit(moves);
         }
-        let navigated = link.callback(|()| Msg::Navigated);
-        navigated.emit(());
+        link.send_message(Msg::Navigated);
+        let listen = |event: &'static str, msg: fn() -> Msg| {
+            let link = link.clone();
+            web_sys::window().map(|window| EventListener::new(&window, event, move |_| link.send_message(msg())))
+        };
         Self {
-            _on_navigation: web_sys::window()
-                .map(|it| EventListener::new(&it, "hashchange", move |_| navigated.emit(()))),
+            _listeners: [
+                listen("hashchange", || Msg::Navigated),
+                listen("storage", || Msg::RulesChanged),
+                listen(RULE_EVENT, || Msg::RulesChanged),
+            ],
+            is_loading: script.front.carry.is_some(),
             tab: if bench.origin() == Origin::Start { Tab::Scene } else { Tab::Code },
             tools: Tools::new(
                 bench.session().is_none().then(|| script.store().name().into()),
@@ -196,6 +258,9 @@ impl Frame {
             script,
             bench,
             versions,
+            replaced: None,
+            attacks: Vec::new(),
+            page: ctx.props().page.clone(),
             drawer: None,
             is_whole_file: false,
             tests: 0,
@@ -230,6 +295,23 @@ impl Frame {
                 self.replace(exercise.with_idea(&exercise.hole.ideas[index]), Origin::Idea(index));
                 self.test();
             }
+            Msg::ShowSolution => {
+                self.replace(exercise.with_solution(), Origin::Book);
+                self.test();
+            }
+            Msg::OpenRule(index) => self.open_rule(index),
+            Msg::RulesChanged => self.load_rules(self.bench.chapter().clone()),
+            Msg::Loaded(scenes) => {
+                self.is_loading = false;
+                self.load_rules(Chapter::of(&self.script, &scenes).unwrap_or_default());
+            }
+            Msg::Explained(verdict) => {
+                self.bench.begin_test();
+                self.take_from_test(Report::Workbench(Reply::Tested(verdict)));
+                self.tab = Tab::Run;
+            }
+            Msg::Download => download_crate(&File::of_bench(&self.bench)),
+            Msg::ToWorkshop => self.open_workshop(),
             Msg::Restore(answer) => {
                 self.replace(exercise.with_answer(&answer), Origin::Reader);
                 self.save();
@@ -273,7 +355,7 @@ impl Frame {
     }
 
     fn save(&mut self) {
-        let is_saved = self.versions.save(self.bench.exercise().answer(self.bench.draft()));
+        let is_saved = self.versions.save(self.bench.answer());
         self.tools.notice = (!is_saved).then(|| "This browser doesn't save your code. To keep it, copy a link.".into());
     }
 
@@ -303,7 +385,8 @@ impl Frame {
         self.bench.begin_test();
         self.versions.close();
         self.tests += 1;
-        (self.activity, self.tab, self.drawer, self.tools.notice) = (Activity::Fetching, Tab::Code, None, None);
+        self.tab = if self.is_ending() { Tab::Run } else { Tab::Code };
+        (self.activity, self.replaced, self.drawer, self.tools.notice) = (Activity::Fetching, None, None, None);
         self.suspense = Some(self.later(SUSPENSE_MS, Msg::EndSuspense));
         let test = self.tests;
         if self.bench.session().is_some() {
@@ -341,11 +424,20 @@ impl Frame {
         }
     }
 
+    fn open_workshop(&mut self) {
+        let address = format!("{}#workshop/{}", self.page, File::of_bench(&self.bench).address());
+        if web_sys::window().and_then(|window| window.open_with_url(&address).ok()?).is_none() {
+            self.tools.notice =
+                Some("This browser has blocked the Workshop's tab. Allow pop-ups, and try again.".into());
+        }
+    }
+
     fn give_up(&mut self, why: &str) {
         (self.activity, self.tools.notice) = (Activity::None, Some(sentence(why)));
     }
 
     fn take_from_test(&mut self, report: Report) {
+        let is_ending = self.is_ending();
         match (report, &mut self.activity) {
             (Report::Workbench(reply), activity) => {
                 match (&reply, activity) {
@@ -355,10 +447,12 @@ impl Frame {
                         *shrinker = None;
                     }
                     (Reply::Preview(_), _) => {}
+                    (Reply::Tested(Verdict::ActsAlike(_)), _) if is_ending => self.search(),
                     _ => (self.activity, self.suspense) = (Activity::None, None),
                 }
                 self.tools.clear_picture();
                 self.bench.receive(reply);
+                self.follow_verdict();
             }
             (Report::Searching(runs), Activity::Searching { passed, .. }) => *passed = runs,
             (Report::Nothing(runs, tested), _) => self.activity = Activity::Searched(runs, tested),
@@ -394,7 +488,7 @@ impl Frame {
             Tab::Scene if lattice.is_some() => "run",
             Tab::Scene => "scene",
             Tab::Code => "code",
-            Tab::Run => "run",
+            Tab::Run | Tab::Cluster(_) => "run",
         };
         let is_mending = self.tab != Tab::Scene;
         let (first, second) = match lattice {
@@ -402,24 +496,34 @@ impl Frame {
             None if self.script.puzzle.is_none() => ("Watch it", "Mend it"),
             _ => ("Break it", "Mend it"),
         };
-        let run =
-            lattice.map_or_else(|| self.run(&props.clients), |(scene, run)| self.lattice(scene, run, &props.clients));
+        let run = match (lattice, self.tab) {
+            (Some((scene, run)), _) => self.lattice(scene, run, &props.clients),
+            (None, Tab::Cluster(mode)) => self.cluster(mode, &props.clients),
+            (None, _) => self.run(&props.clients),
+        };
         let is_finished = if lattice.is_some() { self.is_lattice_broken() } else { props.is_finished };
         let done = if props.attack.is_empty() { "" } else { "done" };
         let due = if is_finished && !is_mending { "primary" } else { "" };
+        let class = classes!("workbench", lattice.map(|_| "lattice"), self.is_ending().then_some("ending"));
         html! {
-            <div class={classes!("workbench", lattice.map(|_| "lattice"))} data-tab={tab} data-testid="workbench">
+            <div {class} data-tab={tab} data-testid="workbench">
                 <header>
                     <b>{ self.script.front.title.clone() }</b>
-                    { self.tab_button(Tab::Scene, !is_mending, done, "break-it", first) }
-                    { self.tab_button(Tab::Code, is_mending, due, "mend-it", second) }
+                    if self.is_ending() {
+                        { for self.ending_tabs() }
+                    } else if let Some(way_back) = self.way_back() {
+                        { way_back }
+                    } else {
+                        { self.tab_button(Tab::Scene, !is_mending, done, "break-it", first) }
+                        { self.tab_button(Tab::Code, is_mending, due, "mend-it", second) }
+                    }
                 </header>
                 <div class="bench-scene">{ props.children.clone() }</div>
-                <div class="bench-tabs" hidden={!is_mending}>
+                <div class="bench-tabs" hidden={!matches!(self.tab, Tab::Code | Tab::Run)}>
                     { self.tab_button(Tab::Code, self.tab == Tab::Code, "", "code-tab", "Code") }
                     { self.tab_button(Tab::Run, self.tab == Tab::Run, "", "run-tab", "Run") }
                 </div>
-                <div class="bench-code">{ self.code() }</div>
+                <div class="bench-code">if !self.is_loading { { self.code() } }</div>
                 <div class="bench-run">{ run }</div>
             </div>
         }

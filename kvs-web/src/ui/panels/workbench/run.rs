@@ -9,22 +9,28 @@ use crate::model::workbench::{Replay, Stage, Step, Test, Verdict};
 use crate::ui::panels::emphasis::with_people;
 
 impl Frame {
-    fn verdict(&self) -> Option<&Verdict> {
+    pub(super) fn verdict(&self) -> Option<&Verdict> {
         if self.suspense.is_some() { None } else { self.bench.test()?.verdict.as_ref() }
     }
 
     /// Returns the run that is shown, and the index of its step.
     pub(super) fn shown(&self) -> Option<(&Replay, usize)> {
         let test = self.bench.test()?;
-        (self.tab != Tab::Scene && self.suspense.is_none()).then_some((test.replay()?, test.step))
+        let is_of_interest = !self.is_ending() || test.replay()?.run.has_failed;
+        (is_of_interest && matches!(self.tab, Tab::Code | Tab::Run) && self.suspense.is_none())
+            .then_some((test.replay()?, test.step))
     }
 
     pub(super) fn run(&self, clients: &[String]) -> Html {
+        if self.is_ending() && !matches!(self.verdict(), Some(Verdict::Fails(_) | Verdict::Error(_))) {
+            return self.report();
+        }
         let (kind, headline) = match self.verdict() {
             None if self.is_busy() => ("testing", "Testing your code…".into()),
             None | Some(Verdict::Judged(_)) => {
                 ("none", "Write your rule, and test it. If a run fails, you will see it here, step by step.".into())
             }
+            Some(Verdict::Error(_)) if self.bench.culprit().is_some() => ("error", "The code has an error.".into()),
             Some(Verdict::Error(_)) => ("error", "The code has an error. Its line is marked.".into()),
             Some(Verdict::Fails(replay)) => ("fails", replay.headline.clone()),
             Some(Verdict::Differs(_)) => ("differs", self.despite_difference()),
@@ -37,6 +43,7 @@ impl Frame {
         let remark = match (self.bench.idea(), self.verdict()) {
             _ if self.bench.is_stale() && self.verdict().is_some() => "This was before your last change.",
             (_, Some(Verdict::Fails(_))) if self.is_busy() => "Looking for a smaller run…",
+            _ if self.bench.culprit().is_some() => "",
             (Some(idea), Some(verdict)) if idea.answer.is_right != matches!(verdict, Verdict::Fails(_)) => {
                 &idea.answer.why
             }
@@ -49,6 +56,7 @@ impl Frame {
                 <p>{ with_people(&headline, clients) }</p>
                 if let Some(mistake) = mistake { <p>{ with_people(&mistake, clients) }</p> }
                 <small>{ remark }</small>
+                { self.fate() }
             </div>
             if let Some((replay, step)) = self.shown() {
                 { self.tools.debugger(replay, step, clients, progress) }
@@ -98,7 +106,7 @@ impl Frame {
         }
     }
 
-    fn progress(&self) -> Option<Html> {
+    pub(super) fn progress(&self) -> Option<Html> {
         let Activity::Searching { passed, .. } = self.activity else { return None };
         Some(progress(passed, RUNS))
     }

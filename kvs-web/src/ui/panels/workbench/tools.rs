@@ -2,6 +2,7 @@
 
 use std::mem;
 
+use base64ct::{Base64, Encoding};
 use gloo_timers::callback::Timeout;
 use kvs_interpreter::{Completion, LineValues};
 use web_sys::Element;
@@ -13,8 +14,9 @@ use crate::model::sentence;
 use crate::model::work::Report;
 use crate::model::workbench::lattice::Move;
 use crate::model::workbench::{Bench, Picture, Replay, Reply, Task};
+use crate::model::workshop::File;
 use crate::ui::fetch::EDITOR;
-use crate::ui::panels::clipboard::use_copied;
+use crate::ui::panels::clipboard::{download_from, use_copied, warn_unless_saved};
 use crate::ui::panels::emphasis::{with_people, with_terms};
 use crate::ui::panels::with_texts::WithElement;
 
@@ -283,6 +285,12 @@ impl Head {
 /// Renders a button. It is disabled without a handler.
 pub fn button(label: &str, testid: &'static str, onclick: Option<Callback<MouseEvent>>) -> Html {
     html! { <button data-testid={testid} disabled={onclick.is_none()} {onclick}>{ label }</button> }
+}
+
+pub fn download_crate(file: &File) {
+    let (name, archive) = file.to_crate();
+    let address = format!("data:application/x-tar;base64,{}", Base64::encode_string(&archive));
+    warn_unless_saved(download_from(&name, &address));
 }
 
 pub fn progress(passed: u32, runs: u32) -> Html {

@@ -3,6 +3,7 @@
 //! Each version has its own key in the browser's storage, and only the tab that has begun it ever writes to it. So no
 //! other tab, link or idea can replace it.
 
+use std::cell::RefCell;
 use std::collections::BTreeMap;
 
 use js_sys::{Date, Math, Object};
@@ -11,6 +12,22 @@ use kvs_sim::moves::Move;
 use crate::model::share::{decode_data, encode_data};
 use crate::model::workbench::Answer;
 use crate::ui::saved::memory;
+
+thread_local! {
+    /// The rules that the storage has refused, by key. They carry over until the reader leaves the page.
+    static UNSAVED_RULES: RefCell<BTreeMap<String, Option<Answer>>> = RefCell::default();
+}
+
+/// Returns the answer that the reader's program has in the hole of a scene.
+pub(super) fn kept_rule(store: &str, scene: &str) -> Option<Answer> {
+    let key = prefix(store, scene) + "rule";
+    let unsaved = UNSAVED_RULES.with_borrow(|rules| rules.get(&key).cloned());
+    unsaved.or_else(|| decode_data(&memory()?.get_item(&key).ok()??))?
+}
+
+fn prefix(store: &str, scene: &str) -> String {
+    format!("kvs-zoo/hole/{store}/{scene}/")
+}
 
 pub(super) struct Versions {
     /// The beginning of all keys.
@@ -23,7 +40,7 @@ pub(super) struct Versions {
 
 impl Versions {
     pub(super) fn new(store: &str, scene: &str) -> Self {
-        let mut versions = Self { prefix: format!("kvs-zoo/hole/{store}/{scene}/"), all: BTreeMap::new(), open: None };
+        let mut versions = Self { prefix: prefix(store, scene), all: BTreeMap::new(), open: None };
         versions.load();
         versions
     }
@@ -66,6 +83,14 @@ impl Versions {
     /// Keeps the present version as it is.
     pub(super) fn close(&mut self) {
         self.open = None;
+    }
+
+    /// Saves the [answer of the reader's program](kept_rule). Returns false if it will be gone with the page.
+    pub(super) fn keep_rule(&self, answer: Option<Answer>) -> bool {
+        let key = format!("{}rule", self.prefix);
+        let is_saved = memory().is_some_and(|memory| memory.set_item(&key, &encode_data(&answer)).is_ok());
+        UNSAVED_RULES.with_borrow_mut(|rules| if is_saved { rules.remove(&key) } else { rules.insert(key, answer) });
+        is_saved
     }
 
     /// Returns the moves with which the reader has won the puzzle.

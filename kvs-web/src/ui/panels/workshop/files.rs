@@ -2,18 +2,17 @@
 
 use std::cell::RefCell;
 
-use base64ct::{Base64, Encoding};
 use js_sys::{Date, Object};
 use wasm_bindgen::JsValue;
 use yew::prelude::*;
 
 use super::{Msg, Workshop};
 use crate::model::workshop::{File, Open, Origin, Saved, Shelf, Storage, templates};
-use crate::ui::panels::clipboard::{download, download_from, warn_unless_saved};
+use crate::ui::panels::clipboard::download;
 use crate::ui::panels::file::{FileInput, read_text};
 use crate::ui::panels::menu::menu;
 use crate::ui::panels::workbench::address;
-use crate::ui::panels::workbench::tools::{ShareButton, button};
+use crate::ui::panels::workbench::tools::{ShareButton, button, download_crate};
 use crate::ui::panels::{open_list, value_of};
 use crate::ui::saved::memory;
 
@@ -80,11 +79,7 @@ impl Workshop {
             }
             Change::Restore => self.save(file),
             Change::Download => download(file.name(), &file.text),
-            Change::DownloadCrate => {
-                let (name, archive) = file.to_crate();
-                let address = format!("data:application/x-tar;base64,{}", Base64::encode_string(&archive));
-                warn_unless_saved(download_from(&name, &address));
-            }
+            Change::DownloadCrate => download_crate(&file),
             Change::Import(Ok(mut imported)) => {
                 imported.lab = file.lab;
                 self.add(imported);

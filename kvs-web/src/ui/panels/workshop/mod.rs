@@ -1,6 +1,5 @@
 //! The Workshop: a whole file on one side, and on the other its cluster or its tests.
 
-mod cluster;
 mod files;
 mod lab;
 mod verdict;
@@ -9,9 +8,9 @@ use kvs_core::zoo::Names;
 use kvs_interpreter::LineValues;
 use yew::prelude::*;
 
-use self::cluster::{Cluster, News};
 use self::files::{Change, with_shelf};
 use self::verdict::Tests;
+use super::workbench::cluster::{Cluster, News};
 use super::workbench::editor::EditorEvent;
 use super::workbench::lattice;
 use super::workbench::tools::{Action, Head, Tools, whose_values};

@@ -9,6 +9,8 @@ use kvs_interpreter::LineValues;
 use web_sys::{Element, HtmlInputElement};
 use yew::prelude::*;
 
+use super::assistant::Assistant;
+use super::tools::{Head, button};
 use crate::model::sentence;
 use crate::model::work::Report;
 use crate::model::workbench::live::{Click, Frame, Mode, Order, Status};
@@ -19,8 +21,6 @@ use crate::ui::focus::focus_on;
 use crate::ui::frame::{FrameLoop, prefers_reduced_motion};
 use crate::ui::panels::board::{button_of, is_on_handle, keep_focus, target};
 use crate::ui::panels::emphasis::with_people;
-use crate::ui::panels::workbench::assistant::Assistant;
-use crate::ui::panels::workbench::tools::{Head, button};
 
 #[derive(PartialEq, Properties)]
 pub struct ClusterProps {
