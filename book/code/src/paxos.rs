@@ -46,7 +46,9 @@ struct Acceptor {
     promised: Ballot,
     accepted: Option<Proposal>,
 }
+// ANCHOR_END: acceptor
 
+// ANCHOR: proposal
 /// A value, with the ballot in which it was proposed.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Proposal {
@@ -60,7 +62,7 @@ pub struct Entry {
     id: RequestId,
     op: KVSOperation,
 }
-// ANCHOR_END: acceptor
+// ANCHOR_END: proposal
 
 // ANCHOR: attempt
 /// A proposer's attempt to decide a slot.
@@ -190,10 +192,12 @@ impl SmallPaxos {
     // ANCHOR: on_accept
     fn on_accept(&mut self, slot: usize, proposal: Proposal, cx: &mut Cx<'_>) -> Body {
         let acceptor = self.saved.slots.entry(slot).or_default();
+        let answered = acceptor.promised;
+        let refusal = Body::AcceptRefused(answered);
 
         let is_mistake = rules::refuses_by_mistake(acceptor, &proposal, cx);
-        if cx.rule(Rule::KeepPromises, proposal.ballot < acceptor.promised) || is_mistake {
-            return Body::AcceptRefused(acceptor.promised);
+        if cx.rule(Rule::KeepPromises, proposal.ballot < answered) || is_mistake {
+            return refusal;
         }
         // This acceptor may have missed the ballot's first phase.
         if cx.rule(Rule::AcceptingPromises, proposal.ballot > acceptor.promised) {
@@ -239,12 +243,9 @@ impl SmallPaxos {
     // ANCHOR: next_ballot
     fn next_ballot(&mut self, cx: &mut Cx<'_>) -> Ballot {
         self.saved.highest_num += 1;
-        let mut ballot = Ballot { num: self.saved.highest_num, proposer_id: 0 };
         cx.save(&self.saved);
-        if cx.rule(Rule::UniqueBallots, true) {
-            ballot.proposer_id = cx.me().0 + 1;
-        }
-        ballot
+        let tie_breaker = if cx.rule(Rule::UniqueBallots, true) { cx.me().0 + 1 } else { 0 };
+        Ballot { num: self.saved.highest_num, proposer_id: tie_breaker }
     }
     // ANCHOR_END: next_ballot
 
@@ -344,7 +345,7 @@ impl SmallPaxos {
 }
 
 // ANCHOR: send
-/// Sends a message when all that this server has saved is on its disk.
+/// Sends a message of a proposer or an acceptor.
 #[track_caller]
 fn send(to: NodeId, message: Message, cx: &mut Cx<'_>) {
     if cx.rule(Rule::SyncFirst, true) {

@@ -11,17 +11,17 @@ rules! {
         /// On: a proposer first asks a majority what it has accepted. Off: it overwrites a chosen value.
         AskFirst = ("ask-first", "Ask first", "proposed a value without asking first"),
         /// On: an acceptor refuses ballots below its promise. Off: its report can be out of date when it arrives.
-        KeepPromises = ("keep-promises", "Keep promises", "ignored its promise")
+        KeepPromises = ("keep-promises", "Keep promises", "accepted a late proposal")
             .saying("I promised a higher ballot"),
         /// On: a proposer takes the reported value with the highest ballot. Off: it takes its own.
-        TakeHighest = ("take-highest", "Take the highest ballot's value", "did not go by the highest report")
+        TakeHighest = ("take-highest", "Take the highest ballot's value", "picked a risky value")
             .saying("I take the highest ballot's value"),
         /// On: a ballot includes its proposer's ID. Off: two proposers can use one ballot for two values.
-        UniqueBallots = ("unique-ballots", "Ballots are unique", "used a ballot without its own ID"),
+        UniqueBallots = ("unique-ballots", "Ballots are unique", "used a ballot that others can use"),
         /// On: an acceptor that accepts a ballot also promises it. Off: an older proposal can replace a newer one.
-        AcceptingPromises = ("accepting-promises", "To accept is to promise", "accepted a ballot without promising it"),
+        AcceptingPromises = ("accepting-promises", "To accept is to promise", "stayed open to older proposals"),
         /// On: a proposer counts only replies to its present ballot. Off: it counts promises that weren't given to it.
-        IgnoreOldReplies = ("ignore-old-replies", "Ignore old replies", "counted a reply to an earlier ballot")
+        IgnoreOldReplies = ("ignore-old-replies", "Ignore old replies", "trusted a late reply")
             .saying("that ballot is over"),
         /// On: an acceptor remembers its accepted value after a crash. Off: a chosen value can vanish.
         SaveAccepted = ("save-accepted", "Accepted values survive crashes", "forgot the value that it had accepted"),

@@ -8,8 +8,8 @@ use kvs_zoo::{Figure, Payload, RoundId, RoundStep};
 use super::{Body, Entry, Message, Proposal, SmallPaxos};
 
 const KINDS: &[MessageKind] = &[
-    MessageKind::new("Prepare", Color::Election, "a proposer asks for a promise"),
-    MessageKind::new("Promise", Color::Election, "an acceptor promises, and reports its value"),
+    MessageKind::new("Prepare", Color::Election, "a proposer asks what has been accepted"),
+    MessageKind::new("Promise", Color::Election, "an acceptor reports its value"),
     MessageKind::new("Accept", Color::Data, "a proposer asks to accept a value"),
     MessageKind::new("Accepted", Color::Ack, "an acceptor has accepted the value"),
     MessageKind::new("Refused", Color::Rejection, "an acceptor refuses a ballot"),
@@ -75,12 +75,12 @@ impl fmt::Display for Message {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (slot, ballot) = (self.slot + 1, self.ballot);
         match &self.body {
-            Body::Prepare => write!(f, "promise {ballot}?"),
+            Body::Prepare => write!(f, "{ballot}: any value?"),
             Body::Promise(None) => write!(f, "{ballot}: I have nothing"),
             Body::Promise(Some(report)) => write!(f, "{ballot}: I have {} of {}", value(&report.entry), report.ballot),
             Body::Accept(entry) => write!(f, "{ballot}: accept {}?", value(entry)),
             Body::Accepted => write!(f, "I accept {ballot}"),
-            Body::PrepareRefused(promised) | Body::AcceptRefused(promised) => write!(f, "no, I promised {promised}"),
+            Body::PrepareRefused(promised) | Body::AcceptRefused(promised) => write!(f, "no, I am at {promised}"),
             Body::Chosen(_) => write!(f, "slot {slot} is taken"),
         }
     }
@@ -89,7 +89,7 @@ impl fmt::Display for Message {
 impl Payload for Message {
     fn brief(&self) -> Option<String> {
         Some(match &self.body {
-            Body::Prepare => "promise?".into(),
+            Body::Prepare => format!("ask {}", self.ballot),
             Body::Promise(None) => "I have none".into(),
             Body::Promise(Some(report)) => format!("{} of {}", value(&report.entry), report.ballot),
             Body::Accept(entry) => format!("{}?", value(entry)),
