@@ -24,29 +24,37 @@ pub static PAXOS: Lab = Lab {
 };
 
 const ONE_PROPOSER: &[Test] = tests! {
-    put_and_get, "from-one-decision-to-a-store", "Two of three servers must decide one slot after the other.";
-    majorities, "ask-first", "Each phase needs the answers of more than half of the servers (rule 1).";
+    put_and_get, "paxos-store.html#from-one-decision-to-a-store",
+        "Two of three servers must decide one slot after the other.";
+    majorities, "paxos.html#ask-first", "Each phase needs the answers of more than half of the servers (rule 1).";
 };
 
 const RIVALS: &[Test] = tests! {
-    chosen_stays, "ask-first", "A proposer takes a reported value in place of its own (rules 1 and 3).";
-    promise_holds, "ask-first", "An acceptor refuses ballots below its promise (rule 2).";
-    highest_report, "which-value", "A proposer takes the reported value with the highest ballot (rule 3).";
-    same_ballot, "where-ballots-come-from", "No two proposers use the same ballot (rule 4).";
-    late_accept, "messages-from-the-past", "An acceptor that accepts a ballot also promises it (rule 5).";
-    old_replies, "messages-from-the-past", "A reply counts only for its own ballot (rule 6).";
-    stale_read, "from-one-decision-to-a-store", "A read needs a slot, too (rule 9).";
-    duel, "duelling-proposers", "Proposers that compete must all get their requests into the log.";
-    any_minority_lost, "duelling-proposers", "Any majority must serve clients, and have all confirmed writes.";
-    => random_partitions, "why-it-is-right", "The store must be linearizable and make progress, on a bad network.";
+    chosen_stays, "paxos.html#ask-first", "A proposer takes a reported value in place of its own (rules 1 and 3).";
+    promise_holds, "paxos.html#ask-first", "An acceptor refuses ballots below its promise (rule 2).";
+    highest_report, "paxos.html#which-value", "A proposer takes the reported value with the highest ballot (rule 3).";
+    same_ballot, "paxos.html#where-ballots-come-from", "No two proposers use the same ballot (rule 4).";
+    late_accept, "paxos-store.html#messages-from-the-past",
+        "An acceptor that accepts a ballot also promises it (rule 5).";
+    old_replies, "paxos-store.html#messages-from-the-past", "A reply counts only for its own ballot (rule 6).";
+    stale_read, "paxos-store.html#from-one-decision-to-a-store", "A read needs a slot, too (rule 9).";
+    duel, "paxos-store.html#duelling-proposers", "Proposers that compete must all get their requests into the log.";
+    any_minority_lost, "paxos-store.html#duelling-proposers",
+        "Any majority must serve clients, and have all confirmed writes.";
+    => random_partitions, "paxos-proof.html#why-it-is-right",
+        "The store must be linearizable and make progress, on a bad network.";
 };
 
 const CRASHES: &[Test] = tests! {
-    value_survives, "what-must-be-on-disk", "A value must be on disk before `Accepted` leaves (rules 7 and 8).";
-    promise_survives, "what-must-be-on-disk", "A promise must be on disk before it leaves (rules 7 and 8).";
-    ballot_survives, "what-must-be-on-disk", "A proposer uses no ballot again after a crash (rules 7 and 8).";
-    all_restart, "what-must-be-on-disk", "Servers that restart must learn the log again, and go on.";
-    => random_crashes, "why-it-is-right", "The store must be linearizable and make progress, with crashes.";
+    value_survives, "paxos-store.html#what-must-be-on-disk",
+        "A value must be on disk before `Accepted` leaves (rules 7 and 8).";
+    promise_survives, "paxos-store.html#what-must-be-on-disk",
+        "A promise must be on disk before it leaves (rules 7 and 8).";
+    ballot_survives, "paxos-store.html#what-must-be-on-disk",
+        "A proposer uses no ballot again after a crash (rules 7 and 8).";
+    all_restart, "paxos-store.html#what-must-be-on-disk", "Servers that restart must learn the log again, and go on.";
+    => random_crashes, "paxos-proof.html#why-it-is-right",
+        "The store must be linearizable and make progress, with crashes.";
 };
 
 fn put_and_get(setup: &Setup) -> Checked {
