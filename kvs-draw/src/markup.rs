@@ -96,8 +96,9 @@ impl Element {
     }
 }
 
+/// Escapes a text for XML and HTML. A `>` is a mistake only in `]]>` (XML 1.0, section 2.4).
 pub(crate) fn escape(text: &str) -> String {
-    printable(text.replace('&', "&amp;").replace('<', "&lt;").replace('"', "&quot;"))
+    printable(text.replace('&', "&amp;").replace('<', "&lt;").replace('"', "&quot;").replace("]]>", "]]&gt;"))
 }
 
 /// Replaces the characters that XML forbids (XML 1.0, section 2.2) and the other control characters by escapes.
@@ -119,4 +120,14 @@ fn printable(text: String) -> String {
         }
     }
     escaped
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_value_makes_the_xml_malformed() {
+        assert_eq!(escape("]]]> <!-- &a; \" \0 \u{ffff}"), r"]]]&gt; &lt;!-- &amp;a; &quot; \u{0} \u{ffff}");
+    }
 }
