@@ -121,7 +121,7 @@ fn run_exports_one_run_without_other_output() {
 
 #[test]
 fn exported_history_gets_the_same_verdict() {
-    for (scene, verdict) in [("stale_read", "not linearizable"), ("raft_first_write", "linearizable")] {
+    for (scene, verdict) in [("stale_read", "not linearizable"), ("raft_candidate_behind", "linearizable")] {
         let file = format!("{}/../book/src/scenes/{scene}.kvs", env!("CARGO_MANIFEST_DIR"));
         let exported = kvs("run", &["--export", "jepsen", &file]);
         let mut judge = Command::new(KVS);

@@ -268,7 +268,6 @@ fn proxy_finds_the_leader_despite_a_stale_hint() {
 #[test]
 fn known_runs_with_all_rules_break_no_invariant() {
     let names = [
-        "one_round_trip",
         "duelling_proposers",
         "chosen_value_survives",
         "free_to_choose",

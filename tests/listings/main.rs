@@ -55,7 +55,7 @@ fn panic_of(violation: Option<&Violation>) -> Option<&str> {
 fn each_listing_runs_as_it_does_compiled_also_with_each_rule_off() {
     let stores = kvs_book::stores().iter().map(Store::architecture).collect::<Vec<_>>();
     let editable: Vec<_> = stores.iter().filter(|store| listing(store).is_some()).collect();
-    assert_eq!(editable.len(), 10);
+    assert_eq!(editable.len(), 11);
     for store in editable {
         let text = edited(store.name(), |_| {});
         for seed in 0..12 {

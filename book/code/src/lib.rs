@@ -37,7 +37,7 @@ pub fn stores() -> Vec<Store> {
     stores.push(editable(&quorums::store().expect("its options fit together"), &listings::QUORUMS));
     stores.push(editable(&paxos::store().expect("its options fit together"), &listings::PAXOS));
     stores.push(editable(&raft::store().expect("its options fit together"), &listings::RAFT));
-    stores.push(lock::store().expect("its options fit together"));
+    stores.push(editable(&lock::store().expect("its options fit together"), &listings::LOCK));
     stores.extend(noraft::stores().expect("the options of each store fit together"));
     stores.push(load::store().expect("its options fit together"));
     stores.push(editable(&shards::store().expect("its options fit together"), &listings::SHARDS));

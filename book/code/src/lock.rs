@@ -1,28 +1,22 @@
-// ANCHOR: all
 //! Chapter "Consensus at work": a lock service with leases, jobs that hold the lock, and the storage that they write.
 //!
 //! The first server is the lock service. It stands for a replicated one: the tests run the same [`Lock`] on Raft and on
 //! Paxos. The last is the storage. On the others, a put starts a job, which takes the lock and then writes.
 
-use kvs_zoo::Mark;
 use kvs_zoo::prelude::*;
 
+mod machine;
+mod rules;
 mod show;
 
+pub use self::machine::Acquire;
+pub use self::rules::Rule;
 pub use self::show::{server, store};
 
 const LOCK_SERVICE: NodeId = NodeId(0);
 /// How long a job works before it writes.
 const WORK: Span = Span::from_ms(200);
 const RETRY: Span = Span::from_ms(500);
-
-rules! {
-    /// The rule that protects the file.
-    pub enum Rule {
-        /// On: the storage refuses a token that is lower than one that it has seen. Off: a former holder can write.
-        CheckTokens = ("check-tokens", "The storage checks tokens", "accepted a write with an old token"),
-    }
-}
 
 // ANCHOR: lock
 const LEASE: Span = Span::from_secs(1);
@@ -35,16 +29,9 @@ pub struct Lock {
     token: u32,
 }
 
-/// A request for the lock, with the time at which the leader got it.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Acquire(pub Time);
-
-impl StateMachine for Lock {
-    type Command = Acquire;
-    /// The number of the grant, if the client has got the lock.
-    type Response = Option<u32>;
-
-    fn apply_command(&mut self, &Acquire(now): &Acquire) -> Option<u32> {
+impl Lock {
+    /// The only command. Returns the number of the grant, if the client has got the lock.
+    fn acquire(&mut self, now: Time) -> Option<u32> {
         if now < self.taken_until {
             return None;
         }
@@ -52,28 +39,25 @@ impl StateMachine for Lock {
         self.token += 1;
         Some(self.token)
     }
-    // ANCHOR_END: lock
-
-    fn random_command(random: &mut Random<'_>) -> Acquire {
-        Acquire(Time::ZERO + Span::from_ms(random.below(5000).into()))
-    }
 }
+// ANCHOR_END: lock
 
 /// One server. Each role uses its own fields.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Fencing {
     lock: Lock,
-    /// The highest token that the storage has accepted.
-    highest_token: u32,
     /// The token that this server has last granted or accepted.
     last_token: u32,
-    #[serde(skip)]
+    /// For the invariant: the highest value that `last_token` has had.
+    highest_token: u32,
+    /// For the invariant: the token with which a job was last refused.
+    refused_token: Option<u32>,
     job: Option<Job>,
-    /// The storage's files, and for the picture the last token.
+    /// The storage's files.
     data: KeyValue,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 struct Job {
     id: RequestId,
     put: KVSOperation,
@@ -91,7 +75,7 @@ pub enum Message {
     Write(KVSOperation, u32),
     /// "I have stored the write with this token."
     Stored(u32),
-    /// "This token is too old."
+    /// "I haven't stored the write with this token."
     Refused(u32),
 }
 
@@ -128,20 +112,20 @@ impl Process for Fencing {
             }
             (Message::Stored(token), Some(job)) if job.token == Some(token) => cx.reply(job.id, KVSResponse::PutOk),
             (Message::Refused(token), Some(job)) if job.token == Some(token) => {
-                cx.mark(Mark("token too old"), 0);
-                cx.reply(job.id, KVSResponse::Refused(KVStoreError::Declined));
+                self.refused_token = Some(token);
+                cx.refuse(job.id);
             }
             _ => {}
         }
     }
 
     fn on_timer(&mut self, (): (), cx: &mut Cx<'_>) {
-        if cx.me() != LOCK_SERVICE {
-            return self.continue_job(cx);
-        }
-        // This only changes the picture. The lock itself compares times.
-        self.data = KeyValue::default();
-        cx.mark(Mark("lease ends"), 0);
+        self.continue_job(cx);
+    }
+
+    fn status(&self) -> ServerStatus<'_> {
+        let token = (self.last_token > 0).then_some(self.last_token);
+        ServerStatus::default().with_fields(move || vec![Field::text("token", token)])
     }
 
     fn values(&self) -> ServerValues<'_> {
@@ -166,41 +150,41 @@ impl Fencing {
     }
 
     fn on_acquire(&mut self, job: NodeId, cx: &mut Cx<'_>) {
-        let Some(token) = self.lock.apply_command(&Acquire(cx.wall_clock())) else { return };
-        self.show_token(token);
+        let Some(token) = self.lock.acquire(cx.wall_clock()) else { return };
+        self.record_token(token);
         cx.save(self);
         cx.durably().send(job, Message::Granted(token));
-        cx.set_timer((), LEASE);
     }
 
-    // ANCHOR: on_write
     fn on_write(&mut self, job: NodeId, put: &KVSOperation, token: u32, cx: &mut Cx<'_>) {
-        // A later holder of the lock has been here.
-        if cx.rule(Rule::CheckTokens, token < self.highest_token) {
+        let must_refuse = cx.rule(Rule::CheckTokens, token < self.last_token);
+        if must_refuse {
             return cx.send(job, Message::Refused(token));
         }
-        self.highest_token = self.highest_token.max(token);
         self.data.apply_command(put);
-        self.show_token(token);
+        self.record_token(token);
         cx.save(self);
         cx.durably().send(job, Message::Stored(token));
     }
-    // ANCHOR_END: on_write
 
-    fn show_token(&mut self, token: u32) {
+    fn record_token(&mut self, token: u32) {
         self.last_token = token;
-        self.data.apply_command(&KVSOperation::Put(Key::abridged("token"), Value::abridged(&token.to_string())));
+        self.highest_token = self.highest_token.max(token);
     }
 
     fn invariant(servers: &[&Self]) -> Result<(), String> {
-        match servers.iter().find(|server| server.last_token < server.highest_token) {
-            Some(storage) => Err(format!("token {} has written after {}", storage.last_token, storage.highest_token)),
-            None => Ok(()),
+        for server in servers {
+            if server.last_token < server.highest_token {
+                return Err(format!("token {} has written after {}", server.last_token, server.highest_token));
+            }
+            if servers.iter().any(|job| job.refused_token == Some(server.lock.token)) {
+                return Err(format!("token {} was refused, although it is the latest", server.lock.token));
+            }
         }
+        Ok(())
     }
 }
 
 fn storage(cx: &Cx<'_>) -> NodeId {
     cx.servers()[cx.servers().len() - 1]
 }
-// ANCHOR_END: all

@@ -6,11 +6,22 @@
 mod follower;
 #[path = "../../src/scenes/one_server/group_commit.rs"]
 mod group_commit;
+#[path = "../../src/scenes/consensus/lease.rs"]
+mod lease;
+#[path = "../../src/scenes/consensus/members.rs"]
+mod members;
+#[path = "../../src/scenes/consensus/snapshot.rs"]
+mod snapshot;
 
 use kvs_zoo::hunt;
+
+use crate::effort::effort;
 
 #[test]
 fn each_compiles_and_keeps_its_guarantees() {
     hunt(&follower::server()).runs(20).check_all().unwrap();
     hunt(&group_commit::server()).runs(20).check_all().unwrap();
+    hunt(&lease::server()).runs(effort(20, 5000)).check_all().unwrap();
+    hunt(&members::server()).runs(effort(20, 5000)).check_all().unwrap();
+    hunt(&snapshot::server()).runs(effort(20, 5000)).check_all().unwrap();
 }

@@ -218,8 +218,9 @@ fn the_check_of_listings_finds_false_claims() {
 #[test]
 fn workers_get_the_same_scene() {
     check_all(&scenes_with("hole"), &|_, text| {
-        let script = open(text).script();
-        let copy = open(script.text.as_ref().unwrap()).script();
+        let parse = |text: &str| Script::new(&Schedule::parse(text).unwrap()).unwrap();
+        let script = parse(text);
+        let copy = parse(script.text.as_ref().unwrap());
         let is_same =
             copy.front == script.front && copy.puzzle == script.puzzle && copy.first_run() == script.first_run();
         if is_same { Ok(()) } else { Err("its printed schedule differs".into()) }

@@ -10,7 +10,7 @@ const KINDS: &[MessageKind] = &[
     MessageKind::new("Granted", Color::Answer, "a lease, with its fencing token"),
     MessageKind::new("Write", Color::Data, "a job's write, with its token"),
     MessageKind::new("Stored", Color::Ack, "the storage has accepted a write"),
-    MessageKind::new("Refused", Color::Rejection, "the storage has seen a higher token"),
+    MessageKind::new("Refused", Color::Rejection, "the storage has refused a write"),
 ];
 
 pub(super) fn message(message: &Message) -> Label<'_> {
