@@ -24,8 +24,8 @@ type Cx<'a> = Context<'a, Server>;
 #[derive(Clone, Debug, Default)]
 pub struct Server {
     data: KeyValue,
-    /// In the leader: whether a lease may still be valid.
-    has_promised: bool,
+    /// In the leader: the end of its promise, until that has passed.
+    promised_until: Option<Instant>,
     /// In the leader: the writes that wait for the end of the promise.
     waiting: Vec<(RequestId, KVSOperation)>,
     /// In the cache: the end of its lease.
@@ -56,7 +56,7 @@ impl Server {
     }
 
     fn promise(&mut self, cx: &mut Cx<'_>) {
-        self.has_promised = true;
+        self.promised_until = Some(cx.now() + PROMISE);
         cx.set_timer((), PROMISE);
     }
 
@@ -86,7 +86,7 @@ impl Process for Server {
             cx.redirect(id, Some(LEADER));
         } else if cx.me() == CACHE {
             self.read_cache(id, &op, cx);
-        } else if op.is_write() && self.has_promised {
+        } else if op.is_write() && self.promised_until.is_some() {
             self.waiting.push((id, op));
         } else {
             self.execute(id, &op, cx);
@@ -111,7 +111,13 @@ impl Process for Server {
     }
 
     fn on_timer(&mut self, (): (), cx: &mut Cx<'_>) {
-        self.has_promised = false;
+        // Only the clock ends a promise, even if a timer fires early.
+        if let Some(end) = self.promised_until
+            && cx.now() < end
+        {
+            return cx.set_timer((), end.since(cx.now()));
+        }
+        self.promised_until = None;
         for (id, op) in std::mem::take(&mut self.waiting) {
             self.execute(id, &op, cx);
         }
@@ -122,7 +128,8 @@ impl Process for Server {
     }
 
     fn status(&self) -> ServerStatus<'_> {
-        ServerStatus::default().with_fields(|| vec![Field::text("promise", self.has_promised.then_some("no writes"))])
+        let promise = self.promised_until.is_some().then_some("no writes");
+        ServerStatus::default().with_fields(move || vec![Field::text("promise", promise)])
     }
 
     fn describe(message: &Message) -> Label<'_> {
@@ -139,5 +146,6 @@ impl Process for Server {
 
 pub fn server() -> KVSServer<KeyValue, Servers<Server>, RoundRobin> {
     let linearizable = Claim::new(Guarantee::Linearizability, &[Fault::Wipe]);
-    KVSServer::new(Servers::new().claiming(linearizable).surviving(Survives::TransientFaults), RoundRobin).replicas(2)
+    let servers = Servers::new().claiming(linearizable).surviving(Survives::TransientFaults).with_early_timers();
+    KVSServer::new(servers, RoundRobin).replicas(2)
 }
