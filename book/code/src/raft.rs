@@ -1,4 +1,3 @@
-// ANCHOR: all
 //! Chapter "Raft from scratch": elections and a replicated log, with a switch on each rule.
 //!
 //! It follows figure 2 of Ongaro and Ousterhout, *In Search of an Understandable Consensus Algorithm*, 2014. It has no
@@ -335,8 +334,11 @@ impl SmallRaft {
     /// Commits the first `length` entries, if every later leader is sure to have them.
     fn try_commit(&mut self, length: usize, cx: &mut Cx<'_>) {
         let Role::Leader { followers } = &self.role else { return };
+        if length <= self.committed {
+            return;
+        }
         let copies = 1 + followers.values().filter(|progress| progress.stored >= length).count();
-        if length <= self.committed || cx.rule(Rule::MajorityCommits, copies < majority(cx)) {
+        if cx.rule(Rule::MajorityCommits, copies < majority(cx)) {
             return;
         }
         // A majority doesn't protect an old entry: a candidate whose log ends in a later term still gets their votes.
@@ -405,4 +407,3 @@ fn others<'a>(cx: &Cx<'a>) -> impl Iterator<Item = NodeId> + use<'a> {
     cx.servers().iter().copied().filter(move |server| *server != me)
 }
 // ANCHOR_END: majority
-// ANCHOR_END: all

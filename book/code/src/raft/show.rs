@@ -1,4 +1,3 @@
-// ANCHOR: all
 //! Describes the small Raft to pictures, reports and the search.
 
 use kvs_zoo::Figure;
@@ -88,4 +87,3 @@ pub fn store() -> Result<Store, Error> {
         ..StoreInfo::named("small-raft")
     })
 }
-// ANCHOR_END: all
