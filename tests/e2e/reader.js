@@ -310,6 +310,10 @@ window.reader = (() => {
         } while (!(await appears(() => !marked())));
         afterMove();
       }
+      // An ending plays by itself, in real time.
+      for (const start = Date.now(); !this.find("[data-testid=scene-done]"); await rendered())
+        if (Date.now() - start > 10_000) throw new Error("the ending doesn't play to its end");
+      afterMove();
     }
 
     /** Asks for hints until the puzzle of a lattice is won. `afterMove` is called in each position. */

@@ -8,6 +8,7 @@ mod copies;
 mod database;
 #[path = "../../../tests/support/effort.rs"]
 mod effort;
+mod endings;
 #[path = "../../../tests/support/known_seed.rs"]
 mod known_seed;
 mod lattices;

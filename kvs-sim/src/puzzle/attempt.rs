@@ -17,13 +17,13 @@ const MOVES_MAX: usize = 200;
 /// Something that a reader does in a puzzle.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Turn {
-    /// Goes on to the next caption of the set-up, or to the task.
+    /// Goes on to the next caption of the set-up, to the task, or to the next move of the ending.
     Next,
     /// Makes a move at the moment that is shown. Later moves are gone.
     Move(Action),
     /// Delivers a message, and then its answer.
     Exchange(MessageName),
-    /// Takes back this many moves before the moment that is shown.
+    /// Takes back this many of the reader's moves before the moment that is shown.
     Undo(usize),
     /// Takes back all of the reader's moves.
     Reset,
@@ -43,10 +43,13 @@ pub struct Attempt {
     puzzle: Rc<Puzzle>,
     /// The reader's moves. After a change of the store, some may not be possible, and are left out of `play`.
     moves: Vec<Move>,
-    /// The set-up and the reader's moves, on the present store.
+    /// The set-up, the reader's moves and the ending, on the present store.
     play: Play,
     /// The number of moves of `play` that are of the set-up.
     set_up: usize,
+    /// The number of moves of `play` before its ending.
+    before_ending: usize,
+    is_ending: bool,
     story: Story,
     is_won: bool,
     /// The beginning of `play` that is shown.
@@ -69,6 +72,8 @@ impl Attempt {
             puzzle,
             moves: Vec::new(),
             set_up: 0,
+            before_ending: 0,
+            is_ending: false,
             is_won: false,
             captions_read: 0,
             hint: None,
@@ -90,7 +95,7 @@ impl Attempt {
         &self.puzzle
     }
 
-    /// Returns the whole run: the set-up, and the reader's moves.
+    /// Returns the whole run: the set-up, the reader's moves, and the ending if they have led to one.
     pub fn play(&self) -> &Play {
         &self.play
     }
@@ -103,6 +108,16 @@ impl Attempt {
     /// Returns the number of moves of the set-up.
     pub fn set_up(&self) -> usize {
         self.set_up
+    }
+
+    /// Returns the number of the reader's moves in the run.
+    pub fn moves_made(&self) -> usize {
+        self.before_ending - self.set_up
+    }
+
+    /// Whether the ending is being shown, move by move. [`Turn::Next`] shows the next one.
+    pub fn is_ending(&self) -> bool {
+        self.is_ending
     }
 
     /// Returns a caption for each move of the whole run.
@@ -139,7 +154,7 @@ impl Attempt {
 
     /// Returns how many of the reader's moves aren't possible on the present store.
     pub fn impossible_moves(&self) -> usize {
-        self.moves.len() + self.set_up - self.play.moves().len()
+        self.moves.len() - self.moves_made()
     }
 
     /// Returns the hint that the reader has asked for in this position.
@@ -150,7 +165,7 @@ impl Attempt {
     /// Whether the reader can make a move at the moment that is shown.
     pub fn is_open(&self) -> bool {
         let shown = self.shown.moves().len();
-        let is_over = self.is_won && shown == self.play.moves().len();
+        let is_over = self.is_won && shown >= self.before_ending;
         self.caption().is_none() && (self.set_up..MOVES_MAX).contains(&shown) && !is_over
     }
 
@@ -179,7 +194,9 @@ impl Attempt {
     pub fn take(&mut self, turn: Turn) {
         let (store, shown) = (self.play.runner().architecture().clone(), self.shown.moves().len());
         let mut next = self.shown.clone();
+        let is_move = matches!(turn, Turn::Move(_) | Turn::Exchange(_));
         self.moves = match turn {
+            Turn::Next if self.is_ending => return self.show_ending(shown + 1),
             Turn::Next => {
                 self.captions_read = (self.captions_read + 1).min(self.puzzle.captions.len());
                 return self.show(usize::MAX);
@@ -189,20 +206,28 @@ impl Attempt {
             Turn::Move(action) if self.is_open() && next.act(action.clone()) => self.own_moves(&next, usize::MAX),
             Turn::Exchange(name) if self.is_open() && next.act(Action::Message(Fate::Deliver, name.clone())) => {
                 if let Some(answer) = self.puzzle.answer(&next)
-                    && !self.puzzle.is_won(&next)
+                    && !self.puzzle.is_decided(&next)
                 {
                     next.act(answer);
                 }
                 self.own_moves(&next, usize::MAX)
             }
             Turn::Move(_) | Turn::Exchange(_) => return,
-            Turn::Undo(moves) => self.own_moves(&next, shown.saturating_sub(moves)),
+            Turn::Undo(moves) => self.own_moves(&next, shown.min(self.before_ending).saturating_sub(moves)),
             Turn::Reset => Vec::new(),
-            Turn::ShowMe => self.puzzle.solution.clone(),
-            Turn::Restore(moves) => moves,
+            Turn::ShowMe => self.puzzle.without_ending(&self.puzzle.solution).to_vec(),
+            Turn::Restore(moves) => self.puzzle.without_ending(&moves).to_vec(),
         };
         self.weak_point = None;
         self.switch(&store);
+        if is_move && self.is_won {
+            self.show_ending(self.before_ending);
+        }
+    }
+
+    fn show_ending(&mut self, moves: usize) {
+        self.show(moves);
+        self.is_ending = moves < self.play.moves().len();
     }
 
     /// Returns the moves after the set-up among the first `count` of a run.
@@ -213,7 +238,9 @@ impl Attempt {
     fn replay(&mut self, store: &Architecture) {
         let set_up = self.puzzle.start(store).after(&self.puzzle.set_up);
         self.set_up = set_up.moves().len();
-        self.play = set_up.after(&self.moves);
+        let play = set_up.after(&self.moves);
+        self.before_ending = play.moves().len();
+        self.play = self.puzzle.with_ending(&play).unwrap_or(play);
         (self.story, self.is_won) = (Story::of_moves(&self.play, self.set_up), self.puzzle.is_won(&self.play));
         if self.is_won {
             // The usual checks don't judge a guarantee that the store doesn't claim.
@@ -232,5 +259,6 @@ impl Attempt {
         let last = self.puzzle.captions.get(self.captions_read).map_or(usize::MAX, |(_, end)| *end);
         self.shown = self.play.restarted().after(self.play.moves().take(moves.min(last)));
         self.hint = None;
+        self.is_ending = false;
     }
 }

@@ -62,7 +62,7 @@ impl Puzzle {
         for wanted in wanted {
             made.extend(self.offered_like(&wanted, &play).filter(|action| play.act(action.clone())));
         }
-        (!made.is_empty() && self.is_won(&play)).then_some(made)
+        (!made.is_empty() && self.is_decided(&play)).then_some(made)
     }
 
     /// Returns the move that a position offers in place of one of another run.

@@ -5,6 +5,7 @@
 //! found. An [`Attempt`] is a reader's place in it.
 
 mod attempt;
+mod ending;
 mod hint;
 mod offers;
 
@@ -86,7 +87,7 @@ impl Puzzle {
     /// Makes a puzzle of an attack, with its moves as the solution. The reader may fire the timers that it fires, and
     /// reboot any server. `front` has the card, the labels and the buttons; if it has none, they send its requests.
     pub fn of_attack(play: &Play, goal: Statement, front: &Front) -> Self {
-        let mut front = Front { network: play.network().clone(), hidden: Vec::new(), ..front.clone() };
+        let mut front = Front { network: play.network().clone(), hidden: Vec::new(), finish: None, ..front.clone() };
         let of_author = core::mem::take(&mut front.allowed);
         let has_buttons = !front.buttons.is_empty();
         for made in play.moves() {

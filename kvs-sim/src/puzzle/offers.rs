@@ -131,7 +131,7 @@ fn state(play: &Play, node: NodeId) -> String {
 
 /// Returns the move of a button, if it works now. A person sends a write only once, unless it is refused. Without a
 /// server, the request goes to the leader of the latest term.
-fn offer(Button { label, statements }: &Button, play: &Play) -> Option<Offer> {
+pub(super) fn offer(Button { label, statements }: &Button, play: &Play) -> Option<Offer> {
     match &statements[..] {
         [Statement::Call { client, call, .. }] => {
             let mut own = play.runner().history().operations().iter().filter(|it| it.client() == *client);

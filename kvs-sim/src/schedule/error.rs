@@ -78,9 +78,9 @@ pub enum ParseProblem {
     )]
     NoMove,
     /// A schedule says which moves are allowed, and has no puzzle.
-    #[error("`allow` and `auto` need a `puzzle` below them")]
+    #[error("`allow`, `auto` and `finish` need a `puzzle` below them")]
     NoPuzzle,
     /// `zoo` comes after a line that depends on the store.
-    #[error("`zoo` must come before `hide`, `card`, `button`, `setting`, `dial`, `allow` and `auto`")]
+    #[error("`zoo` must come before `hide`, `card`, `button`, `setting`, `dial`, `allow`, `auto` and `finish`")]
     LateZoo,
 }

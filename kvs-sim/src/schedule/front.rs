@@ -49,6 +49,8 @@ pub struct Front {
     pub network: ManualNetwork,
     /// The moves of a puzzle, besides deliveries and buttons.
     pub allowed: Vec<Allowed>,
+    /// The request that a puzzle sends by itself as soon as that wins, as a button without a label.
+    pub finish: Option<Button>,
 }
 
 /// A kind of move that a puzzle offers at some nodes.

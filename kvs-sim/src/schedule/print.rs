@@ -158,6 +158,9 @@ fn moves(front: &Front, names: &Names, f: &mut fmt::Formatter<'_>) -> fmt::Resul
         writeln!(f)?;
     }
     front.network.manual.iter().try_for_each(|each| writeln!(f, "allow deliver{}", pattern(each, names)))?;
+    for request in front.finish.iter().flat_map(|finish| &finish.statements) {
+        writeln!(f, "finish {}", line(request, names))?;
+    }
     for automatic in &front.network.automatic {
         let timer = automatic.timer.as_ref().map(|timer| format!(": fire {timer}"));
         writeln!(f, "auto{}{}", pattern(&automatic.pattern, names), timer.unwrap_or_default())?;

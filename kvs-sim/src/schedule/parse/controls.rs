@@ -38,6 +38,16 @@ impl Cursor<'_> {
         Ok(Button { label, statements })
     }
 
+    /// Parses `Alice: get seat`.
+    pub(super) fn finish(&mut self) -> Parsed<Button> {
+        let statements = self.actions(&self.tokens[self.index..])?;
+        if !matches!(statements[..], [Statement::Call { .. }]) {
+            return self.expected("a request, such as `Alice: get seat`");
+        }
+        self.index = self.tokens.len();
+        Ok(Button { label: None, statements })
+    }
+
     /// Parses tokens as a statement that the reader executes.
     fn actions(&self, tokens: &[(u32, Token)]) -> Parsed<Vec<Statement>> {
         use Statement::{Ask, Highlight, Note, Say, Set, Task};

@@ -11,10 +11,10 @@ use super::cursor::{Cursor, Parsed};
 use crate::{Automatic, Sim};
 
 /// The first words of header lines.
-pub(super) const HEAD: [&str; 27] = [
+pub(super) const HEAD: [&str; 28] = [
     "zoo", "seed", "names", "title", "rule", "figure", "hide", "show", "speed", "button", "setting", "dial", "listing",
     "hole", "fold", "idea", "also", "attack", "carry", "order", "card", "allow", "auto", "lattice", "replica", "check",
-    "break",
+    "break", "finish",
 ];
 
 /// A line that belongs to the statement above it.
@@ -243,6 +243,7 @@ impl Cursor<'_> {
             "carry" => front.carry.is_some(),
             "lattice" => front.lattice.is_some(),
             "break" => front.lattice.as_ref().is_some_and(|scene| scene.goal.is_some()),
+            "finish" => front.finish.is_some(),
             "card" => !front.card.is_empty(),
             "setting" | "dial" if front.controls.len() == Front::CONTROLS_MAX => {
                 return self.fail(ParseProblem::TooManyControls);
@@ -306,6 +307,7 @@ impl Cursor<'_> {
             "card" => front.card = self.card()?,
             "allow" => self.allow(front)?,
             "auto" => front.network.automatic.push(self.automatic()?),
+            "finish" => front.finish = Some(self.finish()?),
             "show" => self.extras(front)?,
             "button" => front.buttons.push(self.button()?),
             "setting" => front.controls.push(self.setting_control()?),

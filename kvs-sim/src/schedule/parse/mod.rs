@@ -159,9 +159,9 @@ fn check_texts(lines: &[Line], front: &Front) -> Result<(), ParseError> {
     Ok(())
 }
 
-/// Whether a header has `allow` or `auto`.
+/// Whether a header has `allow`, `auto` or `finish`.
 fn has_moves(front: &Front) -> bool {
-    !front.allowed.is_empty() || front.network != ManualNetwork::default()
+    !front.allowed.is_empty() || front.network != ManualNetwork::default() || front.finish.is_some()
 }
 
 /// Checks that a puzzle consists of moves, and that only a puzzle says which are allowed.

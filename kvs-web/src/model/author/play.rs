@@ -93,8 +93,9 @@ fn win_puzzle(mut reader: Reader) -> Checked<Reader> {
     if reader.attempt()?.is_won() {
         return Err("the set-up has won this puzzle already".into());
     }
-    let solution = reader.attempt()?.puzzle().solution.clone();
-    for _ in &solution {
+    let puzzle = reader.attempt()?.puzzle().clone();
+    let solution = puzzle.without_ending(&puzzle.solution);
+    for _ in solution {
         reader.step(SceneStep::Turn(Turn::Hint))?;
         if let Some(Hint::Move(action, _)) = reader.attempt()?.hint().cloned() {
             reader.step(SceneStep::Turn(Turn::Move(action)))?;
@@ -102,7 +103,7 @@ fn win_puzzle(mut reader: Reader) -> Checked<Reader> {
     }
     let do_hints_win = reader.has_won();
     reader.step(SceneStep::Turn(Turn::Reset))?;
-    for (number, wanted) in (1..).zip(&solution) {
+    for (number, wanted) in (1..).zip(solution) {
         if reader.attempt()?.is_won() {
             return Err(format!("move {number} of the solution comes after the win"));
         }
@@ -113,6 +114,10 @@ fn win_puzzle(mut reader: Reader) -> Checked<Reader> {
     }
     if !reader.attempt()?.is_won() {
         return Err("the solution doesn't meet all goals".into());
+    }
+    let moves = reader.attempt()?.play().moves().len() - reader.attempt()?.set_up();
+    if moves != puzzle.solution.len() {
+        return Err(format!("with those that `finish` makes, the solution must have {moves} moves"));
     }
     if do_hints_win { Ok(reader) } else { Err("the hints don't win this puzzle".into()) }
 }

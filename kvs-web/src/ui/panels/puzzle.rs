@@ -1,5 +1,6 @@
 //! The frame around a puzzle or a failure: its texts, its verbs, and the people with their buttons.
 
+use gloo_timers::callback::Timeout;
 use kvs_core::op::Outcome;
 use kvs_core::zoo::Names;
 use kvs_draw::colors::hue_of_client;
@@ -10,6 +11,9 @@ use yew::prelude::*;
 use super::board::BoardView;
 use super::emphasis::with_people;
 use crate::model::scene::{Sheet, Success};
+
+/// The time for which each move of an ending is shown.
+const ENDING_MOVE_MS: u32 = 1_100;
 
 const LEGEND: &str = "On a line, a clock is a timer that fires, a dot is a heartbeat, and a crown is a new leader. A \
                       filled token is stored there, and one with ✓ is committed. On a card, an entry is dashed unless \
@@ -36,7 +40,8 @@ pub fn frame(
         && verdict.is_none()
         && success == Some(Success::Reader)
     {
-        let (yours, mine) = (captions.len() - set_up, attempt.puzzle().solution.len());
+        let puzzle = attempt.puzzle();
+        let (yours, mine) = (attempt.moves_made(), puzzle.without_ending(&puzzle.solution).len());
         status += &format!(" Your moves: {yours}. Mine: {mine}.");
     }
     if has_won && !settings.is_empty() {
@@ -65,6 +70,7 @@ pub fn frame(
             { with_people(&status, clients) }
         </p>
         <BoardView {board} on_turn={on_turn.clone()} />
+        if sheet.attempt().is_some_and(Attempt::is_ending) { <EndingTimer {shown} on_turn={on_turn.clone()} /> }
         <div class={classes!("scene-controls", "board-people", has_won.then_some("won"))}>
             { sheet.attempt().map(|attempt| people(attempt, &offers, on_turn)) }
             { for settings }
@@ -77,6 +83,23 @@ pub fn frame(
     </> }
 }
 
+#[derive(PartialEq, Properties)]
+struct EndingTimerProps {
+    shown: usize,
+    on_turn: Callback<Turn>,
+}
+
+/// Goes on to the next move of an ending, a moment after each one is shown.
+#[component]
+fn EndingTimer(props: &EndingTimerProps) -> Html {
+    let on_turn = props.on_turn.clone();
+    use_effect_with(props.shown, move |_| {
+        let timer = Timeout::new(ENDING_MOVE_MS, move || on_turn.emit(Turn::Next));
+        move || drop(timer)
+    });
+    Html::default()
+}
+
 /// Renders the caption of the set-up, the task, or its result. The others keep their room, so that nothing moves.
 fn texts(attempt: &Attempt, success: Option<Success>, clients: &[String]) -> Html {
     let puzzle = attempt.puzzle();
@@ -86,13 +109,16 @@ fn texts(attempt: &Attempt, success: Option<Success>, clients: &[String]) -> Htm
     };
     let task = html! { <p class="scene-task"><b>{ "Your turn. " }</b>{ with_people(&puzzle.task.text, clients) }</p> };
     let done = html! {
-        <p data-testid={attempt.is_won().then_some("scene-done")}>
+        <p data-testid={(attempt.is_won() && !attempt.is_ending()).then_some("scene-done")}>
             <b class="fine">{ if success == Some(Success::Author) { "✓ My solution. " } else { "✓ You did it. " } }</b>
             { with_people(puzzle.task.done.as_deref().unwrap_or_default(), clients) }
         </p>
     };
     let present = match attempt.caption() {
         Some(present) => caption(present),
+        None if attempt.is_ending() => {
+            html! { <p><b>{ "The damage is done. " }</b>{ "The rest plays by itself." }</p> }
+        }
         None if attempt.is_won() && attempt.is_switched() => {
             html! { <p><b class="fine">{ "✓ " }</b>{ "These moves break the changed store, too." }</p> }
         }

@@ -1,0 +1,91 @@
+//! Puzzles with the line `finish`, whose last moves are made for the reader.
+
+use kvs_core::choice::{Choose, Purpose, Stream};
+use kvs_sim::Fate;
+use kvs_sim::moves::{Action, Move};
+use kvs_sim::puzzle::{Attempt, Hint, Puzzle, Turn};
+use kvs_sim::schedule::Schedule;
+
+use crate::scenes::{scenes_with, text_of};
+
+fn open(text: &str) -> Attempt {
+    let mut attempt = Attempt::new(Puzzle::new(&Schedule::parse(text).unwrap()).unwrap().unwrap().into());
+    attempt.take(Turn::Reset);
+    attempt
+}
+
+fn attack(attempt: &Attempt) -> Vec<Move> {
+    attempt.play().moves().skip(attempt.set_up()).cloned().collect()
+}
+
+/// Makes a few random moves that leave a way to win, and then follows the hints.
+fn win_with_detour(attempt: &mut Attempt, random: &mut Stream) {
+    for _ in 0..6 {
+        let mut actions: Vec<Action> = attempt.offers().into_iter().map(|offer| offer.action).collect();
+        actions.extend(attempt.inbox().into_iter().map(|message| Action::Message(Fate::Deliver, message.name)));
+        if !actions.is_empty() {
+            let index = random.choose(actions.len().try_into().unwrap());
+            attempt.take(Turn::Move(actions.swap_remove(index as usize)));
+            attempt.take(Turn::Hint);
+        }
+        if let Some(&Hint::GoBack(moves)) = attempt.hint() {
+            attempt.take(Turn::Undo(moves));
+        }
+    }
+    while !attempt.is_won() {
+        attempt.take(Turn::Hint);
+        match attempt.hint().cloned() {
+            Some(Hint::Move(action, _)) => attempt.take(Turn::Move(action)),
+            Some(Hint::GoBack(moves)) => attempt.take(Turn::Undo(moves)),
+            other => panic!("{other:?}"),
+        }
+    }
+}
+
+#[test]
+fn other_attacks_than_the_authors_get_an_ending_and_can_be_restored_and_undone() {
+    let mut random = Stream::new(1, Purpose::Workload);
+    for (name, text) in scenes_with("finish") {
+        let mut has_differed = false;
+        for _ in 0..4 {
+            let mut attempt = open(&text);
+            win_with_detour(&mut attempt, &mut random);
+            let (moves, own) = (attack(&attempt), attempt.moves_made());
+            has_differed |= moves != attempt.puzzle().solution;
+            for _ in own..moves.len() {
+                assert!(attempt.is_ending() && !attempt.is_open(), "{name}");
+                attempt.take(Turn::Next);
+            }
+            assert!(!attempt.is_ending() && attempt.puzzle().is_won(attempt.shown()), "{name}");
+
+            attempt.take(Turn::Restore(moves.clone()));
+            assert_eq!((&attack(&attempt), attempt.moves_made()), (&moves, own), "{name}");
+            attempt.take(Turn::Undo(1));
+            assert!(attempt.is_open() && attack(&attempt) == moves[..own - 1], "{name}");
+        }
+        assert!(has_differed, "{name}");
+    }
+}
+
+#[test]
+fn the_ending_goes_and_comes_with_the_switch() {
+    let mut attempt = open(&text_of("raft/who_may_lead"));
+    attempt.take(Turn::ShowMe);
+    let mut store = attempt.puzzle().store.clone();
+    // With the rule, there is no vote to deliver.
+    for (value, moves, impossible) in [("on", 2, 1), ("off", 5, 0)] {
+        store.set("compare-logs", value).unwrap();
+        attempt.switch(&store);
+        assert_eq!((attack(&attempt).len(), attempt.impossible_moves()), (moves, impossible));
+        assert_eq!(attempt.is_repelled(), value == "on");
+    }
+}
+
+#[test]
+fn only_one_request_can_finish_and_only_a_puzzle() {
+    let text = text_of("raft/who_may_lead");
+    for wrong in ["finish", "finish crash Lima", "finish get a expect none", "finish get a\nfinish get b"] {
+        assert!(Schedule::parse(&text.replace("finish Alice: get seat", wrong)).is_err(), "{wrong}");
+    }
+    assert!(Schedule::parse("zoo small-raft\nfinish get seat\nrun 1s").is_err());
+}
