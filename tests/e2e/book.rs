@@ -82,10 +82,10 @@ async fn each_link_leads_to_a_heading_or_to_a_run() {
 async fn the_readers_place_is_kept_after_a_reload_and_after_back() {
     browse(LAPTOP, |page| {
         Box::pin(async move {
-            let heading = "[...document.querySelectorAll('main h2')].at(6)";
+            let heading = "[...document.querySelectorAll('main h2')].at(2)";
             let is_in_place = format!("Math.abs({heading}.getBoundingClientRect().top - 200) < 2");
             let has_live_scene = "document.querySelector('kvs-zoo[data-live]') !== null";
-            open(&page, "raft.html").await;
+            open(&page, "raft-log.html").await;
             let scroll = format!("scrollBy(0, {heading}.getBoundingClientRect().top - 200)");
             page.until("a scene near the heading runs", &format!("{scroll}; return {has_live_scene}")).await;
             page.script(&scroll).await;
@@ -126,7 +126,7 @@ fn the_page_for_missing_files_needs_no_other_file() {
 
 #[test]
 fn a_puzzle_is_printed_as_its_solved_diagram() {
-    let chapter = html("raft.html");
+    let chapter = html("raft-log.html");
     let (_, rest) = chapter.split_once("old_vote.kvs").expect("the scene");
     let (scene, _) = rest.split_once("</kvs-zoo>").expect("its end");
     assert!(scene.contains("Berlin counted a reply of an earlier term"), "{scene}");

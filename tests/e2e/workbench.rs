@@ -7,7 +7,7 @@ use crate::access::assert_clean;
 use crate::harness::{LAPTOP, NARROW, Page, browse, site};
 use crate::open_scene;
 
-const WHO_MAY_LEAD: &str = include_str!("../../book/src/scenes/raft/who_may_lead.kvs");
+const LONG_LOG: &str = include_str!("../../book/src/scenes/raft/long_log.kvs");
 const TWO_VOTES: &str = include_str!("../../book/src/scenes/raft/two_votes.kvs");
 const OLD_IDS: &str = include_str!("../../book/src/scenes/one_server/old_ids.kvs");
 const GIFT: &str = include_str!("../../book/src/scenes/calm/gift.kvs");
@@ -58,7 +58,7 @@ impl Page {
 async fn with_keys_alone_a_rule_is_typed_refuted_and_stepped_through() {
     browse(LAPTOP, |page| {
         Box::pin(async move {
-            open_scene(&page, WHO_MAY_LEAD).await;
+            open_scene(&page, LONG_LOG).await;
             page.write("if theirs.").await;
             page.editor_says(".cm-completionLabel", "length").await;
             page.type_in("length < end().length { return; }").await;

@@ -23,10 +23,17 @@ fn read(folder: &str, file: &str) -> String {
     fs::read_to_string(format!("{}/{folder}/{file}", env!("CARGO_MANIFEST_DIR"))).unwrap()
 }
 
+/// Returns the text of a chapter with all its parts: `raft.md`, `raft-log.md` and so on.
+fn with_parts(chapter: &str) -> String {
+    let (contents, prefix) = (read("../src", "SUMMARY.md"), chapter.replace(".md", "-"));
+    let files = contents.split(['(', ')']).filter(|file| *file == chapter || file.starts_with(&prefix));
+    files.map(|file| read("../src", file)).collect()
+}
+
 #[test]
 fn each_chapter_shows_each_anchor_of_its_listing() {
     for (listing, chapter) in LISTINGS {
-        let text = read("../src", chapter);
+        let text = with_parts(chapter);
         for anchor in read("src", listing).lines().filter_map(|line| line.trim().strip_prefix("// ANCHOR: ")) {
             assert!(text.contains(&format!("{listing}:{anchor}}}}}")), "{chapter} lacks {listing}:{anchor}");
         }

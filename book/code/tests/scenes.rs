@@ -123,7 +123,8 @@ pub(crate) fn server_scenes_with(word: &str) -> Vec<(String, String)> {
 
 /// Returns a scene whose listing has switches in place of its hole.
 fn without_hole(text: &str) -> String {
-    let is_of_hole = |line: &&str| ["hole ", "fold ", "idea ", "also ", "|"].iter().any(|word| line.starts_with(word));
+    let is_of_hole =
+        |line: &&str| ["hole ", "fold ", "idea ", "also ", "carry ", "|"].iter().any(|word| line.starts_with(word));
     text.split_inclusive('\n').filter(|line| !is_of_hole(line)).collect()
 }
 
@@ -229,7 +230,8 @@ fn workers_get_the_same_scene() {
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn a_failure_is_a_solved_puzzle_and_a_switch_reaches_the_scenes_own() {
-    let mut reader = open(&without_hole(&text_of("raft/who_may_lead")));
+    let listing = "\nseed 30\nlisting \"book/code/src/raft.rs\" on_ask_vote\ncard ";
+    let mut reader = open(&text_of("raft/who_may_lead").replace("\ncard ", listing));
     search(&mut reader, RUNS_TO_FAIL);
     let (_, failure) = trial_of(&reader).failure().expect("a failure");
     let (captions, _) = failure.captions();

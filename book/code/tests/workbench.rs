@@ -6,7 +6,7 @@ use std::rc::Rc;
 
 use kvs_draw::scene::Script;
 use kvs_sim::moves::Move;
-use kvs_sim::schedule::Schedule;
+use kvs_sim::schedule::{Idea, Schedule};
 use kvs_web::model::author::first_different_run;
 use kvs_web::model::work::{Job, RUNS, Report, Search};
 use kvs_web::model::workbench::{Answer, Draft, Replay, Reply, Shared, Stage, Step, Task, Verdict, Workbench, name_of};
@@ -159,7 +159,7 @@ fn each_hole_is_plain_rust_and_has_a_name_of_its_own() {
 #[test]
 fn the_cursor_is_on_the_vote_for_an_old_log_and_its_values_follow_an_edit() {
     let code = "let mine = self.end();\nif theirs.length < mine.length {\n    return; // No.\n}";
-    let mut page = Page::open("raft/who_may_lead");
+    let mut page = Page::open("raft/long_log");
     assert!(matches!(page.write(code).test(0), Verdict::Fails(_)));
     let (own, book) = page.step().difference.clone().unwrap();
     assert!(own.starts_with("sends `Vote` to ") && book == "sends nothing", "{own}; {book}");
@@ -222,13 +222,13 @@ fn the_readers_attack_comes_first() {
 
 #[test]
 fn an_error_a_panic_and_a_hostile_text_are_shown_at_the_readers_line() {
-    let mut page = Page::open("raft/commit");
+    let mut page = Page::open("raft/early_ok");
     for code in [
         "if self.voted { return; }",
         "if self.saved.log[7].term > 0 { return; }",
         "self.commit(length + 9, cx);",
         "while self.committed < length { self.replicate(cx); }",
-        "for _ in 0..100_000 {} self.replicate(cx);",
+        "for _ in 0..100_000 {} return self.replicate(cx);",
         "self.try_commit(length, cx);",
         "let mut s = String::from(\"x\"); for _ in 0..19 { s = format!(\"{s}{s}\"); } \
          loop { cx.disk().append(&s, &[0]); }",
@@ -238,11 +238,18 @@ fn an_error_a_panic_and_a_hostile_text_are_shown_at_the_readers_line() {
     }
 }
 
+/// Returns an idea for Raft that also changes the file outside of its hole.
+fn with_new_field(idea: &Idea) -> Idea {
+    let changes = vec![("role: Role,".into(), "role: Role,\n    my_vote: Option<NodeId>,".into())];
+    Idea { changes, ..idea.clone() }
+}
+
 #[test]
 fn a_link_carries_only_the_changes() {
     let Page { script, bench, .. } = Page::open("raft/two_votes");
     let exercise = bench.exercise();
-    for (idea, most) in exercise.hole.ideas.iter().zip([650, 200, 200]) {
+    let right = &exercise.hole.ideas[exercise.solution];
+    for (idea, most) in [(right, 200), (&with_new_field(right), 450)] {
         let shared = Shared { answer: exercise.answer(&exercise.with_idea(idea)), attack: Vec::new() };
         let link = shared.link("raft.html#votes", &script);
         assert!(link.len() < most, "{link}");
@@ -250,7 +257,7 @@ fn a_link_carries_only_the_changes() {
         let opened = Shared::from_link(&link, &script).unwrap().unwrap();
         assert_eq!(exercise.with_answer(&opened.answer), exercise.with_idea(idea));
         assert!(Shared::from_link(&link[..link.len() - 4], &script).unwrap().is_err());
-        assert_eq!(Shared::from_link(&link, &Page::open("raft/voter").script), None);
+        assert_eq!(Shared::from_link(&link, &Page::open("raft/long_log").script), None);
     }
 }
 
@@ -258,7 +265,7 @@ fn a_link_carries_only_the_changes() {
 fn changes_that_no_longer_fit_the_file_are_kept_as_a_comment() {
     let page = Page::open("raft/two_votes");
     let exercise = page.bench.exercise();
-    let Answer { code, patch } = exercise.answer(&exercise.with_idea(&exercise.hole.ideas[0]));
+    let Answer { code, patch } = exercise.answer(&exercise.with_idea(&with_new_field(&exercise.hole.ideas[0])));
     let Draft { before, code: kept, .. } =
         exercise.with_answer(&Answer { code: code.clone(), patch: patch.replace("role: Role", "job: Job") });
     assert_eq!(before, exercise.start.before);

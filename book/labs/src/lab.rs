@@ -35,7 +35,7 @@ pub struct Test {
     pub name: &'static str,
     /// The requirement that it tests, as a sentence.
     pub demands: &'static str,
-    /// The anchor of the chapter's section that has the rule and its scene.
+    /// The book's section that has the rule and its scene: `raft.html#who-leads`.
     pub section: &'static str,
     pub(crate) kind: Kind,
 }

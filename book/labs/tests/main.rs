@@ -290,11 +290,13 @@ fn a_report_tells_a_snapshot_from_a_loss() {
 
 /// The browser tests follow these links.
 #[test]
-fn the_chapter_lists_each_test_with_its_stage_and_link() {
-    for (lab, text) in LABS.iter().zip([include_str!("../../src/paxos.md"), include_str!("../../src/raft.md")]) {
+fn the_instructions_list_each_test_with_its_stage_and_link() {
+    for lab in LABS {
+        let path = format!("{}/../src/reference/{}-lab.md", env!("CARGO_MANIFEST_DIR"), lab.name);
+        let text = std::fs::read_to_string(path).unwrap().replace(".md#", ".html#");
         for (number, stage) in (1..).zip(lab.stages) {
             let links: Vec<_> =
-                stage.tests.iter().map(|test| format!("[`{}`](#{})", test.name, test.section)).collect();
+                stage.tests.iter().map(|test| format!("[`{}`](../{})", test.name, test.section)).collect();
             let row = text.lines().find(|line| line.starts_with(&format!("| {number}. {} |", stage.title))).unwrap();
             assert!(row.ends_with(&format!("| {} |", links.join(", "))), "{row}\nshould list {links:?}");
         }

@@ -63,7 +63,7 @@ struct Graded {
     name: &'static str,
     demands: &'static str,
     /// Relative to the book.
-    link: String,
+    link: &'static str,
     passed: bool,
     tested: Option<String>,
     report: Option<String>,
@@ -134,7 +134,7 @@ impl Arguments {
                     Err(_) => has_time = false,
                 }
             }
-            let result = Graded::new(self.lab, test, verdict);
+            let result = Graded::new(test, verdict);
             if format == Format::Text {
                 if results.is_empty() {
                     say!("== {}", escaped(file))?;
@@ -184,13 +184,12 @@ impl Arguments {
 }
 
 impl Graded {
-    fn new(lab: &Lab, (stage, &Test { name, demands, section, .. }): Numbered, verdict: Verdict) -> Self {
+    fn new((stage, &Test { name, demands, section, .. }): Numbered, verdict: Verdict) -> Self {
         let (tested, report) = match verdict {
             Ok(tested) => (tested, None),
             Err(report) => (None, Some(report.lines().map(escaped).collect::<Vec<_>>().join("\n"))),
         };
-        let link = format!("{}.html#{section}", lab.name);
-        Self { stage, name, demands, link, passed: report.is_none(), tested, report }
+        Self { stage, name, demands, link: section, passed: report.is_none(), tested, report }
     }
 
     fn line(&self) -> String {

@@ -7,12 +7,17 @@ use crate::run::{Run, S1, S2, S3, link, put};
 use crate::setup::Setup;
 
 pub(super) const TESTS: &[Test] = tests! {
-    vote_survives, "the-server-in-the-middle", "A vote must be on disk before it is sent (rules 3 and 7).";
-    term_survives, "saved-is-not-the-same-as-on-disk", "A term must be on disk before a message names it (rule 7).";
-    entries_survive, "saved-is-not-the-same-as-on-disk", "Only a copy on disk counts, also the leader's (rule 7).";
-    repair_survives, "saved-is-not-the-same-as-on-disk", "A log must also be saved if it hasn't grown (rule 7).";
-    all_restart, "saved-is-not-the-same-as-on-disk", "Servers that restart must rebuild their data, and go on.";
-    => random_crashes, "is-it-right-now", "The store must be linearizable and make progress, with crashes.";
+    vote_survives, "raft.html#the-server-in-the-middle", "A vote must be on disk before it is sent (rules 3 and 7).";
+    term_survives, "raft-log.html#saved-is-not-the-same-as-on-disk",
+        "A term must be on disk before a message names it (rule 7).";
+    entries_survive, "raft-log.html#saved-is-not-the-same-as-on-disk",
+        "Only a copy on disk counts, also the leader's (rule 7).";
+    repair_survives, "raft-log.html#saved-is-not-the-same-as-on-disk",
+        "A log must also be saved if it hasn't grown (rule 7).";
+    all_restart, "raft-log.html#saved-is-not-the-same-as-on-disk",
+        "Servers that restart must rebuild their data, and go on.";
+    => random_crashes, "raft-proof.html#is-it-right-now",
+        "The store must be linearizable and make progress, with crashes.";
 };
 
 fn vote_survives(setup: &Setup) -> Checked {

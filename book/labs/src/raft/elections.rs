@@ -9,13 +9,16 @@ use crate::run::{Run, S1, S2, S3, link};
 use crate::setup::Setup;
 
 pub(super) const TESTS: &[Test] = tests! {
-    first_leader, "who-leads", "The servers must elect a leader, and keep it while nothing fails.";
-    majority_elects, "who-leads", "A candidate needs the votes of more than half of the servers, and no more (rule 1).";
-    one_vote, "the-server-in-the-middle", "A server votes for one candidate in a term (rule 2).";
-    old_vote, "messages-from-the-past", "A vote counts only in its own term (rule 6).";
-    split_vote, "will-it-ever-answer", "Candidates that don't win must try again, at random times.";
-    timer_runs_on, "raft-on-one-page", "A refused candidate or an old leader must not restart the election timer.";
-    next_leader, "who-leads", "A leader that is cut off must be replaced, and step down when it hears of that.";
+    first_leader, "raft.html#who-leads", "The servers must elect a leader, and keep it while nothing fails.";
+    majority_elects, "raft.html#who-leads",
+        "A candidate needs the votes of more than half of the servers, and no more (rule 1).";
+    one_vote, "raft.html#the-server-in-the-middle", "A server votes for one candidate in a term (rule 2).";
+    old_vote, "raft-log.html#messages-from-the-past", "A vote counts only in its own term (rule 6).";
+    split_vote, "raft-proof.html#will-it-ever-answer", "Candidates that don't win must try again, at random times.";
+    timer_runs_on, "raft-proof.html#raft-on-one-page",
+        "A refused candidate or an old leader must not restart the election timer.";
+    next_leader, "raft.html#who-leads",
+        "A leader that is cut off must be replaced, and step down when it hears of that.";
 };
 
 /// Time enough for an election that has begun to end.

@@ -6,10 +6,13 @@ use crate::run::{Run, S1, S2, S3, S4, link, put, replies};
 use crate::setup::Setup;
 
 pub(super) const TESTS: &[Test] = tests! {
-    put_and_get, "when-is-a-write-safe", "All servers must execute a put, and a get must return its value.";
-    majority_commits, "when-is-a-write-safe", "An entry is committed only when a majority has it (rule 4).";
-    follower_lost, "will-it-ever-answer", "The leader and one follower are a majority of three.";
-    lost_appends, "will-it-ever-answer", "A leader must send entries again until the follower has them.";
+    put_and_get, "raft-log.html#when-is-a-write-safe",
+        "All servers must execute a put, and a get must return its value.";
+    majority_commits, "raft-log.html#when-is-a-write-safe",
+        "An entry is committed only when a majority has it (rule 4).";
+    follower_lost, "raft-proof.html#will-it-ever-answer", "The leader and one follower are a majority of three.";
+    lost_appends, "raft-proof.html#will-it-ever-answer",
+        "A leader must send entries again until the follower has them.";
 };
 
 fn put_and_get(setup: &Setup) -> Checked {

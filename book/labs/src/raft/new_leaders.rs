@@ -8,23 +8,38 @@ use crate::run::{Run, S1, S2, S3, S4, S5, get, link, put, replies};
 use crate::setup::Setup;
 
 pub(super) const TESTS: &[Test] = tests! {
-    old_leader, "messages-from-the-past", "A server takes no entries from the leader of an earlier term (rule 5).";
-    log_behind, "not-every-server-may-lead", "A candidate whose log is behind gets no vote (rule 8).";
-    long_old_log, "not-every-server-may-lead", "A log that ends in an earlier term is behind, even if long (rule 9).";
-    short_new_log, "not-every-server-may-lead", "A log that ends in a later term is ahead, even if short (rule 9).";
-    refused_candidate, "raft-on-one-page", "A later term alone must not restart a follower's election timer.";
-    vote_stays, "the-server-in-the-middle", "Only a new term clears a vote, and no message of a leader (rule 2).";
-    conflicts, "repairing-a-followers-log", "A follower drops the entries that its leader contradicts (rule 11).";
-    wrong_beginning, "repairing-a-followers-log", "Leader and follower must go back to where they agree (rule 10).";
-    unchecked_commit, "repairing-a-followers-log", "A follower commits only as far as it has compared its log.";
-    late_append, "repairing-a-followers-log", "A follower keeps entries that its leader doesn't contradict (rule 12).";
-    old_copies, "messages-from-the-past", "A leader counts only copies that were confirmed in its term (rule 6).";
-    figure_8, "when-a-majority-is-not-enough", "A leader counts copies only for entries of its own term (rule 13).";
-    figure_8_in_batches, "when-a-majority-is-not-enough", "Rule 13 also holds before a leader's own entry arrives.";
-    old_leader_reads, "reads", "A leader that may have been replaced must not answer a read alone (rule 14).";
-    leads_again, "will-it-ever-answer", "A leader that steps down must start its election timer.";
-    any_minority_lost, "will-it-ever-answer", "Any majority must serve clients, and have all confirmed writes.";
-    => random_partitions, "is-it-right-now", "The store must be linearizable and make progress, on a bad network.";
+    old_leader, "raft-log.html#messages-from-the-past",
+        "A server takes no entries from the leader of an earlier term (rule 5).";
+    log_behind, "raft-log.html#not-every-server-may-lead", "A candidate whose log is behind gets no vote (rule 8).";
+    long_old_log, "raft-log.html#not-every-server-may-lead",
+        "A log that ends in an earlier term is behind, even if long (rule 9).";
+    short_new_log, "raft-log.html#not-every-server-may-lead",
+        "A log that ends in a later term is ahead, even if short (rule 9).";
+    refused_candidate, "raft-proof.html#raft-on-one-page",
+        "A later term alone must not restart a follower's election timer.";
+    vote_stays, "raft.html#the-server-in-the-middle",
+        "Only a new term clears a vote, and no message of a leader (rule 2).";
+    conflicts, "raft-repair.html#repairing-a-followers-log",
+        "A follower drops the entries that its leader contradicts (rule 11).";
+    wrong_beginning, "raft-repair.html#repairing-a-followers-log",
+        "Leader and follower must go back to where they agree (rule 10).";
+    unchecked_commit, "raft-repair.html#repairing-a-followers-log",
+        "A follower commits only as far as it has compared its log.";
+    late_append, "raft-repair.html#repairing-a-followers-log",
+        "A follower keeps entries that its leader doesn't contradict (rule 12).";
+    old_copies, "raft-log.html#messages-from-the-past",
+        "A leader counts only copies that were confirmed in its term (rule 6).";
+    figure_8, "raft-repair.html#when-a-majority-is-not-enough",
+        "A leader counts copies only for entries of its own term (rule 13).";
+    figure_8_in_batches, "raft-repair.html#when-a-majority-is-not-enough",
+        "Rule 13 also holds before a leader's own entry arrives.";
+    old_leader_reads, "raft-repair.html#reads",
+        "A leader that may have been replaced must not answer a read alone (rule 14).";
+    leads_again, "raft-proof.html#will-it-ever-answer", "A leader that steps down must start its election timer.";
+    any_minority_lost, "raft-proof.html#will-it-ever-answer",
+        "Any majority must serve clients, and have all confirmed writes.";
+    => random_partitions, "raft-proof.html#is-it-right-now",
+        "The store must be linearizable and make progress, on a bad network.";
 };
 
 /// So many entries don't fit into one message, if a leader sends small batches.

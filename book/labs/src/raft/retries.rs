@@ -10,11 +10,15 @@ use crate::run::{Run, S1, S2, S3, get, put, replies, requests};
 use crate::setup::Setup;
 
 pub(super) const TESTS: &[Test] = tests! {
-    lost_reply, "retries", "A request that was executed must get its reply again.";
-    early_retry, "retries", "A request takes effect once, even if a copy arrives before it is committed.";
-    late_retry, "retries", "A request takes effect once, even if a copy arrives after crashes and elections.";
-    no_false_refusal, "retries", "A server must not refuse a request of which another copy may take effect.";
-    => random_retries, "retries", "The store must be linearizable and make progress, while clients retry.";
+    lost_reply, "raft-proof.html#retries", "A request that was executed must get its reply again.";
+    early_retry, "raft-proof.html#retries",
+        "A request takes effect once, even if a copy arrives before it is committed.";
+    late_retry, "raft-proof.html#retries",
+        "A request takes effect once, even if a copy arrives after crashes and elections.";
+    no_false_refusal, "raft-proof.html#retries",
+        "A server must not refuse a request of which another copy may take effect.";
+    => random_retries, "raft-proof.html#retries",
+        "The store must be linearizable and make progress, while clients retry.";
 };
 
 /// Starts a run in which S1 has committed `x=1`. The reply is lost, and a copy of the request is on its way to S1.

@@ -9,14 +9,22 @@ use crate::run::{Run, S1, S2, S3, Server, link, put};
 use crate::setup::Setup;
 
 pub(super) const TESTS: &[Test] = tests! {
-    short_logs, "snapshots", "Each server takes a snapshot when its log has `snapshot_after` executed entries.";
-    snapshot_survives, "snapshots", "A server that restarts must begin with its snapshot.";
-    empty_log_votes, "snapshots", "The index and term of a snapshot stand in for its last entry (rule 9).";
-    far_behind, "snapshots", "A follower that needs deleted entries must get the snapshot, and save it.";
-    late_snapshot, "snapshots", "A snapshot that arrives late must take back neither commits nor entries (rule 12).";
-    entries_after_snapshot, "snapshots", "A follower keeps what follows a snapshot that fits its log (rule 12).";
-    retry_after_snapshot, "snapshots", "A snapshot must contain the table of clients.";
-    => random_snapshots, "snapshots", "The store must be linearizable and make progress, with snapshots and retries.";
+    short_logs, "reference/raft-lab.html#snapshots",
+        "Each server takes a snapshot when its log has `snapshot_after` executed entries.";
+    snapshot_survives, "reference/raft-lab.html#snapshots",
+        "A server that restarts must begin with its snapshot.";
+    empty_log_votes, "reference/raft-lab.html#snapshots",
+        "The index and term of a snapshot stand in for its last entry (rule 9).";
+    far_behind, "reference/raft-lab.html#snapshots",
+        "A follower that needs deleted entries must get the snapshot, and save it.";
+    late_snapshot, "reference/raft-lab.html#snapshots",
+        "A snapshot that arrives late must take back neither commits nor entries (rule 12).";
+    entries_after_snapshot, "reference/raft-lab.html#snapshots",
+        "A follower keeps what follows a snapshot that fits its log (rule 12).";
+    retry_after_snapshot, "reference/raft-lab.html#snapshots",
+        "A snapshot must contain the table of clients.";
+    => random_snapshots, "reference/raft-lab.html#snapshots",
+        "The store must be linearizable and make progress, with snapshots and retries.";
 };
 
 /// Starts a run in which S1 and S2 have `x=1` only in their snapshots. S3 has heard of no write.

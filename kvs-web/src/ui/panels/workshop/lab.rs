@@ -12,7 +12,7 @@ impl Workshop {
         html! { <>
             { self.head() }
             <div class={classes!("lab-stages", self.bench.is_stale().then_some("stale"))} data-testid="stages">
-                <p>{ chapter(lab, "lab-build-it-yourself", "The lab's instructions") }</p>
+                <p>{ book_link(&format!("reference/{}-lab.html", lab.name), "The lab's instructions") }</p>
                 { for (1..).zip(lab.stages).map(|(number, stage)| self.stage(lab, number, stage)) }
             </div>
             { self.activity().unwrap_or_default() }
@@ -52,13 +52,13 @@ impl Workshop {
 
     /// Renders the demand of the test that has failed.
     pub(super) fn demand(&self) -> Option<Html> {
-        let (lab, test) = self.tests.present()?.find()?;
+        let (_, test) = self.tests.present()?.find()?;
         let words = format!("**Stage {} demands:** {} ", self.tests.stage()?, test.demands);
-        let link = chapter(lab, test.section, "Read the section");
+        let link = book_link(test.section, "Read the section");
         Some(html! { <p class="lab-demand" data-testid="demand">{ with_terms(&words) }{ link }</p> })
     }
 }
 
-fn chapter(lab: &Lab, section: &str, label: &'static str) -> Html {
-    html! { <a href={format!("book/{}.html#{section}", lab.name)} target="_blank">{ label }</a> }
+fn book_link(page: &str, label: &'static str) -> Html {
+    html! { <a href={format!("book/{page}")} target="_blank">{ label }</a> }
 }
