@@ -42,6 +42,8 @@ declare global {
   interface HTMLElementEventMap {
     "kvs-zoo:load": CustomEvent<void>;
     "kvs-zoo:change": CustomEvent<Change>;
+    /** The reader has solved the scene, or has been shown the author's solution. */
+    "kvs-zoo:solved": CustomEvent<"reader" | "author">;
     "kvs-zoo:error": CustomEvent<string>;
   }
 }

@@ -212,6 +212,9 @@ export class KvsZoo extends HTMLElement {
     // Keys pressed in the element don't reach the book, where arrows may turn pages.
     for (const type of ["keydown", "keyup", "keypress"])
       this.addEventListener(type, (event) => event.stopPropagation());
+    this.#root.addEventListener("kvs-zoo:solved", ({ type, detail }) =>
+      this.dispatchEvent(new CustomEvent(type, { detail, bubbles: true })),
+    );
     warnOfMistakes(this.getAttributeNames());
     this.#drawStill();
   }

@@ -1,4 +1,5 @@
 // Starts the playground's own page.
+import "../../book/theme/memory/front.js";
 import { crashNotice, onCrash } from "./crash.js";
 
 const page = document.getElementById("kvs-zoo-page");

@@ -15,7 +15,8 @@ const DESCRIPTION_LENGTH = 110;
 /** Completes the book in the folder of the built page. */
 export function completeBook(dist, site) {
   const named = new Map(readdirSync(dist).map((name) => [name.replace(/-[0-9a-f]{16}/, ""), name]));
-  const withNewNames = (html) => html.replace(/(?<=<link [^>]*\.\.\/)[\w.]+(?=")/g, (name) => named.get(name) ?? name);
+  const withNewNames = (html) =>
+    html.replace(/(?<=<(?:link|script) [^>]*\.\.\/)[\w.]+(?=")/g, (name) => named.get(name) ?? name);
   for (const page of readdirSync(join(dist, "book"), { recursive: true })) {
     if (!page.endsWith(".html") || page === "toc.html") continue;
     const path = `book/${page}`;

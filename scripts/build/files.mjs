@@ -2,12 +2,14 @@
 import { createHash } from "node:crypto";
 import { readFileSync, readdirSync } from "node:fs";
 import { basename, join } from "node:path";
+import { bookPages } from "./contents.mjs";
 import { styles } from "./styles.mjs";
 import { esbuild, packages, read, root, run } from "./tools.mjs";
 
 /** The sources of the scripts. The program finds those named `playground_PART.js` by its own name. */
 const SCRIPTS = {
   page: "kvs-web/embed/page.js",
+  memory: "book/theme/memory/main.js",
   embed: "kvs-web/embed/embed.js",
   "kvs-zoo": "kvs-web/embed/kvs-zoo.js",
   playground_worker: "kvs-web/embed/worker.js",
@@ -75,7 +77,10 @@ export function excerpts(crate) {
  * and `excerpts.js`.
  */
 export async function collect(rust) {
-  const plugins = [provide("excerpts", rust.get("excerpts.js"))];
+  const plugins = [
+    provide("excerpts", rust.get("excerpts.js")),
+    provide("book-pages", `export default ${JSON.stringify(bookPages())}`),
+  ];
   return new Map([
     ...(await bundle(SCRIPTS, { plugins, define: { HAS_PAGE: "true" } })),
     ...styles(),

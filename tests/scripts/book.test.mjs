@@ -4,6 +4,7 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { PEOPLE, completePage } from "../../scripts/build/book.mjs";
+import { bookPages } from "../../scripts/build/contents.mjs";
 import { previews, withPreview } from "../../scripts/build/previews.mjs";
 import { read, root } from "../../scripts/build/tools.mjs";
 
@@ -46,4 +47,21 @@ test("a person has the same color in the text and in each scene", () => {
   for (const path of paths)
     for (const [, client, name] of read(`book/src/scenes/${path}`).matchAll(/\bC(\d)=(\w+)/g))
       if (name in PEOPLE) assert.equal(Number(client), PEOPLE[name], `${name} in ${path}`);
+});
+
+test("a part belongs to its chapter, and counts the unfolded scenes that have something to solve", () => {
+  const scene = (name) => `<kvs-zoo src="${name}.kvs"></kvs-zoo>`;
+  const files = {
+    "SUMMARY.md": "[Start](index.md)\n- [Raft](raft.md)\n  - [Log](raft-log.md)\n- [API](reference/api.md)\n",
+    "raft.md": `${scene("story")}${scene("task")}<details>${scene("task")}</details>`,
+    "raft-log.md": scene("ending"),
+    "story.kvs": 'say "No task here."',
+    "task.kvs": 'zoo raft\ntask "Break it."',
+    "ending.kvs": "carry all",
+  };
+  const pages = bookPages((path) => files[path]);
+  assert.deepEqual(pages, [
+    { file: "raft.html", title: "Raft", scenes: ["task.kvs"], chapter: "raft.html" },
+    { file: "raft-log.html", title: "Log", scenes: ["ending.kvs"], chapter: "raft.html" },
+  ]);
 });

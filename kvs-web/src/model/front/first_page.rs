@@ -23,6 +23,7 @@ fn first_page() -> String {
 {links}
 </nav><div class="find"><input type="search" aria-label="Search" disabled></div></header>
 <main>
+<kvs-progress></kvs-progress>
 <div class="page dare">
 <h2>{HEADLINE}</h2>
 <section class="scene"><div class="scene-box">

@@ -5,6 +5,7 @@
 mod goals;
 mod miss;
 mod sheet;
+mod solved;
 mod texts;
 mod trial;
 

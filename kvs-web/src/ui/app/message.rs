@@ -9,6 +9,7 @@ use super::{Drawer, Gesture};
 use crate::model::anomaly::Evidence;
 use crate::model::guide::GuideStep;
 use crate::model::keymap::KeyAction;
+use crate::model::scene::Success;
 use crate::model::work::Verdicts;
 use kvs_draw::Selection;
 use kvs_draw::command::Command;
@@ -50,6 +51,8 @@ pub enum Msg {
     Figure(Option<Figure>),
     /// The guarantees have been judged.
     Judged(Rc<Verdicts>),
+    /// Who has solved the hole of the workbench.
+    Solved(Option<Success>),
     /// The window was resized, or the user's preference for reduced motion changed.
     Resized,
     /// The tab was hidden or shown again.

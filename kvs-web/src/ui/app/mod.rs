@@ -15,6 +15,7 @@ mod memory;
 mod message;
 mod page;
 mod scene;
+mod solved;
 mod stage;
 mod turns;
 
@@ -38,6 +39,7 @@ use yew::prelude::*;
 
 use crate::model::anomaly::Evidence;
 use crate::model::guide::{GuideStep, GuidedPlayer};
+use crate::model::scene::Success;
 use crate::model::work::Verdicts;
 use crate::model::{front, sentence};
 use crate::ui::frame::{FrameLoop, prefers_reduced_motion};
@@ -130,6 +132,8 @@ pub struct App {
     is_in_sight: bool,
     /// The element to show and focus after the next render, as a selector.
     next_focus: Option<&'static str>,
+    /// The last report to the page around a scene.
+    solved_by: Option<Success>,
     memory: MemoryMonitor,
     _listeners: Vec<EventListener>,
 }
@@ -174,6 +178,7 @@ impl Component for App {
             address_timer: None,
             is_in_sight: true,
             next_focus: None,
+            solved_by: None,
             memory: MemoryMonitor::default(),
             _listeners: listeners(ctx),
         }
@@ -230,6 +235,7 @@ impl Component for App {
             self.bring_into_view(selector);
             self.focus(selector);
         }
+        self.report_scene(ctx);
     }
 }
 
@@ -308,6 +314,10 @@ impl App {
             Msg::Judged(judged) => {
                 self.judged = Some(judged);
                 true
+            }
+            Msg::Solved(by) => {
+                self.report_solved(ctx, by);
+                false
             }
             Msg::Resized => {
                 self.store.guided_mut(|run| run.is_still = prefers_reduced_motion());

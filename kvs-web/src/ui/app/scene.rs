@@ -95,6 +95,7 @@ impl App {
                 if script.front.hole().is_some() {
                     <WorkbenchView script={script.clone()} clients={clients.clone()} attack={scene.attack().to_vec()}
                         is_finished={scene.is_finished()} on_reveal={ctx.link().callback(|()| Msg::Redraw)}
+                        on_solved={ctx.link().callback(Msg::Solved)}
                         on_restore={on_step.reform(|moves| SceneStep::Turn(Turn::Restore(moves)))}>
                         { body }
                     </WorkbenchView>

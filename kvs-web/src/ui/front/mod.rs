@@ -19,6 +19,8 @@ pub fn Front() -> Html {
         <div class="page front" data-testid="front">
             { nav("") }
             <main>
+                // `book/theme/memory/front.js` fills it.
+                <kvs-progress />
                 <App place={Place::Front} />
                 { Html::from_html_unchecked(CHAPTERS.into()) }
                 <WithTexts><Chart /></WithTexts>

@@ -85,7 +85,7 @@ impl Frame {
     }
 
     fn ideas(&self) -> Html {
-        let (ideas, solution) = (&self.bench.exercise().hole.ideas, self.bench.exercise().solution);
+        let ideas = &self.bench.exercise().hole.ideas;
         html! {
             <div class="bench-drawer">
                 // A single idea is the answer.
@@ -97,7 +97,7 @@ impl Frame {
                         </button>
                     }
                 }
-                <button class="quiet" data-testid="show-code" onclick={self.on(move || Msg::TryIdea(solution))}>
+                <button class="quiet" data-testid="show-code" onclick={self.on(|| Msg::ShowAnswer)}>
                     { "Show the book's answer" }
                 </button>
             </div>

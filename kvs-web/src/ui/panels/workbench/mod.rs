@@ -5,6 +5,7 @@ mod code;
 pub(super) mod editor;
 pub(super) mod lattice;
 mod run;
+mod solved;
 pub(super) mod tools;
 mod versions;
 
@@ -21,7 +22,7 @@ use self::editor::EditorEvent;
 use self::tools::{Action, Tools};
 use self::versions::Versions;
 use crate::model::author::written_name;
-use crate::model::scene::Script;
+use crate::model::scene::{Script, Success};
 use crate::model::sentence;
 use crate::model::work::{Job, Report, Search};
 use crate::model::workbench::lattice::Help;
@@ -45,6 +46,8 @@ pub struct WorkbenchProps {
     pub on_restore: Callback<Vec<Move>>,
     /// Is called when the puzzle or the stage comes back into sight.
     pub on_reveal: Callback<()>,
+    /// Is told after each render who has solved the hole.
+    pub on_solved: Callback<Option<Success>>,
     /// The puzzle or the stage.
     pub children: Html,
 }
@@ -55,6 +58,7 @@ pub enum Msg {
     Toggle(Drawer),
     ToggleWholeFile,
     TryIdea(usize),
+    ShowAnswer,
     Restore(Answer),
     Reset,
     Search,
@@ -113,6 +117,8 @@ struct Frame {
     tab: Tab,
     drawer: Option<Drawer>,
     is_whole_file: bool,
+    /// Whether the last idea has come from "Show the book's answer".
+    has_asked_for_answer: bool,
     /// The number of tests that have begun.
     tests: u32,
     activity: Activity,
@@ -164,9 +170,10 @@ impl Component for WorkbenchView {
         }
     }
 
-    fn rendered(&mut self, _: &Context<Self>, _first_render: bool) {
+    fn rendered(&mut self, ctx: &Context<Self>, _first_render: bool) {
         if let Ok(frame) = &mut self.0 {
             frame.tools.draw(&frame.bench);
+            ctx.props().on_solved.emit(frame.solved_by());
         }
     }
 }
@@ -198,6 +205,7 @@ impl Frame {
             versions,
             drawer: None,
             is_whole_file: false,
+            has_asked_for_answer: false,
             tests: 0,
             activity: Activity::None,
             suspense: None,
@@ -228,7 +236,12 @@ impl Frame {
             }
             Msg::TryIdea(index) => {
                 self.replace(exercise.with_idea(&exercise.hole.ideas[index]), Origin::Idea(index));
+                self.has_asked_for_answer = false;
                 self.test();
+            }
+            Msg::ShowAnswer => {
+                self.update(Msg::TryIdea(exercise.solution));
+                self.has_asked_for_answer = true;
             }
             Msg::Restore(answer) => {
                 self.replace(exercise.with_answer(&answer), Origin::Reader);

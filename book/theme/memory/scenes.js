@@ -1,0 +1,69 @@
+// Marks the scenes that the reader has solved, and opens their answers: each <details class="answer"> belongs to the
+// last scene above it.
+import { announce, isSolved, load, save, watch } from "./storage.js";
+
+const all = (selector) => [...document.querySelector("main").querySelectorAll(selector)];
+const lastAbove = (block, selector) =>
+  all(selector).findLast((other) => other.compareDocumentPosition(block) & Node.DOCUMENT_POSITION_FOLLOWING);
+const sceneOf = (answer) => lastAbove(answer, "kvs-zoo");
+const nameOf = (scene) => scene.getAttribute("src");
+
+/** The scenes whose wins the browser has refused to save. */
+const unsaved = new Set();
+
+export function followScenes() {
+  for (const scene of all("kvs-zoo[src]")) {
+    const answers = all("details.answer").filter((answer) => sceneOf(answer) === scene);
+    watch(() => show(scene, answers));
+    scene.addEventListener("kvs-zoo:solved", ({ detail }) => {
+      record(scene, detail);
+      answers.forEach(open);
+    });
+    for (const answer of answers) answer.querySelector("summary").onclick = (event) => skip(event, answer);
+  }
+  openSearchHits();
+  addEventListener("hashchange", openSearchHits);
+}
+
+function record(scene, solver) {
+  if (solver === "author") save(`seen/${nameOf(scene)}`, true);
+  else if (!save(`solved/${nameOf(scene)}`, true)) unsaved.add(scene);
+  announce();
+}
+
+function show(scene, answers) {
+  if (isSolved(nameOf(scene))) scene.dataset.solved = "✓ Solved";
+  else if (unsaved.has(scene)) scene.dataset.solved = "✓ Solved, but this browser doesn't save that";
+  else delete scene.dataset.solved;
+  if (scene.dataset.solved || load(`seen/${nameOf(scene)}`) === true) answers.forEach(open);
+}
+
+function skip(click, answer) {
+  click.preventDefault();
+  answer.open = true;
+  // The summary vanishes, and would take the focus with it.
+  answer.tabIndex = -1;
+  answer.focus({ preventScroll: true });
+  record(sceneOf(answer), "author");
+}
+
+/** Opens an answer. If the reader has gone past its scene, as during a long search, the text below stays in place. */
+function open(answer) {
+  if (answer.open) return;
+  const bottomOf = (block) => block.getBoundingClientRect().bottom;
+  const isPast = bottomOf(sceneOf(answer)) < bottomOf(document.getElementById("mdbook-menu-bar"));
+  const below = answer.nextElementSibling ?? answer;
+  const before = bottomOf(below);
+  answer.open = true;
+  if (isPast) scrollBy({ top: bottomOf(below) - before, behavior: "instant" });
+}
+
+/** A result of mdBook's search leads to a heading. Opens the answers of that section that have one of its words. */
+function openSearchHits() {
+  const words = new URLSearchParams(location.search).get("highlight")?.toLowerCase().match(/\S+/g) ?? [];
+  for (const answer of all("details.answer")) {
+    const text = [...answer.children].slice(1).map((block) => block.textContent.toLowerCase());
+    const hasWord = words.some((word) => text.join(" ").includes(word));
+    if (hasWord && location.hash === `#${lastAbove(answer, "h1, h2, h3").id}`) answer.open = true;
+  }
+}

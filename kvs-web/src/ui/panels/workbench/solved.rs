@@ -1,0 +1,30 @@
+//! Decides whether a hole is solved.
+
+use super::{Activity, Frame};
+use crate::model::scene::Success;
+use crate::model::workbench::{Origin, Verdict};
+
+impl Frame {
+    /// Returns who has solved the hole with the code in the editor. An idea that the reader has picked is hers.
+    pub(super) fn solved_by(&self) -> Option<Success> {
+        match self.bench.origin() {
+            Origin::Idea(_) if self.has_asked_for_answer => Some(Success::Author),
+            Origin::Idea(_) | Origin::Reader if self.has_passed() => Some(Success::Reader),
+            _ => None,
+        }
+    }
+
+    fn has_passed(&self) -> bool {
+        match self.bench.test().and_then(|test| test.verdict.as_ref()) {
+            _ if self.bench.is_stale() || self.suspense.is_some() => false,
+            Some(Verdict::ActsAlike(_)) => true,
+            Some(Verdict::Judged(judgment)) => judgment.counterexample.is_none(),
+            // Wrong code also gets this verdict, until the search refutes it.
+            Some(Verdict::Differs(_)) => match self.bench.idea() {
+                Some(idea) => idea.answer.is_right,
+                None => matches!(self.activity, Activity::Searched(..)),
+            },
+            _ => false,
+        }
+    }
+}
