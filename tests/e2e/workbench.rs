@@ -94,7 +94,7 @@ async fn on_a_phone_ideas_are_tried_and_the_whole_search_is_on_offer() {
             }
             page.says("[data-testid=verdict]", "can still be on its way").await;
             page.click("[data-testid=run-tab]").await;
-            page.says(".bench-picture", "Rome").await;
+            page.says(".bench-picture", "Server").await;
             assert_eq!(page.script("return document.documentElement.scrollWidth <= innerWidth").await, true);
 
             for button in ["code-tab", "ideas", "show-code"] {

@@ -1,4 +1,3 @@
-// ANCHOR: all
 //! Chapter "Copies": a leader with followers, and a failover without elections.
 //!
 //! To stay short, a server saves its whole log at each change, and its clients don't retry.
@@ -127,7 +126,6 @@ impl Process for Copies {
     }
     // ANCHOR_END: on_message
 
-    // ANCHOR: show
     fn status(&self) -> ServerStatus<'_> {
         show::status(self)
     }
@@ -143,7 +141,6 @@ impl Process for Copies {
     fn describe_timer(timer: &Timer) -> Label<'_> {
         show::timer(timer)
     }
-    // ANCHOR_END: show
 }
 
 /// The log.
@@ -263,4 +260,3 @@ fn next_own_term(mut term: u32, cx: &Cx<'_>) -> u32 {
     term
 }
 // ANCHOR_END: leader_of
-// ANCHOR_END: all

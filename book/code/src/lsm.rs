@@ -1,4 +1,3 @@
-// ANCHOR: all
 //! Chapter "Inside one server's disk": an LSM tree, with a switch on each rule.
 
 use kvs_zoo::prelude::*;
@@ -332,4 +331,3 @@ fn filter_of(entries: &Entries, cx: &mut Cx<'_>) -> u16 {
     filter
 }
 // ANCHOR_END: filter_of
-// ANCHOR_END: all

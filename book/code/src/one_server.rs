@@ -1,4 +1,3 @@
-// ANCHOR: all
 //! Chapter "One server": request IDs, a write-ahead log and compare-and-set, with a switch on each rule.
 
 use kvs_zoo::prelude::*;
@@ -48,11 +47,11 @@ impl Process for OneServer {
     // ANCHOR: on_request
     fn on_request(&mut self, Request { id, op, .. }: Request, cx: &mut Cx<'_>) {
         if let Some((latest, response)) = self.latest.get(&id.client.node) {
-            if cx.rule(Rule::RepeatReply, id == *latest) {
-                return reply(id, &op, response.clone(), cx);
-            }
             if cx.rule(Rule::IgnoreOldIds, id < *latest) {
                 return;
+            }
+            if cx.rule(Rule::RepeatReply, id == *latest) {
+                return reply(id, &op, response.clone(), cx);
             }
         }
         if op.is_write() {
@@ -64,7 +63,6 @@ impl Process for OneServer {
     }
     // ANCHOR_END: on_request
 
-    // ANCHOR: show
     /// There is no other server.
     fn on_message(&mut self, _from: NodeId, (): (), _cx: &mut Cx<'_>) {}
 
@@ -77,7 +75,6 @@ impl Process for OneServer {
     fn values(&self) -> ServerValues<'_> {
         self.data.iter().collect()
     }
-    // ANCHOR_END: show
 }
 
 impl OneServer {
@@ -110,7 +107,7 @@ impl OneServer {
 }
 
 // ANCHOR: reply
-/// Replies when all that the log has is on the disk.
+/// Sends the response to a request.
 fn reply(id: RequestId, op: &KVSOperation, response: KVSResponse, cx: &mut Cx<'_>) {
     let waits = if op.is_write() { cx.rule(Rule::WritesWait, true) } else { cx.rule(Rule::ReadsWait, true) };
     if waits {
@@ -157,7 +154,6 @@ fn replace_log(content: &[u8], cx: &mut Cx<'_>) {
 }
 // ANCHOR_END: replace_log
 
-// ANCHOR: bytes
 /// Computes the hash FNV-1a.
 fn checksum(bytes: &[u8]) -> u32 {
     bytes.iter().fold(0x811c_9dc5, |sum, byte| (sum ^ u32::from(*byte)).wrapping_mul(0x0100_0193))
@@ -167,5 +163,3 @@ fn checksum(bytes: &[u8]) -> u32 {
 fn to_bytes(value: &impl Serialize) -> Vec<u8> {
     postcard::to_allocvec(value).expect("plain data")
 }
-// ANCHOR_END: bytes
-// ANCHOR_END: all

@@ -1,4 +1,3 @@
-// ANCHOR: all
 //! Chapter "Quorums": a store without a leader. Without its rules it is a small Dynamo, and with them it is ABD.
 //!
 //! See Attiya, Bar-Noy and Dolev, *Sharing Memory Robustly in Message-Passing Systems*, 1995, and for several writers
@@ -111,7 +110,6 @@ impl Process for SmallQuorums {
     }
     // ANCHOR_END: on_message
 
-    // ANCHOR: show
     fn status(&self) -> ServerStatus<'_> {
         show::status(self)
     }
@@ -127,7 +125,6 @@ impl Process for SmallQuorums {
     fn describe_timer(_id: &RequestId) -> Label<'_> {
         Label::new("Forget", "forgets a request").idle()
     }
-    // ANCHOR_END: show
 }
 
 impl SmallQuorums {
@@ -228,4 +225,3 @@ impl SmallQuorums {
     }
     // ANCHOR_END: send
 }
-// ANCHOR_END: all

@@ -1,4 +1,3 @@
-// ANCHOR: all
 //! Chapter "Shards": servers divide the keys by a ring, and move shards while clients write.
 //!
 //! Each shard has one copy. An operator decides when it moves, and it always goes to the next server.
@@ -141,7 +140,6 @@ impl Process for SmallShards {
     }
     // ANCHOR_END: actions
 
-    // ANCHOR: show
     fn status(&self) -> ServerStatus<'_> {
         show::status(self)
     }
@@ -157,7 +155,6 @@ impl Process for SmallShards {
     fn describe_timer(timer: &Timer) -> Label<'_> {
         show::timer(timer)
     }
-    // ANCHOR_END: show
 }
 
 impl SmallShards {
@@ -262,4 +259,3 @@ fn send(to: NodeId, message: Message, cx: &mut Cx<'_>) {
     }
 }
 // ANCHOR_END: send
-// ANCHOR_END: all

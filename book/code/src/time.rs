@@ -2,7 +2,6 @@
 //!
 //! It has no deletions, and never forgets a write.
 
-// ANCHOR: all
 use kvs_zoo::prelude::*;
 
 mod rules;
@@ -131,7 +130,6 @@ impl Process for Leaderless {
     }
     // ANCHOR_END: resend
 
-    // ANCHOR: show
     fn status(&self) -> ServerStatus<'_> {
         show::status(self)
     }
@@ -147,7 +145,6 @@ impl Process for Leaderless {
     fn describe_timer((): &()) -> Label<'_> {
         Label::new("Resend", "time to resend").idle()
     }
-    // ANCHOR_END: show
 }
 
 impl Leaderless {
@@ -231,4 +228,3 @@ impl Write {
     }
     // ANCHOR_END: dots
 }
-// ANCHOR_END: all

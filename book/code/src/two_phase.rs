@@ -1,4 +1,3 @@
-// ANCHOR: all
 //! Chapter "Transactions": two-phase commit, with a switch on each rule.
 //!
 //! The first server is the coordinator, and the others are participants. Each put is a transaction that writes its key
@@ -136,7 +135,6 @@ impl Process for TwoPhase {
     }
     // ANCHOR_END: events
 
-    // ANCHOR: show
     /// Lets scenes and the search fill the second participant.
     fn actions(&self) -> Vec<Timer> {
         if self.me == NodeId(2) { vec![Timer::Full] } else { Vec::new() }
@@ -157,7 +155,6 @@ impl Process for TwoPhase {
     fn describe_timer(timer: &Timer) -> Label<'_> {
         show::timer(timer)
     }
-    // ANCHOR_END: show
 }
 
 /// The coordinator.
@@ -279,11 +276,10 @@ impl TwoPhase {
 }
 
 // ANCHOR: say_yes
-/// Votes yes, and goes on doing so until the decision arrives.
+/// Votes yes, and sets the timer for the decision.
 fn say_yes(id: RequestId, cx: &mut Cx<'_>) {
     let waits = cx.rule(Rule::SyncFirst, true);
     cx.durably_if(waits).send(COORDINATOR, (id, Message::Yes));
     cx.set_timer(Timer::NoDecision(id), TIMEOUT);
 }
 // ANCHOR_END: say_yes
-// ANCHOR_END: all

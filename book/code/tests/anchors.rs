@@ -35,7 +35,7 @@ fn each_chapter_shows_each_anchor_of_its_listing() {
 
 #[test]
 fn these_chapters_show_each_function_before_the_whole_program() {
-    for listing in ["database.rs", "merge.rs", "raft.rs", "shards.rs", "time.rs", "two_phase.rs"] {
+    for listing in ["database.rs", "merge.rs"] {
         let mut is_shown = false;
         for line in read("src", listing).lines().map(str::trim) {
             if let Some(anchor) = line.strip_prefix("// ANCHOR: ") {

@@ -24,6 +24,7 @@ mod raft;
 mod scene_files;
 mod scenes;
 mod shards;
+mod spoilers;
 mod stalls;
 mod time;
 mod transactions;

@@ -127,6 +127,13 @@ fn without_hole(text: &str) -> String {
     text.split_inclusive('\n').filter(|line| !is_of_hole(line)).collect()
 }
 
+/// Returns a scene that lists only functions. Structs need a hole.
+fn without_structs(text: &str) -> String {
+    let listing = comment(text, "listing ").expect("a listing");
+    let words: Vec<&str> = listing.split(' ').filter(|word| !word.starts_with(char::is_uppercase)).collect();
+    text.replace(listing, &words.join(" "))
+}
+
 fn trial_of(reader: &Reader) -> &Trial {
     reader.scene().trial().expect("a listing")
 }
@@ -159,7 +166,7 @@ fn check_verdict(reader: &Reader, what: &str, should_pass: bool) -> Checked {
 
 /// Checks the functions of a listing, and the verdict on the store with which its scene begins.
 fn check_listing(name: &str, text: &str) -> Checked {
-    let mut reader = open(&without_hole(text));
+    let mut reader = open(&without_structs(&without_hole(text)));
     let listing = reader.script().front.listing.clone().expect("a listing");
     // `kvs scenes` has only the texts that a reader can edit.
     let code = fs::read_to_string(Path::new(ROOT).join(&listing.file));

@@ -1,4 +1,3 @@
-// ANCHOR: all
 //! Describes the leader and its followers to pictures, reports and the search.
 
 use kvs_zoo::Figure;
@@ -68,4 +67,3 @@ pub fn store() -> Result<Store, Error> {
         ..StoreInfo::named("copies")
     })
 }
-// ANCHOR_END: all

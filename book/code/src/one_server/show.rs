@@ -1,4 +1,3 @@
-// ANCHOR: all
 //! Describes the single server to pictures and reports, and makes a store of it.
 
 use std::fmt;
@@ -92,4 +91,3 @@ pub fn store_with_cas() -> Result<Store, Error> {
         ..StoreInfo::named("one-server-cas")
     })
 }
-// ANCHOR_END: all

@@ -1,4 +1,3 @@
-// ANCHOR: all
 //! Consistent hashing.
 
 use kvs_zoo::NodeId;
@@ -52,4 +51,3 @@ fn hash(text: &str) -> u64 {
     hash ^ (hash >> 33)
 }
 // ANCHOR_END: hash
-// ANCHOR_END: all

@@ -1,4 +1,3 @@
-// ANCHOR: all
 //! Describes the small sharded store to pictures, reports and the search.
 
 use std::fmt;
@@ -100,4 +99,3 @@ pub fn store() -> Result<Store, Error> {
         ..StoreInfo::named("small-shards")
     })
 }
-// ANCHOR_END: all

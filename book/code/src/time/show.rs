@@ -1,4 +1,3 @@
-// ANCHOR: all
 //! Describes the leaderless store to pictures, reports and the search.
 
 use std::fmt;
@@ -145,4 +144,3 @@ pub fn store() -> Result<Store, Error> {
         ..StoreInfo::named("leaderless")
     })
 }
-// ANCHOR_END: all

@@ -1,4 +1,3 @@
-// ANCHOR: all
 //! Describes two-phase commit to pictures, reports and the search.
 
 use kvs_zoo::prelude::*;
@@ -86,4 +85,3 @@ pub fn store() -> Result<Store, Error> {
         ..StoreInfo::named("two-phase")
     })
 }
-// ANCHOR_END: all
