@@ -231,3 +231,32 @@ fn a_dial_follows_the_clock_that_the_reader_turns_on_the_stage() {
         assert_eq!(reader.scene().position(0, &reader.run.player), Some(position));
     }
 }
+
+#[test]
+fn a_scene_is_solved_by_its_task_or_by_its_last_question_or_game() {
+    use kvs_draw::order::Move::{Deny, Show};
+
+    use self::SceneStep::{Answer, Next, Order, ShowMe};
+
+    let question = "ask \"Well?\"\nwrong \"No\": \"No.\"\nright \"Yes\": \"Yes.\"\nput x=1 expect ok\n";
+    let questions: &str = &question.repeat(2);
+    let stale_read = "isolate R1\nput x=1 -> R1 expect ok\nrun 1s\nC2: get x -> R3 expect none\n";
+    let games: &str = &("order linearizable \"Find one.\": \"Stale.\"\n".repeat(2) + stale_read);
+    for (text, steps, solver) in [
+        (QUORUMS, vec![ShowMe], Success::Author),
+        (questions, vec![Answer(1), Next, Answer(1)], Success::Reader),
+        (questions, vec![Answer(1), Next, Answer(0)], Success::Author),
+        (games, vec![Order(Deny), Next, Order(Deny)], Success::Reader),
+        (games, vec![Order(Deny), Next, Order(Show)], Success::Author),
+    ] {
+        let mut reader = open(text);
+        for step in steps {
+            assert_eq!(reader.scene().solved_by(), None, "before {step:?} in {text}");
+            reader.step(step).unwrap();
+            if reader.scene().game().is_none() {
+                reader.watch_passages().unwrap();
+            }
+        }
+        assert_eq!(reader.scene().solved_by(), Some(solver), "{text}");
+    }
+}

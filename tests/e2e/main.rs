@@ -15,6 +15,7 @@ mod front;
 mod harness;
 mod hydro;
 mod keyboard;
+mod memory;
 mod puzzles;
 mod releases;
 mod scenes;

@@ -29,8 +29,14 @@ export function keepPlace() {
 }
 
 function saveAfterScrolling({ file }) {
-  const remember = () => save("place", { file, ...presentPlace() }) && announce();
   let timer;
+  const remember = () => {
+    timer = undefined;
+    save("place", { file, ...presentPlace() });
+    announce();
+  };
+  // Closing a tab in which she hasn't read must not move her place.
+  addEventListener("pagehide", () => timer && remember());
   document.addEventListener("scroll", () => {
     clearTimeout(timer);
     timer = setTimeout(remember, REST_MS);

@@ -2,6 +2,9 @@
 // last scene above it.
 import { announce, isSolved, load, save, watch } from "./storage.js";
 
+/** The pixels at the bottom of a scene in which there is nothing to play. */
+const CAPTION_HEIGHT = 80;
+
 const all = (selector) => [...document.querySelector("main").querySelectorAll(selector)];
 const lastAbove = (block, selector) =>
   all(selector).findLast((other) => other.compareDocumentPosition(block) & Node.DOCUMENT_POSITION_FOLLOWING);
@@ -51,7 +54,7 @@ function skip(click, answer) {
 function open(answer) {
   if (answer.open) return;
   const bottomOf = (block) => block.getBoundingClientRect().bottom;
-  const isPast = bottomOf(sceneOf(answer)) < bottomOf(document.getElementById("mdbook-menu-bar"));
+  const isPast = bottomOf(sceneOf(answer)) < CAPTION_HEIGHT;
   const below = answer.nextElementSibling ?? answer;
   const before = bottomOf(below);
   answer.open = true;

@@ -32,7 +32,8 @@ impl Scene {
     /// After a wrong answer, the author gives the right one.
     fn last_question_solved_by(&self) -> Option<Success> {
         let (foot, last) = (self.foot(), self.last_question()?);
-        if !foot.has_reasons || foot.question != Some(last) {
+        // A scene may ask the same question twice.
+        if !foot.has_reasons || !std::ptr::eq(foot.question?, last) {
             return None;
         }
         Some(if last.answers.get(foot.chosen?)?.is_right { Success::Reader } else { Success::Author })
