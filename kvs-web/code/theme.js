@@ -30,6 +30,7 @@ export const theme = EditorView.theme({
   ".skipped, .skipped [part]": { color: "color-mix(in srgb, var(--muted) 92%, var(--panel)) !important" },
   ".skipped": { fontStyle: "italic" },
   ".fold": { color: "var(--ok)", cursor: "pointer" },
+  ".fold ~ .values": { display: "none" },
 
   ".values": { float: "right", display: "flex", flexWrap: "wrap", justifyContent: "end", gap: "2px 4px" },
   ".values > *": {

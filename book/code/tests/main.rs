@@ -25,6 +25,7 @@ mod raft;
 mod scene_files;
 mod scenes;
 mod shards;
+mod spoilers;
 mod stalls;
 mod time;
 mod transactions;

@@ -6,6 +6,7 @@ mod goals;
 mod miss;
 mod panes;
 mod sheet;
+mod solved;
 mod texts;
 mod trial;
 

@@ -16,6 +16,7 @@ mod message;
 mod page;
 mod panes;
 mod scene;
+mod solved;
 mod stage;
 mod turns;
 
@@ -39,7 +40,7 @@ use yew::prelude::*;
 
 use crate::model::anomaly::Evidence;
 use crate::model::guide::{GuideStep, GuidedPlayer};
-use crate::model::scene::Pane;
+use crate::model::scene::{Pane, Success};
 use crate::model::work::{Report, Verdicts};
 use crate::model::{front, sentence};
 use crate::ui::frame::{FrameLoop, prefers_reduced_motion};
@@ -134,6 +135,8 @@ pub struct App {
     is_in_sight: bool,
     /// The element to show and focus after the next render, as a selector.
     next_focus: Option<&'static str>,
+    /// The last report to the page around a scene.
+    solved_by: Option<Success>,
     memory: MemoryMonitor,
     _listeners: Vec<EventListener>,
 }
@@ -179,6 +182,7 @@ impl Component for App {
             address_timer: None,
             is_in_sight: true,
             next_focus: None,
+            solved_by: None,
             memory: MemoryMonitor::default(),
             _listeners: listeners(ctx),
         }
@@ -240,6 +244,7 @@ impl Component for App {
             self.bring_into_view(selector);
             self.focus(selector);
         }
+        self.report_scene(ctx);
     }
 }
 
@@ -321,6 +326,10 @@ impl App {
             Msg::Judged(judged) => {
                 self.judged = Some(judged);
                 true
+            }
+            Msg::Solved(by) => {
+                self.report_solved(ctx, by);
+                false
             }
             Msg::Resized => {
                 self.store.guided_mut(|run| run.is_still = prefers_reduced_motion());

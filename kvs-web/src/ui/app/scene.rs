@@ -103,6 +103,7 @@ impl App {
                     <WorkbenchView script={script.clone()} clients={clients.clone()} attack={scene.attack().to_vec()}
                         page={ctx.props().embedded().map(|embedded| embedded.page.to_string()).unwrap_or_default()}
                         is_finished={scene.is_finished()} on_reveal={ctx.link().callback(|()| Msg::Redraw)}
+                        on_solved={ctx.link().callback(Msg::Solved)}
                         on_restore={on_step.reform(|moves| SceneStep::Turn(Turn::Restore(moves)))}>
                         { body }
                     </WorkbenchView>

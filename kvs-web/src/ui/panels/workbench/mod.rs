@@ -8,6 +8,7 @@ mod ending;
 pub(super) mod lattice;
 mod rules;
 mod run;
+mod solved;
 pub(super) mod tools;
 mod versions;
 
@@ -26,7 +27,7 @@ use self::rules::{RULE_EVENT, Replaced, with_kept_rules};
 use self::tools::{Action, Tools, download_crate};
 use self::versions::Versions;
 use crate::model::author::written_name;
-use crate::model::scene::Script;
+use crate::model::scene::{Script, Success};
 use crate::model::sentence;
 use crate::model::work::{Job, Report, Search};
 use crate::model::workbench::lattice::Help;
@@ -56,6 +57,8 @@ pub struct WorkbenchProps {
     pub on_restore: Callback<Vec<Move>>,
     /// Is called when the puzzle or the stage comes back into sight.
     pub on_reveal: Callback<()>,
+    /// Is told after each render who has solved the hole.
+    pub on_solved: Callback<Option<Success>>,
     /// The puzzle or the stage.
     pub children: Html,
 }
@@ -204,9 +207,10 @@ impl Component for WorkbenchView {
         }
     }
 
-    fn rendered(&mut self, _: &Context<Self>, _first_render: bool) {
+    fn rendered(&mut self, ctx: &Context<Self>, _first_render: bool) {
         if let Some(frame) = self.frame() {
             frame.tools.draw(&frame.bench);
+            ctx.props().on_solved.emit(frame.solved_by());
         }
     }
 }

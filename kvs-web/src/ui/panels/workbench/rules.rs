@@ -76,7 +76,8 @@ impl Frame {
     pub(super) fn follow_verdict(&mut self) {
         let verdict = self.bench.test().and_then(|test| test.verdict.as_ref());
         let has_passed = matches!(verdict, Some(Verdict::ActsAlike(_) | Verdict::Differs(_)));
-        if has_passed && self.replaced.is_none() && self.bench.chapter().open_rule().is_some() {
+        let is_wrong = self.bench.idea().is_some_and(|idea| !idea.answer.is_right);
+        if has_passed && !is_wrong && self.replaced.is_none() && self.bench.chapter().open_rule().is_some() {
             self.replaced = Some(self.keep(self.bench.answer_to_keep()));
         } else if !has_passed
             && self.bench.culprit().is_none()
@@ -105,9 +106,10 @@ impl Frame {
             (Some(index), _) => format!("The mistake is in {}.", chapter.label(index)),
             _ if self.bench.is_stale() => return None,
             _ if matches!(verdict, Verdict::Fails(_) | Verdict::Error(_)) => {
-                chapter.is_revisiting().then(|| format!("The mistake is in rule {number}: {}.", rule.topic))?
+                let is_readers = chapter.is_revisiting() && self.bench.origin() != Origin::Book;
+                is_readers.then(|| format!("The mistake is in rule {number}: {}.", rule.topic))?
             }
-            _ if self.is_ending() => return None,
+            _ if self.is_ending() || self.replaced.is_none() => return None,
             (None, Some(kept)) if *kept == self.bench.answer() => format!("This is now rule {number} of your program."),
             (None, Some(_)) => format!("Your program keeps your own rule {number}."),
             (None, None) => format!("Your program has the book's rule {number}, until you write or choose one."),
