@@ -36,9 +36,12 @@ mod zoo;
 
 use std::sync::Once;
 
+use kvs_web::model::workshop::Programs;
+
 /// Lets schedules name the book's stores.
 fn install_stores() {
     static ONCE: Once = Once::new();
     kvs_web::model::workbench::lattice::install(&kvs_book::lattices::LISTINGS);
+    kvs_web::model::workshop::install(Programs { all: kvs_book::programs, with_listing: kvs_book::program_with });
     ONCE.call_once(|| kvs_zoo::catalog::install(kvs_book::stores()).unwrap());
 }

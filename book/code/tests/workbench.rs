@@ -2,6 +2,7 @@
 //!
 //! `KVS_SCENES=raft/,promise` selects scenes by their paths. With `--nocapture`, the tests print each verdict.
 
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use kvs_draw::scene::Script;
@@ -9,7 +10,11 @@ use kvs_sim::moves::Move;
 use kvs_sim::schedule::{Idea, Schedule};
 use kvs_web::model::author::first_different_run;
 use kvs_web::model::work::{Job, RUNS, Report, Search};
-use kvs_web::model::workbench::{Answer, Draft, Replay, Reply, Shared, Stage, Step, Task, Verdict, Workbench, name_of};
+use kvs_web::model::workbench::live::{Click, Mode, Order};
+use kvs_web::model::workbench::{
+    Answer, Chapter, Draft, Origin, Replay, Reply, Shared, Stage, Step, Task, Verdict, Workbench, name_of,
+};
+use kvs_web::model::workshop::File;
 
 use crate::effort::effort;
 use crate::scenes::{Checked, attacks_on, check_all, scenes_with, server_scenes_with, text_of};
@@ -138,7 +143,7 @@ fn each_typed_answer_gets_its_verdict() {
 fn the_answer_of_a_hole_is_the_store_with_all_rules() {
     check_holes(&|Page { bench, .. }| {
         let exercise = bench.exercise();
-        let answer = exercise.with_idea(&exercise.hole.ideas[exercise.solution]);
+        let answer = exercise.with_solution();
         let seed = first_different_run(&exercise.store, exercise, &answer, effort(2, 8))?;
         seed.map_or(Ok(()), |seed| Err(format!("the runs of seed {seed} differ")))
     });
@@ -274,5 +279,130 @@ fn changes_that_no_longer_fit_the_file_are_kept_as_a_comment() {
     for lines in ["0,0 +0,0 @@\n", "4294967295,0 +4294967295 @@\n+a\n", "1 +1 @@\n\\\n", "1,9 +é @@"] {
         let answer = Answer { code: code.clone(), patch: format!("--- a\n+++ b\n@@ -{lines}") };
         assert!(exercise.with_answer(&answer).code.starts_with(&code));
+    }
+}
+
+/// Opens a scene for a reader who has these answers to the rules with these numbers.
+fn with_rules(name: &str, answers: &[(u32, Answer)]) -> Page {
+    crate::install_stores();
+    let script = Rc::new(Script::new(&Schedule::parse(&text_of(name)).unwrap()).unwrap());
+    let (scenes, answers) = (attacks_on(name), BTreeMap::from_iter(answers.to_vec()));
+    let chapter = Chapter::of(&script, &scenes).unwrap().with_answers(|rule| answers.get(&rule.number).cloned());
+    Page { bench: Workbench::in_chapter(&script, chapter).unwrap(), script, scenes, attack: Vec::new() }
+}
+
+fn typed(code: &str) -> Answer {
+    Answer { code: code.into(), patch: String::new() }
+}
+
+/// Right, but unlike the book's rule 2.
+const VOTE_ONCE: &str = "if self.saved.voted_for.is_some() { return; }";
+const OWN_TERM: &str = "if self.position(length).term < self.saved.term { return; }";
+
+#[test]
+fn a_hole_has_the_earlier_rules_of_the_reader_and_folds_all_others() {
+    let Page { bench, .. } = with_rules("raft/long_log", &[(2, typed(VOTE_ONCE)), (13, typed(OWN_TERM))]);
+    let (text, folds) = (bench.draft().text(), &bench.exercise().folds);
+    assert!(text.contains(VOTE_ONCE) && !text.contains(OWN_TERM) && !text.contains("other != candidate"));
+    let label_of = |code| &folds.iter().find(|(lines, _)| lines.contains(code) && text.contains(lines)).unwrap().1;
+    assert!(label_of(VOTE_ONCE).starts_with("your rule 2"));
+    assert!(label_of("votes.len()").starts_with("the book's rule 1"));
+    assert_eq!(label_of("self.position(length).term"), "rule 13, which comes later");
+}
+
+#[test]
+fn a_rule_brings_its_changes_outside_of_the_hole() {
+    let Page { mut bench, .. } = with_rules("raft/who_wins", &[]);
+    let mut draft = bench.exercise().with_code(&["if votes.len() < QUORUM { return; }".into()]);
+    draft.before = draft.before.replace("type Cx", "const QUORUM: usize = 2;\ntype Cx");
+    bench.edit(draft);
+    let mut page = with_rules("raft/figure_8", &[(1, bench.answer()), (2, typed(VOTE_ONCE))]);
+    assert!(matches!(page.write(OWN_TERM).test(0), Verdict::ActsAlike(1..)));
+}
+
+#[test]
+fn an_earlier_rule_that_fails_panics_or_has_an_error_is_named() {
+    for code in ["if theirs.length < self.end().length { return; }", "assert!(theirs.length < 1);", "self.gone();"] {
+        let mut page = with_rules("raft/figure_8", &[(2, typed(VOTE_ONCE)), (9, typed(code))]);
+        page.write(OWN_TERM).test(0);
+        let open = page.bench.culprit().expect(code);
+        assert_eq!(page.bench.chapter().rules[open].number, 9);
+
+        page.bench.keep(page.bench.answer_to_keep());
+        let mut earlier =
+            Workbench::in_chapter(&page.script, Chapter { open, ..page.bench.chapter().clone() }).unwrap();
+        earlier.adopt_test(page.bench);
+        let line = earlier.draft().hole().start;
+        let is_marked = earlier.error().is_some_and(|error| error.line == line);
+        assert!(is_marked || earlier.values().iter().any(|values| values.line == line && values.has_run), "{code}");
+    }
+    let mut page = with_rules("raft/figure_8", &[(2, typed(VOTE_ONCE))]);
+    assert!(matches!(page.test(0), Verdict::Fails(_)));
+    assert_eq!(page.bench.culprit(), None);
+}
+
+#[test]
+fn a_look_at_an_idea_or_the_answer_keeps_a_typed_rule() {
+    let Page { mut bench, .. } = with_rules("raft/two_votes", &[(2, typed(VOTE_ONCE))]);
+    for origin in [Origin::Book, Origin::Idea(bench.exercise().solution), Origin::Link] {
+        bench.replace(bench.exercise().with_solution(), origin);
+        assert_eq!(bench.answer_to_keep(), Some(typed(VOTE_ONCE)));
+    }
+}
+
+#[test]
+fn the_program_of_an_ending_is_one_file_with_the_readers_lines() {
+    let Page { bench, .. } = with_rules("raft/your_raft", &[(2, typed(VOTE_ONCE))]);
+    let file = File::of_bench(&bench);
+    assert!(file.text.contains(&format!("(yours)\n{VOTE_ONCE}\n")) && file.text.matches("(yours)").count() == 1);
+    for file in [file, File::of_bench(&with_rules("paxos/your_paxos", &[]).bench)] {
+        kvs_interpreter::load(file.name(), &file.text).unwrap();
+    }
+}
+
+#[test]
+fn the_cluster_of_an_ending_runs_the_readers_rules() {
+    for (code, fails) in [(VOTE_ONCE, false), ("", true)] {
+        let code = with_rules("raft/your_raft", &[(2, typed(code))]).bench.submission();
+        let attack = "cut Berlin | Lima; fire Election Berlin; fire Election Lima";
+        let (mut clicks, mut failure) = (vec![Click::Statements(attack.into())], None);
+        for _ in 0..20 {
+            let clicks = std::mem::take(&mut clicks);
+            let order = Order { code: code.clone(), mode: Mode::Running, clicks, elapsed_ms: None, size: (600, 400) };
+            let mut replies = Vec::new();
+            Task::Play(order).execute(&mut |reply| replies.push(reply)).unwrap();
+            let Some(Reply::Played(frame)) = replies.pop() else { panic!("no picture") };
+            failure = frame.status.failure;
+        }
+        assert_eq!(failure.is_some(), fails, "{failure:?}");
+    }
+}
+
+#[test]
+#[ignore = "slow: the second tier runs it"]
+fn an_ending_names_each_wrong_idea_among_rules_that_differ_harmlessly() {
+    for name in ["raft/your_raft", "paxos/your_paxos"] {
+        let Page { script, bench, .. } = with_rules(name, &[]);
+        let (mut harmless, mut wrong) = (Vec::new(), Vec::new());
+        for (open, rule) in bench.chapter().rules.iter().enumerate() {
+            let bench = Workbench::in_chapter(&script, Chapter { open, ..bench.chapter().clone() }).unwrap();
+            let (exercise, text) = (bench.exercise(), bench.draft().text());
+            assert!(exercise.folds.iter().all(|(lines, _)| text.contains(lines)), "{}", rule.name);
+            assert_eq!(first_different_run(&exercise.store, exercise, bench.draft(), 1), Ok(None));
+            harmless.push((rule.number, typed(&format!("cx.disk().append(\"notes\", &[0]);\n{}", bench.draft().code))));
+            let ideas = exercise.hole.ideas.iter().filter(|idea| !idea.answer.is_right);
+            wrong.extend(ideas.map(|idea| (open, exercise.answer(&exercise.with_idea(idea)))));
+        }
+        let named = wrong.into_iter().map(|(index, answer)| {
+            let mut answers = harmless.clone();
+            answers[index].1 = answer.clone();
+            let mut page = with_rules(name, &answers);
+            match page.test(RUNS) {
+                Verdict::Fails(replay) if replay.rule == index && replay.run.mistake.is_some() => Ok(()),
+                Verdict::Fails(replay) => Err(format!("{} is named, and not {index}: {}", replay.rule, answer.code)),
+                _ => Err(format!("no failure: {}", answer.code)),
+            }
+        });
+        all_problems(named).unwrap();
     }
 }

@@ -29,7 +29,6 @@ const ROOM: (u32, u32) = (640, 420);
 
 fn templates() -> &'static [Template] {
     crate::install_stores();
-    workshop::install(workshop::Programs { all: kvs_book::programs, with_listing: kvs_book::program_with });
     workshop::templates()
 }
 
