@@ -20,7 +20,7 @@ fn attack(attempt: &Attempt) -> Vec<Move> {
 
 /// Makes a few random moves that leave a way to win, and then follows the hints.
 fn win_with_detour(attempt: &mut Attempt, random: &mut Stream) {
-    for _ in 0..6 {
+    for _ in 0..8 {
         let mut actions: Vec<Action> = attempt.offers().into_iter().map(|offer| offer.action).collect();
         actions.extend(attempt.inbox().into_iter().map(|message| Action::Message(Fate::Deliver, message.name)));
         if !actions.is_empty() {
@@ -45,13 +45,13 @@ fn win_with_detour(attempt: &mut Attempt, random: &mut Stream) {
 #[test]
 fn other_attacks_than_the_authors_get_an_ending_and_can_be_restored_and_undone() {
     let mut random = Stream::new(1, Purpose::Workload);
-    for (name, text) in scenes_with("finish") {
-        let mut has_differed = false;
+    let (scenes, mut other_attacks) = (scenes_with("finish"), 0);
+    for (name, text) in &scenes {
         for _ in 0..4 {
-            let mut attempt = open(&text);
+            let mut attempt = open(text);
             win_with_detour(&mut attempt, &mut random);
             let (moves, own) = (attack(&attempt), attempt.moves_made());
-            has_differed |= moves != attempt.puzzle().solution;
+            other_attacks += usize::from(moves != attempt.puzzle().solution);
             for _ in own..moves.len() {
                 assert!(attempt.is_ending() && !attempt.is_open(), "{name}");
                 attempt.take(Turn::Next);
@@ -63,8 +63,8 @@ fn other_attacks_than_the_authors_get_an_ending_and_can_be_restored_and_undone()
             attempt.take(Turn::Undo(1));
             assert!(attempt.is_open() && attack(&attempt) == moves[..own - 1], "{name}");
         }
-        assert!(has_differed, "{name}");
     }
+    assert!(other_attacks >= 2 * scenes.len(), "only {other_attacks} attacks differ from the author's");
 }
 
 #[test]

@@ -4,14 +4,14 @@ rules! {
     /// The rules that make Raft safe, in the order in which the chapter finds them.
     pub enum Rule {
         /// On: a candidate needs the votes of a majority. Off: its own is enough, so a term can have two leaders.
-        MajorityElects = ("majority-elects", "A majority elects", "became leader without a majority"),
+        MajorityElects = ("majority-elects", "A majority elects", "became leader with too few votes"),
         /// On: a server votes for one candidate in a term. Off: two candidates can each get a majority.
         VoteOnce = ("vote-once", "One vote in a term", "voted for a second candidate")
             .saying("I have voted already"),
         /// On: a server remembers its vote after a crash. Off: it can vote again in the same term.
         KeepVote = ("keep-vote", "Votes survive crashes", "forgot its vote"),
         /// On: an entry is committed when a majority has it. Off: at once, and the next leader may lack it.
-        MajorityCommits = ("majority-commits", "A majority commits", "committed an entry that no majority had"),
+        MajorityCommits = ("majority-commits", "A majority commits", "committed an entry with too few copies"),
         /// On: a server ignores leaders and candidates of earlier terms. Off: a replaced leader can overwrite logs.
         IgnoreOldTerms = ("ignore-old-terms", "Ignore old leaders", "obeyed a message of an earlier term")
             .saying("that term is over"),
