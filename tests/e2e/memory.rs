@@ -180,11 +180,13 @@ async fn with_a_damaged_full_or_blocked_storage_a_win_still_opens_its_answer() {
         !key.startsWith('kvs-zoo/') ? null : key.endsWith('place') ? '{\"file\":[]}' : '{'";
     let full = "Storage.prototype.setItem = () => { throw new DOMException('', 'QuotaExceededError'); }";
     let blocked = "for (const name of ['localStorage', 'sessionStorage'])
-        Object.defineProperty(window, name, { get() { throw new DOMException('', 'SecurityError'); } })";
+        Object.defineProperty(window, name,
+            { get() { throw Object.assign(new Error(), { name: 'SecurityError' }); } })";
     browse(LAPTOP, |page| {
         Box::pin(async move {
             // The sidebar of mdBook logs an error without a storage, but works.
-            page.prepare_pages("onerror = (why, file) => { if (!file.includes('/toc')) window.failure = why; }").await;
+            let watch = "({ error }) => { if (!error.stack.includes('/toc')) window.failure = error.stack; }";
+            page.prepare_pages(&format!("addEventListener('error', {watch})")).await;
             for trouble in [damaged, full, blocked] {
                 page.prepare_pages(trouble).await;
                 page.go(&address("disk.html#go-on")).await;
