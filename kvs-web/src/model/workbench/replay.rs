@@ -224,7 +224,7 @@ impl Case {
         suspects.iter().take(SUSPECTS_MAX).find(is_needed).or(suspects.first()).copied()
     }
 
-    fn fails_with(&self, program: &Program) -> bool {
+    pub(super) fn fails_with(&self, program: &Program) -> bool {
         let mut recording = running(program, &self.found.recording);
         if self.waits_since().is_some() {
             return stall_after(&recording, &mut Tally::default()).is_some();

@@ -54,6 +54,8 @@ pub struct Tester {
     pub(super) program: Program,
     /// The same, with the book's answer beside it if there is one.
     pub(super) compared: Program,
+    /// The book's answer.
+    reference: Option<Program>,
     /// The rules of the program, with the tested code as the answer to the open one.
     pub(super) chapter: Chapter,
 }
@@ -80,7 +82,14 @@ impl Tester {
         let store = kvs_interpreter::load(&name, text)?.with_plain_names().architecture();
         let Some(listing) = kvs_interpreter::listing(&store) else { unreachable!("a loaded store is editable") };
         let program = Program::new(listing, text, &[Draft::whole(text).hole()])?;
-        Ok(Self { script: None, store, compared: program.clone(), program, chapter: Chapter::default() })
+        Ok(Self {
+            script: None,
+            store,
+            compared: program.clone(),
+            program,
+            reference: None,
+            chapter: Chapter::default(),
+        })
     }
 
     fn of_hole(
@@ -102,7 +111,14 @@ impl Tester {
         let reference = compile(&exercise.with_solution());
         let reference = reference.map_err(|error| format!("the book's answer has an error in {error}"))?;
         let compared = program.compared_with(&reference);
-        Ok(Ok(Self { script: Some(script.clone()), store: exercise.store, program, compared, chapter }))
+        Ok(Ok(Self {
+            script: Some(script.clone()),
+            store: exercise.store,
+            program,
+            compared,
+            reference: Some(reference),
+            chapter,
+        }))
     }
 
     /// Returns the tester of a program with other answers, or with another open rule. None if that has an error.
@@ -253,8 +269,13 @@ impl Tester {
         };
         // After a difference, the run must not go on to a harm.
         let story = if is_about_code(&found) { &[][..] } else { &script.requests };
-        let (play, found) = in_story(reduced, story);
-        Case { found, play: Some(play) }
+        let (play, in_moves) = in_story(reduced, story);
+        let case = Case { found: in_moves, play: Some(play) };
+        // A move can fire a timer early. If the store relies on its timers, that would refute any code.
+        if !self.search().allows_moves() && self.reference.as_ref().is_some_and(|right| case.fails_with(right)) {
+            return Case { found: shrunk(&rough, SHRINKING_STEPS), play: None };
+        }
+        case
     }
 }
 
