@@ -203,3 +203,38 @@ async fn with_a_damaged_full_or_blocked_storage_a_win_still_opens_its_answer() {
     })
     .await;
 }
+
+async fn frame_says(page: &Page, scene: &str, words: &str) {
+    let texts = "[it, it.shadowRoot.querySelector('kvs-editor')].map((part) => part?.shadowRoot?.textContent)";
+    until(page, scene, words, &format!("{texts}.join().includes({})", json!(words))).await;
+}
+
+#[tokio::test]
+async fn a_rule_carries_over_and_the_ending_names_one_that_fails() {
+    browse(LAPTOP, |page| {
+        Box::pin(async move {
+            page.go(&address("raft.html")).await;
+            play(&page, "two_votes", &["Mend it", "Give me ideas", "refuse if I have backed a rival"]).await;
+            frame_says(&page, "two_votes", "This is now rule 2 of your program.").await;
+            page.go(&address("raft-log.html")).await;
+            reach(&page, "long_log").await;
+            frame_says(&page, "long_log", "your rule 2").await;
+
+            // Rule 2 in the place of rule 9 is a mistake that its own hole would have caught.
+            let rule = |scene| format!("localStorage['kvs-zoo/hole/small-raft/{scene}/rule']");
+            page.script(&format!("{} = {}", rule("a-long-log-and-a-short-one"), rule("a-friendly-voter"))).await;
+            page.go(&address("raft-repair.html")).await;
+            play(&page, "your_raft", &["Test it", "Open rule 9", "Give me ideas", "compare last terms, then lengths"])
+                .await;
+            frame_says(&page, "your_raft", "attacks. You have filled 2 of 8 holes").await;
+
+            // The frames of one page tell each other.
+            play(&page, "figure_8", &["Mend it", "Give me ideas", "commit if they end in my term"]).await;
+            frame_says(&page, "figure_8", "This is now rule 13").await;
+            reach(&page, "your_raft").await;
+            frame_says(&page, "your_raft", "You have filled 3 of 8 holes").await;
+            play(&page, "your_raft", &["Cluster", "Pause", "Play"]).await;
+        })
+    })
+    .await;
+}

@@ -27,12 +27,12 @@ pub(super) struct Network {
 impl Network {
     /// Begins with those of the moves that are possible.
     pub(super) fn new(tester: &Tester, moves: &[Move]) -> Self {
-        let store = tester.program.install(&tester.search().hunt.architecture);
-        Self::after(Play::new(&store, 1, ManualNetwork::default()).after(moves))
+        let store = if tester.script.is_some() { tester.store.clone() } else { tester.search().hunt.architecture };
+        Self::after(Play::new(&tester.program.install(&store), 1, ManualNetwork::default()).after(moves), tester)
     }
 
     /// Makes the puzzle of a run. Its buttons and its goal depend on the moves so far.
-    fn after(play: Play) -> Self {
+    fn after(play: Play, tester: &Tester) -> Self {
         let found = first_violation(play.runner().recording(), play.runner().now(), true);
         let goal = match found.as_ref().map(|found| (found.violation.property.guarantee(), found.violation.name())) {
             Some((Some(guarantee), _)) => Statement::ExpectVerdict { guarantee, holds: false },
@@ -40,8 +40,12 @@ impl Network {
             // No invariant has this name, so the puzzle stays open.
             None => Statement::ExpectViolation(String::new()),
         };
-        let mut puzzle = Puzzle::of_attack(&play, goal, &Front::default());
-        (puzzle.front.allowed, puzzle.front.buttons) = (allowed(&play), requests(&play).unwrap_or_default());
+        let front = match &tester.script {
+            Some(script) => script.front.clone(),
+            None => Front { buttons: requests(&play).unwrap_or_default(), ..Front::default() },
+        };
+        let mut puzzle = Puzzle::of_attack(&play, goal, &front);
+        puzzle.front.allowed = allowed(&play);
         let attempt = Attempt::solved(puzzle.into());
         Self {
             board: Board::of_attempt(&attempt),
@@ -58,7 +62,7 @@ impl Network {
         let (width, height) = (order.size.0.into(), order.size.1.into());
         for click in &order.clicks {
             if let Some(turn) = self.turn(click, width, height) {
-                self.take(turn);
+                self.take(turn, tester);
             }
         }
         (self.board.draw(width, height).root, self.status(tester))
@@ -79,13 +83,13 @@ impl Network {
         }
     }
 
-    fn take(&mut self, turn: Turn) {
+    fn take(&mut self, turn: Turn, tester: &Tester) {
         let keeps_moves = matches!(turn, Turn::Show(_));
         self.attempt.take(turn);
         if keeps_moves {
             self.board = Board::of_attempt(&self.attempt);
         } else {
-            *self = Self::after(self.attempt.play().clone());
+            *self = Self::after(self.attempt.play().clone(), tester);
         }
     }
 

@@ -1,5 +1,7 @@
 //! A reader's program on the stage.
 
+use std::iter;
+
 use kvs_core::time::{Span, Time};
 use kvs_draw::command::Command;
 use kvs_draw::markup::Element;
@@ -35,8 +37,8 @@ impl Running {
         player.set_stops(true);
         let checked = (Runner::new(recording, &mut check), check);
         let mut running = Self { player, checked, active: Time::ZERO, refusal: String::new(), failure: None };
-        // A store without timers would stand still, so it gets a first request.
-        let is_still = running.player.next_instant().is_none();
+        // A store without timers would stand still, so it gets a first request. In a scene, that is the reader's.
+        let is_still = running.player.next_instant().is_none() && tester.script.is_none();
         running.click(&if is_still { Click::Stage(Part::Button(0)) } else { Click::TogglePlay }, tester);
         running
     }
@@ -54,10 +56,17 @@ impl Running {
         }
         let is_playing = self.player.is_playing() && self.failure.is_none();
         let is_moving = is_playing && self.player.now() < self.active + FADING;
-        let direction = Direction { is_locked: self.failure.is_some(), ..Direction::for_play(&self.player) };
+        let direction = Direction { is_locked: self.failure.is_some(), ..self.direction(tester) };
         let stage = Stage::new(&self.player, &direction, order.size.0.into(), order.size.1.into());
         let status = Status { is_playing, is_moving, caption: self.refusal.clone(), ..Status::default() };
         (stage.draw(&Interaction::default()), status)
+    }
+
+    fn direction(&self, tester: &Tester) -> Direction {
+        match &tester.script {
+            Some(script) => script.direction(&self.player, &mut iter::empty()),
+            None => Direction::for_play(&self.player),
+        }
     }
 
     fn pass(&mut self, elapsed_ms: Option<u32>) {
@@ -81,7 +90,7 @@ impl Running {
             Click::TogglePlay => self.apply(Command::TogglePlay),
             Click::Stage(Part::Message(id)) => self.act(Command::Input(Input::Message { id: *id, fate: Fate::Drop })),
             Click::Stage(part) => {
-                if let Some(input) = part.input(&self.player, &Direction::for_play(&self.player)) {
+                if let Some(input) = part.input(&self.player, &self.direction(tester)) {
                     self.act(Command::Input(input));
                 }
             }

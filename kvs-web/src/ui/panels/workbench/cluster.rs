@@ -142,7 +142,7 @@ impl Component for Cluster {
         };
         let explain = (self.status.failure.is_some() && *is_current).then(|| on(ctx, Click::Explain));
         html! { <>
-            { self.head(*mode, *is_current).view(false, people) }
+            { self.head(*mode, ctx.props()).view(false, people) }
             { picture }
             <p class="bench-caption" role="status" tabindex="0" data-testid="caption">
                 { with_people(&self.status.caption, people) }
@@ -201,14 +201,18 @@ impl Cluster {
         mem::replace(&mut self.status, status) != self.status
     }
 
-    fn head(&self, mode: Mode, is_current: bool) -> Head {
+    fn head(&self, mode: Mode, props: &ClusterProps) -> Head {
+        let is_current = props.is_current;
         let (task, hint) = match mode {
             Mode::Running => {
                 ("**The servers run your code.** Can you break it?", "Click a link to cut it, or a server to crash it.")
             }
             Mode::Network => (
                 "**You are the network.** Send a request, and deliver messages in any order.",
-                "You can also fire a timer early, which your store may not claim to survive.",
+                match props.code.scene {
+                    Some(_) => "You can also fire timers, and reboot servers.",
+                    None => "You can also fire a timer early, which your store may not claim to survive.",
+                },
             ),
         };
         let remark = if is_current { hint } else { "The servers still run the last text that has passed its check." };

@@ -23,6 +23,7 @@ impl Frame {
             ..self.tools.editor_state(&self.bench, if has_values { self.bench.values() } else { Vec::new() })
         };
         let whose = match self.shown().map(|(replay, step)| &replay.steps[step]) {
+            _ if self.bench.culprit().is_some() => None,
             Some(step) if step.server.is_none() => Some(format!("Your lines don't run {}.", step.place)),
             _ if has_values => whose_values(&self.bench),
             _ => None,

@@ -63,7 +63,8 @@ impl Frame {
                 &format!("Tested: {tested} That is no proof."),
             ),
             _ if self.is_busy() && has_survived => {
-                Head::new("testing", "**No attack of this chapter works.** Now the search tries.", &authors)
+                let headline = format!("**Your program has survived all {attacks} attacks.** {authors}");
+                Head::new("won", &headline, "The search goes on while you read, or while you attack the cluster.")
             }
             _ if self.is_busy() => Head::new("testing", "Testing your program…", &authors),
             _ => Head::new("task", "**Each of these attacks has broken a store. Does yours survive them?**", &authors),

@@ -4,19 +4,23 @@ use super::{Activity, Frame};
 use crate::model::scene::Success;
 use crate::model::workbench::{Origin, Verdict};
 
-/// Code that differs from the book's has solved its hole after so many random runs. The search goes on.
+/// A whole program, or code that differs from the book's, has passed after so many random runs. The search goes on.
 const ENOUGH_RUNS: u32 = 100;
 
 impl Frame {
     /// Returns who has solved the hole with the code in the editor. An idea that the reader has picked is hers.
     pub(super) fn solved_by(&self) -> Option<Success> {
         match self.bench.origin() {
-            _ if self.is_ending() => matches!(self.activity, Activity::Searched(..)).then_some(Success::Reader),
+            _ if self.is_ending() => self.has_searched_enough().then_some(Success::Reader),
             _ if self.bench.chapter().is_revisiting() => None,
             Origin::Book => Some(Success::Author),
             Origin::Idea(_) | Origin::Reader if self.has_passed() => Some(Success::Reader),
             _ => None,
         }
+    }
+
+    fn has_searched_enough(&self) -> bool {
+        matches!(self.activity, Activity::Searched(..) | Activity::Searching { passed: ENOUGH_RUNS.., .. })
     }
 
     fn has_passed(&self) -> bool {
@@ -27,9 +31,7 @@ impl Frame {
             // Wrong code also gets this verdict, until the search refutes it.
             Some(Verdict::Differs(_)) => match self.bench.idea() {
                 Some(idea) => idea.answer.is_right,
-                None => {
-                    matches!(self.activity, Activity::Searched(..) | Activity::Searching { passed: ENOUGH_RUNS.., .. })
-                }
+                None => self.has_searched_enough(),
             },
             _ => false,
         }
