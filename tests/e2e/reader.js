@@ -497,7 +497,7 @@ window.reader = (() => {
     const [scene, flaws] = [await Scene.open(element), new Set()];
     const check = () => scene.flaws().forEach((flaw) => flaws.add(flaw));
     yield* play(scene, check);
-    await scene.visit("[data-pane]", check);
+    await scene.visit("[data-pane], .workbench > header > button", check);
     return flaws;
   }
 
