@@ -8,14 +8,21 @@ use crate::access::assert_clean;
 use crate::embed::{alive, look};
 use crate::harness::{LAPTOP, NARROW, Page, WIDE, browse, built, site};
 
+const SUMMARY: &str = include_str!("../../book/src/SUMMARY.md");
+
 /// Returns the files of all pages of the book, such as `reference/cli.html`.
 fn pages() -> Vec<String> {
-    let files = include_str!("../../book/src/SUMMARY.md").lines().filter_map(|line| line.split_once("]("));
+    let files = SUMMARY.lines().filter_map(|line| line.split_once("]("));
     files.map(|(_, file)| file.replace(".md)", ".html")).collect()
 }
 
 fn chapters() -> Vec<String> {
     pages().into_iter().filter(|page| !page.contains('/') && page != "index.html").collect()
+}
+
+fn is_later_part(page: &str) -> bool {
+    let link = format!("({})", page.replace(".html", ".md"));
+    SUMMARY.lines().any(|line| line.starts_with(' ') && line.ends_with(&link))
 }
 
 fn html(page: &str) -> String {
@@ -227,7 +234,8 @@ async fn every_chapter_has_a_live_cluster_within_two_screens_which_rests_out_of_
             Box::pin(async move {
                 prepare_reader(&page, size).await;
                 let mut findings = Vec::new();
-                for chapter in chapters() {
+                // A later part of a chapter may begin with a puzzle or a proof.
+                for chapter in chapters().into_iter().filter(|page| !is_later_part(page)) {
                     open(&page, &chapter).await;
                     // A workbench may reach into the margins of the content, if these show it.
                     let fits = "const content = document.querySelector('#mdbook-content');

@@ -329,7 +329,6 @@ window.reader = (() => {
       for (let before = caption(); await this.press("hint"); before = caption()) {
         // A worker finds the move.
         while (caption() === before) await rendered();
-        for (const animation of this.element.shadowRoot.getAnimations()) animation.cancel();
         afterMove();
       }
     }
@@ -368,6 +367,8 @@ window.reader = (() => {
 
     /** Returns what doesn't fit on the screen, what a listing lacks, and the texts that overlap or are cut off. */
     flaws() {
+      // Labels may cross on their way.
+      for (const animation of this.element.shadowRoot.getAnimations()) animation.cancel();
       const flaws = this.outOfSight().map((part) => `“${part.ariaLabel ?? part.textContent}” is out of sight`);
       const frame = this.find(".root").getBoundingClientRect();
       const excess = frame.height + barHeight() - innerHeight;

@@ -7,7 +7,7 @@ use crate::harness::{LAPTOP, NARROW, browse, site};
 
 #[tokio::test]
 async fn on_a_phone_the_time_controls_are_at_the_bottom_and_below_the_stage_in_chromium() {
-    browse(NARROW, |page| {
+    browse(LAPTOP, |page| {
         Box::pin(async move {
             page.resize(390, 844).await;
             page.with_touch().await;
