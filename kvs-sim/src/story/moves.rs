@@ -22,6 +22,16 @@ use crate::words::list;
 use crate::world::World;
 use crate::{Fate, Input, Trace, TraceEntry, TraceEvent, describe_input};
 
+/// The beginning of the sentence that names a rule that is off.
+const MISSED_RULE: &str = " Without the rule";
+
+impl Step {
+    /// Returns the text of a move without the rules that were missed in it. Their names would give a puzzle away.
+    pub fn event(&self) -> &str {
+        self.text.split_once(MISSED_RULE).map_or(&self.text, |(event, _)| event)
+    }
+}
+
 /// A place at which a rule that is off would have acted.
 struct MissedRule {
     step: usize,
@@ -82,7 +92,7 @@ pub(super) fn tell(play: &Play, set_up: usize, failing: Option<Time>, names: &Na
     missed.retain(|missed| failing.is_none_or(|failing| missed.step <= failing));
     let suspects = suspects(&missed);
     for MissedRule { step, node, rule, mark, line, .. } in &suspects {
-        steps[*step].text += &format!(" Without the rule `{}`, {} {}.", rule.name, names.name(*node), mark.0);
+        steps[*step].text += &format!("{MISSED_RULE} `{}`, {} {}.", rule.name, names.name(*node), mark.0);
         steps[*step].rule = Some(*line);
         outlines[*step] = Outline::default();
     }

@@ -25,7 +25,7 @@ rules! {
             .saying("your log is behind"),
         /// On: the log that ends in the later term is ahead. Off: the longer one is, even if its entries are old.
         CompareLastTerm = ("compare-last-term", "Compare last terms", "compared two logs only by their lengths")
-            .saying("our logs end in different terms"),
+            .saying("the last terms decide"),
         /// On: a follower appends only after the same entry as the leader. Off: logs can differ in the middle.
         CheckPrevious = ("check-previous", "Check the previous entry", "accepted entries that follow another log")
             .saying("my log differs"),
@@ -37,7 +37,7 @@ rules! {
             .saying("I keep my later entries"),
         /// On: a leader counts copies only for entries of its own term. Off: an entry can be committed, and then
         /// overwritten (figure 8 of the paper).
-        OwnTerm = ("own-term", "Count only in the own term", "counted the copies of an entry of an earlier term")
+        OwnTerm = ("own-term", "Count only in the own term", "committed an entry that could still be replaced")
             .saying("that entry isn't of my term"),
         /// On: a read goes through the log. Off: the leader answers at once, even if it has been replaced.
         ReadsInLog = ("reads-in-log", "Reads go through the log", "answered a read without asking the others"),

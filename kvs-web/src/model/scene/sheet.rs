@@ -6,7 +6,7 @@ use kvs_draw::figure::Figure;
 use kvs_sim::Recording;
 use kvs_sim::puzzle::{Attempt, Hint, Turn};
 use kvs_sim::schedule::Front;
-use kvs_sim::story::Culprit;
+use kvs_sim::story::{Culprit, Step};
 
 use crate::model::code::place_of;
 use crate::model::share::{self, ShareError};
@@ -74,9 +74,7 @@ impl Sheet {
     /// Returns the caption of each step, and how many of them are the set-up.
     pub fn captions(&self) -> (Vec<&str>, usize) {
         match self {
-            Self::Moves(attempt) => {
-                (attempt.story().steps.iter().map(|it| it.text.as_str()).collect(), attempt.set_up())
-            }
+            Self::Moves(attempt) => (attempt.story().steps.iter().map(Step::event).collect(), attempt.set_up()),
             Self::Steps { found, .. } => (found.steps.iter().map(|step| step.text.as_str()).collect(), 0),
         }
     }

@@ -47,12 +47,21 @@ pub enum Origin {
     Start,
     /// The idea with this index.
     Idea(usize),
-    /// It is the book's answer.
+    /// The reader has asked for the book's answer.
     Book,
+    /// The book's answer stands in for a rule that the reader has skipped. It isn't shown.
+    Skipped,
     /// A link has brought it.
     Link,
     /// The reader has typed it.
     Reader,
+}
+
+impl Origin {
+    /// Whether the text is the book's answer, and no choice of the reader.
+    pub fn is_books_answer(self) -> bool {
+        matches!(self, Self::Book | Self::Skipped)
+    }
 }
 
 /// A reader's work on a hole: a [`Bench`] with its exercise.
@@ -73,7 +82,7 @@ impl Workbench {
         let (exercise, scene) = (Exercise::in_chapter(script, &chapter)?, script.text.clone().unwrap_or_default());
         let (draft, origin) = match chapter.open_rule().and_then(|rule| rule.answer.as_ref()) {
             Some(answer) => (exercise.with_answer(answer), origin_of(answer, &exercise)),
-            None if chapter.is_revisiting() => (exercise.with_solution(), Origin::Book),
+            None if chapter.is_revisiting() => (exercise.with_solution(), Origin::Skipped),
             None => (exercise.start.clone(), Origin::Start),
         };
         let mut bench = Bench::new(Some(scene), draft, script.front.lattice.is_some());
@@ -107,8 +116,13 @@ impl Workbench {
             Origin::Reader => Some(self.answer()),
             Origin::Idea(_) if is_revisiting || !is_typed => Some(self.answer()),
             Origin::Book if is_revisiting => None,
-            Origin::Idea(_) | Origin::Book | Origin::Start | Origin::Link => kept.clone(),
+            Origin::Idea(_) | Origin::Book | Origin::Skipped | Origin::Start | Origin::Link => kept.clone(),
         }
+    }
+
+    /// Whether the text in the editor is the answer that the open rule has.
+    pub fn is_kept(&self) -> bool {
+        self.chapter().open_rule().is_some_and(|rule| rule.answer == Some(self.answer()))
     }
 
     /// Gives the open rule an answer, and returns the one that it had.
@@ -133,7 +147,7 @@ impl Workbench {
         let mut text = self.draft().text();
         for (index, rule) in self.chapter().rules.iter().enumerate() {
             let is_open = index == self.chapter().open;
-            let is_readers = if is_open { self.origin != Origin::Book } else { rule.answer.is_some() };
+            let is_readers = if is_open { !self.origin.is_books_answer() } else { rule.answer.is_some() };
             let author = if is_readers { "yours" } else { "the book's" };
             text = text.replacen(&rule.heading(), &format!("{} ({author})", rule.heading()), 1);
         }
@@ -155,7 +169,7 @@ impl Workbench {
         match self.origin {
             Origin::Idea(index) => self.exercise.hole.ideas.get(index),
             Origin::Book => self.exercise.hole.ideas.get(self.exercise.solution),
-            Origin::Start | Origin::Link | Origin::Reader => None,
+            Origin::Start | Origin::Skipped | Origin::Link | Origin::Reader => None,
         }
     }
 

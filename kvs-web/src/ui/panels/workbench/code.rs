@@ -48,7 +48,7 @@ impl Frame {
         html! { <>
             { if self.is_ending() { self.rule_list() } else { Html::default() } }
             <p class="bench-prompt">{ with_terms(prompt) }<small>{ whose }</small></p>
-            { self.tools.editor(state) }
+            { if self.bench.origin() == Origin::Skipped { self.skipped_rule() } else { self.tools.editor(state) } }
             // A missing sibling would make Yew create the editor anew.
             { self.origin().unwrap_or_default() }
             { self.demands().unwrap_or_default() }
@@ -66,7 +66,7 @@ impl Frame {
     fn origin(&self) -> Option<Html> {
         let own = self.versions.latest_first().first().copied().cloned();
         let words = match self.bench.origin() {
-            Origin::Reader => return None,
+            Origin::Reader | Origin::Skipped => return None,
             Origin::Start => own.as_ref().map(|_| "The scene begins with this code.".into())?,
             Origin::Book => "This is the book's answer.".into(),
             Origin::Link => "This code has come with a link.".into(),

@@ -43,6 +43,16 @@ impl Frame {
         }
     }
 
+    /// Renders the offer that takes the place of the editor while the book's answer stands in.
+    pub(super) fn skipped_rule(&self) -> Html {
+        html! {
+            <div class="bench-checks">
+                { "You have no rule here yet, so the book's stands in." }
+                { button("Write it now", "write-rule", Some(self.on(|| Msg::Reset))) }
+            </div>
+        }
+    }
+
     pub(super) fn cluster(&self, mode: Mode, people: &[String]) -> Html {
         let on_news = self.link.batch_callback(|news| match news {
             News::Explained(verdict) => Some(Msg::Explained(verdict)),

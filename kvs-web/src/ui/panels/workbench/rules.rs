@@ -106,11 +106,11 @@ impl Frame {
             (Some(index), _) => format!("The mistake is in {}.", chapter.label(index)),
             _ if self.bench.is_stale() => return None,
             _ if matches!(verdict, Verdict::Fails(_) | Verdict::Error(_)) => {
-                let is_readers = chapter.is_revisiting() && self.bench.origin() != Origin::Book;
+                let is_readers = chapter.is_revisiting() && !self.bench.origin().is_books_answer();
                 is_readers.then(|| format!("The mistake is in rule {number}: {}.", rule.topic))?
             }
-            _ if self.is_ending() || self.replaced.is_none() => return None,
-            (None, Some(kept)) if *kept == self.bench.answer() => format!("This is now rule {number} of your program."),
+            _ if self.is_ending() || !self.has_passed() => return None,
+            _ if self.bench.is_kept() => format!("This is now rule {number} of your program."),
             (None, Some(_)) => format!("Your program keeps your own rule {number}."),
             (None, None) => format!("Your program has the book's rule {number}, until you write or choose one."),
         };

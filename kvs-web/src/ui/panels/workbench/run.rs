@@ -6,7 +6,7 @@ use super::tools::{capitalized, progress};
 use super::{Activity, Frame, Msg, Tab};
 use crate::model::work::RUNS;
 use crate::model::workbench::{Replay, Stage, Step, Test, Verdict};
-use crate::ui::panels::emphasis::with_people;
+use crate::ui::panels::emphasis::{with_people, with_terms};
 
 impl Frame {
     pub(super) fn verdict(&self) -> Option<&Verdict> {
@@ -27,6 +27,9 @@ impl Frame {
         }
         let (kind, headline) = match self.verdict() {
             None if self.is_busy() => ("testing", "Testing your code…".into()),
+            None if self.bench.is_kept() => {
+                ("none", "Your program has this rule. You can change it, and test it again.".into())
+            }
             None | Some(Verdict::Judged(_)) => {
                 ("none", "Write your rule, and test it. If a run fails, you will see it here, step by step.".into())
             }
@@ -55,7 +58,7 @@ impl Frame {
                 data-testid="verdict" data-verdict={kind}>
                 <p>{ with_people(&headline, clients) }</p>
                 if let Some(mistake) = mistake { <p>{ with_people(&mistake, clients) }</p> }
-                <small>{ remark }</small>
+                <small>{ with_terms(remark) }</small>
                 { self.fate() }
             </div>
             if let Some((replay, step)) = self.shown() {

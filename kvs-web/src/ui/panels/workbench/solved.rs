@@ -5,7 +5,7 @@ use crate::model::scene::Success;
 use crate::model::workbench::{Origin, Verdict};
 
 /// A whole program, or code that differs from the book's, has passed after so many random runs. The search goes on.
-const ENOUGH_RUNS: u32 = 100;
+const ENOUGH_RUNS: u32 = 50;
 
 impl Frame {
     /// Returns who has solved the hole with the code in the editor. An idea that the reader has picked is hers.
@@ -23,7 +23,7 @@ impl Frame {
         matches!(self.activity, Activity::Searched(..) | Activity::Searching { passed: ENOUGH_RUNS.., .. })
     }
 
-    fn has_passed(&self) -> bool {
+    pub(super) fn has_passed(&self) -> bool {
         match self.bench.test().and_then(|test| test.verdict.as_ref()) {
             _ if self.bench.is_stale() || self.suspense.is_some() => false,
             Some(Verdict::ActsAlike(_)) => true,
@@ -33,7 +33,9 @@ impl Frame {
                 Some(idea) => idea.answer.is_right,
                 None => self.has_searched_enough(),
             },
-            _ => false,
+            // It has passed on an earlier visit.
+            None => self.bench.test().is_none() && self.bench.is_kept(),
+            Some(Verdict::Fails(_) | Verdict::Error(_)) => false,
         }
     }
 }

@@ -120,7 +120,7 @@ impl Workshop {
                 return html! { <>{ "This file is deleted. " }{ undo }</> };
             }
             Origin::Template => "Change anything, and this becomes a file of your own. ",
-            Origin::Outside => "This file has come with a link. A change makes it yours. ",
+            Origin::Outside => "The Workshop saves this file once you change it. ",
         };
         let is_related = |Saved { file, .. }: &Saved| {
             file.name() == self.open.file.name() || (file.lab.is_some() && file.lab == self.open.file.lab)
