@@ -33,6 +33,9 @@ pub mod workbench;
 pub mod workshop;
 pub mod zoo;
 
+use kvs_core::op::Outcome;
+use kvs_sim::Operation;
+
 /// Sets the list of stores for a program that shows them as the page does: with plain names, such as Alice and Berlin.
 pub fn install(stores: Vec<kvs_core::zoo::Store>) -> Result<(), kvs_core::catalog::InstallError> {
     kvs_core::catalog::install(stores.into_iter().map(|store| store.with_plain_names()).collect())
@@ -50,5 +53,18 @@ pub fn sentence(text: &str) -> String {
             format!("{}{}{end}", first.to_ascii_uppercase(), characters.as_str())
         }
         _ => format!("{text}{end}"),
+    }
+}
+
+/// Says how a request has ended, as a predicate for its client: "waits", "was refused".
+pub fn outcome(operation: &Operation) -> String {
+    match operation.ended.as_ref().map(|ended| &ended.outcome) {
+        None => "waits".into(),
+        Some(outcome) if outcome.is_refused() => "was refused".into(),
+        Some(Outcome::Ok(response)) if response.is_confirmation() => "got ok ✓".into(),
+        Some(Outcome::Ok(response)) if response.values().is_some_and(<[_]>::is_empty) => "read nothing".into(),
+        Some(Outcome::Ok(response)) if response.values().is_some() => format!("read “{response}”"),
+        Some(Outcome::Ok(response)) => format!("got {response}"),
+        Some(_) => "gave up".into(),
     }
 }

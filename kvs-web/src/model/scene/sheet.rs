@@ -12,7 +12,7 @@ use crate::model::code::place_of;
 use crate::model::share::{self, ShareError};
 use crate::model::work::FoundRun;
 
-const INSTRUCTION: &str = "Time stands still. Tap a button, or a message that waits. A ⇄ also brings its answer.";
+const INSTRUCTION: &str = "Time stands still. Tap a button, or a message that waits. Any ⇄ also brings its answer.";
 const INSTRUCTION_ON_DISK: &str = "Time stands still. Tap a button below the disk.";
 
 /// A run as a space-time diagram, with the step that the reader looks at.

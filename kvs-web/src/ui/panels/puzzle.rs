@@ -1,15 +1,14 @@
 //! The frame around a puzzle or a failure: its texts, its verbs, and the people with their buttons.
 
 use gloo_timers::callback::Timeout;
-use kvs_core::op::Outcome;
 use kvs_core::zoo::Names;
 use kvs_draw::colors::hue_of_client;
-use kvs_sim::Operation;
 use kvs_sim::puzzle::{Attempt, Hint, Offer, Turn};
 use yew::prelude::*;
 
 use super::board::BoardView;
 use super::emphasis::with_people;
+use crate::model::outcome;
 use crate::model::scene::{Sheet, Success};
 
 /// The time for which each move of an ending is shown.
@@ -221,16 +220,4 @@ fn people(attempt: &Attempt, offers: &[Offer], on_turn: &Callback<Turn>) -> Html
         { for store.client_ids().filter_map(person) }
         { for offers.iter().filter(|offer| offer.node.is_none()).map(button) }
     </> }
-}
-
-fn outcome(operation: &Operation) -> String {
-    match operation.ended.as_ref().map(|ended| &ended.outcome) {
-        None => "waits".into(),
-        Some(outcome) if outcome.is_refused() => "was refused".into(),
-        Some(Outcome::Ok(response)) if response.is_confirmation() => "got ok ✓".into(),
-        Some(Outcome::Ok(response)) if response.values().is_some_and(<[_]>::is_empty) => "read nothing".into(),
-        Some(Outcome::Ok(response)) if response.values().is_some() => format!("read “{response}”"),
-        Some(Outcome::Ok(response)) => format!("got {response}"),
-        Some(_) => "gave up".into(),
-    }
 }

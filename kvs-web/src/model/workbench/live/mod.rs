@@ -92,6 +92,8 @@ pub struct Status {
     pub caption: String,
     /// Each person's name and buttons, if the picture lacks them.
     pub people: Vec<(String, Vec<(String, Action)>)>,
+    /// For each of them, the [outcome](crate::model::outcome) of the last request.
+    pub outcomes: Vec<Option<String>>,
     /// The name of the server that has taken the last step, and the values of its lines.
     pub values: Option<(String, Vec<LineValues>)>,
 }

@@ -14,6 +14,7 @@ use kvs_sim::schedule::{Allowed, Button, Front, Statement};
 use super::super::Tester;
 use super::super::replay::{Case, last_values};
 use super::{Click, Order, Status};
+use crate::model::outcome;
 
 /// The most kinds of timers that get buttons.
 const TIMERS_MAX: usize = 4;
@@ -101,6 +102,7 @@ impl Network {
             let own = offers.iter().filter(|offer| offer.node == Some(client));
             let buttons = own.map(|offer| (offer.label.clone(), offer.action.clone()));
             status.people.push((names.name(client).into(), buttons.collect()));
+            status.outcomes.push(play.runner().history().last_of(client).map(outcome));
         }
         if let Some(step) = shown.checked_sub(1).and_then(|last| self.attempt.story().steps.get(last)) {
             status.caption = format!("**Move {shown}:** {}", step.text);

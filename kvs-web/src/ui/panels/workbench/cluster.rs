@@ -290,13 +290,14 @@ impl Cluster {
     }
 
     fn people(&self, ctx: &Context<Self>) -> Html {
-        let people = (0..).zip(&self.status.people).map(|(index, (name, offers))| {
+        let Status { people, outcomes, .. } = &self.status;
+        let people = (0..).zip(people).zip(outcomes).map(|((index, (name, offers)), outcome)| {
             let buttons = offers
                 .iter()
                 .map(|(label, action)| button(label, "board-offer", Some(on(ctx, Click::Move(action.clone())))));
             html! {
                 <span class="board-person" role="group" aria-label={name.clone()}>
-                    <b class={format!("f-{}", hue(index))}>{ name }</b>{ for buttons }
+                    <b class={format!("f-{}", hue(index))}>{ name }</b><span>{ outcome.clone() }</span>{ for buttons }
                 </span>
             }
         });

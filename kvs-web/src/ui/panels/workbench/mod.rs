@@ -308,6 +308,9 @@ impl Frame {
             Msg::Loaded(scenes) => {
                 self.is_loading = false;
                 self.load_rules(Chapter::of(&self.script, &scenes).unwrap_or_default());
+                if scenes.is_empty() {
+                    self.tools.notice = Some("The chapter can't be loaded, so this rule won't carry over.".into());
+                }
             }
             Msg::Explained(verdict) => {
                 self.bench.begin_test();
