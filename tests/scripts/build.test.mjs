@@ -49,6 +49,8 @@ test("every file refers only to files whose names identify their contents", () =
     for (const [, file] of String(text).matchAll(reference)) {
       // Browsers look for a new service worker under its old name.
       if (file === "sw.js") continue;
+      // The page writes this file, and never fetches it.
+      if (file === "kvs-zoo-progress.json") continue;
       // The name by which a program imports from its script.
       if (file.endsWith("_bg.js")) continue;
       assert.ok(IS_FIXED.test(file) && first.has(file), `${name} refers to ${file}`);

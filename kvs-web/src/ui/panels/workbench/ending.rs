@@ -89,7 +89,9 @@ impl Frame {
                 { self.progress() }
                 <ul>
                     for title in &self.attacks { <li class={has_survived.then_some("done")}>{ title }</li> }
-                    <li class={(head.kind == "passes").then_some("done")}>{ format!("{RUNS} random runs with faults") }</li>
+                    <li class={(head.kind == "passes").then_some("done")}>
+                        { format!("{RUNS} random runs with faults") }
+                    </li>
                 </ul>
             </div>
             <footer>{ for self.ways_out() }</footer>
