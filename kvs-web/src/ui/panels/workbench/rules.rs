@@ -31,14 +31,20 @@ impl Frame {
         let Some(old) = self.exchange(chapter) else { return };
         // An idea that has passed was chosen after the versions that an earlier visit has left.
         let is_outdated = old.chapter().rules.is_empty() && matches!(self.bench.origin(), Origin::Idea(_));
-        let is_readers = old.origin() == Origin::Reader && !is_outdated && !old.chapter().is_revisiting();
-        if is_readers || old.origin() == Origin::Link {
+        let stays = match old.origin() {
+            Origin::Link => true,
+            _ if old.chapter().is_revisiting() => false,
+            Origin::Reader => !is_outdated,
+            Origin::Idea(_) | Origin::Book => old.test().is_some(),
+            Origin::Start | Origin::Skipped => false,
+        };
+        if stays {
             self.bench.replace(self.bench.exercise().with_answer(&old.answer()), old.origin());
         }
         if self.tab == Tab::Scene && self.bench.origin() != Origin::Start {
             self.tab = Tab::Code;
         }
-        if old.test().is_some_and(|test| test.verdict.is_none()) {
+        if old.culprit().is_some() || old.test().is_some_and(|test| test.verdict.is_none()) {
             self.test();
         }
     }
