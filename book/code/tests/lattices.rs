@@ -69,7 +69,7 @@ fn each_failure_shows_in_the_replicas_and_the_books_answer_survives_the_run_that
     check_all(&scenes_with("break"), &|name, _| {
         let mut page = Page::open(name);
         let exercise = page.bench.exercise();
-        let answer = exercise.with_idea(&exercise.hole.ideas[exercise.solution]);
+        let answer = exercise.with_solution();
         let wrong = exercise.hole.ideas.iter().filter(|idea| !idea.answer.is_right).map(|it| exercise.with_idea(it));
         for draft in wrong.chain([exercise.start.clone()]).collect::<Vec<_>>() {
             page.bench.edit(draft);

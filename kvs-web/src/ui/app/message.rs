@@ -53,7 +53,7 @@ pub enum Msg {
     Figure(Option<Figure>),
     /// The guarantees have been judged.
     Judged(Rc<Verdicts>),
-    /// Who has solved the hole of the workbench.
+    /// The workbench reports whether the reader has solved its hole, or has asked for the answer.
     Solved(Option<Success>),
     /// The window was resized, or the user's preference for reduced motion changed.
     Resized,
