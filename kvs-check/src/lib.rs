@@ -13,7 +13,6 @@
 //! | [`foreign`] | Reads the histories of Jepsen, Maelstrom and Porcupine, and asks these questions. |
 
 #![no_std]
-#![forbid(unsafe_code)]
 // `wasm-pack test` selects this crate, too, but its tests are native.
 #![cfg(not(all(any(test, doctest), target_arch = "wasm32")))]
 

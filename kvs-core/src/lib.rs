@@ -18,7 +18,6 @@
 //! The other modules are those of [`kvs_process`], which the stores are written against.
 
 #![no_std]
-#![forbid(unsafe_code)]
 // `wasm-pack test` selects this crate, too, but its tests are native.
 #![cfg(not(all(any(test, doctest), target_arch = "wasm32")))]
 

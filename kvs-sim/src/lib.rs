@@ -28,7 +28,6 @@
 //! few steps. In a [`puzzle`], a reader makes such moves by hand.
 
 #![no_std]
-#![forbid(unsafe_code)]
 // `wasm-pack test` selects this crate, too, but its tests are native.
 #![cfg(not(all(any(test, doctest), target_arch = "wasm32")))]
 

@@ -10,7 +10,6 @@
 //! Trunk builds it as `index.html` says. The hook `scripts/build/page.mjs` adds the scripts, the styles and the book,
 //! and puts one checksum into the names of all files, so that a page never mixes two releases.
 
-#![forbid(unsafe_code)]
 // `wasm-pack test` selects this crate, too, but its tests are native.
 #![cfg(not(all(any(test, doctest), target_arch = "wasm32")))]
 

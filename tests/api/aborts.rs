@@ -56,15 +56,11 @@ static BUG: LazyLock<String> = LazyLock::new(|| env::var(IS_CHILD).unwrap_or_def
 
 /// Goes wrong if the bug is in this place.
 fn reach(place: &str) {
-    fn recurse(depth: u64) -> u64 {
-        if black_box(true) { black_box(recurse(depth + 1)) } else { depth }
-    }
     let Some(bug) = BUG.strip_suffix(place).and_then(|rest| rest.strip_suffix(" in ")) else { return };
     let _as_in_eprintln = io::stderr().lock();
     let mut memory = Vec::new();
     match bug {
         "dawdles" => return thread::sleep(Duration::from_secs(1)),
-        "recurses" => _ = recurse(0),
         "allocates" => memory.extend((0..3000).map(|_| {
             thread::sleep(Duration::from_millis(1));
             black_box(vec![1_u8; 1 << 20])
@@ -189,16 +185,6 @@ fn code_that_hangs_ends_the_process_with_one_message() {
 }
 
 #[test]
-fn endless_recursion_says_where_it_is() {
-    let bugs: &[(_, &[_])] = &[
-        ("recurses in on_timer", &["S2 handles a timer has overflowed its stack in the run with seed 17", "`Alarm`"]),
-        ("recurses in Drop", &["has overflowed its stack in the run with seed 17"]),
-        ("recurses in Debug", &["has overflowed its stack in the run with seed 17"]),
-    ];
-    assert_ends("0", hunt_on_two_threads, bugs);
-}
-
-#[test]
 #[cfg(target_os = "linux")]
 #[ignore = "slow: the second tier runs it"]
 fn loop_that_allocates_ends_before_its_time_is_up() {
@@ -213,7 +199,6 @@ fn clusters_and_direct_calls_are_watched() {
     };
     let bugs: &[(_, &[_])] = &[
         ("blocks in test", &["Your code has not returned for 1s, in the exam"]),
-        ("recurses in test", &["Your code has overflowed its stack, in the exam"]),
         ("blocks in on_timer", &["S2 handles a timer", "the cluster with seed 5"]),
     ];
     assert_ends("1", code, bugs);

@@ -1,12 +1,9 @@
 //! Turns panics in a user's code into failures of a run.
 //!
-//! An endless loop or recursion can't be caught. It ends the process, with a message that names the seed, the node and
-//! the event.
+//! An endless loop can't be caught. It ends the process, with a message that names the seed, the node and the event.
+//! An endless recursion overflows the stack, and Rust aborts with its own message.
 
 mod activity;
-#[cfg(unix)]
-#[expect(unsafe_code, reason = "only a signal handler can notice a stack overflow")]
-mod overflow;
 #[expect(clippy::disallowed_types, reason = "the watchdog measures real time")]
 mod watchdog;
 
@@ -54,8 +51,8 @@ pub fn catch<T>(code: impl FnOnce() -> T) -> Result<T, String> {
     })
 }
 
-/// Runs code, and ends the process with a message if that loops or recurses for ever. The message says that this has
-/// happened in `task`, such as "the test `restart`".
+/// Runs code, and ends the process with a message if that loops forever. The message says that this has happened in
+/// `task`, such as "the test `restart`".
 ///
 /// Hunts and clusters do this by themselves. It is for a test that also calls a store's code directly. The code may
 /// take any time, as long as some thread simulates a step every few seconds.

@@ -10,8 +10,6 @@ use std::time::Instant;
 use std::{env, fs, process, thread};
 
 use super::activity::{Activity, Call};
-#[cfg(unix)]
-use super::overflow;
 use super::warn;
 
 /// The environment variable with the number of seconds that a call may take. 0 lifts all limits.
@@ -44,15 +42,15 @@ pub(super) fn register() -> Arc<Activity> {
         activity.place().tasks.push(format!("the thread `{name}`"));
     }
     // WebAssembly has no threads, and this keeps the watchdog's code out of the page.
-    if cfg!(not(target_family = "wasm")) && WATCHDOG.send(activity.clone()).is_ok() {
-        #[cfg(unix)]
-        overflow::register(&activity);
+    if cfg!(not(target_family = "wasm")) {
+        // There is no watchdog if the user has lifted the limit, or if the system has refused its thread.
+        let _unwatched = WATCHDOG.send(activity.clone());
     }
     activity
 }
 
 fn patrol(new_threads: &Receiver<Arc<Activity>>) {
-    let limit = limit();
+    let Some(limit) = limit() else { return };
     let mut threads: Vec<WatchedThread> = Vec::new();
     loop {
         let start = Instant::now();
@@ -61,19 +59,10 @@ fn patrol(new_threads: &Receiver<Arc<Activity>>) {
         threads.retain(|thread| Arc::strong_count(&thread.activity) > 1);
         threads.extend(new_threads.try_iter().map(WatchedThread::new));
 
-        #[cfg(unix)]
-        for WatchedThread { activity, .. } in &threads {
-            overflow::if_overflowed(activity, || {
-                report(activity, "has overflowed its stack".into(), "Look for an endless recursion.".into());
-            });
-        }
-
-        let Some(limit) = limit else { continue };
         let is_any_working = threads.iter().any(WatchedThread::is_working);
         for thread in &mut threads {
             if let Some(problem) = thread.inspect(passed, limit, is_any_working) {
-                let advice = format!("Look for an endless loop or a deadlock. {LIMIT_VARIABLE}=0 lifts the limit.");
-                report(&thread.activity, problem, advice);
+                report(&thread.activity, problem);
                 process::exit(1);
             }
         }
@@ -136,7 +125,7 @@ fn resident_bytes() -> Option<u64> {
 }
 
 /// Prints where a thread is, if it is in a call.
-fn report(activity: &Arc<Activity>, problem: String, advice: String) {
+fn report(activity: &Arc<Activity>, problem: String) {
     let Some(call) = activity.call() else { return };
     let (activity, (printing, printed)) = (activity.clone(), mpsc::channel::<()>());
     // The code that names the event may be the very code that hangs. So it gets a thread, and a later line.
@@ -146,7 +135,7 @@ fn report(activity: &Arc<Activity>, problem: String, advice: String) {
         if let Some(event) = place.describe_event() {
             warn(&event);
         }
-        warn(&advice);
+        warn(&format!("Look for an endless loop or a deadlock. {LIMIT_VARIABLE}=0 lifts the limit."));
         drop(printing);
     });
     let _done_or_stuck = printed.recv_timeout(REPORT_TIMEOUT);
