@@ -4,7 +4,7 @@ use kvs_core::component::versioned::VersionedOptions;
 use kvs_core::gossip::{Delivery, GossipConfig};
 use kvs_core::storage::engine::{EmbeddedDbOptions, EngineOptions, FlatFileOptions};
 use kvs_core::stores::primary_backup::{self, Form};
-use kvs_core::stores::{abd, local, paxos, rabia, raft, replicated, versioned, vr};
+use kvs_core::stores::{abd, local, paxos, rabia, raft, replicated, versioned};
 use kvs_core::zoo::{AnyProtocol, Architecture, Shards, StorageOptions};
 
 use crate::blueprint::Blueprint;
@@ -18,7 +18,7 @@ use crate::{Crdt, KeyValue, StateMachine, Versioned, crdt, machine};
 /// |---|---|---|
 /// | [`Local`] | [`KeyValue`] | `S1` |
 /// | [`Gossip`] | [`Siblings`], [`LastWriteWins`], [`Causal`], your [`Crdt`] | `R1`, `R2`, … |
-/// | [`Raft`], [`Viewstamped`], [`PrimaryBackup`], [`Chain`] | any [`StateMachine`] | `S1`, `S2`, … |
+/// | [`Raft`], [`PrimaryBackup`], [`Chain`] | any [`StateMachine`] | `S1`, `S2`, … |
 /// | [`MultiPaxos`] | the same | `R1`, `R2`, … |
 /// | [`Rabia`] | the same | `N1`, `N2`, … |
 /// | [`Abd`] | [`KeyValue`] | `R1`, `R2`, … |
@@ -101,10 +101,6 @@ ordered! {
     ///
     /// Pan et al., *Rabia: Simplifying State-Machine Replication Through Randomization*, SOSP 2021.
     Rabia = rabia::store().architecture();
-    /// Viewstamped Replication, which needs no disk as long as a majority keeps its memory.
-    ///
-    /// Oki and Liskov, 1988; here as in Liskov and Cowling, *Viewstamped Replication Revisited*, 2012.
-    Viewstamped = vr::store().architecture();
     /// A primary and its backups. A view service `VS` replaces servers that fail.
     PrimaryBackup = primary_backup::store().architecture();
     /// Chain replication: writes enter at the head, and the tail replies.

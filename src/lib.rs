@@ -169,7 +169,7 @@ pub use kvs_sim::search::{Replayed, Summary, Untested};
 pub use crate::asynchronous::{AsyncContext, AsyncProcess, Tokio};
 pub use crate::backend::{
     Abd, Backend, Chain, EmbeddedDb, FlatFile, Gossip, InMemory, Local, MultiPaxos, PrimaryBackup, Rabia, Raft,
-    Sharded, Viewstamped,
+    Sharded,
 };
 pub use crate::cluster::{Client, Cluster, Messages};
 pub use crate::crdt::*;
@@ -210,7 +210,7 @@ pub mod prelude {
         MessageKind, MultiPaxos, NodeId, PrimaryBackup, Process, Proxy, Rabia, Raft, Random, Replica, ReplicaId,
         Request, RequestId, RoundRobin, Route, Router, Routine, Routing, RuleSet, Seed, ServerRole, ServerStatus,
         ServerValues, Servers, Sharded, SharedDisk, Siblings, Span, StateMachine, Sticky, Store, StoreInfo, Summary,
-        Survives, Term, Time, TransactionOp, Value, VectorClock, Version, Versioned, Viewstamped, hunt::hunt, note,
+        Survives, Term, Time, TransactionOp, Value, VectorClock, Version, Versioned, hunt::hunt, note,
         option, options, rules,
     };
     #[cfg(feature = "tokio")]

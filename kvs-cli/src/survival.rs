@@ -184,7 +184,7 @@ mod tests {
             assert_eq!(without(&architecture, &nodes), left, "{store} without {absent:?}");
         }
         for name in catalog::stores().iter().map(|store| store.name) {
-            let left = if ["vr", "primary-backup"].contains(&name) { Stopped } else { All };
+            let left = if name == "primary-backup" { Stopped } else { All };
             assert_eq!(without(&parse_store(&[name.into()])?, &[]), left, "{name}");
         }
         Ok(())
@@ -196,7 +196,7 @@ mod tests {
             let store = parse_store(&store.split(' ').map(String::from).collect::<Vec<_>>())?;
             Ok(warnings(&store, &assign(&store, processes)))
         };
-        for store in ["raft", "paxos", "rabia", "vr", "abd", "gossip", "primary-backup", "sharded-raft replicas=3"] {
+        for store in ["raft", "paxos", "rabia", "abd", "gossip", "primary-backup", "sharded-raft replicas=3"] {
             assert_eq!(of(store, 3)?, [""; 0], "{store}");
         }
         assert_eq!(of("local journal=on", 3)?, ["if the process of S1 dies, the store stops until it runs again"]);

@@ -79,7 +79,6 @@ fn other_stores_survive_the_death_of_any_process() -> Result<()> {
         "paxos",
         "rabia",
         "abd",
-        "vr",
         "primary-backup",
         "primary-backup form=chain",
         "sharded-raft replicas=3",

@@ -377,7 +377,6 @@ fn a_cluster_that_cannot_go_on_says_why() -> Result<()> {
         ("primary-backup journal=on", &["VS"], "The store can't run without VS."),
         ("raft replicas=1", &["S1"], "no other node has a copy of its data"),
         ("transactions", &["S1"], "The store can't run without S1,T1."),
-        ("vr", &[], "stops for good when all its processes end"),
         ("primary-backup", &[], "stops for good when all its processes end"),
     ] {
         let data = tempfile::tempdir()?;

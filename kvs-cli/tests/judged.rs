@@ -35,11 +35,6 @@ fn multi_paxos_is_linearizable_under_real_faults() -> Result<()> {
 }
 
 #[test]
-fn viewstamped_replication_is_linearizable_under_real_faults() -> Result<()> {
-    judge(&["vr", "replicas=5"])
-}
-
-#[test]
 fn primary_backup_is_linearizable_under_real_faults() -> Result<()> {
     judge(&["primary-backup", "replicas=4", "backups=2"])
 }

@@ -2,7 +2,7 @@
 
 use kvs_core::message::{Message, subscriptions};
 use kvs_core::process::MessageKind;
-use kvs_core::stores::{abd, paxos, primary_backup, rabia, raft, vr};
+use kvs_core::stores::{abd, paxos, primary_backup, rabia, raft};
 use kvs_core::{catalog, gossip, sharding};
 use strum::VariantNames;
 
@@ -23,7 +23,6 @@ fn each_protocol_lists_all_its_kinds() {
     ] {
         assert_eq!(names(catalog::find(store).unwrap().properties().messages), variants, "{store}");
     }
-    assert_eq!(names(vr::store().properties().messages), vr::Message::VARIANTS);
     let common = [subscriptions::Message::VARIANTS, sharding::Message::VARIANTS].concat();
     assert!(names(Message::common_kinds()).ends_with(&common));
 }

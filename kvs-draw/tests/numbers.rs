@@ -140,7 +140,7 @@ fn logs_count_hidden_servers_but_no_lost_disk_and_no_spare() {
 
 #[test]
 fn logs_count_the_replicas_that_a_write_has_reached_in_each_protocol() {
-    for (store, cut) in [("vr", "S3"), ("rabia", "N3"), ("paxos", "R3")] {
+    for (store, cut) in [("rabia", "N3"), ("paxos", "R3")] {
         let player = run(&format!("zoo {store}\nrun 2s\nisolate {cut}\nput x=1 expect ok\nrun 300ms"));
         let drawing = roomy(Figure::Logs, &player);
         let index = ["0", "1", "2"].into_iter().find(|index| column(&drawing, index).contains(&"C1: ok ✓"));
@@ -325,7 +325,7 @@ fn the_load_counts_the_replies_to_a_burst() {
 
 #[test]
 fn an_entry_without_a_term_has_the_color_of_its_person() {
-    let drawing = roomy(Figure::Logs, &run("zoo vr\nC2: put x=1 expect ok\nrun 1s"));
+    let drawing = roomy(Figure::Logs, &run("zoo rabia\nC2: put x=1 expect ok\nrun 1s"));
     let cells = parts(&drawing).map(|part| attribute(part, "class")).filter(|class| class.contains("f-solid"));
     assert_eq!(cells.collect::<Vec<_>>(), ["f-hue1 f-solid"; 3]);
 }

@@ -44,10 +44,6 @@ const STILLS: [(&str, &str); 15] = [
     ),
     ("replicated_many", "zoo replicated replicas=12 clients=3 fanout=3\ntraffic every 100ms\nrun 900ms"),
     ("chain", "zoo primary-backup form=chain backups=2\nput x=1 expect ok\nrun 100ms\nput x=2\nrun 70ms"),
-    (
-        "vr_changing",
-        "zoo vr\nput x=1 expect ok\nrun 200ms\ncut S1 | S2\nput x=2\nrun 60ms\nfire ViewChange S2\nrun 30ms",
-    ),
 ];
 
 /// Returns a line for each group of a picture, such as a node, link or message: its classes, its position, its label

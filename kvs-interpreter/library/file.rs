@@ -109,8 +109,8 @@ enum Fault {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ServerRole {
-    Leader, Follower, PreCandidate, Candidate, Learner, NotAMember, Primary, Backup, Idle, Changing, Recovering, Head,
-    Middle, Tail, HeadAndTail, Replica, Acceptor, Proxy, ViewService, TimestampServer,
+    Leader, Follower, PreCandidate, Candidate, Learner, NotAMember, Primary, Backup, Idle, Head, Middle, Tail,
+    HeadAndTail, Replica, Acceptor, Proxy, ViewService, TimestampServer,
 }
 
 impl ServerRole {

@@ -234,7 +234,6 @@ fn leaving_out_redundant_orders_misses_no_state() {
         ("replicated", [("replicas", "2"), clients], Bounds { drops: 1, crashes: 1, ..Bounds::default() }),
         ("primary-backup", [("replicas", "2"), clients], Bounds::default()),
         ("abd", [("replicas", "2"), clients], Bounds { duplicates: 1, ..Bounds::default() }),
-        ("vr", [("replicas", "3"), clients], Bounds::default()),
     ] {
         let architecture = standing_still(&architecture(store, &options));
         let first = State::new(&architecture, &calls(architecture.servers), bounds);

@@ -171,7 +171,7 @@ fn scenarios_are_found_by_name() {
 
 #[test]
 fn without_faults_all_requests_succeed_and_no_read_is_stale() {
-    for name in ["local", "sharded", "raft", "linearizable", "smr", "primary-backup", "abd", "vr", "versioned"] {
+    for name in ["local", "sharded", "raft", "linearizable", "smr", "primary-backup", "abd", "versioned"] {
         let recording = ScenarioRun::new(FaultScenario::Calm, 3).recording(&architecture(name));
         let figures = Figures::of(&recording, horizon(), EVERY);
         let refused = if name == "versioned" { figures.failed } else { 0 };

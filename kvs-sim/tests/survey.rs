@@ -27,7 +27,7 @@ fn served(trial: &Trial) -> Vec<u32> {
 #[test]
 fn in_a_partition_gossip_serves_both_sides_and_quorums_serve_one() {
     assert!(served(&of("replicated", FaultScenario::Cut)).iter().all(|side| *side >= 980));
-    for name in ["abd", "raft", "vr", "linearizable", "smr"] {
+    for name in ["abd", "raft", "linearizable", "smr"] {
         let trial = of(name, FaultScenario::Cut);
         let [few, rest] = served(&trial)[..] else { panic!("a cut has two sides") };
         // The majority side may have to elect a new leader first.
@@ -52,7 +52,7 @@ fn single_server_is_linearizable_but_loses_data_in_a_crash() {
 #[test]
 fn replication_survives_a_crash_and_costs_messages_and_latency() {
     let one = cost_of("local");
-    for name in ["primary-backup", "abd", "vr", "raft", "linearizable", "smr"] {
+    for name in ["primary-backup", "abd", "raft", "linearizable", "smr"] {
         let crashed = of(name, FaultScenario::OneDown);
         assert_eq!((crashed.level, crashed.durable), (ConsistencyLevel::Linearizable, Some(true)), "{name}");
         let (messages, latency) = cost_of(name);

@@ -15,7 +15,7 @@ const APART: &str = "zoo replicated rumors=off anti-entropy=off\ncut R1 | R2 R3\
 
 #[test]
 fn expected_verdicts_count_quiet_time() {
-    for store in ["abd", "smr", "raft", "vr", "linearizable", "primary-backup"] {
+    for store in ["abd", "smr", "raft", "linearizable", "primary-backup"] {
         assert_eq!(
             failure(&format!("zoo {store}\nput x=1 expect ok\nrun 1000s\nexpect durable holds")),
             None,

@@ -191,9 +191,9 @@ fn a_link_restores_the_comparison() {
             && ComparisonLink::is_one("compare?x")
             && !ComparisonLink::is_one("compared?x")
     );
-    let vr = catalog::find("vr").expect("a store").architecture();
-    assert_eq!(ComparisonLink::with(&vr).stores.len(), 3);
-    assert_eq!(ComparisonLink::with(&vr).stores[0], vr);
+    let abd = catalog::find("abd").expect("a store").architecture();
+    assert_eq!(ComparisonLink::with(&abd).stores.len(), 3);
+    assert_eq!(ComparisonLink::with(&abd).stores[0], abd);
 }
 
 #[test]

@@ -22,7 +22,6 @@ fn servers_have_the_names_that_the_docs_list() {
     assert_eq!(names::<KeyValue>(Raft), "S1 S2 S3");
     assert_eq!(names::<KeyValue>(PrimaryBackup), "S1 S2 S3 VS");
     assert_eq!(names::<KeyValue>(Chain), "S1 S2 S3 VS");
-    assert_eq!(names::<KeyValue>(Viewstamped), "S1 S2 S3");
     assert_eq!(names::<KeyValue>(Rabia), "N1 N2 N3");
     assert_eq!(names(Abd), "R1 R2 R3");
     assert_eq!(names(FlatFile), "S1");

@@ -70,7 +70,6 @@ fn machine_runs_on_every_protocol() {
     passes(check::<Right>(Raft, 15));
     passes(check::<Right>(MultiPaxos, 15));
     passes(check::<Right>(Rabia, 15));
-    passes(check::<Right>(Viewstamped, 15));
     passes(check::<Right>(PrimaryBackup, 15));
     passes(check::<Right>(Chain, 15));
 }
@@ -81,7 +80,6 @@ fn machine_runs_on_shards_of_every_protocol() {
     passes(check::<Right>(Sharded::new(2, Raft), 6));
     passes(check::<Right>(Sharded::new(2, MultiPaxos), 3));
     passes(check::<Right>(Sharded::new(2, Rabia), 3));
-    passes(check::<Right>(Sharded::new(2, Viewstamped), 3));
     passes(check::<Right>(Sharded::new(2, Chain), 3));
 }
 

@@ -67,7 +67,6 @@ const SETTINGS: [(&str, &str); 14] = [
     ("sync-latency", "20ms"),
     ("journal", "on"),
     ("reads", "local"),
-    ("ordering", "vr"),
     ("ordering", "multi-paxos"),
     ("spares", "2"),
     ("values", "lww"),

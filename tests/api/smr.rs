@@ -14,7 +14,6 @@ fn clusters() -> [(Cluster<KVStoreSMR>, &'static str); 6] {
         (cluster(Rabia), "N1"),
         (cluster(Raft), "S1"),
         (cluster(MultiPaxos), "R1"),
-        (cluster(Viewstamped), "S1"),
         (cluster(PrimaryBackup), "S1"),
         (cluster(Chain), "S1"),
     ]
@@ -166,7 +165,6 @@ fn it_is_linearizable_on_every_protocol() {
     }
     check(Raft);
     check(MultiPaxos);
-    check(Viewstamped);
     check(PrimaryBackup);
     check(Chain);
 }

@@ -36,7 +36,7 @@ test("a picture shows the run of its element, however that is written", () => {
     ['src="mine.kvs"', { schedule: SCHEDULE }],
     [`schedule="${SCHEDULE.replace("\n", "&#10;")}"`, { schedule: SCHEDULE }],
     ['class="ignored"', {}],
-    ["STORE = raft store=vr seed='7' at=2s", { store: "raft", seed: 7, at: "2s" }],
+    ["STORE = raft store=abd seed='7' at=2s", { store: "raft", seed: 7, at: "2s" }],
   ];
   const { stderr, pictures } = addStills(...cases.map(([tag]) => tag));
   assert.equal(stderr, "");

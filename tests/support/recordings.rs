@@ -16,7 +16,7 @@ use kvs_sim::{Fate, Input, Links, Pattern, Recording, Replay, TraceHash};
 pub(crate) const END: Time = Time::from_us(8_000_000);
 
 /// A store with its options, a seed, and the hash of the run's trace.
-const RUNS: [(&str, u64, u64); 17] = [
+const RUNS: [(&str, u64, u64); 16] = [
     ("local journal=on loss=10% crash-fate=torn", 7, 0xf955_fd7f_df6b_9693),
     ("replicated replicas=5 duplication=5% direct-mail=on", 42, 0x6032_e259_9e9f_8130),
     ("replicated values=lww cooling=coin contacts=blind", u64::MAX, 0xd441_f2ed_9d87_53eb),
@@ -25,7 +25,6 @@ const RUNS: [(&str, u64, u64); 17] = [
     ("sharded-replicated loss=5% duplication=5%", 13, 0xf779_d3c8_651f_458e),
     ("primary-backup loss=5% duplication=5%", 14, 0x04e5_66d5_5c7c_42fc),
     ("abd loss=5% duplication=5%", 15, 0x9670_cb59_fa78_6f99),
-    ("vr loss=5% duplication=5%", 16, 0xad59_a724_bd71_a1af),
     ("raft loss=5% duplication=5%", 17, 0xaf79_5c80_f797_34fd),
     ("sharded-raft loss=5% duplication=5%", 18, 0xa6c5_a72c_f8e1_0914),
     ("paxos loss=5% duplication=5%", 19, 0xb2e7_c2e2_6a42_dc7d),

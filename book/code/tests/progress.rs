@@ -9,8 +9,6 @@ const STORES: &[(&str, usize)] = &[
     ("raft replicas=4 routing=sticky", 1),
     ("multi-paxos", 3),
     ("multi-paxos roles=together f=2", 2),
-    ("vr", 1),
-    ("vr replicas=5", 2),
     ("rabia", 1),
     ("rabia replicas=5", 2),
     ("abd", 1),

@@ -128,7 +128,6 @@ fn the_table() {
         row!("ABD", KeyValue, KVSServer::new(Abd, Sticky)),
         row!("Raft", KeyValue, KVSServer::new(Raft, Leader)),
         row!("Raft, local reads", KeyValue, KVSServer::new(Raft, Leader).local_reads()),
-        row!("VR", KeyValue, KVSServer::new(Viewstamped, Leader)),
         row!("Rabia", KeyValue, KVSServer::new(Rabia, Sticky)),
         row!("Chain", KeyValue, KVSServer::new(Chain, Leader).journal().option("backups", 2)),
     ]

@@ -23,7 +23,7 @@ const LINKS: [&str; 22] = [
     "sharded-causal?routing=proxy",
     "linearizable?roles=together",
     "raft?reads=local&latency-max=90ms",
-    "vr?replicas=5",
+    "raft?replicas=5",
     "smr?seed=1",
     "primary-backup?seed=1",
     "primary-backup?form=chain",

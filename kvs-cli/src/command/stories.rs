@@ -29,7 +29,6 @@ const STORIES: &[(&str, &str)] = stories![
     "primary-backup",
     "chain",
     "abd",
-    "vr",
     "raft",
     "sharded-raft",
     "paxos",

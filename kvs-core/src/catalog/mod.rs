@@ -25,7 +25,6 @@ pub fn built_in() -> Vec<Store> {
         stores::sharded_causal::store(),
         stores::primary_backup::store(),
         stores::abd::store(),
-        stores::vr::store(),
         stores::raft::store(),
         stores::sharded_raft::store(),
         stores::paxos::store(),

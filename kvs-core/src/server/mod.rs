@@ -3,7 +3,7 @@
 //! | server | stores | how it handles a request |
 //! |---|---|---|
 //! | [`DirectServer`] | without agreement: local, gossip replication, sharded, causal | execute, gossip, reply |
-//! | [`ReplicatedLog`] | Raft, Multi-Paxos, Rabia, Viewstamped Replication, primary-backup | order, execute, reply |
+//! | [`ReplicatedLog`] | Raft, Multi-Paxos, Rabia, primary-backup | order, execute, reply |
 //!
 //! Both can be one of several shards ([`sharding`](crate::sharding)). Clients pick the server
 //! ([`routing`](kvs_process::routing)), or leave that to a proxy in front of the shards.

@@ -17,4 +17,3 @@ pub mod sharded_replicated;
 mod shared_invariants;
 pub mod transactions;
 pub mod versioned;
-pub mod vr;

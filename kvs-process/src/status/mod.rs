@@ -303,10 +303,6 @@ pub enum ServerRole {
     Backup,
     /// Is neither primary nor backup.
     Idle,
-    /// Takes part in a view change.
-    Changing,
-    /// Asks the others for its state after a crash.
-    Recovering,
     /// Is the first server of a chain.
     Head,
     /// Is between the ends of a chain.

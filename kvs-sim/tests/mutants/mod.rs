@@ -14,7 +14,6 @@ mod sharded_raft;
 mod smr;
 mod transactions;
 mod versioned;
-mod vr;
 
 use kvs_core::fault::{Fault, Faults};
 use kvs_sim::check::play;
@@ -45,14 +44,13 @@ struct Mutant {
 }
 
 /// The mutants, one file per kind of store.
-const MUTANTS: [&[Mutant]; 13] = [
+const MUTANTS: [&[Mutant]; 12] = [
     local::MUTANTS,
     replicated::MUTANTS,
     sharded::MUTANTS,
     sharded_causal::MUTANTS,
     primary_backup::MUTANTS,
     abd::MUTANTS,
-    vr::MUTANTS,
     linearizable::MUTANTS,
     raft::MUTANTS,
     sharded_raft::MUTANTS,
@@ -123,8 +121,8 @@ fn overload_alone_detects_a_lease_that_lasts_too_long() {
     assert_eq!(found, [true, false, false], "without the rule, without overload, and with the rule");
 }
 
-/// These faults are too rare in random runs, or end the guarantee there, so schedules trigger them: messages from
-/// before a crash, a chain's tail that answers alone, and clock drift.
+/// These faults are too rare in random runs, or end the guarantee there, so schedules trigger them: a chain's tail
+/// that answers alone, and clock drift.
 #[test]
 fn schedules_detect_what_random_runs_miss() {
     let texts = crate::known::schedules();
@@ -134,14 +132,8 @@ fn schedules_detect_what_random_runs_miss() {
         let run = schedule.run(&mut ());
         first_violation(&run.recording, run.end, true).map(|found| found.violation.name())
     };
-    // A disk that ignores syncs loses the view number as well.
-    let lying = texts["vr_forgotten_view"].replace("keep-view=off", "disk=lying crash-fate=dropped");
-    let (lying, _) = lying.split_once("\nfix ").expect("it has a second half");
-    assert_eq!(violation(&parse(lying)), Some("monotonic views"));
-    for (name, seen_by) in [("vr_forgotten_view", "monotonic views"), ("chain_tail_reads_alone", "Linearizable")] {
-        let violations: Vec<_> = scenario(name).halves().map(violation).collect();
-        assert_eq!(violations, [Some(seen_by), None], "{name}, without and with the rule");
-    }
+    let violations: Vec<_> = scenario("chain_tail_reads_alone").halves().map(violation).collect();
+    assert_eq!(violations, [Some("Linearizable"), None], "without and with the rule");
     for (name, is_broken) in [("primary_lease_is_kept", false), ("primary_lease_and_clocks", true)] {
         let expected = format!("expect linearizable {}", if is_broken { "broken" } else { "holds" });
         let schedule = scenario(name);

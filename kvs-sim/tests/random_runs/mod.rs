@@ -50,7 +50,7 @@ const WITH_PRIMARIES: &[(&str, &[&str])] = &[
 ];
 
 /// The runs of the test command.
-const RUNS: [Run; 51] = [
+const RUNS: [Run; 47] = [
     Run::of("Single server", "local"),
     Run::of("Gossip replication", "replicated"),
     Run::of("Sharded", "sharded"),
@@ -75,10 +75,6 @@ const RUNS: [Run; 51] = [
         ..Run::rare("Sharded Raft, one server in each shard", "sharded-raft")
     },
     Run {
-        options: &[("ordering", &["vr"]), ("replicas", &["3"]), ("latency-max", &["5ms", "60ms"])],
-        ..Run::rare("Sharded Viewstamped Replication", "sharded-raft")
-    },
-    Run {
         options: &[("ordering", &["rabia"]), ("replicas", &["3"]), ("latency-max", &["5ms", "60ms"])],
         ..Run::rare("Sharded Rabia", "sharded-raft")
     },
@@ -100,15 +96,10 @@ const RUNS: [Run; 51] = [
         ..Run::of("Primary-backup and chain with leases", "primary-backup")
     },
     Run::of("ABD registers", "abd"),
-    Run::of("Viewstamped Replication", "vr"),
     Run::of("Multi-Paxos", "linearizable"),
     Run { options: &[("roles", &["together"])], ..Run::of("Multi-Paxos, roles together", "linearizable") },
     Run::of("Versioned", "versioned"),
     Run::of("Transactions", "transactions"),
-    Run {
-        options: &[("ordering", &["vr"]), ("replicas", &["3"]), ("latency-max", &["5ms", "60ms"])],
-        ..Run::rare("Transactions over Viewstamped Replication", "transactions")
-    },
     Run {
         options: &[("ordering", &["rabia"]), ("replicas", &["3"]), ("latency-max", &["5ms", "60ms"])],
         ..Run::rare("Transactions over Rabia", "transactions")
@@ -253,10 +244,6 @@ const RUNS: [Run; 51] = [
     Run {
         options: &[("replicas", &["2", "3"]), ("spares", &["2"]), ("snapshot-every", &["1", "4"])],
         ..Run::rare("Raft, changing members", "raft")
-    },
-    Run {
-        options: &[("view-change-overlap", &["0", "1000"]), ("replicas", &["3"]), ("clients", &["8"])],
-        ..Run::rare("Viewstamped Replication, many clients", "vr")
     },
     Run {
         options: &[
@@ -413,9 +400,8 @@ fn sharded_raft_keeps_its_invariants() {
 }
 
 #[test]
-fn sharded_vr_and_rabia_keep_their_invariants() {
+fn sharded_rabia_keeps_its_invariants() {
     use kvs_core::sharding::{HANDED_OVER, INSTALLED};
-    assert_seen(run("Sharded Viewstamped Replication"), &[HANDED_OVER, INSTALLED]);
     assert_seen(run("Sharded Rabia"), &[HANDED_OVER, INSTALLED]);
 }
 
@@ -446,8 +432,7 @@ fn transactions_keep_their_invariants() {
 }
 
 #[test]
-fn transactions_over_vr_and_rabia_keep_their_invariants() {
-    assert_seen(run("Transactions over Viewstamped Replication"), &[kvs_core::stores::vr::STARTED]);
+fn transactions_over_rabia_keep_their_invariants() {
     assert_seen(run("Transactions over Rabia"), &[kvs_core::stores::rabia::TOSSED]);
 }
 
@@ -529,13 +514,6 @@ fn abd_keeps_its_invariants() {
 }
 
 #[test]
-fn vr_keeps_its_invariants() {
-    use kvs_core::stores::vr::{ALREADY_THERE, BEHIND, CALLED, ENTERED, GAP, OLD_VIEW, RECOVERED, RECOVERING, STARTED};
-    let marks = [ALREADY_THERE, BEHIND, CALLED, ENTERED, GAP, OLD_VIEW, RECOVERED, RECOVERING, STARTED];
-    assert_seen(run("Viewstamped Replication"), &marks);
-}
-
-#[test]
 fn linearizable_keeps_its_invariants() {
     use kvs_core::stores::paxos::{
         ASKED, BEHIND, CAUGHT_UP, CHECKPOINT, FILLED, LEADS, LEASED, NO_LEASE, QUEUED, STALE_BALLOT, STALE_VOTE,
@@ -595,7 +573,6 @@ fn majorities_agree_on_one_key() {
     run("Multi-Paxos, roles together, one key");
     assert_seen(run("ABD registers, one key"), &[kvs_core::stores::abd::HAS_NEWER, kvs_core::stores::abd::WRITES_BACK]);
     run("ABD registers, quorums of other sizes");
-    run("Viewstamped Replication, many clients");
 }
 
 #[test]

@@ -98,7 +98,7 @@ fn large(kind: &'static str) -> &'static [Draw] {
             (&["replicas", "spares"], &[&["5", "0"], &["5", "2"], &["7", "1"]]),
             (&["snapshot-every"], &[&["1"], &["3"], &["8"]]),
         ],
-        "abd" | "vr" => &[(&["replicas"], &[&["5"], &["6"], &["7"]])],
+        "abd" => &[(&["replicas"], &[&["5"], &["6"], &["7"]])],
         "smr" => &[
             (&["replicas"], &[&["4"], &["5"], &["7"]]),
             (&["snapshot-every"], &[&["1"], &["3"]]),
@@ -149,8 +149,6 @@ fn races(kind: &'static str) -> &'static [Draw] {
             ),
         ],
         "abd" => &[(&["quorum-resend"], &[&["20ms"], &["100ms"]])],
-        // With the last latency, primaries stay for a while, and views change only by timers that fire early.
-        "vr" => &[(&["latency-max"], &[&["150ms"], &["300ms"], &["500ms"], &["20ms"]])],
         "smr" => &[(&["resend-after"], &[&["20ms"], &["100ms"]])],
         "linearizable" => &[
             (

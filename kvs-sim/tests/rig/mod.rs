@@ -213,16 +213,6 @@ fn architecture<'a>(
             set("crash-fate", luck.pick(&["dropped", "kept", "torn"]));
             set("sync-latency", luck.pick(&["1ms", "30ms"]));
         }
-        "vr" => {
-            set("retries", luck.pick(&["20", "40"]));
-            set("replicas", luck.pick(&["3", "3", "3", "4", "5"]));
-            set("routing", luck.pick(&["leader", "leader", "sticky", "round-robin"]));
-            // Viewstamped Replication makes progress only if messages are faster than the view-change timeout.
-            set("latency-max", luck.pick(&["5ms", "60ms", "20ms", "40ms"]));
-            set("crash-fate", luck.pick(&["dropped", "kept", "torn"]));
-            set("sync-latency", luck.pick(&["1ms", "30ms"]));
-            set("view-change-overlap", luck.pick(&["0", "2", "1000"]));
-        }
         "smr" => {
             // A client with enough retries must get a reply in the end; the liveness check requires that.
             set("retries", luck.pick(&["20", "60"]));

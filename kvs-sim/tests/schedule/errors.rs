@@ -16,7 +16,7 @@ fn parse_errors_name_the_position_and_what_was_expected() {
         (
             "zoo elephant",
             "line 1, column 5: expected a store (local, replicated, sharded, sharded-replicated, sharded-causal, \
-             primary-backup, abd, vr, raft, sharded-raft, linearizable, smr, versioned, transactions, followers, dynamo), \
+             primary-backup, abd, raft, sharded-raft, linearizable, smr, versioned, transactions, followers, dynamo), \
              not `elephant`",
         ),
         ("zoo replicated replicas=0", "line 1, column 16: `replicas` must be a number from 1 to 1000, not `0`"),
@@ -30,7 +30,7 @@ fn parse_errors_name_the_position_and_what_was_expected() {
         ("links loss=1% loss=2%", "line 1, column 15: `loss` is given twice, as 1% and as 2%"),
         ("traffic every 1s keys 3 keys 4", "line 1, column 25: `keys` is given twice"),
         ("zoo versioned\npacket-loss requests=1% requests=2%", "line 2, column 25: `requests` is given twice"),
-        ("zoo raft\nzoo vr", "line 2, column 1: `zoo` is given twice"),
+        ("zoo raft\nzoo abd", "line 2, column 1: `zoo` is given twice"),
         ("seed 1\nseed 2", "line 2, column 1: `seed` is given twice"),
         (
             "button get k\nzoo local",

@@ -158,8 +158,8 @@ fn main() -> Result<(), Error> {
 mod program_10 {
 use kvs_zoo::prelude::*;
 
-pub fn store() -> KVSServer<KeyValue, Viewstamped, Leader> {
-    KVSServer::new(Viewstamped, Leader)
+pub fn store() -> KVSServer<KeyValue, Raft, Leader> {
+    KVSServer::new(Raft, Leader)
         .option("replicas", "5")
 }
 

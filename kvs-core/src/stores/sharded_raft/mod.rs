@@ -9,7 +9,6 @@ use super::paxos::PaxosConfig;
 use super::primary_backup::{self, Form};
 use super::rabia::RabiaOptions;
 use super::raft::RaftOptions;
-use super::vr::VrOptions;
 
 const INFO: StoreInfo = StoreInfo {
     protocols: Some(&ORDERING),
@@ -38,7 +37,6 @@ pub(super) const ORDERING: ProtocolChoice = ProtocolChoice {
 choices! {
     enum Ordering {
         Raft = ("raft", "Raft"),
-        Vr = ("vr", "Viewstamped Replication"),
         MultiPaxos = ("multi-paxos", "Multi-Paxos"),
         Rabia = ("rabia", "Rabia"),
         PrimaryBackup = ("primary-backup", "Primary and backups"),
@@ -49,7 +47,6 @@ choices! {
 fn protocol(name: &str) -> Option<AnyProtocol> {
     Some(match Ordering::from_value(Ordering::KIND.parse(name)?)? {
         Ordering::Raft => AnyProtocol::new(RaftOptions::default()),
-        Ordering::Vr => AnyProtocol::new(VrOptions::default()),
         // Two proposers are enough, and leave room in the picture.
         Ordering::MultiPaxos => AnyProtocol::new(PaxosConfig { proposers: 2, ..Default::default() }),
         Ordering::Rabia => AnyProtocol::new(RabiaOptions::default()),

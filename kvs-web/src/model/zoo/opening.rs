@@ -33,7 +33,6 @@ pub const OPENINGS: [(&str, &str); 16] = [
     ("smr", include_str!("../../../openings/smr.kvs")),
     ("transactions", include_str!("../../../openings/transactions.kvs")),
     ("versioned", include_str!("../../../openings/versioned.kvs")),
-    ("vr", include_str!("../../../openings/vr.kvs")),
 ];
 
 /// The opening of a store's page.

@@ -71,7 +71,6 @@ const BACKENDS: &[Backend] = &[
     backend(["Gossip", "gossip", "replicated", "Replicas reply at once, and merge later."], Some("sharded-replicated")),
     backend(["MultiPaxos", "multi-paxos", "linearizable", "A majority votes on each request."], GROUPS),
     backend(["Raft", "raft", "raft", "An elected leader copies its log."], GROUPS),
-    backend(["Viewstamped", "vr", "vr", "Servers lead in turn, without disks."], GROUPS),
     backend(["Rabia", "rabia", "smr", "Consensus without a leader."], GROUPS),
     backend(["PrimaryBackup", "primary-backup", "primary-backup", "A primary waits for its backups."], GROUPS),
     backend(["Chain", "chain", "primary-backup", "Writes pass from head to tail."], GROUPS),
