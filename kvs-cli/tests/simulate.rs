@@ -67,12 +67,12 @@ fn run_explains_an_anomaly() {
 fn run_shrinks_a_long_run_before_it_says_why() {
     let mut run = Command::new(KVS);
     let mut run = run.args(["run", "-q", "-"]).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("it runs");
-    let schedule = "zoo followers\ncut S1 | S2 S3\ntraffic every 100ms keys 1 reads 50%\nrun 3s\n";
+    let schedule = "zoo raft reads=local routing=sticky\nrun 3s\ncut S1 | S2 S3\ntraffic every 100ms keys 1 reads 50%\nrun 3s\n";
     run.stdin.take().expect("it listens").write_all(schedule.as_bytes()).expect("it reads all of it");
     let told = out(&run.wait_with_output().expect("it ends"));
     let (long, small) = told.split_once("are enough to break the same guarantee").unwrap_or_else(|| panic!("{told}"));
     assert!(long.contains("The run is too long") && !long.contains(" sends `"), "{told}");
-    assert!(small.contains("zoo followers") && !small.contains("traffic") && small.contains(" sends `"), "{told}");
+    assert!(small.contains("zoo raft") && !small.contains("traffic") && small.contains(" sends `"), "{told}");
 }
 
 #[test]
@@ -305,8 +305,7 @@ fn search_says_what_it_has_tested_and_fails_if_that_is_nothing() {
         assert!(output.status.code() == Some(code) && said.contains(expected), "{text} {words}: {said}");
     };
     for (words, code, expected) in [
-        ("followers failover=on", 2, "no guarantee to test; name one of linearizable"),
-        ("dynamo retries=2", 2, "no guarantee to test"),
+        ("abd read-quorum=1 --claims-only", 2, "no guarantee to test; name one of linearizable"),
         ("local --guarantee convergent", 2, "choose one of linearizable"),
         ("local loss=100% --safety-only --runs 3", 2, "nothing was tested"),
         ("transactions loss=100% --safety-only --faults none --runs 3", 2, "nothing was tested"),
@@ -324,7 +323,7 @@ fn search_says_what_it_has_tested_and_fails_if_that_is_nothing() {
     check("hunt", "zoo local\nget x", "FILE --exhaustive", 2, "at least one write");
     check("hunt", "zoo local\nput x=1", "FILE --exhaustive", 0, "has no read");
     check("hunt", "zoo raft\nput x=1", "FILE --exhaustive", 2, "allow more --timers");
-    check("hunt", "zoo followers failover=on\nput x=1", "FILE --exhaustive", 2, "no guarantee to test");
+    check("hunt", "zoo abd read-quorum=1\nput x=1", "FILE --exhaustive --claims-only", 2, "no guarantee to test");
     check(
         "hunt",
         "zoo local fifo=on\nput x=1\nget x",

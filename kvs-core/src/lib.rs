@@ -25,8 +25,6 @@
 extern crate alloc;
 #[cfg(any(test, feature = "std"))]
 extern crate std;
-// Followers and Dynamo import `kvs_zoo::prelude`, so that the same files compile in a user's crate.
-extern crate self as kvs_zoo;
 
 pub mod catalog;
 pub mod consensus;
@@ -47,18 +45,3 @@ pub use kvs_process::{
     machine, message, node, op, options, process, quorum, quotes, request, routing, rules, shared, sorted, status,
     time, transaction, version, workload, zoo,
 };
-
-/// The part of the preludes of `std` and `kvs-zoo` that Followers and Dynamo use.
-mod prelude {
-    pub(crate) use alloc::collections::BTreeMap;
-    pub(crate) use alloc::string::String;
-    pub(crate) use alloc::vec::Vec;
-
-    pub(crate) use kvs_process::op::{KVSOperation, KVSResponse, Key, RequestId, Value};
-    pub(crate) use kvs_process::options::{option, options};
-    pub(crate) use kvs_process::process::{Color, Context, Label, MessageKind, NodeId, Process};
-    pub(crate) use kvs_process::request::Request;
-    pub(crate) use kvs_process::status::{LogEntry, ServerRole, ServerStatus, ServerValues};
-    pub(crate) use kvs_process::time::{Instant, Span, Time};
-    pub(crate) use serde::{Deserialize, Serialize};
-}

@@ -360,13 +360,6 @@ fn the_messages_of_every_store_have_their_own_look() {
     }
 }
 
-#[test]
-fn a_log_of_a_stores_own_entry_type_is_drawn() {
-    let player = run("zoo followers\nput x=1 expect ok\nrun 500ms");
-    let description = wide(Figure::Logs, &player).description;
-    assert!(description.contains("S2, follower, term 1; 1: put x=1, committed"), "{description}");
-}
-
 /// The texts of one scene's figure of each kind, from top to bottom, and what a screen reader says.
 #[test]
 fn figures_match_the_approved_ones() {

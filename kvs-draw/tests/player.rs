@@ -16,7 +16,7 @@ use kvs_sim::{Fate, History, Input, Links, Recording, Replay, Trace, TraceEntry,
 use proptest::prelude::*;
 
 fn player(kind: usize) -> Player {
-    Player::new(Recording::new(catalog::composed()[kind].architecture(), 7))
+    Player::new(Recording::new(catalog::stores()[kind].architecture(), 7))
 }
 
 fn put(client: u32, value: &str) -> Command {
@@ -59,7 +59,7 @@ fn check(player: &Player) {
 
 #[test]
 fn a_step_back_reverts_an_event_and_a_step_forward_repeats_it() {
-    for (kind, store) in catalog::composed().into_iter().enumerate() {
+    for (kind, store) in catalog::stores().iter().enumerate() {
         let mut player = player(kind);
         apply(&mut player, put(store.architecture().servers, "x"));
         let mut seen = vec![look(&player)];

@@ -104,12 +104,12 @@ fn no_text_overlaps_another_or_leaves_the_stage_in_any_store() {
 #[test]
 fn servers_show_their_values_and_people_what_they_were_told() {
     let player = run(
-        "zoo dynamo r=1\nput x=1 expect ok\nrun 1s\ncut S3 | S1 S2\nput x=2 -> S1 expect ok\nC2: get x -> S3 expect 1",
+        "zoo abd read-quorum=1\nput x=1 expect ok\nrun 1s\ncut R3 | R1 R2\nput x=2 -> R1 expect ok\nC2: get x -> R3 expect 1",
     );
     let stage = drawn(&player, &Direction::for_play(&player));
-    assert_eq!(["S1", "S2", "S3"].map(|server| texts(&stage, &format!("{server} token"))), [["x=2"], ["x=2"], ["x=1"]]);
-    assert_eq!(texts(&stage, "S1 f-hue0 token solid"), ["x=2"]);
-    assert_eq!(texts(&stage, "S3 f-muted"), ["x=1"], "Alice has replaced it");
+    assert_eq!(["R1", "R2", "R3"].map(|server| texts(&stage, &format!("{server} token"))), [["x=2"], ["x=2"], ["x=1"]]);
+    assert_eq!(texts(&stage, "R1 f-hue0 token solid"), ["x=2"]);
+    assert_eq!(texts(&stage, "R3 f-muted"), ["x=1"], "Alice has replaced it");
     assert_eq!(texts(&stage, "C1 bubble good").join(" "), "x=2 is saved ✓");
     assert_eq!(texts(&stage, "C2 bubble bad"), ["x is 1"]);
     assert_eq!(texts(&stage, "action"), ["write x=3", "read x", "write x=3", "read x"]);
@@ -222,11 +222,11 @@ fn a_stroke_divides_the_servers_and_replaces_earlier_cuts() {
 
 #[test]
 fn quorums_count_the_servers_that_answered() {
-    let store = "zoo dynamo replicas=5 n=5 w=3 r=2\ncut S1 S4 S5 | S2 S3";
+    let store = "zoo abd replicas=5 write-quorum=3 read-quorum=2\ncut R1 R4 R5 | R2 R3";
     let direction = Direction { shows_quorums: true, ..Direction::default() };
     let labels = |text: &str| texts(&drawn(&run(&format!("{store}\n{text}")), &direction), "quorum");
-    assert_eq!(labels("put x=1 -> S1 expect ok\nC2: get x -> S2 expect none"), ["3 stored x=1", "2 answered C2"]);
-    assert_eq!(labels("crash S3\nput x=1 -> S2\nrun 200ms"), ["1 stored x=1"]);
+    assert_eq!(labels("put x=1 -> R1 expect ok\nC2: get x -> R2 expect none"), ["3 stored x=1", "2 answered C2"]);
+    assert_eq!(labels("crash R3\nput x=1 -> R2\nrun 200ms"), ["1 stored x=1"]);
 }
 
 #[test]

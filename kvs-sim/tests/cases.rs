@@ -19,6 +19,7 @@ fn fault(text: &str) -> Option<String> {
 
 #[test]
 fn every_case_holds() {
+    crate::file_stores::load();
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cases");
     let mut files: Vec<_> =
         fs::read_dir(folder).expect("a folder").map(|entry| entry.expect("a file").path()).collect();

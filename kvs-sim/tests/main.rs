@@ -11,10 +11,10 @@ mod commands;
 mod determinism;
 #[path = "../../tests/support/effort.rs"]
 mod effort;
-mod examples;
 mod explain;
 mod explore;
 mod exports;
+mod file_stores;
 mod flipped_bits;
 mod gossip;
 mod invariants;

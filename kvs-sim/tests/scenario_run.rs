@@ -74,7 +74,7 @@ fn all_stores_get_the_same_requests_at_the_same_times() {
             expected.iter().map(|(_, client, _)| client).collect::<BTreeSet<_>>().len()
                 == ScenarioRun::CLIENTS as usize
         );
-        for store in catalog::composed() {
+        for store in catalog::stores() {
             let recording = run.recording(&store.architecture());
             assert_eq!(asked(&recording), expected, "{} under {}", store.name, scenario.name());
             let mut history = History::default();
@@ -90,7 +90,7 @@ fn every_fault_can_be_applied_and_ends() {
     for seed in 0..6 {
         let run = ScenarioRun::new(FaultScenario::All, seed);
         assert!(run.periods().len() > 2 && run.periods().iter().all(|period| period.from < period.until));
-        for store in catalog::composed() {
+        for store in catalog::stores() {
             let recording = run.recording(&store.architecture());
             assert_eq!(refusals(&recording), Vec::<String>::new(), "{} with seed {seed}", store.name);
             let replay = replay_until(&recording, horizon(), &mut ());
@@ -147,8 +147,8 @@ fn crash_at_a_site_without_servers_hits_another_server() {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(24))]
     #[test]
-    fn equal_seeds_give_equal_runs(seed: u64, scenario in 0..5_usize, kind in 0..catalog::composed().len()) {
-        let (scenario, architecture) = (FaultScenario::ALL[scenario], catalog::composed()[kind].architecture());
+    fn equal_seeds_give_equal_runs(seed: u64, scenario in 0..5_usize, kind in 0..catalog::stores().len()) {
+        let (scenario, architecture) = (FaultScenario::ALL[scenario], catalog::stores()[kind].architecture());
         let recording = ScenarioRun::new(scenario, seed).recording(&architecture);
         prop_assert_eq!(&recording, &ScenarioRun::new(scenario, seed).recording(&architecture));
         prop_assert!(recording.inputs().is_sorted_by_key(|(at, _)| *at));

@@ -93,7 +93,7 @@ fn input_of((which, a, b, _): Move, replay: &Replay, servers: u32) -> Option<Inp
 
 /// Applies random inputs to a store. Returns the recording and its end.
 fn play(kind: usize, seed: u64, moves: &[Move]) -> (Recording, Time) {
-    let architecture = catalog::composed()[kind].architecture();
+    let architecture = catalog::stores()[kind].architecture();
     let servers = architecture.servers;
     let mut recording = Recording::new(architecture, seed);
     let mut replay = Replay::new(&recording, &mut ());

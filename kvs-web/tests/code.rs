@@ -96,7 +96,7 @@ fn code_follows_a_merge_and_skips_the_gossip_after_it() {
 
 #[test]
 fn a_figure_ends_with_the_code_of_its_last_reply() {
-    let mut run = at_end_of("zoo dynamo r=1\nget x -> S1 expect none");
+    let mut run = at_end_of("zoo abd read-quorum=1\nget x -> R1 expect none");
     run.shows_code = true;
     assert_eq!(function_of(&run), "count");
 }

@@ -17,7 +17,7 @@ const KNOWN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/model/work/load.tx
 #[ignore = "slow: the second tier runs it"]
 fn the_page_shows_the_measured_limits() {
     let mut text = String::new();
-    for store in catalog::composed() {
+    for store in catalog::stores() {
         // Clients of the store for transactions send one request at a time, so they can't overload it.
         let found = capacity(&with_service_times(&store.page_architecture()));
         assert_eq!(found.is_some(), store.name != "transactions", "{}", store.name);

@@ -22,20 +22,20 @@ fn check_scene(text: &str) -> Result<(), String> {
 }
 
 const QUORUMS: &str = r#"title "Quorums"
-zoo dynamo r=1 read-repair=off
-button C1: put x=2 -> S1
-button C2: get x -> S3
-setting r "R" 1 to 3
-put x=1 -> S1 expect ok
+zoo abd read-quorum=1
+button C1: put x=2 -> R1
+button C2: get x -> R3
+setting read-quorum "R" 1 to 3
+put x=1 -> R1 expect ok
 run 200ms
 task "Make C2 read the old value."
 goal linearizable broken
 done "They don't meet."
-note S3 "C2 reads here"
-isolate S3
-C1: put x=2 -> S1 expect ok
+note R3 "C2 reads here"
+isolate R3
+C1: put x=2 -> R1 expect ok
 heal
-C2: get x -> S3 expect 1
+C2: get x -> R3 expect 1
 expect linearizable broken
 ask "Why?"
 right "R is too small": "Yes."
@@ -144,20 +144,20 @@ fn a_setting_judges_the_goals_anew_and_again_keeps_it() {
 #[test]
 fn a_solution_can_move_a_setting_and_a_dial_and_press_a_button_with_several_statements() {
     let text = r#"title "Controls"
-zoo dynamo r=1 read-repair=off
-setting r "R" 1 to 3
-dial "Clock" 0 to 200 by 100: clock S2 {}ms
-button "Reboot" crash S1; restart S1
-isolate S3
-put x=1 -> S1 expect ok
+zoo abd read-quorum=1
+setting read-quorum "R" 1 to 3
+dial "Clock" 0 to 200 by 100: clock R2 {}ms
+button "Reboot" crash R1; restart R1
+isolate R3
+put x=1 -> R1 expect ok
 heal
-C2: get x -> S3 expect none
+C2: get x -> R3 expect none
 task "Make C2 find it."
 goal C2 1
-clock S2 100ms
-crash S1
-restart S1
-set r=2
+clock R2 100ms
+crash R1
+restart R1
+set read-quorum=2
 expect C2 1"#;
     assert_eq!(check_scene(text), Ok(()));
     let mut reader = open(text);

@@ -7,7 +7,7 @@ use crate::harness::{Page, Screen, WIDE, browse, site};
 use crate::scenes::phase;
 
 /// How many stores the front page shows.
-const STORES: u32 = 16;
+const STORES: u32 = 13;
 /// How many of them the table shows.
 const SURVEYED: u32 = 13;
 

@@ -16,7 +16,7 @@ use kvs_sim::{Fate, Input, Links, Pattern, Recording, Replay, TraceHash};
 pub(crate) const END: Time = Time::from_us(8_000_000);
 
 /// A store with its options, a seed, and the hash of the run's trace.
-const RUNS: [(&str, u64, u64); 16] = [
+const RUNS: [(&str, u64, u64); 14] = [
     ("local journal=on loss=10% crash-fate=torn", 7, 0xf955_fd7f_df6b_9693),
     ("replicated replicas=5 duplication=5% direct-mail=on", 42, 0x6032_e259_9e9f_8130),
     ("replicated values=lww cooling=coin contacts=blind", u64::MAX, 0xd441_f2ed_9d87_53eb),
@@ -31,8 +31,6 @@ const RUNS: [(&str, u64, u64); 16] = [
     ("rabia loss=5% duplication=5%", 20, 0x475f_6b86_899f_eed7),
     ("versioned loss=5% duplication=5%", 21, 0x3eef_0f2c_f72d_6cc9),
     ("transactions loss=5% duplication=5%", 22, 0x11bd_d0a9_2488_738b),
-    ("followers loss=5% duplication=5%", 23, 0x8750_6b64_6c66_3c04),
-    ("dynamo loss=5% duplication=5%", 24, 0xbb55_895e_52a4_de8e),
 ];
 
 /// A run, and the hash of its trace.

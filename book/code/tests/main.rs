@@ -27,6 +27,7 @@ mod scenes;
 mod shards;
 mod spoilers;
 mod stalls;
+mod templates;
 mod time;
 mod transactions;
 mod which_store;

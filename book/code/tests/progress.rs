@@ -23,8 +23,6 @@ const STORES: &[(&str, usize)] = &[
     ("sharded-causal journal=on", 6),
     ("sharded-causal", 6),
     ("versioned", 0),
-    ("followers", 0),
-    ("dynamo", 0),
     ("small-gossip", 2),
     ("shop", 0),
     ("database", 0),

@@ -34,9 +34,7 @@ const STORIES: &[(&str, &str)] = stories![
     "paxos",
     "rabia",
     "versioned",
-    "transactions",
-    "followers",
-    "dynamo"
+    "transactions"
 ];
 
 /// The steps for a store that has no story. They expect nothing, because the store may guarantee nothing.

@@ -37,7 +37,7 @@ impl Arguments {
     pub(super) fn execute(self, format: Format) -> Result<Status> {
         let mut stores = self.stores.iter().map(|name| source::store(name)).collect::<Result<Vec<_>>>()?;
         if stores.is_empty() {
-            stores.extend(catalog::composed());
+            stores.extend(catalog::stores());
         }
         let seeds = u64::from(self.seed)..u64::from(self.seed) + RUNS;
         let bar = progress(stores.len() as u64, "{wide_bar} {pos} of {len} stores");

@@ -31,8 +31,6 @@ pub fn built_in() -> Vec<Store> {
         stores::rabia::store(),
         stores::versioned::store(),
         stores::transactions::store(),
-        stores::followers::store(),
-        stores::dynamo::store(),
     ]
 }
 
@@ -88,11 +86,6 @@ pub fn message_kinds() -> Vec<&'static str> {
 pub fn timer_names() -> Vec<&'static str> {
     default_to_built_in();
     catalog::timer_names()
-}
-
-/// Returns the stores that are composed of the shared components.
-pub fn composed() -> Vec<&'static Store> {
-    stores().iter().filter(|store| store.properties().has_server_options).collect()
 }
 
 /// Returns this architecture as a variant of the store from which the fewest options lead to it, so that a link or a

@@ -2,8 +2,6 @@
 //! it as a value. [`catalog`](crate::catalog) lists them.
 
 pub mod abd;
-pub mod dynamo;
-pub mod followers;
 pub mod local;
 pub mod paxos;
 pub mod primary_backup;

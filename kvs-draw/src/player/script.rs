@@ -118,7 +118,7 @@ mod tests {
     use super::*;
 
     fn player() -> Player {
-        Player::new(Recording::new(catalog::composed()[1].architecture(), 7))
+        Player::new(Recording::new(catalog::stores()[1].architecture(), 7))
     }
 
     fn run(player: &mut Player, text: &str) {

@@ -187,7 +187,7 @@ impl Architecture {
 
     /// Whether several servers keep copies that may lag behind, in states that can be compared.
     pub fn has_comparable_replicas(&self) -> bool {
-        self.servers > 1 && (matches!(self.storage, StorageOptions::Lattice(_)) || self.properties().ships_log)
+        self.servers > 1 && matches!(self.storage, StorageOptions::Lattice(_))
     }
 
     /// Whether servers agree on an order of requests before they execute them.
@@ -229,11 +229,10 @@ impl Architecture {
 
     /// Whether wall clocks alone decide which of two values is newer.
     pub fn trusts_clocks(&self) -> bool {
-        let Properties { uses_wall_clocks, delivers_causally, .. } = self.properties();
         let has_wall_clock_stamps =
             self.storage == StorageOptions::Lattice(Values::Lww) && self.server.timestamps == Timestamps::WallClock;
         // With causal delivery, a replica has seen everything that its client has seen, and assigns a later timestamp.
-        uses_wall_clocks || (has_wall_clock_stamps && !delivers_causally)
+        has_wall_clock_stamps && !self.properties().delivers_causally
     }
 
     /// Returns the read mode, in stores that have this option.

@@ -154,10 +154,6 @@ pub struct Properties {
     pub forbids_resharding: bool,
     /// Whether a write is confirmed only when all servers of the current view have it.
     pub waits_for_all: bool,
-    /// Whether a leader ships its log to followers, which may get a write after its confirmation.
-    pub ships_log: bool,
-    /// Whether wall clocks order the writes of a key, whatever the server options are.
-    pub uses_wall_clocks: bool,
     /// The time between two rounds of gossip, of the slowest kind. None without gossip; zero if it has no rounds.
     pub gossip_round: Option<Span>,
     /// Whether a replica applies an update only after those that it depends on.

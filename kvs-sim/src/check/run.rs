@@ -68,7 +68,8 @@ impl<'a> Run<'a> {
     /// Whether wall clocks may have given two writes of a key the same timestamp, although one followed the other. For
     /// that, the reply to the first and the request of the second must both take no time.
     pub(super) fn may_have_tie(&self) -> bool {
-        if !self.architecture.trusts_clocks() {
+        // A store says that its clocks order the writes by naming this fault.
+        if !self.architecture.claims().iter().any(|claim| claim.ended_by.contains(&Fault::Tie)) {
             return false;
         }
         let mut has_instant_links = self.architecture.links.latency_min == Span::ZERO;

@@ -31,6 +31,7 @@ fn named(file: &str) -> impl Iterator<Item = (&str, &str)> {
 }
 
 fn cases() -> impl Iterator<Item = (&'static str, &'static str)> {
+    crate::file_stores::load();
     named(include_str!("cases.txt"))
 }
 

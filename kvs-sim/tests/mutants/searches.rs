@@ -102,7 +102,7 @@ fn every_safety_option_is_in_the_list() {
     let missing: BTreeSet<&str> = safety.filter(|name| !listed.contains(name) && !HARMLESS.contains(name)).collect();
     assert!(missing.is_empty(), "add a line to searches.txt for each of {missing:?}");
     assert!(
-        searches.iter().all(|search| catalog::composed().into_iter().any(|store| search.store.starts_with(store.name)))
+        searches.iter().all(|search| catalog::stores().iter().any(|store| search.store.starts_with(store.name)))
     );
 }
 

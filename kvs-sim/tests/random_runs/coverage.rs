@@ -8,7 +8,7 @@ use std::path::Path;
 use kvs_core::catalog;
 use kvs_core::catalog::options;
 use kvs_core::fault::Fault;
-use kvs_core::zoo::{Architecture, Kind, Role};
+use kvs_core::zoo::{Kind, Role};
 
 use super::{RUNS, run};
 use crate::rig::Coverage;
@@ -34,7 +34,7 @@ fn coverage(kind: Option<&'static str>) -> Vec<&'static Coverage> {
 fn each_fault_hits_each_role_of_each_store() {
     use Fault::{Crash, CutLink, DamagedFile, Delay, Drift, EarlyTimer, FlippedBit, Overload, Pause, Skew, Wipe};
     let mut missing = Vec::new();
-    for store in catalog::composed() {
+    for store in catalog::stores() {
         let all = coverage(Some(store.name));
         let roles: BTreeSet<Role> = all.iter().flat_map(|coverage| &coverage.roles).copied().collect();
         assert!(!roles.is_empty(), "{} has no random runs", store.name);
@@ -71,11 +71,8 @@ fn each_fault_hits_each_role_of_each_store() {
 #[test]
 fn each_option_and_each_choice_is_used() {
     let used: BTreeSet<&(&str, String)> = coverage(None).into_iter().flat_map(|coverage| &coverage.settings).collect();
-    // The examples have tests of their own.
-    let others: Vec<_> = ["followers", "dynamo"].into_iter().map(|name| catalog::get(name).architecture()).collect();
-    let of_examples: Vec<_> = others.iter().flat_map(Architecture::options).map(|(option, _)| option.help).collect();
     let mut missing = BTreeSet::new();
-    for option in options().filter(|option| option.group != "Cluster" || !of_examples.contains(&option.help)) {
+    for option in options() {
         match option.kind {
             Kind::Choice(names) => {
                 let safe = names.iter().map(|(name, _)| *name).filter(|name| is_safe(option, name));

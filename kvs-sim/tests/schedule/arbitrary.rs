@@ -244,8 +244,8 @@ fn lines(first: usize, statements: Vec<Statement>) -> (Vec<Line>, usize) {
 pub(super) fn schedule() -> impl Strategy<Value = Schedule> {
     static OPTIONS: LazyLock<Vec<&OptionSpec>> = LazyLock::new(|| options().collect());
     let turns = proptest::collection::vec((any::<Index>(), any::<Index>()), 0..6);
-    let world = (0..catalog::composed().len(), turns).prop_map(|(kind, turns)| {
-        let mut architecture = catalog::composed()[kind].architecture();
+    let world = (0..catalog::stores().len(), turns).prop_map(|(kind, turns)| {
+        let mut architecture = catalog::stores()[kind].architecture();
         for (option, choice) in turns {
             let option = *option.get(&OPTIONS);
             let value = match option.kind {

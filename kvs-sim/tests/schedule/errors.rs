@@ -16,8 +16,7 @@ fn parse_errors_name_the_position_and_what_was_expected() {
         (
             "zoo elephant",
             "line 1, column 5: expected a store (local, replicated, sharded, sharded-replicated, sharded-causal, \
-             primary-backup, abd, raft, sharded-raft, linearizable, smr, versioned, transactions, followers, dynamo), \
-             not `elephant`",
+             primary-backup, abd, raft, sharded-raft, linearizable, smr, versioned, transactions), not `elephant`",
         ),
         ("zoo replicated replicas=0", "line 1, column 16: `replicas` must be a number from 1 to 1000, not `0`"),
         ("zoo replicated fanout=9", "line 1, column 1: fanout (9) must not exceed"),

@@ -109,26 +109,26 @@ fn next_expectation_answers_a_question() {
     assert!(shown.at > Time::from_us(1_000_000), "an answer takes time");
 }
 
-const SCENE: &str = "zoo dynamo r=1 read-repair=off
+const SCENE: &str = "zoo abd read-quorum=1
 names C1=Alice C2=Bob
 show quorums clocks
 speed 1/2
-button Alice: put x=2 -> S1
-button \"Reboot\" crash S1; restart S1
-setting r \"R\" 1 to 3
-dial \"Clock\" -200 to 200 by 100 from 0: clock S2 {}ms
-cut S1 S2 | S3
-Alice: put x=1 -> S1 expect ok
+button Alice: put x=2 -> R1
+button \"Reboot\" crash R1; restart R1
+setting read-quorum \"R\" 1 to 3
+dial \"Clock\" -200 to 200 by 100 from 0: clock R2 {}ms
+cut R1 R2 | R3
+Alice: put x=1 -> R1 expect ok
 heal
-Bob: get x -> S3 expect none
+Bob: get x -> R3 expect none
 task \"Make Bob find it.\"
 goal Bob 1
 goal linearizable holds
 done \"The quorums meet.\"
-note S3 \"lacks it\"
-highlight S1-S3
+note R3 \"lacks it\"
+highlight R1-R3
 highlight Request Bob->*
-set r=2
+set read-quorum=2
 expect Bob 1
 ask \"Why?\"
 right \"R + W > N\": \"Yes.\"
@@ -145,7 +145,7 @@ fn scenes_round_trip_as_text() {
 
 #[test]
 fn set_repeats_the_run_with_another_option() {
-    assert_eq!(holds(SCENE).architecture.option("r").map(|r| r.to_string()).as_deref(), Some("2"));
+    assert_eq!(holds(SCENE).architecture.option("read-quorum").map(|r| r.to_string()).as_deref(), Some("2"));
 }
 
 #[test]

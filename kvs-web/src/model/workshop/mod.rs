@@ -21,11 +21,13 @@ const LINES_MAX: usize = 2_000;
 /// The most characters of a name, without `.rs`.
 const NAME_MAX: usize = 40;
 
-const STARTERS: [(&str, &str, &str); 4] = [
+const STARTERS: [(&str, &str, &str); 6] = [
     ("store.rs", "Three copies, and a bug", include_str!("../../../templates/store.rs")),
     ("primary.rs", "A primary with backups", include_str!("../../../templates/primary.rs")),
     ("gossip.rs", "Gossip, with a bug", include_str!("../../../templates/gossip.rs")),
     ("lattice.rs", "A value that merges", include_str!("../../../templates/lattice.rs")),
+    ("followers.rs", "A leader and followers, as in PostgreSQL", include_str!("../../../templates/followers.rs")),
+    ("dynamo.rs", "N, R and W, as in Cassandra", include_str!("../../../../book/src/scenes/quorums/dynamo.rs")),
 ];
 
 /// The finished programs of a book.

@@ -19,8 +19,6 @@ use crate::model::embed::Start;
 /// The name of each built-in store, and the schedule of its opening.
 pub const OPENINGS: [(&str, &str); 16] = [
     ("abd", include_str!("../../../openings/abd.kvs")),
-    ("dynamo", include_str!("../../../openings/dynamo.kvs")),
-    ("followers", include_str!("../../../openings/followers.kvs")),
     ("linearizable", include_str!("../../../openings/linearizable.kvs")),
     ("local", include_str!("../../../openings/local.kvs")),
     ("primary-backup", include_str!("../../../openings/primary-backup.kvs")),

@@ -18,7 +18,7 @@ use crate::ui::panels::term::term;
 /// about transactions. Followers and Dynamo are left out, too: its few runs miss their anomalies.
 fn surveyed_stores(measured: &[Measured]) -> impl Iterator<Item = &'static Store> {
     let is_measured = |store: &Store| measured.iter().any(|known| known.store == store.name);
-    catalog::composed().into_iter().filter(move |store| is_measured(store) && !store.architecture().has_transactions())
+    catalog::stores().iter().filter(move |store| is_measured(store) && !store.architecture().has_transactions())
 }
 
 /// Shows one row per store, and one column per fault scenario.

@@ -5,13 +5,15 @@
 //! the leader is silent, and the writes that it lacks are lost.
 //!
 //! To stay short, a server never compacts its log, and saves all of it with each change.
+//!
+//! Switch `failover` on, and test it.
 
 use kvs_zoo::prelude::*;
 
 /// How often each server tells the others how much of the log it has.
-pub const HEARTBEAT: Span = Span::from_ms(250);
+const HEARTBEAT: Span = Span::from_ms(250);
 /// After this time without a heartbeat, a server counts as down.
-pub const SILENCE: Span = Span::from_secs(1);
+const SILENCE: Span = Span::from_secs(1);
 
 options! {
     /// Options of a leader with followers.
@@ -93,7 +95,7 @@ pub enum Message {
 }
 
 /// The kinds of [`Message`].
-pub const KINDS: &[MessageKind] = &[
+const KINDS: &[MessageKind] = &[
     MessageKind::new("Forward", Color::Request, "a request that only the leader can answer"),
     MessageKind::new("Copy", Color::Data, "the leader's new writes"),
     MessageKind::new("Stored", Color::Ack, "how much of the log the follower has"),
@@ -114,7 +116,6 @@ impl Process for Followers {
         Self { me: cx.me(), epoch, log, peers, waiting: Vec::new() }
     }
 
-    // ANCHOR: request
     fn on_request(&mut self, request: Request, cx: &mut Context<'_, Self>) {
         let id = request.id;
         match request.op {
@@ -126,7 +127,8 @@ impl Process for Followers {
             KVSOperation::Put(key, value) if self.leads() => {
                 // The network may deliver a forwarded write twice.
                 if self.log.iter().all(|write| write.id != id) {
-                    let (before, write) = (self.position(), Write { id, key, value });
+                    let before = self.position();
+                    let write = Write { id, key, value };
                     self.log.push(write.clone());
                     self.save(cx);
                     cx.durably().broadcast(Message::Copy(before, vec![write]));
@@ -138,7 +140,6 @@ impl Process for Followers {
             _ => cx.reply(id, KVSResponse::UNSUPPORTED),
         }
     }
-    // ANCHOR_END: request
 
     fn on_message(&mut self, from: NodeId, message: Message, cx: &mut Context<'_, Self>) {
         match message {
@@ -171,8 +172,9 @@ impl Process for Followers {
     fn status(&self) -> ServerStatus<'_> {
         let role = if self.leads() { ServerRole::Leader } else { ServerRole::Follower };
         let entry = |write: &Write| LogEntry::of(write.id, KVSOperation::Put(write.key.clone(), write.value.clone()));
+        let mut status = ServerStatus::new(role);
         // A server executes each write as soon as it has it, so a failover can undo it.
-        let status = ServerStatus { may_diverge: true, ..ServerStatus::new(role) };
+        status.may_diverge = true;
         status.in_term(self.epoch.number).with_log(self.log.iter().map(entry), self.log.len())
     }
 
@@ -185,8 +187,8 @@ impl Process for Followers {
                 op => Label::new("Forward", format!("forward {op}")),
             },
             Message::Copy(_, writes) => {
-                let words: String = writes.iter().map(|write| format!(" {}={}", write.key, write.value)).collect();
-                let label = Label::new("Copy", format!("copy{words}"));
+                let words: Vec<_> = writes.iter().map(|write| format!(" {}={}", write.key, write.value)).collect();
+                let label = Label::new("Copy", format!("copy{}", words.join("")));
                 writes.iter().fold(label, |label, write| label.carrying(&write.key, &write.value))
             }
             Message::Stored(_) => Label::new("Stored", "stored"),
@@ -197,20 +199,18 @@ impl Process for Followers {
 }
 
 impl Followers {
-    // ANCHOR: confirm
     /// Confirms the writes that enough followers have.
     fn confirm(&mut self, cx: &mut Context<'_, Self>) {
         let needed = cx.options().wait_for as usize;
-        let is_copied = |(_, write): &mut (RequestId, Position)| {
-            self.peers.iter().filter(|peer| peer.has(*write)).count() >= needed
-        };
-        for (id, _) in self.waiting.extract_if(.., is_copied) {
-            cx.durably().reply(id, KVSResponse::PutOk);
-        }
+        self.waiting.retain(|(id, write)| {
+            let copies = self.peers.iter().filter(|peer| peer.has(*write)).count();
+            if copies >= needed {
+                cx.durably().reply(*id, KVSResponse::PutOk);
+            }
+            copies < needed
+        });
     }
-    // ANCHOR_END: confirm
 
-    // ANCHOR: failover
     /// Makes this follower the leader if the old one is silent.
     fn take_over_if_needed(&mut self, cx: &mut Context<'_, Self>) {
         let silence = |peer: &Peer| cx.now().since(peer.heard_at);
@@ -244,7 +244,6 @@ impl Followers {
             cx.durably().send(self.epoch.leader, Message::Stored(self.position()));
         }
     }
-    // ANCHOR_END: failover
 
     /// Sends a follower the writes that it lacks: all of them, if it has the log of an earlier leader.
     fn resend(&self, to: NodeId, position: Position, cx: &mut Context<'_, Self>) {
@@ -270,4 +269,16 @@ impl Followers {
     fn save(&self, cx: &mut Context<'_, Self>) {
         cx.save(&(self.epoch, &self.log));
     }
+}
+
+/// Claims that confirmed writes are kept and reach all servers, and that a client's reads never go back in time.
+pub fn server() -> KVSServer<KeyValue, Servers<Followers>, Sticky> {
+    let disks = [Fault::Wipe, Fault::DamagedDisk];
+    let servers = Servers::new()
+        .claiming(Claim::new(Guarantee::Durability, &disks))
+        .claiming(Claim::new(Guarantee::Convergence, &disks))
+        .claiming(Claim::new(Guarantee::MonotonicReads, &[Fault::Wipe, Fault::Roaming]))
+        .surviving(Survives::TransientFaults)
+        .with_concurrent_requests();
+    KVSServer::new(servers, Sticky)
 }

@@ -5,6 +5,8 @@
 //!
 //! The write with the latest timestamp wins, as in Cassandra; the paper keeps concurrent writes with vector clocks.
 //! To stay short, there is no anti-entropy, and a server saves all its data with each change.
+//!
+//! Set `r` to 1, or switch `sloppy` on with five replicas, and test it.
 
 use kvs_zoo::prelude::*;
 
@@ -13,7 +15,7 @@ const SILENCE: Span = Span::from_ms(300);
 /// How long a coordinator remembers a request.
 const TIMEOUT: Span = Span::from_secs(1);
 /// How often a stand-in tries to hand its hints to their replicas.
-pub const HANDOFF: Span = Span::from_ms(500);
+const HANDOFF: Span = Span::from_ms(500);
 
 options! {
     /// Options of Dynamo's quorums.
@@ -75,8 +77,13 @@ struct Round {
     replies: Vec<Reply>,
 }
 
-/// A server that has replied; for a read, with its value.
-type Reply = (NodeId, Option<Stamped>);
+/// A server that has replied.
+#[derive(Clone, Debug)]
+struct Reply {
+    from: NodeId,
+    /// The server's value, if the request is a read.
+    found: Option<Stamped>,
+}
 
 /// A message between servers.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -98,7 +105,7 @@ pub enum Message {
 }
 
 /// The kinds of [`Message`].
-pub const KINDS: &[MessageKind] = &[
+const KINDS: &[MessageKind] = &[
     MessageKind::new("Read", Color::Query, "asks for a replica's value"),
     MessageKind::new("Found", Color::Answer, "the replica's value"),
     MessageKind::new("Write", Color::Data, "a value to store, with its timestamp"),
@@ -132,7 +139,6 @@ impl Process for Dynamo {
         Self { data, hints, rounds: Vec::new() }
     }
 
-    // ANCHOR: request
     fn on_request(&mut self, Request { id, op, .. }: Request, cx: &mut Context<'_, Self>) {
         let time = cx.wall_clock();
         let (key, write) = match op {
@@ -151,17 +157,16 @@ impl Process for Dynamo {
             cx.set_timer(Timer::StandIns(id), SILENCE);
         }
     }
-    // ANCHOR_END: request
 
     fn on_message(&mut self, from: NodeId, message: Message, cx: &mut Context<'_, Self>) {
         match message {
             Message::Read(id, key) => self.send(from, Message::Found(id, self.newest(&key).cloned()), cx),
-            Message::Found(id, found) => self.count(id, (from, found), cx),
+            Message::Found(id, found) => self.count(id, Reply { from, found }, cx),
             Message::Write(id, hint) => {
                 self.store(hint, cx);
                 self.send(from, Message::Stored(id), cx);
             }
-            Message::Stored(id) => self.count(id, (from, None), cx),
+            Message::Stored(id) => self.count(id, Reply { from, found: None }, cx),
             Message::Repair(hint) => self.store(hint, cx),
             Message::Handoff(hint) => {
                 self.store(hint.clone(), cx);
@@ -185,10 +190,6 @@ impl Process for Dynamo {
                 cx.set_timer(Timer::Handoff, HANDOFF);
             }
         }
-    }
-
-    fn status(&self) -> ServerStatus<'_> {
-        ServerStatus { spreading: self.hints.len(), ..ServerStatus::default() }
     }
 
     fn values(&self) -> ServerValues<'_> {
@@ -215,12 +216,14 @@ impl Process for Dynamo {
 }
 
 impl Dynamo {
-    // ANCHOR: count
     /// Counts the reply of a server. Answers the client when a quorum has replied.
-    fn count(&mut self, id: RequestId, (from, found): Reply, cx: &mut Context<'_, Self>) {
-        let round = self.rounds.iter_mut().rfind(|round| round.id == id);
-        let Some(round) = round.filter(|round| !round.has_reply_of(from)) else { return };
-        round.replies.push((from, found));
+    fn count(&mut self, id: RequestId, reply: Reply, cx: &mut Context<'_, Self>) {
+        let Some(round) = self.rounds.iter_mut().rfind(|round| round.id == id) else { return };
+        // The network may deliver a reply twice.
+        if round.has_reply_of(reply.from) {
+            return;
+        }
+        round.replies.push(reply);
         let replies = round.replies.len();
         if round.write.is_some() {
             if replies == cx.options().w as usize {
@@ -239,7 +242,6 @@ impl Dynamo {
             }
         }
     }
-    // ANCHOR_END: count
 
     /// Asks the next servers of the preference list in place of the replicas that are silent.
     fn ask_stand_ins(&mut self, id: RequestId, cx: &mut Context<'_, Self>) {
@@ -268,7 +270,6 @@ impl Dynamo {
     }
 
     /// Sends a message once this server's data is on its disk. Handles it at once if it is for this server.
-    #[track_caller]
     fn send(&mut self, to: NodeId, message: Message, cx: &mut Context<'_, Self>) {
         if to == cx.me() { self.on_message(to, message, cx) } else { cx.durably().send(to, message) }
     }
@@ -283,11 +284,11 @@ impl Round {
     }
 
     fn has_reply_of(&self, server: NodeId) -> bool {
-        self.replies.iter().any(|(from, _)| *from == server)
+        self.replies.iter().any(|reply| reply.from == server)
     }
 
     fn newest(&self) -> Option<Stamped> {
-        self.replies.iter().filter_map(|(_, found)| found.as_ref()).max().cloned()
+        self.replies.iter().filter_map(|reply| reply.found.as_ref()).max().cloned()
     }
 
     /// Returns the newest value for each replica that has replied with an older one, and counts these as repaired.
@@ -295,10 +296,10 @@ impl Round {
         let Some(write) = self.newest() else { return Vec::new() };
         let (replicas, _) = preference_list(&self.key, cx);
         let mut repairs = Vec::new();
-        for (replica, found) in &mut self.replies {
-            if found.as_ref() != Some(&write) && replicas.contains(replica) {
-                *found = Some(write.clone());
-                repairs.push(Hint { replica: *replica, key: self.key.clone(), write: write.clone() });
+        for reply in &mut self.replies {
+            if reply.found.as_ref() != Some(&write) && replicas.contains(&reply.from) {
+                reply.found = Some(write.clone());
+                repairs.push(Hint { replica: reply.from, key: self.key.clone(), write: write.clone() });
             }
         }
         repairs
@@ -308,8 +309,20 @@ impl Round {
 /// Returns the replicas of a key, and the servers that may stand in for them. The servers form a ring, and the sum of
 /// the key's bytes says where on it the list begins.
 fn preference_list(key: &Key, cx: &Context<'_, Dynamo>) -> (Vec<NodeId>, Vec<NodeId>) {
-    let (ring, sum) = (cx.servers(), key.as_str().bytes().map(usize::from).sum::<usize>());
+    let ring = cx.servers();
+    let sum: usize = key.as_str().bytes().map(usize::from).sum();
     let mut replicas: Vec<NodeId> = (sum..sum + ring.len()).map(|place| ring[place % ring.len()]).collect();
     let stand_ins = replicas.split_off(ring.len().min(cx.options().n as usize));
     (replicas, stand_ins)
+}
+
+/// Claims that confirmed writes are kept, and that clients read their own writes. The second takes R + W > N.
+///
+/// Clients don't retry: a late copy of a write would get a new timestamp, and replace later writes.
+pub fn server() -> KVSServer<KeyValue, Servers<Dynamo>, Sticky> {
+    // A wrong clock, or two equal timestamps, can make an earlier write win.
+    let durable = Claim::new(Guarantee::Durability, &[Fault::Wipe, Fault::DamagedDisk, Fault::Skew, Fault::Tie]);
+    let own_writes = Claim::new(Guarantee::ReadYourWrites, &[Fault::Wipe, Fault::Skew, Fault::Tie]);
+    let servers = Servers::new().claiming(durable).claiming(own_writes).surviving(Survives::TransientFaults);
+    KVSServer::new(servers.with_concurrent_requests(), Sticky)
 }
