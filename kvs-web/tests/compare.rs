@@ -104,10 +104,9 @@ fn rows_show_the_figures_of_a_run() {
     assert_eq!([0, 999, 1_000, 5_270].map(|of| span_words(Span::from_ms(of))), ["0 ms", "999 ms", "1.0 s", "5.2 s"]);
 }
 
-/// The comparison and the table on the front page count with the same function, so they tell the same about a
-/// partition.
+/// The comparison and `kvs survey` count with the same function, so they tell the same about a partition.
 #[test]
-fn a_comparison_and_the_front_page_agree_on_who_is_served() {
+fn a_comparison_and_the_survey_agree_on_who_is_served() {
     let comparison = computed("compare?scenario=partition&seed=1&store=replicated&store=raft");
     for lane in comparison.lanes() {
         let store = lane.player().architecture().with_defaults();

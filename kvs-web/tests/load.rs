@@ -1,39 +1,20 @@
 //! Stores under load: the limits and curves that the page shows.
 
-use std::fmt::Write;
-
 use kvs_core::catalog;
 use kvs_core::time::Time;
 use kvs_sim::Recording;
-use kvs_sim::explore::load_curve::{Capacity, capacity, with_service_times};
+use kvs_sim::explore::load_curve::{capacity, with_service_times};
 use kvs_web::model::share;
 use kvs_web::model::work::Report;
-use kvs_web::model::work::load::{known_limit, load_curves};
+use kvs_web::model::work::load::load_curves;
 
-const KNOWN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/model/work/load.txt");
-
-/// Compares new measurements with the stored ones. `KVS_BLESS=1 cargo test -p kvs-web load` regenerates them.
 #[test]
 #[ignore = "slow: the second tier runs it"]
-fn the_page_shows_the_measured_limits() {
-    let mut text = String::new();
+fn each_store_has_a_limit_unless_its_clients_send_one_request_at_a_time() {
     for store in catalog::stores() {
-        // Clients of the store for transactions send one request at a time, so they can't overload it.
         let found = capacity(&with_service_times(&store.page_architecture()));
         assert_eq!(found.is_some(), store.name != "transactions", "{}", store.name);
-        let Some(Capacity { rate, limit }) = found else { continue };
-        writeln!(text, "{} {rate} {limit}", store.name).expect("a string takes it");
     }
-    if std::env::var_os("KVS_BLESS").is_some() {
-        std::fs::write(KNOWN, &text).expect("it is written");
-    }
-    assert_eq!(std::fs::read_to_string(KNOWN).expect("a file"), text, "the runs have other results");
-}
-
-#[test]
-fn limits_are_found_by_the_whole_name() {
-    assert_eq!(known_limit("sharded"), Some(("523", "one shard")));
-    assert_eq!(known_limit("transactions"), None);
 }
 
 #[test]

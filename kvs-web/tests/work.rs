@@ -7,10 +7,9 @@ use kvs_draw::command::Command;
 use kvs_draw::player::Player;
 use kvs_sim::Recording;
 use kvs_sim::check::Judgement;
-use kvs_sim::explore::{FaultScenario, first_violation};
+use kvs_sim::explore::first_violation;
 use kvs_web::model::share;
-use kvs_web::model::work::survey::{NoField, survey};
-use kvs_web::model::work::{Measured, Report, Search};
+use kvs_web::model::work::{Report, Search};
 
 fn run(name: &str, options: &[(&str, &str)]) -> String {
     let mut architecture = catalog::find(name).expect("it is in the catalog").architecture();
@@ -127,47 +126,4 @@ fn a_search_rejects_an_invalid_run() {
         lab: None,
     };
     assert!(matches!(&reports(&order)[..], [Report::Refused(why)] if why.contains("zab")));
-}
-
-#[test]
-#[ignore = "slow: the second tier runs it"]
-fn a_survey_reports_every_store_under_every_scenario_with_a_link() {
-    let measured = survey();
-    assert_eq!(measured.len(), catalog::stores().len() * kvs_sim::explore::survey::SURVEYED.len());
-    for field in &measured {
-        let (recording, at) = share::decode(&field.run).expect("it is one of ours");
-        assert_eq!(Some(recording.architecture.name()), field.kind());
-        assert_eq!(at, Time::from_us(5_000_000));
-        assert_eq!(field.served.len(), if field.scenario() == Some(FaultScenario::Cut) { 2 } else { 1 });
-    }
-    let mut pairs: Vec<_> = measured.iter().map(|field| (&field.store, field.scenario)).collect();
-    pairs.sort();
-    pairs.dedup();
-    assert_eq!(pairs.len(), catalog::stores().len() * kvs_sim::explore::survey::SURVEYED.len());
-    is_what_the_page_shows(&measured);
-}
-
-/// The survey results that the front page shows at first.
-const SURVEYED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/ui/front/surveyed.txt");
-
-/// Compares the survey with the stored results. `KVS_BLESS=1 cargo test -p kvs-web work` regenerates them; look at the
-/// front page then.
-fn is_what_the_page_shows(measured: &[Measured]) {
-    let text: String = measured.iter().map(|field| format!("{field}\n")).collect();
-    if std::env::var_os("KVS_BLESS").is_some() {
-        std::fs::write(SURVEYED, &text).expect("it is written");
-    }
-    assert!(std::fs::read_to_string(SURVEYED).is_ok_and(|known| known == text), "the survey has another result");
-    for field in measured {
-        assert_eq!(field.to_string().parse(), Ok(field.clone()));
-    }
-}
-
-#[test]
-fn an_invalid_survey_line_is_rejected() {
-    for line in
-        ["", "raft 0", "raft 0 0 true ? 1 ? raft 1", "raft 0 0 true ? 1 ? raft 1/x", "raft 0 0 maybe ? 1 ? raft"]
-    {
-        assert_eq!(line.parse::<Measured>(), Err(NoField), "{line}");
-    }
 }

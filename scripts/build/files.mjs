@@ -55,10 +55,6 @@ const provide = (path, contents) => ({
   },
 });
 
-/** Returns the texts that the program fetches, in the format that kvs-web/src/model/texts.rs describes. */
-const texts = () =>
-  ["surveyed", "uses"].map((name) => `\n=== ${name}\n${read(`kvs-web/src/ui/front/${name}.txt`).trimEnd()}`).join("");
-
 /** Returns the scenes that switch something off, and so may be attacks, with form feeds between them. */
 function attacks() {
   const paths = readdirSync(join(root, "book/src/scenes"), { recursive: true }).filter((path) => path.endsWith(".kvs"));
@@ -86,7 +82,6 @@ export async function collect(rust) {
     ...styles(),
     ...fonts(),
     ...COPIED.map((name) => [name, read(`kvs-web/embed/${name}`)]),
-    ["playground_texts.txt", texts()],
     ["playground_attacks.txt", attacks()],
     ["playground.js", (await esbuild.transform(rust.get("playground.js"), SCRIPT_OPTIONS)).code],
     ["playground_bg.wasm", rust.get("playground_bg.wasm")],

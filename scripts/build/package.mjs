@@ -23,8 +23,7 @@ page.delete("playground.js");
 const [checksum] = /-[0-9a-f]{16}/.exec([...page.keys()].join());
 for (const [named, contents] of page) {
   const name = named.replace(checksum, "");
-  // Only the page itself shows the texts.
-  if (FROM_PAGE.test(name) && name !== "playground_texts.txt")
+  if (FROM_PAGE.test(name))
     files.set(name, name.endsWith(".js") ? String(contents).replaceAll(checksum, "") : contents);
 }
 

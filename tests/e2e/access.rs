@@ -64,8 +64,7 @@ async fn axe_finds_nothing_serious_on_any_store() {
 }
 
 /// Pages as they open, each with a selector that shows that it has loaded.
-const PAGES: [(&str, &str); 4] =
-    [("zoo", ".overview"), ("", ".stores .chip"), ("stores", ".matrix"), ("compare", "svg.cluster")];
+const PAGES: [(&str, &str); 3] = [("zoo", ".overview"), ("", ".stores .chip"), ("compare", "svg.cluster")];
 
 /// Opens these pages, and scenes at each kind of stop. Runs a script in each, and then axe-core.
 async fn assert_other_pages_clean(page: &Page, script: &str) {

@@ -67,7 +67,7 @@ async fn each_link_leads_to_a_heading_or_to_a_run() {
             let (templates, routes): (Vec<_>, Vec<_>) = routes.into_iter().partition(|it| it.starts_with("workshop"));
             for route in routes
                 .iter()
-                .filter(|route| !["", "stores", "zoo"].contains(&route.as_str()) && !route.starts_with("compare"))
+                .filter(|route| !["", "zoo"].contains(&route.as_str()) && !route.starts_with("compare"))
             {
                 let run = format!(
                     "return import('../kvs-zoo.js').then(({{ playground }}) => playground())

@@ -1,4 +1,4 @@
-//! The front page links to every store, and the table of all stores shows the results of the survey.
+//! The front page has the dare, and links to every chapter and every store.
 
 use serde_json::json;
 
@@ -8,8 +8,6 @@ use crate::scenes::phase;
 
 /// How many stores the front page shows.
 const STORES: u32 = 13;
-/// How many of them the table shows.
-const SURVEYED: u32 = 13;
 
 /// Opens the front page.
 async fn home(page: &Page) {
@@ -26,14 +24,6 @@ async fn at_home(screen: Screen, story: impl FnOnce(Page) -> crate::harness::Sto
         })
     })
     .await;
-}
-
-/// Opens the table of all stores, and waits until each surveyed store has a result for every fault scenario.
-async fn tables(page: &Page) {
-    page.click("[data-testid=to-zoo]").await;
-    page.click("[data-testid=to-stores]").await;
-    let fields = format!("return document.querySelectorAll('.matrix td[data-scenario]').length === 6 * {SURVEYED}");
-    page.until("all results are shown", &fields).await;
 }
 
 #[tokio::test]
@@ -130,27 +120,7 @@ async fn stores_can_be_found() {
 }
 
 #[tokio::test]
-async fn the_table_shows_the_survey_and_its_cells_open_their_runs() {
-    at_home(WIDE, |page| {
-        Box::pin(async move {
-            tables(&page).await;
-            assert!(page.text("[data-testid=surveyed]").await.starts_with("Each cell shows the worst of 3 runs"));
-            let field =
-                |store: &str, scenario: &str| format!(".matrix tr[data-store={store}] td[data-scenario='{scenario}']");
-            let cut = page.text(&field("replicated", "Partition")).await;
-            assert!(cut.contains("served 99 % of the time on both sides"), "{cut}");
-            let crash = page.text(&field("local", "One server down")).await;
-            assert!(crash.contains("writes lost"), "{crash}");
-            page.click(&format!("{} a", field("raft", "Partition"))).await;
-            page.until("its run plays from the beginning", "return document.querySelector('.lab .link.cut') !== null")
-                .await;
-        })
-    })
-    .await;
-}
-
-#[tokio::test]
-async fn the_front_page_and_the_tables_fit_the_screen() {
+async fn the_front_page_fits_the_screen() {
     for screen in [NARROW, WIDE] {
         at_home(screen, move |page| {
             Box::pin(async move {
@@ -158,8 +128,6 @@ async fn the_front_page_and_the_tables_fit_the_screen() {
                 assert_eq!(page.script(fits).await, true, "the front page is too wide");
                 let height = page.script("return document.documentElement.scrollHeight").await;
                 assert!(screen.width < 900 || height.as_u64().expect("a number") <= 2 * 768, "{height} pixels high");
-                tables(&page).await;
-                assert_eq!(page.script(fits).await, true, "the tables are too wide");
             })
         })
         .await;

@@ -62,6 +62,6 @@ test("every file refers only to files whose names identify their contents", () =
 
 test("the program finds its parts by its own name", () => {
   const program = [...first.keys()].find((name) => /^playground-[0-9a-f]+\.js$/.test(name));
-  for (const part of ["texts.txt", "code.js", "attacks.txt", "worker.js"])
+  for (const part of ["code.js", "attacks.txt", "worker.js"])
     assert.ok(first.has(program.replace(".js", `_${part}`)), part);
 });

@@ -76,7 +76,7 @@ impl ConsistencyLevel {
     pub const ALL: [Self; 6] =
         [Self::Linearizable, Self::Sequential, Self::Causal, Self::Sessions, Self::Eventual, Self::Nothing];
 
-    /// The title on the page.
+    /// Returns its name in a table.
     pub fn title(self) -> &'static str {
         match self {
             Self::Nothing => "None of these",
@@ -85,18 +85,6 @@ impl ConsistencyLevel {
             Self::Causal => "Causal",
             Self::Sequential => "Sequential",
             Self::Linearizable => "Linearizable",
-        }
-    }
-
-    /// Describes the level in one sentence.
-    pub fn meaning(self) -> &'static str {
-        match self {
-            Self::Nothing => "Clients got replies that break all of these levels.",
-            Self::Eventual => "Replicas ended up with equal data, and each acknowledged write was kept or replaced.",
-            Self::Sessions => "Each client read its own writes and never read older data than before.",
-            Self::Causal => Guarantee::CausalConsistency.meaning(),
-            Self::Sequential => Guarantee::SequentialConsistency.meaning(),
-            Self::Linearizable => Guarantee::Linearizability.meaning(),
         }
     }
 
@@ -123,8 +111,6 @@ impl ConsistencyLevel {
 pub struct Trial {
     /// The run.
     pub recording: Recording,
-    /// The instant to show first: one second after the faults begin.
-    pub at: Time,
     /// The strongest level that held.
     pub level: ConsistencyLevel,
     /// Whether no stronger level is undecided.
@@ -177,7 +163,7 @@ pub fn trial(architecture: &Architecture, scenario: FaultScenario, seed: u64) ->
         Verdict::Broken(_) => Some(false),
         Verdict::Undecided(_) => None,
     });
-    Trial { at: ScenarioRun::FAULTS_FROM + Span::from_secs(1), level, is_sure, served, durable, recording }
+    Trial { level, is_sure, served, durable, recording }
 }
 
 /// Measures a store with the requests of a [`ScenarioRun`], as the page's comparison does.

@@ -26,7 +26,6 @@ pub mod scene;
 pub mod share;
 pub mod snippet;
 pub mod stage;
-pub mod texts;
 pub mod transcript;
 pub mod work;
 pub mod workbench;

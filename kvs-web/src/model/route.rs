@@ -3,7 +3,6 @@
 //! | fragment | page |
 //! |---|---|
 //! | empty | the front page |
-//! | `stores` | the table of all stores |
 //! | `zoo` | the default store, with its [`Opening`] |
 //! | `schedule/…` | a scene, as encoded by [`share::encode_schedule`] |
 //! | `compare`, `compare?store=raft&…` | several stores side by side, as encoded by [`ComparisonLink`] |
@@ -29,8 +28,6 @@ use crate::model::{front, share};
 pub enum Route {
     /// The front page.
     Front,
-    /// The table of all stores.
-    Stores,
     /// The Workshop, with the part of the address after `workshop/`.
     Workshop(String),
     /// A run of a store, or a scene.
@@ -60,10 +57,6 @@ impl Route {
         let fragment = fragment.trim_end_matches(['.', ',', ';', ')', '>']);
         if fragment.is_empty() {
             return Ok(if front::has_dare() { Self::Front } else { Self::Run(Rc::default()) });
-        }
-        if fragment == "stores" {
-            // The table is about the built-in stores, which a user's catalog may lack.
-            return Ok(if front::has_dare() { Self::Stores } else { Self::Run(Rc::default()) });
         }
         if let ("workshop", file) = fragment.split_once('/').unwrap_or((fragment, "")) {
             return Ok(Self::Workshop(file.into()));

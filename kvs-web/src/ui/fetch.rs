@@ -1,4 +1,4 @@
-//! Fetches the [texts](crate::model::texts) and the scripts that lie beside the program.
+//! Fetches the attacks and the scripts that lie beside the program.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -7,8 +7,6 @@ use js_sys::{Function, Promise};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::JsFuture;
 use web_sys::{HtmlScriptElement, Response};
-
-use crate::model::texts::{are_here, provide};
 
 #[wasm_bindgen]
 extern "C" {
@@ -39,15 +37,6 @@ pub(crate) const EDITOR: LazyElement = LazyElement("editor");
 /// parts, so a program never gets those of another release.
 pub(super) fn address_of(part: &str) -> String {
     PROGRAM.with(|program| format!("{}_{part}", program.trim_end_matches(".js")))
-}
-
-/// Fetches the texts unless they are loaded already. The error is a message to show to the user.
-pub async fn texts() -> Result<(), &'static str> {
-    if !are_here() {
-        let texts = download("texts.txt").await;
-        provide(texts.ok_or("The texts could not be loaded. Is there a connection to the network?")?);
-    }
-    Ok(())
 }
 
 /// Fetches the schedules of the book's scenes that break a store. If that fails, there are none: a pass says how many

@@ -23,7 +23,6 @@ mod panic;
 pub mod root;
 pub mod saved;
 pub mod shared_player;
-mod stores;
 pub mod worker;
 
 use kvs_core::zoo::Store;

@@ -13,7 +13,6 @@ use crate::ui::compare::page::ComparisonPage;
 use crate::ui::focus::FocusKeeper;
 use crate::ui::front::Front;
 use crate::ui::panels::workshop::Workshop;
-use crate::ui::stores::Stores;
 
 /// Delay between a change on the page and the update of the address.
 const ADDRESS_AFTER_MS: u32 = 300;
@@ -99,7 +98,6 @@ fn Page(address: &Address) -> Html {
     let (route, trouble) = &*here;
     use_effect_with(route.clone(), |route| match &**route {
         Route::Front => name_page("Break a key-value store"),
-        Route::Stores => name_page("The stores"),
         Route::Comparison(_) => name_page("Side by side"),
         Route::Workshop(_) => name_page("Workshop"),
         // The app sets the title itself, since it depends on the store.
@@ -107,7 +105,6 @@ fn Page(address: &Address) -> Html {
     });
     match &**route {
         Route::Front => html! { <Front /> },
-        Route::Stores => html! { <Stores /> },
         Route::Workshop(file) => html! { <Workshop number={address.number} file={file.clone()} /> },
         Route::Comparison(link) => {
             html! { <ComparisonPage number={address.number} link={link.clone()} trouble={trouble.clone()} /> }

@@ -1,10 +1,6 @@
 //! Places each store in the chart: by its guarantee, and by the clients that it serves during a partition.
 
-use kvs_core::zoo::Guarantee;
-use kvs_core::zoo::Store;
-use kvs_sim::explore::FaultScenario;
-
-use crate::model::work::Measured;
+use kvs_core::zoo::{Guarantee, Store};
 
 /// The rows. A store is in the first one that has a guarantee that it claims.
 pub const ROWS: [(&str, &[Guarantee]); 4] = [
@@ -14,28 +10,32 @@ pub const ROWS: [(&str, &[Guarantee]); 4] = [
     ("Eventual", &[Guarantee::Convergence, Guarantee::ReadYourWrites]),
 ];
 
-/// Returns the row of a store, and whether it served both sides of the survey's partition nine tenths of the time.
-pub fn cell_of(store: &Store, measured: &[Measured]) -> Option<(&'static str, bool)> {
+/// The built-in stores that serve the clients on both sides of a partition. A test measures this.
+const ALWAYS_AVAILABLE: [&str; 3] = ["replicated", "sharded-replicated", "sharded-causal"];
+
+/// Returns the row of a built-in store, and whether it serves both sides of a partition.
+pub fn cell_of(store: &Store) -> Option<(&'static str, bool)> {
     let claims = store.architecture().claims();
     let (row, _) = ROWS.iter().find(|(_, row)| claims.iter().any(|claim| row.contains(&claim.guarantee)))?;
-    let cut = measured.iter().find(|it| it.store == store.name && it.scenario() == Some(FaultScenario::Cut))?;
-    Some((row, cut.served.iter().all(|(served, of)| served * 10 >= of * 9)))
+    Some((row, ALWAYS_AVAILABLE.contains(&store.name)))
 }
 
 #[cfg(test)]
 mod tests {
     use kvs_core::catalog;
+    use kvs_sim::explore::FaultScenario;
+    use kvs_sim::explore::survey::trial;
 
     use super::*;
-    use crate::model::work::survey;
 
     #[test]
-    fn every_store_has_a_cell_and_none_contradicts_the_cap_theorem() {
-        let measured = survey::all_known();
+    fn every_store_is_in_the_column_that_a_run_with_a_partition_shows() {
         for store in catalog::stores() {
-            let cell = cell_of(store, &measured).unwrap_or_else(|| panic!("{} has no cell", store.name));
-            assert_ne!(cell, ("Linearizable", true), "{}", store.name);
+            let (row, serves_both_sides) = cell_of(store).unwrap_or_else(|| panic!("{} has no cell", store.name));
+            let sides = trial(&store.page_architecture(), FaultScenario::Cut, 1).served;
+            let was_served = sides.iter().all(|side| side.per_mille() >= Some(900));
+            assert_eq!(serves_both_sides, was_served, "{}: {sides:?}", store.name);
+            assert_ne!((row, serves_both_sides), ("Linearizable", true), "{} refutes the CAP theorem", store.name);
         }
-        assert_eq!(cell_of(catalog::get("replicated"), &measured), Some(("Eventual", true)));
     }
 }

@@ -3,8 +3,6 @@
 use kvs_core::catalog::stores;
 use kvs_core::zoo::Guarantee;
 
-use super::uses;
-
 const FOUND_MAX: usize = 9;
 
 /// Something that can be found.
@@ -15,8 +13,6 @@ pub struct Findable {
     pub title: String,
     /// A sentence about it.
     pub about: String,
-    /// More text in which words are found. It isn't shown.
-    text: &'static str,
     /// The page about it. None for a guarantee, whose meaning is all there is to read.
     pub address: Option<String>,
 }
@@ -27,14 +23,12 @@ pub fn entries() -> Vec<Findable> {
         kind: "Store",
         title: store.title.into(),
         about: store.summary.into(),
-        text: uses(store.name),
         address: Some(format!("#{}", store.name)),
     });
     let guarantees = Guarantee::ALL.iter().map(|guarantee| Findable {
         kind: "Guarantee",
         title: guarantee.title().into(),
         about: guarantee.meaning().into(),
-        text: "",
         address: None,
     });
     stores.chain(guarantees).collect()
@@ -50,8 +44,7 @@ fn has(text: &str, beginning: &str) -> bool {
 pub fn find<'a>(entries: &'a [Findable], query: &str) -> Vec<&'a Findable> {
     let query = query.to_ascii_lowercase();
     let rank = |entry: &Findable| {
-        let fields =
-            [entry.title.to_ascii_lowercase(), entry.about.to_ascii_lowercase(), entry.text.to_ascii_lowercase()];
+        let fields = [entry.title.to_ascii_lowercase(), entry.about.to_ascii_lowercase()];
         let last_field = |word| fields.iter().position(|field| has(field, word));
         query.split_whitespace().map(last_field).try_fold(0, |most, index| Some(most.max(index?)))
     };

@@ -8,7 +8,6 @@ mod first_page;
 use kvs_core::catalog;
 
 use crate::model::embed::Start;
-use crate::model::texts;
 
 /// The method of the book, and a card for each chapter. The page has the same HTML before the program is loaded.
 pub const CHAPTERS: &str = include_str!("chapters.html");
@@ -40,16 +39,9 @@ pub fn dare() -> Start {
     start.unwrap_or_default()
 }
 
-/// Says what a built-in store is good for. Empty for other stores, and until the [`texts`] are loaded.
-pub fn uses(store: &str) -> &'static str {
-    texts::text("uses").lines().find_map(|line| line.strip_prefix(store)?.strip_prefix(' ')).unwrap_or_default()
-}
-
 #[cfg(test)]
 mod tests {
-    use kvs_core::catalog::stores;
-
-    use super::{CHAPTERS, FIRST_CHAPTER, uses};
+    use super::{CHAPTERS, FIRST_CHAPTER};
 
     #[test]
     fn each_chapter_has_a_card_that_leads_to_it() {
@@ -63,13 +55,6 @@ mod tests {
             let (title, file) = chapter.split_once("](").unwrap();
             assert!(card.starts_with(&format!("{file}.html")), "{card}");
             assert!(card.contains(&format!("<b>{number}. {title}</b>")), "{card}");
-        }
-    }
-
-    #[test]
-    fn every_store_has_its_uses() {
-        for store in stores() {
-            assert!(uses(store.name).starts_with("**Good for**"), "{}", store.name);
         }
     }
 }

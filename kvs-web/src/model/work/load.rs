@@ -1,7 +1,4 @@
 //! The job that measures load curves: how long replies of a store take at rising rates of requests.
-//!
-//! The limits of all stores with default options are stored in `load.txt`. `KVS_BLESS=1 cargo test -p kvs-web load`
-//! regenerates the file.
 
 use kvs_core::time::Span;
 use kvs_sim::explore::load_curve::{Capacity, LoadPoint, PERCENT, capacity, measure, with_service_times};
@@ -13,8 +10,6 @@ use crate::model::share;
 /// Says how the limits are measured.
 pub const MEANING: &str = "The highest rate of requests that the servers can handle, and the server that is busy all \
     the time then. A server needs 5 ms for a request and 1 ms for any other message.";
-
-const KNOWN: &str = include_str!("load.txt");
 
 /// The load curve of a store.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -76,9 +71,4 @@ pub fn load_curves(stores: &[String], report: &mut impl FnMut(Report)) {
         let points = PERCENT.map(|percent| measure(&architecture, (rate * percent / 100).max(1)).into());
         report(Report::Load(LoadCurve { store: index, limit: rate, limited_by: limit, points: points.into() }));
     }
-}
-
-/// Returns the highest rate of a store with default options, and what limits it.
-pub fn known_limit(store: &str) -> Option<(&'static str, &'static str)> {
-    KNOWN.lines().find_map(|line| line.strip_prefix(store)?.strip_prefix(' ')?.split_once(' '))
 }

@@ -6,7 +6,6 @@ pub mod check;
 pub mod explain;
 pub mod load;
 pub mod search;
-pub mod survey;
 pub mod team;
 
 pub use check::{Beginning, Check, Checked, Checker, GuaranteeResult, Verdicts};
@@ -15,7 +14,6 @@ use kvs_sim::search::{Batch, Driver, SeedResult};
 pub use load::LoadCurve;
 pub use search::{FoundRun, FoundStep, RUNS, Search};
 use serde::{Deserialize, Serialize};
-pub use survey::Measured;
 
 use crate::model::anomaly::Explained;
 use crate::model::author::File;

@@ -8,7 +8,7 @@ use crate::model::author::{File, file_named};
 use crate::model::code;
 use crate::ui::fetch::CODE;
 use crate::ui::panels::transport::clock;
-use crate::ui::panels::with_texts::WithElement;
+use crate::ui::panels::with_element::WithElement;
 use kvs_draw::Selection;
 
 impl App {

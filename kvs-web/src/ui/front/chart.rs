@@ -4,12 +4,12 @@ use kvs_core::catalog;
 use yew::prelude::*;
 
 use crate::model::front::chart::{ROWS, cell_of};
-use crate::model::work::survey;
 
 #[component]
 pub fn Chart() -> Html {
-    let measured = survey::all_known();
-    let cells: Vec<_> = catalog::stores().iter().map(|store| (store, cell_of(store, &measured))).collect();
+    // The catalog of a page also has the stores of its book, and may lack some of the built-in ones.
+    let listed = catalog::built_in().into_iter().filter_map(|store| catalog::find(store.name));
+    let cells: Vec<_> = listed.map(|store| (store, cell_of(store))).collect();
     let cell = |row: &'static str, serves_all: bool| {
         let stores = cells.iter().filter(|(_, cell)| *cell == Some((row, serves_all)));
         html! {

@@ -4,7 +4,6 @@ use yew::prelude::*;
 
 use crate::model::front::find::{entries, find};
 use crate::ui::panels::value_of;
-use crate::ui::panels::with_texts::WithTexts;
 
 /// A field, and below it what was found.
 #[component]
@@ -18,7 +17,7 @@ pub fn Find() -> Html {
             <input type="search" data-testid="find" aria-label="Find a store, a guarantee or a term" autocomplete="off"
                 placeholder="Search: quorum, CAP" value={(*query).clone()} {oninput} />
             <div class="results" aria-live="polite" data-testid="found-entries" {onclick}>
-                if !query.trim().is_empty() { <WithTexts><Found query={(*query).clone()} /></WithTexts> }
+                if !query.trim().is_empty() { <Found query={(*query).clone()} /> }
             </div>
         </div>
     }

@@ -10,7 +10,6 @@ use yew::prelude::*;
 use crate::model::front::CHAPTERS;
 use crate::ui::app::{App, Place};
 use crate::ui::nav::nav;
-use crate::ui::panels::with_texts::WithTexts;
 
 /// The front page.
 #[component]
@@ -23,7 +22,7 @@ pub fn Front() -> Html {
                 <kvs-progress />
                 <App place={Place::Front} />
                 { Html::from_html_unchecked(CHAPTERS.into()) }
-                <WithTexts><Chart /></WithTexts>
+                <Chart />
             </main>
         </div>
     }

@@ -4,7 +4,7 @@ use kvs_sim::schedule::Listing;
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
-use super::with_texts::WithElement;
+use super::with_element::WithElement;
 use crate::model::author::{File, file_named};
 use crate::model::scene::{Script, Trial, TrialStep};
 use crate::ui::fetch::CODE;

@@ -40,7 +40,7 @@ pub mod term;
 pub mod transport;
 pub mod trial;
 pub mod verdict;
-pub mod with_texts;
+pub mod with_element;
 pub mod workbench;
 pub mod workshop;
 

@@ -7,7 +7,6 @@ use yew::prelude::*;
 
 use super::clipboard::use_copied;
 use super::menu::menu;
-use crate::model::front;
 use crate::model::zoo::PRESETS;
 use crate::model::zoo::opening::OPENINGS;
 use crate::model::zoo::parts::{Choice, Slot, StoreType};
@@ -70,7 +69,6 @@ fn presets(shown: &Architecture) -> Html {
                 { link(shown.name(), shown.info().title.into()) }
             }
             { menu("more-stores", "quiet opens", "More stores".into(), more) }
-            if front::has_dare() { <a class="all" href="#stores" data-testid="to-stores">{ "Compare all" }</a> }
         </nav>
     }
 }

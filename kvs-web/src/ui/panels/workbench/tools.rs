@@ -18,7 +18,7 @@ use crate::model::workshop::File;
 use crate::ui::fetch::EDITOR;
 use crate::ui::panels::clipboard::{download_from, use_copied, warn_unless_saved};
 use crate::ui::panels::emphasis::{with_people, with_terms};
-use crate::ui::panels::with_texts::WithElement;
+use crate::ui::panels::with_element::WithElement;
 
 /// The text is checked when the reader hasn't typed for this long.
 const PAUSE_MS: u32 = 600;
