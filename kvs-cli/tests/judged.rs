@@ -1,5 +1,5 @@
-//! Real processes under load and real faults: five processes, twenty clients, cut links, `SIGSTOP` and `SIGKILL`. The
-//! history of all clients is judged by the same checkers as simulated runs. At the end every key is read, so a lost
+//! Real processes under load and real faults: up to five processes, twenty clients, cut links, `SIGSTOP` and `SIGKILL`.
+//! The history of all clients is judged by the same checkers as simulated runs. At the end every key is read, so a lost
 //! write shows as a stale read.
 //!
 //! `KVS_NODE_SECONDS` sets how long the faults last for each store, `KVS_NODE_KILLS` how many kills there are at least.
@@ -19,7 +19,8 @@ use kvs_core::op::{KVSOperation, Key};
 
 type Result<T> = std::result::Result<T, Box<dyn Error>>;
 
-const PROCESSES: usize = 5;
+/// A store with fewer servers of each role gets fewer processes.
+const PROCESSES_MAX: usize = 5;
 const CLIENTS: usize = 20;
 /// How long a store may take to reply after a fault has ended.
 const RECOVERY: Duration = Duration::from_secs(120);
@@ -73,7 +74,7 @@ fn transfers_keep_the_sum_under_real_faults() -> Result<()> {
 fn start(store: &[&str], folder: &Path, load: &Load) -> Result<(Cluster, Vec<Client>, Client)> {
     let words: Vec<String> = store.iter().map(|word| (*word).to_owned()).collect();
     let program = Path::new(env!("CARGO_BIN_EXE_kvs"));
-    let cluster = Cluster::start(program, &words, PROCESSES, folder, Settings::default())?;
+    let cluster = Cluster::start(program, &words, PROCESSES_MAX, folder, Settings::default())?;
     let mut clients = connect(&cluster.addresses(), None, CLIENTS + 1, &load.witness())?;
     let probe = clients.pop().ok_or("there is no client")?;
     Ok((cluster, clients, probe))
@@ -132,9 +133,10 @@ fn inflict(cluster: &mut Cluster, probe: &Client, until: Instant, kills: u32) ->
     let seed = SystemTime::UNIX_EPOCH.elapsed()?.as_micros();
     let mut luck = Stream::new(u64::try_from(seed)?, Purpose::Workload);
     let mut faults = Faults::default();
+    let processes = cluster.size();
     while Instant::now() < until || faults.kills < kills || faults.pauses == 0 || faults.cuts == 0 {
         thread::sleep(Duration::from_millis(300 + u64::from(luck.choose(500))));
-        let process = luck.choose(u32::try_from(PROCESSES)?) as usize;
+        let process = luck.choose(u32::try_from(processes)?) as usize;
         let wait = Duration::from_millis(u64::from(luck.choose(1_500)));
         match (faults.kills + faults.pauses + faults.cuts) % 4 {
             0 | 2 => {
@@ -151,9 +153,10 @@ fn inflict(cluster: &mut Cluster, probe: &Client, until: Instant, kills: u32) ->
                 faults.pauses += 1;
             }
             _ => {
-                // Cuts off one process or two, in one direction or both.
-                let others = (1..PROCESSES).map(|step| (process + step) % PROCESSES).collect::<Vec<_>>();
-                let (more, rest) = others.split_at(luck.choose(2) as usize);
+                // Cuts off a minority of the processes, in one direction or both.
+                let others = (1..processes).map(|step| (process + step) % processes).collect::<Vec<_>>();
+                let minority_max = u32::try_from((processes - 1) / 2)?;
+                let (more, rest) = others.split_at(luck.choose(minority_max) as usize);
                 let minority = [&[process], more].concat();
                 let directions = luck.choose(3);
                 if directions != 1 {
