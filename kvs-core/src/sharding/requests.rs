@@ -46,7 +46,7 @@ impl Sharding {
                 cx.mark(COMING, u64::from(request.id.sequence));
                 Admission::Waits
             }
-            Ownership::Elsewhere if is_proxied || self.options.misrouted == Misrouted::Refused => {
+            Ownership::Elsewhere if !self.may_forward(request, is_proxied) => {
                 cx.mark(WRONG_SHARD, u64::from(request.id.sequence));
                 let (epoch, hint) = (self.refused_until(request), self.newest().view().clone());
                 // Wait for the disk: after a crash, this server must not be back in a view in which it would execute
@@ -56,6 +56,12 @@ impl Sharding {
             }
             Ownership::Elsewhere => self.forward(from, request, has_journal && request.op.is_write(), cx),
         }
+    }
+
+    /// Whether this server forwards a request that isn't for its own keys. Otherwise it refuses the request.
+    fn may_forward(&self, request: &Request, is_proxied: bool) -> bool {
+        // A read of several keys may have no single owner. After a refusal, its client divides it among the shards.
+        self.options.misrouted == Misrouted::Forwarded && !is_proxied && !request.op.is_asked_in_parts()
     }
 
     /// Forwards a request to an owner of its key. A retry goes to the same server as the first copy; with `is_kept`,
@@ -104,8 +110,7 @@ impl Sharding {
             return Ownership::Here;
         }
         let keys = request.op.keys();
-        let passes_on = self.options.misrouted == Misrouted::Forwarded && !is_proxied;
-        let is_current = if passes_on {
+        let is_current = if self.may_forward(request, is_proxied) {
             // All copies of the request come through this server, so it would know if one had been forwarded. The epoch
             // doesn't matter.
             self.forwarded_as(request.id).is_none()
@@ -153,7 +158,7 @@ impl Sharding {
 
     fn choose_owner(&self, from: NodeId, request: &Arc<Request>) -> Option<Forwarded> {
         let newest = self.newest();
-        let to = self.server_at_site(newest.shard_of(request.op.keys().first()?))?;
+        let to = self.server_at_site(newest.shard_of(request.op.key()?))?;
         let request = Arc::new(Request { epoch: newest.view().epoch, ..(**request).clone() });
         (to != self.me).then_some(Forwarded { request, to, client: from })
     }

@@ -600,7 +600,7 @@ impl Client {
         let newest = self.router.map().view().epoch;
         let request = Arc::new(Request { epoch: newest, ..(*refused.request).clone() });
         let again = self.route(&request);
-        if again.iter().any(|asked| asked.server == from && refused.request.epoch == newest) {
+        if again.iter().any(|asked| asked.server == from && asked.request == refused.request) {
             // This server already has exactly this request. The retry timer will send it again.
             return;
         }

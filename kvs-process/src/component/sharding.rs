@@ -32,7 +32,7 @@ choices! {
     pub enum Misrouted {
         /// Refuse the request and send the newest view.
         Refused = ("refused", "Name the owner"),
-        /// Forward the request to an owner and pass the response back.
+        /// Forward the request to an owner and pass the response back. A read of several keys is still refused.
         Forwarded = ("forwarded", "Forward it"),
     }
 }
