@@ -168,8 +168,7 @@ pub use kvs_sim::search::{Replayed, Summary, Untested};
 #[cfg(feature = "tokio")]
 pub use crate::asynchronous::{AsyncContext, AsyncProcess, Tokio};
 pub use crate::backend::{
-    Abd, Backend, Chain, EmbeddedDb, FlatFile, Gossip, InMemory, Local, MultiPaxos, PrimaryBackup, Rabia, Raft,
-    Sharded,
+    Abd, Backend, Chain, EmbeddedDb, FlatFile, Gossip, InMemory, Local, MultiPaxos, PrimaryBackup, Rabia, Raft, Sharded,
 };
 pub use crate::cluster::{Client, Cluster, Messages};
 pub use crate::crdt::*;
@@ -210,8 +209,8 @@ pub mod prelude {
         MessageKind, MultiPaxos, NodeId, PrimaryBackup, Process, Proxy, Rabia, Raft, Random, Replica, ReplicaId,
         Request, RequestId, RoundRobin, Route, Router, Routine, Routing, RuleSet, Seed, ServerRole, ServerStatus,
         ServerValues, Servers, Sharded, SharedDisk, Siblings, Span, StateMachine, Sticky, Store, StoreInfo, Summary,
-        Survives, Term, Time, TransactionOp, Value, VectorClock, Version, Versioned, hunt::hunt, note,
-        option, options, rules,
+        Survives, Term, Time, TransactionOp, Value, VectorClock, Version, Versioned, hunt::hunt, note, option, options,
+        rules,
     };
     #[cfg(feature = "tokio")]
     #[doc(no_inline)]

@@ -67,7 +67,8 @@ fn run_explains_an_anomaly() {
 fn run_shrinks_a_long_run_before_it_says_why() {
     let mut run = Command::new(KVS);
     let mut run = run.args(["run", "-q", "-"]).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("it runs");
-    let schedule = "zoo raft reads=local routing=sticky\nrun 3s\ncut S1 | S2 S3\ntraffic every 100ms keys 1 reads 50%\nrun 3s\n";
+    let schedule =
+        "zoo raft reads=local routing=sticky\nrun 3s\ncut S1 | S2 S3\ntraffic every 100ms keys 1 reads 50%\nrun 3s\n";
     run.stdin.take().expect("it listens").write_all(schedule.as_bytes()).expect("it reads all of it");
     let told = out(&run.wait_with_output().expect("it ends"));
     let (long, small) = told.split_once("are enough to break the same guarantee").unwrap_or_else(|| panic!("{told}"));
@@ -295,7 +296,8 @@ fn check_reports_verdicts_and_proofs() {
 
 #[test]
 fn search_says_what_it_has_tested_and_fails_if_that_is_nothing() {
-    let file = std::env::temp_dir().join(format!("kvs-{}-vacuous.kvs", std::process::id()));
+    let folder = tempfile::tempdir().expect("a folder");
+    let file = folder.path().join("vacuous.kvs");
     let check = |command: &str, text: &str, words: &str, code: i32, expected: &str| {
         std::fs::write(&file, text).expect("it is written");
         let path = file.to_str().expect("a path");
@@ -323,7 +325,9 @@ fn search_says_what_it_has_tested_and_fails_if_that_is_nothing() {
     check("hunt", "zoo local\nget x", "FILE --exhaustive", 2, "at least one write");
     check("hunt", "zoo local\nput x=1", "FILE --exhaustive", 0, "has no read");
     check("hunt", "zoo raft\nput x=1", "FILE --exhaustive", 2, "allow more --timers");
-    check("hunt", "zoo abd read-quorum=1\nput x=1", "FILE --exhaustive --claims-only", 2, "no guarantee to test");
+    let silent = include_str!("../../kvs-web/templates/store.rs").replace(".claiming(claim)", "");
+    std::fs::write(file.with_file_name("silent.rs"), silent).expect("it is written");
+    check("hunt", "zoo \"silent.rs\"\nput x=1", "FILE --exhaustive", 2, "no guarantee to test");
     check(
         "hunt",
         "zoo local fifo=on\nput x=1\nget x",
@@ -336,7 +340,6 @@ fn search_says_what_it_has_tested_and_fails_if_that_is_nothing() {
         "error_sleep_ms": 1}]}"#;
     check("stress", silent, "FILE", 2, "nothing was tested");
     check("stress", "", "--seed 1", 0, "1 server; faults: lost requests, lost replies");
-    std::fs::remove_file(file).expect("it is removed");
 }
 
 #[test]
@@ -431,6 +434,7 @@ fn stress_is_consistent_on_every_engine_and_reports_config_errors() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn run_that_cannot_be_decided_is_no_pass() {
     let output = kvs("hunt", &["rabia", "clients=8", "--moves", "160", "--keys", "12", "--seed", "4", "--runs", "1"]);
     let errors = String::from_utf8_lossy(&output.stderr);

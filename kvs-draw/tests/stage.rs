@@ -103,9 +103,8 @@ fn no_text_overlaps_another_or_leaves_the_stage_in_any_store() {
 
 #[test]
 fn servers_show_their_values_and_people_what_they_were_told() {
-    let player = run(
-        "zoo abd read-quorum=1\nput x=1 expect ok\nrun 1s\ncut R3 | R1 R2\nput x=2 -> R1 expect ok\nC2: get x -> R3 expect 1",
-    );
+    let player = run("zoo abd read-quorum=1 read-writes-back=off\nput x=1 expect ok\nrun 1s\n\
+         cut R3 | R1 R2\nput x=2 -> R1 expect ok\nC2: get x -> R3 expect 1");
     let stage = drawn(&player, &Direction::for_play(&player));
     assert_eq!(["R1", "R2", "R3"].map(|server| texts(&stage, &format!("{server} token"))), [["x=2"], ["x=2"], ["x=1"]]);
     assert_eq!(texts(&stage, "R1 f-hue0 token solid"), ["x=2"]);
@@ -222,11 +221,11 @@ fn a_stroke_divides_the_servers_and_replaces_earlier_cuts() {
 
 #[test]
 fn quorums_count_the_servers_that_answered() {
-    let store = "zoo abd replicas=5 write-quorum=3 read-quorum=2\ncut R1 R4 R5 | R2 R3";
+    let store = "zoo abd replicas=5 write-quorum=3 read-quorum=2 read-writes-back=off\ncut R1 R4 R5 | R2 R3";
     let direction = Direction { shows_quorums: true, ..Direction::default() };
     let labels = |text: &str| texts(&drawn(&run(&format!("{store}\n{text}")), &direction), "quorum");
     assert_eq!(labels("put x=1 -> R1 expect ok\nC2: get x -> R2 expect none"), ["3 stored x=1", "2 answered C2"]);
-    assert_eq!(labels("crash R3\nput x=1 -> R2\nrun 200ms"), ["1 stored x=1"]);
+    assert_eq!(labels("put x=1 -> R2\nrun 500ms"), ["2 stored x=1"], "a write that still waits for its quorum");
 }
 
 #[test]

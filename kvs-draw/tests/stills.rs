@@ -8,7 +8,7 @@ use kvs_draw::stage::{Direction, to_bare_svg};
 
 use crate::support::parse_schedule;
 
-const STILLS: [(&str, &str); 15] = [
+const STILLS: [(&str, &str); 14] = [
     ("local_fresh", "zoo local"),
     ("local_asking", "zoo local\nput x=1\nC2: get x\nrun 30ms"),
     ("replicated_spreading", "zoo replicated\nput x=1 expect ok\nC2: put x=2 expect ok\nrun 530ms"),

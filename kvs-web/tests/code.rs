@@ -96,9 +96,9 @@ fn code_follows_a_merge_and_skips_the_gossip_after_it() {
 
 #[test]
 fn a_figure_ends_with_the_code_of_its_last_reply() {
-    let mut run = at_end_of("zoo abd read-quorum=1\nget x -> R1 expect none");
+    let mut run = at_end_of("zoo abd\nput x=1 expect ok");
     run.shows_code = true;
-    assert_eq!(function_of(&run), "count");
+    assert_eq!(function_of(&run), "on_update_ack");
 }
 
 #[test]

@@ -22,7 +22,7 @@ fn check_scene(text: &str) -> Result<(), String> {
 }
 
 const QUORUMS: &str = r#"title "Quorums"
-zoo abd read-quorum=1
+zoo abd read-quorum=1 read-writes-back=off
 button C1: put x=2 -> R1
 button C2: get x -> R3
 setting read-quorum "R" 1 to 3
@@ -83,7 +83,7 @@ button put x=1 -> R1\nbutton C2: get x -> R2\ntask \"Miss it.\"\ngoal C2 none
 put x=1 -> R1\nC2: get x -> R2 expect none";
     for (text, words) in [
         (race.to_owned(), "is a race: with two seconds between the clicks, `goal C2 none` doesn't hold"),
-        (QUORUMS.replace("button C2: get x -> S3\n", ""), "line 14 of the schedule: a reader can't click"),
+        (QUORUMS.replace("button C2: get x -> R3\n", ""), "line 14 of the schedule: a reader can't click"),
         (QUORUMS.replace("goal linearizable broken", "goal C1 ok"), "doing nothing wins"),
         (QUORUMS.replace("goal linearizable broken", "goal C2 7"), "never meets all goals"),
     ] {
@@ -144,7 +144,7 @@ fn a_setting_judges_the_goals_anew_and_again_keeps_it() {
 #[test]
 fn a_solution_can_move_a_setting_and_a_dial_and_press_a_button_with_several_statements() {
     let text = r#"title "Controls"
-zoo abd read-quorum=1
+zoo abd read-quorum=1 read-writes-back=off
 setting read-quorum "R" 1 to 3
 dial "Clock" 0 to 200 by 100: clock R2 {}ms
 button "Reboot" crash R1; restart R1
@@ -206,11 +206,11 @@ fn a_try_that_fails_is_told_the_first_goal_that_it_misses() {
     for (goal, words) in [
         ("C1 refused", "C1 has yet to send a request."),
         ("C2 none", "C2 got “1”, and the task needs a read that returns no value."),
-        ("S2 down", "S2 is still running."),
-        ("S1 x = 2", "S1 has “1” for “x”, and the task needs “2”."),
+        ("R2 down", "R2 is still running."),
+        ("R1 x = 2", "R1 has “1” for “x”, and the task needs “2”."),
         ("durable broken", "No confirmed write is lost so far."),
     ] {
-        let mut reader = open(&QUORUMS.replace("goal linearizable broken", &format!("goal S1 up\ngoal {goal}")));
+        let mut reader = open(&QUORUMS.replace("goal linearizable broken", &format!("goal R1 up\ngoal {goal}")));
         reader.wait(1_000).unwrap();
         assert_eq!(reader.scene().foot().miss, None, "the reader hasn't tried yet");
         reader.step(SceneStep::Press(1)).unwrap();
@@ -238,7 +238,7 @@ fn the_caption_fits_only_the_first_run_of_the_author() {
 
 #[test]
 fn a_dial_follows_the_clock_that_the_reader_turns_on_the_stage() {
-    let dial = "dial \"Behind\" 0 to 3 by 1: clock S2 -{}s\nsetting";
+    let dial = "dial \"Behind\" 0 to 3 by 1: clock R2 -{}s\nsetting";
     let mut reader = open(&QUORUMS.replace("setting", dial));
     for (offset_us, position) in [(-1_000_000, 1), (-1_800_000, 2), (500_000, 0)] {
         input(&mut reader, Input::Clock { node: NodeId(1), offset_us });

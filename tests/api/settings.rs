@@ -57,7 +57,7 @@ impl Process for Ordered {
     }
 }
 
-const SETTINGS: [(&str, &str); 14] = [
+const SETTINGS: [(&str, &str); 13] = [
     ("replicas", "5"),
     ("latency-max", "90ms"),
     ("fifo", "on"),
@@ -90,6 +90,7 @@ fn check_orders<V>(backend: impl Backend<V>) {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn any_order_of_settings_gives_the_same_store_or_an_error() {
     check_orders(Servers::<Eager>::new());
     check_orders(Local);

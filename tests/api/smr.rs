@@ -9,7 +9,7 @@ fn cluster(backend: impl Backend<KVStoreSMR>) -> Cluster<KVStoreSMR> {
 }
 
 /// Returns a cluster of each protocol, with the name of one of its replicas.
-fn clusters() -> [(Cluster<KVStoreSMR>, &'static str); 6] {
+fn clusters() -> [(Cluster<KVStoreSMR>, &'static str); 5] {
     [
         (cluster(Rabia), "N1"),
         (cluster(Raft), "S1"),

@@ -68,6 +68,7 @@ fn dynamo_keeps_its_claims() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn dynamo_needs_strict_quorums_that_overlap_and_is_never_linearizable() {
     let usual = dynamo::server();
     for (store, goal) in [
@@ -76,8 +77,9 @@ fn dynamo_needs_strict_quorums_that_overlap_and_is_never_linearizable() {
         (usual.clone().option("r", 1).option("w", 3), Guarantee::Linearizability),
         (usual.option("read-repair", "off"), Guarantee::Linearizability),
     ] {
-        // A wrong clock would break each of these, whatever the quorums are.
-        let search = hunt(&store).runs(1_000).without(Fault::Skew).without(Fault::Drift);
+        // A wrong clock would break each of these, whatever the quorums are. A client that stays at one replica always
+        // reads its own writes.
+        let search = hunt(&store).runs(1_000).without(Fault::Skew).without(Fault::Drift).with(Fault::Roaming);
         assert!(fails(&search.check(goal)), "{store:?} keeps {goal:?}");
     }
 }

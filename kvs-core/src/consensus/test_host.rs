@@ -35,8 +35,6 @@ pub(crate) struct TestHost {
     pub(crate) machine: Machine,
     pub(crate) disk: Arc<Disk>,
     pub(crate) now: Instant,
-    /// The number of crashes so far.
-    pub(crate) incarnation: u32,
     /// The replies to clients from the last step.
     pub(crate) replies: Vec<Reply>,
     rules_off: Vec<&'static OptionSpec>,
@@ -48,7 +46,6 @@ impl Default for TestHost {
             machine: Machine::new(MachineState::new(KVSCore::default()), true, None),
             disk: Arc::new(Disk::new(Honesty::Honest)),
             now: Instant::START,
-            incarnation: 0,
             replies: Vec::new(),
             rules_off: Vec::new(),
         }
@@ -66,12 +63,13 @@ impl TestHost {
         &mut self,
         act: impl FnOnce(&mut ReplicaContext<'_, A>),
     ) -> Vec<(NodeId, A::Message)> {
-        let (mut effects, mut least) = (Vec::new(), Least);
+        let mut effects = Vec::new();
+        let mut least = Least;
         let clocks = Clocks { now: self.now, ..Clocks::default() };
-        let (incarnation, disk, mut detached) =
-            (self.incarnation, &mut self.disk, Detached::new(self.rules_off.clone()));
+        let disk = &mut self.disk;
+        let mut detached = Detached::new(self.rules_off.clone());
         let cx = detached.context(
-            Host { me: ME, incarnation, clocks, effects: &mut effects, disk, choices: &mut least },
+            Host { me: ME, incarnation: 0, clocks, effects: &mut effects, disk, choices: &mut least },
             |message, _| Message::Peer(PeerMessage::new(message, A::describe)),
             |timer| Timer::new(timer, A::describe_timer),
         );
@@ -84,17 +82,6 @@ impl TestHost {
             _ => None,
         });
         sent.collect()
-    }
-
-    /// Crashes the server: only the disk and the clock survive.
-    pub(crate) fn crash(&mut self) {
-        *self = Self {
-            rules_off: self.rules_off.clone(),
-            disk: self.disk.clone(),
-            incarnation: self.incarnation + 1,
-            now: self.now,
-            ..Self::default()
-        };
     }
 }
 

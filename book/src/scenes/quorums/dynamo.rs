@@ -192,6 +192,11 @@ impl Process for Dynamo {
         }
     }
 
+    fn status(&self) -> ServerStatus<'_> {
+        let hints = (!self.hints.is_empty()).then_some(self.hints.len());
+        ServerStatus::default().with_fields(move || vec![Field::text("hints", hints)])
+    }
+
     fn values(&self) -> ServerValues<'_> {
         let keys = self.data.keys().chain(self.hints.iter().map(|hint| &hint.key));
         keys.filter_map(|key| Some((key, &self.newest(key)?.value))).collect()

@@ -17,7 +17,7 @@ use super::retell::{name_by_site, request};
 use crate::model::embed::Start;
 
 /// The name of each built-in store, and the schedule of its opening.
-pub const OPENINGS: [(&str, &str); 16] = [
+pub const OPENINGS: [(&str, &str); 13] = [
     ("abd", include_str!("../../../openings/abd.kvs")),
     ("linearizable", include_str!("../../../openings/linearizable.kvs")),
     ("local", include_str!("../../../openings/local.kvs")),
