@@ -7,10 +7,10 @@ use crate::scenes::{STORY, TASK, phase};
 use crate::{open_scene, pause};
 
 /// The findings of axe-core that are serious or critical.
-async fn findings(page: &Page) -> Vec<String> {
+fn findings(page: &Page) -> Vec<String> {
     let file = std::env::var("KVS_ZOO_AXE").expect("KVS_ZOO_AXE says where axe-core is; `scripts/test e2e` sets it");
     let axe = std::fs::read_to_string(&file).unwrap_or_else(|error| panic!("{file}: {error}"));
-    page.script(&axe).await;
+    page.script(&axe);
     // The visible text of a node is its content. Its label begins with its name and describes the content in sentences.
     // That's intended, and so it is for a message, whose label names its kind, sender and receiver.
     let began = "window.found = null;
@@ -23,114 +23,102 @@ async fn findings(page: &Page) -> Vec<String> {
                          ({ id, help, nodes }) => `${id}: ${help}: ${nodes.slice(0, 3).map(({ html }) => html).join(' ')}`);
                  });
                  return true";
-    page.script(began).await;
-    page.until("axe-core is done", "return window.found !== null").await;
-    let Value::Array(found) = page.script("return window.found").await else { panic!("axe-core said nothing") };
+    page.script(began);
+    page.until("axe-core is done", "return window.found !== null");
+    let Value::Array(found) = page.script("return window.found") else { panic!("axe-core said nothing") };
     found.iter().map(|each| each.as_str().unwrap_or_default().to_owned()).collect()
 }
 
-pub(crate) async fn assert_clean(page: &Page, screen: &str) {
-    let found = findings(page).await;
+pub(crate) fn assert_clean(page: &Page, screen: &str) {
+    let found = findings(page);
     assert!(found.is_empty(), "{screen}: {found:#?}");
 }
 
 /// Sends a put and executes three events, so that the picture has messages in flight.
-async fn in_trouble(page: &Page) {
-    page.until("the run is shown", "return document.querySelector('[data-testid=open-requests]') !== null").await;
-    page.open_drawers().await;
+fn in_trouble(page: &Page) {
+    page.until("the run is shown", "return document.querySelector('[data-testid=open-requests]') !== null");
+    page.open_drawers();
     // The user's own store begins with a challenge that has another request.
-    page.click("[data-testid=put], [data-testid=send-value]").await;
+    page.click("[data-testid=put], [data-testid=send-value]");
     for _ in 0..3 {
-        page.click("[data-testid=step]").await;
+        page.click("[data-testid=step]");
     }
 }
 
-#[tokio::test]
-async fn axe_finds_nothing_serious_on_any_store() {
-    read(WIDE, "replicated", |page| {
-        Box::pin(async move {
-            let stores = "return [...document.querySelectorAll('[data-store]')].map((it) => it.dataset.store)";
-            let Value::Array(stores) = page.script(stores).await else { panic!("there are stores") };
-            assert!(stores.len() >= 11, "every store can be chosen: {stores:?}");
-            for store in stores.iter().filter_map(Value::as_str) {
-                page.script(&format!("document.querySelector('[data-store={store}]').click()")).await;
-                page.shows(&format!("[data-shown={store}]")).await;
-                in_trouble(&page).await;
-                assert_clean(&page, store).await;
-            }
-        })
-    })
-    .await;
+#[test]
+fn axe_finds_nothing_serious_on_any_store() {
+    let page = read(WIDE, "replicated");
+    let stores = "return [...document.querySelectorAll('[data-store]')].map((it) => it.dataset.store)";
+    let Value::Array(stores) = page.script(stores) else { panic!("there are stores") };
+    assert!(stores.len() >= 11, "every store can be chosen: {stores:?}");
+    for store in stores.iter().filter_map(Value::as_str) {
+        page.script(&format!("document.querySelector('[data-store={store}]').click()"));
+        page.shows(&format!("[data-shown={store}]"));
+        in_trouble(&page);
+        assert_clean(&page, store);
+    }
 }
 
 /// Pages as they open, each with a selector that shows that it has loaded.
 const PAGES: [(&str, &str); 3] = [("zoo", ".overview"), ("", ".stores .chip"), ("compare", "svg.cluster")];
 
 /// Opens these pages, and scenes at each kind of stop. Runs a script in each, and then axe-core.
-async fn assert_other_pages_clean(page: &Page, script: &str) {
-    let check = async |what: &str| {
-        page.script(script).await;
-        assert_clean(page, what).await;
+fn assert_other_pages_clean(page: &Page, script: &str) {
+    let check = |what: &str| {
+        page.script(script);
+        assert_clean(page, what);
     };
     for (fragment, there) in PAGES {
-        page.go(&format!("{}?{fragment}#{fragment}", site())).await;
-        page.shows(there).await;
-        check(&format!("#{fragment}")).await;
+        page.go(&format!("{}?{fragment}#{fragment}", site()));
+        page.shows(there);
+        check(&format!("#{fragment}"));
     }
-    open_scene(page, STORY).await;
-    phase(page, "asking").await;
-    check("a question").await;
-    page.click("[data-testid=scene-answer]").await;
-    phase(page, "end").await;
-    check("its reasons").await;
-    open_scene(page, TASK).await;
-    page.click("[data-testid=scene-show]").await;
-    page.shows("[data-success]").await;
-    check("a task that is done").await;
+    open_scene(page, STORY);
+    phase(page, "asking");
+    check("a question");
+    page.click("[data-testid=scene-answer]");
+    phase(page, "end");
+    check("its reasons");
+    open_scene(page, TASK);
+    page.click("[data-testid=scene-show]");
+    page.shows("[data-success]");
+    check("a task that is done");
 }
 
-#[tokio::test]
-async fn axe_finds_nothing_serious_on_any_other_page() {
+#[test]
+fn axe_finds_nothing_serious_on_any_other_page() {
     for is_dark in [false, true] {
-        browse(WIDE, move |page| {
-            Box::pin(async move {
-                if is_dark {
-                    page.in_the_dark().await;
-                }
-                assert_other_pages_clean(&page, "").await;
-            })
-        })
-        .await;
+        let page = browse(WIDE);
+        if is_dark {
+            page.in_the_dark();
+        }
+        assert_other_pages_clean(&page, "");
     }
 }
 
-#[tokio::test]
-async fn axe_finds_nothing_serious_in_what_opens_and_in_the_dark() {
+#[test]
+fn axe_finds_nothing_serious_in_what_opens_and_in_the_dark() {
     for (screen, is_dark) in [(WIDE, true), (NARROW, false)] {
-        read_empty(screen, "replicated", move |page| {
-            Box::pin(async move {
-                if is_dark {
-                    page.in_the_dark().await;
-                }
-                in_trouble(&page).await;
-                for dialog in ["options", "schedule", "help"] {
-                    page.click(&format!("[data-testid=open-{dialog}]")).await;
-                    assert_clean(&page, dialog).await;
-                    page.click(&format!("[data-testid=open-{dialog}]")).await;
-                }
-                page.click("[data-menu='0']").await;
-                assert_clean(&page, "the menu of a server").await;
-                page.click("[data-testid=isolate]").await;
-                crate::crash(&page, 2).await;
-                assert_clean(&page, "a partition and a crash").await;
-            })
-        })
-        .await;
+        let page = read_empty(screen, "replicated");
+        if is_dark {
+            page.in_the_dark();
+        }
+        in_trouble(&page);
+        for dialog in ["options", "schedule", "help"] {
+            page.click(&format!("[data-testid=open-{dialog}]"));
+            assert_clean(&page, dialog);
+            page.click(&format!("[data-testid=open-{dialog}]"));
+        }
+        page.click("[data-menu='0']");
+        assert_clean(&page, "the menu of a server");
+        page.click("[data-testid=isolate]");
+        crate::crash(&page, 2);
+        assert_clean(&page, "a partition and a crash");
     }
 }
 
-#[tokio::test]
-async fn buttons_and_links_can_be_read_under_the_pointer() {
+#[test]
+fn buttons_and_links_can_be_read_under_the_pointer() {
     // There is only one pointer, so a class takes the place of `:hover`. Both have the same weight in a selector.
     let hover = "const change = (rule) => {
                      if (rule.selectorText) rule.selectorText = rule.selectorText.replaceAll(':hover', '.hovered');
@@ -139,65 +127,53 @@ async fn buttons_and_links_can_be_read_under_the_pointer() {
                  [...document.styleSheets].forEach(change);
                  document.querySelectorAll('a, button').forEach(({ classList }) => classList.add('hovered'));";
     for is_dark in [false, true] {
-        browse(WIDE, move |page| {
-            Box::pin(async move {
-                if is_dark {
-                    page.in_the_dark().await;
-                }
-                assert_other_pages_clean(&page, hover).await;
-            })
-        })
-        .await;
+        let page = browse(WIDE);
+        if is_dark {
+            page.in_the_dark();
+        }
+        assert_other_pages_clean(&page, hover);
     }
 }
 
-#[tokio::test]
-async fn key_events_are_announced_and_the_whole_log_is_printed() {
-    read(WIDE, "replicated?seed=1&at=1us", |page| {
-        Box::pin(async move {
-            page.click("[data-testid=put]").await;
-            let said = "return document.querySelector('[data-testid=said]').innerText";
-            page.until("it is said aloud", &format!("{said}.includes('Alice calls put x=1.')")).await;
-            page.until("the answer, too", &format!("{said}.includes('Alice returns')")).await;
-            pause(&page).await;
+#[test]
+fn key_events_are_announced_and_the_whole_log_is_printed() {
+    let page = read(WIDE, "replicated?seed=1&at=1us");
+    page.click("[data-testid=put]");
+    let said = "return document.querySelector('[data-testid=said]').innerText";
+    page.until("it is said aloud", &format!("{said}.includes('Alice calls put x=1.')"));
+    page.until("the answer, too", &format!("{said}.includes('Alice returns')"));
+    pause(&page);
 
-            let log = page.text("[data-testid=log]").await;
-            assert!(log.contains("Alice calls put x=1.") && !log.contains("receives"), "{log}");
-            page.choose("[data-testid=log-filter]", "Every message").await;
-            page.until(
-                "every message",
-                "return document.querySelector('[data-testid=log]').innerText.includes('receives')",
-            )
-            .await;
+    let log = page.text("[data-testid=log]");
+    assert!(log.contains("Alice calls put x=1.") && !log.contains("receives"), "{log}");
+    page.choose("[data-testid=log-filter]", "Every message");
+    page.until("every message", "return document.querySelector('[data-testid=log]').innerText.includes('receives')");
 
-            page.on_paper(true).await;
-            let height = "const list = document.querySelector('[data-testid=log]'); return list.scrollHeight <= \
-                          list.clientHeight";
-            assert_eq!(page.script(height).await, json!(true), "paper does not scroll");
-            let shown = "return ['.transport', '.share', '.operations'].every(
-                             (part) => document.querySelector(part).offsetParent === null)
-                             && document.querySelector('svg.cluster').getBoundingClientRect().height > 100";
-            assert_eq!(page.script(shown).await, json!(true), "buttons are of no use on paper");
-            page.on_paper(false).await;
-        })
-    })
-    .await;
+    page.on_paper(true);
+    let height = "const list = document.querySelector('[data-testid=log]'); return list.scrollHeight <= \
+                  list.clientHeight";
+    assert_eq!(page.script(height), json!(true), "paper does not scroll");
+    let shown = "return ['.transport', '.share', '.operations'].every(
+                     (part) => document.querySelector(part).offsetParent === null)
+                     && document.querySelector('svg.cluster').getBoundingClientRect().height > 100";
+    assert_eq!(page.script(shown), json!(true), "buttons are of no use on paper");
+    page.on_paper(false);
 }
 
 /// The layout shift since the page was opened (browsers advise to stay below 0.1), and the elements that moved.
-async fn jumped(page: &Page) -> (f64, String) {
+fn jumped(page: &Page) -> (f64, String) {
     let script = "const observer = new PerformanceObserver(() => {});
                   observer.observe({ type: 'layout-shift', buffered: true });
                   const moved = observer.takeRecords().filter(({ hadRecentInput }) => !hadRecentInput);
                   const name = ({ node, previousRect: from, currentRect: to }) =>
                       `${node?.className?.baseVal ?? node?.className ?? node?.nodeName} from ${from.y} (${from.height} high) to ${to.y} (${to.height})`;
                   return [moved.reduce((sum, { value }) => sum + value, 0), moved.flatMap(({ sources }) => sources.map(name)).join('; ')]";
-    let moved = page.script(script).await;
+    let moved = page.script(script);
     (moved[0].as_f64().expect("a number"), moved[1].to_string())
 }
 
-#[tokio::test]
-async fn the_layout_does_not_shift_while_a_page_loads() {
+#[test]
+fn the_layout_does_not_shift_while_a_page_loads() {
     let pages = [
         ("", "document.querySelector('.stores .chip') !== null"),
         ("replicated", "document.querySelector('[data-node]') !== null"),
@@ -205,17 +181,13 @@ async fn the_layout_does_not_shift_while_a_page_loads() {
         ("compare", "document.querySelector('[data-testid=compare]')?.dataset.ready === 'true'"),
     ];
     for screen in [WIDE, NARROW] {
-        browse(screen, move |page| {
-            Box::pin(async move {
-                for (fragment, is_there) in pages {
-                    page.go("about:blank").await;
-                    page.go(&format!("{}#{fragment}", site())).await;
-                    page.until("the page is there", &format!("return {is_there}")).await;
-                    let (jumped, elements) = jumped(&page).await;
-                    assert!(jumped < 0.01, "#{fragment} at {} pixels: {jumped}: {elements}", screen.width);
-                }
-            })
-        })
-        .await;
+        let page = browse(screen);
+        for (fragment, is_there) in pages {
+            page.go("about:blank");
+            page.go(&format!("{}#{fragment}", site()));
+            page.until("the page is there", &format!("return {is_there}"));
+            let (jumped, elements) = jumped(&page);
+            assert!(jumped < 0.01, "#{fragment} at {} pixels: {jumped}: {elements}", screen.width);
+        }
     }
 }

@@ -29,98 +29,83 @@ fn html(page: &str) -> String {
     std::fs::read_to_string(built().join("book").join(page)).unwrap_or_else(|error| panic!("{page}: {error}"))
 }
 
-async fn open(page: &Page, file: &str) {
-    page.go(&format!("{}book/{file}", site())).await;
-    page.until("the element is defined", "return customElements.get('kvs-zoo') !== undefined").await;
+fn open(page: &Page, file: &str) {
+    page.go(&format!("{}book/{file}", site()));
+    page.until("the element is defined", "return customElements.get('kvs-zoo') !== undefined");
 }
 
-#[tokio::test]
-async fn each_link_leads_to_a_heading_or_to_a_run() {
-    browse(WIDE, |page| {
-        Box::pin(async move {
-            open(&page, "index.html").await;
-            let links = format!(
-                "const read = async (address) => {{
-                     const answer = await fetch(address);
-                     return answer.ok && new DOMParser().parseFromString(await answer.text(), 'text/html');
-                 }};
-                 const broken = [], routes = [];
-                 return (async () => {{
-                     for (const file of {}) {{
-                         const base = new URL(file, location);
-                         for (const link of (await read(base)).querySelectorAll('main a[href], .site a')) {{
-                             const to = new URL(link.getAttribute('href'), base);
-                             if (to.origin !== location.origin) continue;
-                             if (to.pathname === '/index.html') {{ routes.push(to.hash.slice(1)); continue; }}
-                             const target = to.pathname === base.pathname ? link.ownerDocument : await read(to);
-                             const id = decodeURIComponent(to.hash.slice(1));
-                             if (!target || (id && !target.getElementById(id))) broken.push(`${{file}}: ${{to}}`);
-                         }}
-                     }}
-                     return [broken, routes];
-                 }})()",
-                json!(pages())
-            );
-            let (broken, routes): (Vec<String>, BTreeSet<String>) =
-                serde_json::from_value(page.script(&links).await).expect("two lists");
-            assert_eq!(broken, [""; 0]);
-            let (templates, routes): (Vec<_>, Vec<_>) = routes.into_iter().partition(|it| it.starts_with("workshop"));
-            for route in routes
-                .iter()
-                .filter(|route| !["", "zoo"].contains(&route.as_str()) && !route.starts_with("compare"))
-            {
-                let run = format!(
-                    "return import('../kvs-zoo.js').then(({{ playground }}) => playground())
-                         .then((module) => new module.Run({{ run: {} }}).now >= 0)",
-                    json!(route.trim_start_matches("search/"))
-                );
-                assert_eq!(page.script(&run).await, true, "{route}");
-            }
-            for name in templates.iter().filter_map(|route| route.strip_prefix("workshop/")) {
-                page.go(&format!("{}#workshop/{name}", site())).await;
-                page.says(".workbench > header", &format!("{}.rs", name.replace('-', "_"))).await;
-            }
-        })
-    })
-    .await;
+#[test]
+fn each_link_leads_to_a_heading_or_to_a_run() {
+    let page = browse(WIDE);
+    open(&page, "index.html");
+    let links = format!(
+        "const read = async (address) => {{
+             const answer = await fetch(address);
+             return answer.ok && new DOMParser().parseFromString(await answer.text(), 'text/html');
+         }};
+         const broken = [], routes = [];
+         return (async () => {{
+             for (const file of {}) {{
+                 const base = new URL(file, location);
+                 for (const link of (await read(base)).querySelectorAll('main a[href], .site a')) {{
+                     const to = new URL(link.getAttribute('href'), base);
+                     if (to.origin !== location.origin) continue;
+                     if (to.pathname === '/index.html') {{ routes.push(to.hash.slice(1)); continue; }}
+                     const target = to.pathname === base.pathname ? link.ownerDocument : await read(to);
+                     const id = decodeURIComponent(to.hash.slice(1));
+                     if (!target || (id && !target.getElementById(id))) broken.push(`${{file}}: ${{to}}`);
+                 }}
+             }}
+             return [broken, routes];
+         }})()",
+        json!(pages())
+    );
+    let (broken, routes): (Vec<String>, BTreeSet<String>) =
+        serde_json::from_value(page.script(&links)).expect("two lists");
+    assert_eq!(broken, [""; 0]);
+    let (templates, routes): (Vec<_>, Vec<_>) = routes.into_iter().partition(|it| it.starts_with("workshop"));
+    for route in routes.iter().filter(|route| !["", "zoo"].contains(&route.as_str()) && !route.starts_with("compare")) {
+        let run = format!(
+            "return import('../kvs-zoo.js').then(({{ playground }}) => playground())
+                 .then((module) => new module.Run({{ run: {} }}).now >= 0)",
+            json!(route.trim_start_matches("search/"))
+        );
+        assert_eq!(page.script(&run), true, "{route}");
+    }
+    for name in templates.iter().filter_map(|route| route.strip_prefix("workshop/")) {
+        page.go(&format!("{}#workshop/{name}", site()));
+        page.says(".workbench > header", &format!("{}.rs", name.replace('-', "_")));
+    }
 }
 
-#[tokio::test]
-async fn the_readers_place_is_kept_after_a_reload_and_after_back() {
-    browse(LAPTOP, |page| {
-        Box::pin(async move {
-            let heading = "[...document.querySelectorAll('main h2')].at(2)";
-            let is_in_place = format!("Math.abs({heading}.getBoundingClientRect().top - 200) < 2");
-            let has_live_scene = "document.querySelector('kvs-zoo[data-live]') !== null";
-            open(&page, "raft-log.html").await;
-            let scroll = format!("scrollBy(0, {heading}.getBoundingClientRect().top - 200)");
-            page.until("a scene near the heading runs", &format!("{scroll}; return {has_live_scene}")).await;
-            page.script(&scroll).await;
-            page.reload().await;
-            let is_back = format!("return {has_live_scene} && {is_in_place}");
-            page.until("the heading is where it was before the reload", &is_back).await;
-            open(&page, "paxos.html").await;
-            page.back().await;
-            page.until("the heading is where it was before the link", &is_back).await;
-        })
-    })
-    .await;
+#[test]
+fn the_readers_place_is_kept_after_a_reload_and_after_back() {
+    let page = browse(LAPTOP);
+    let heading = "[...document.querySelectorAll('main h2')].at(2)";
+    let is_in_place = format!("Math.abs({heading}.getBoundingClientRect().top - 200) < 2");
+    let has_live_scene = "document.querySelector('kvs-zoo[data-live]') !== null";
+    open(&page, "raft-log.html");
+    let scroll = format!("scrollBy(0, {heading}.getBoundingClientRect().top - 200)");
+    page.until("a scene near the heading runs", &format!("{scroll}; return {has_live_scene}"));
+    page.script(&scroll);
+    page.reload();
+    let is_back = format!("return {has_live_scene} && {is_in_place}");
+    page.until("the heading is where it was before the reload", &is_back);
+    open(&page, "paxos.html");
+    page.back();
+    page.until("the heading is where it was before the link", &is_back);
 }
 
-#[tokio::test]
-async fn a_caption_appears_when_the_task_is_done() {
-    browse(LAPTOP, |page| {
-        Box::pin(async move {
-            open(&page, "raft.html").await;
-            let caption = "document.querySelector('kvs-zoo > p').checkVisibility({ visibilityProperty: true })";
-            let show = "document.querySelector('kvs-zoo').shadowRoot.querySelector('[data-testid=scene-show]')";
-            page.script("document.querySelector('kvs-zoo').scrollIntoView()").await;
-            page.until("the task is open", &format!("return {show} !== null && !{caption}")).await;
-            page.script(&format!("{show}.click()")).await;
-            page.until("the caption is shown", &format!("return {caption}")).await;
-        })
-    })
-    .await;
+#[test]
+fn a_caption_appears_when_the_task_is_done() {
+    let page = browse(LAPTOP);
+    open(&page, "raft.html");
+    let caption = "document.querySelector('kvs-zoo > p').checkVisibility({ visibilityProperty: true })";
+    let show = "document.querySelector('kvs-zoo').shadowRoot.querySelector('[data-testid=scene-show]')";
+    page.script("document.querySelector('kvs-zoo').scrollIntoView()");
+    page.until("the task is open", &format!("return {show} !== null && !{caption}"));
+    page.script(&format!("{show}.click()"));
+    page.until("the caption is shown", &format!("return {caption}"));
 }
 
 /// A server sends it for addresses at any depth, where no relative address works.
@@ -155,12 +140,12 @@ fn each_listing_has_code() {
 const SCREENS: [(u32, u32); 2] = [(1366, 768), (390, 844)];
 
 /// Gives pages a size, a virtual clock, and the reader of `reader.js`.
-async fn prepare_reader(page: &Page, (width, height): (u32, u32)) {
+fn prepare_reader(page: &Page, (width, height): (u32, u32)) {
     let source = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/reader.js")).expect("the reader");
-    page.prepare_pages(&source).await;
-    page.resize(width, height).await;
+    page.prepare_pages(&source);
+    page.resize(width, height);
     if width < height {
-        page.with_touch().await;
+        page.with_touch();
     }
 }
 
@@ -168,138 +153,122 @@ const ALL_SCENES: &str = ".kvs";
 
 /// Runs a check of `reader.js` on scenes, and moves the mouse for it. A selection such as `two_quorums,raft` has those
 /// whose paths contain one of its words. `KVS_SCENES` replaces it.
-async fn check_scenes(check: &'static str, selection: &str, size: (u32, u32)) {
+fn check_scenes(check: &'static str, selection: &str, size: (u32, u32)) {
     let selection = std::env::var("KVS_SCENES").unwrap_or_else(|_| selection.into());
-    browse(LAPTOP, |page| {
-        Box::pin(async move {
-            prepare_reader(&page, size).await;
-            let words: Vec<&str> = selection.split(',').collect();
-            let (mut checked, mut findings) = (0, Vec::new());
-            let is_selected = |html: &str| html.contains("<kvs-zoo") && words.iter().any(|word| html.contains(word));
-            for file in pages().iter().filter(|file| is_selected(&html(file))) {
-                open(&page, file).await;
-                page.script(&format!("window.check = reader.{check}({})", json!(words))).await;
-                let (count, found): (usize, Vec<String>) = loop {
-                    let mut step = page.script("return check.next()").await;
-                    if step["done"] == true {
-                        break serde_json::from_value(step["value"].take()).expect("a number and findings");
-                    }
-                    let points: Vec<[f64; 2]> = serde_json::from_value(step["value"].take()).expect("points");
-                    if !points.is_empty() {
-                        page.drag(&points).await;
-                    }
-                };
-                checked += count;
-                findings.extend(found);
+    let page = browse(LAPTOP);
+    prepare_reader(&page, size);
+    let words: Vec<&str> = selection.split(',').collect();
+    let (mut checked, mut findings) = (0, Vec::new());
+    let is_selected = |html: &str| html.contains("<kvs-zoo") && words.iter().any(|word| html.contains(word));
+    for file in pages().iter().filter(|file| is_selected(&html(file))) {
+        open(&page, file);
+        page.script(&format!("window.check = reader.{check}({})", json!(words)));
+        let (count, found): (usize, Vec<String>) = loop {
+            let mut step = page.script("return check.next()");
+            if step["done"] == true {
+                break serde_json::from_value(step["value"].take()).expect("a number and findings");
             }
-            assert!(checked > 0, "no scene matches `{selection}`");
-            assert!(findings.is_empty(), "in {checked} scenes at {size:?}:\n{}", findings.join("\n"));
-        })
-    })
-    .await;
+            let points: Vec<[f64; 2]> = serde_json::from_value(step["value"].take()).expect("points");
+            if !points.is_empty() {
+                page.drag(&points);
+            }
+        };
+        checked += count;
+        findings.extend(found);
+    }
+    assert!(checked > 0, "no scene matches `{selection}`");
+    assert!(findings.is_empty(), "in {checked} scenes at {size:?}:\n{}", findings.join("\n"));
 }
 
-#[tokio::test]
-async fn the_tasks_of_one_chapter_are_won_by_clicks() {
-    check_scenes("solve", "scenes/quorums/", SCREENS[0]).await;
+#[test]
+fn the_tasks_of_one_chapter_are_won_by_clicks() {
+    check_scenes("solve", "scenes/quorums/", SCREENS[0]);
 }
 
-#[tokio::test]
+#[test]
 #[ignore = "slow: `scripts/test tasks` runs it"]
-async fn every_task_is_won_by_clicks_that_are_two_seconds_apart_and_not_by_doing_nothing() {
-    check_scenes("solve", ALL_SCENES, SCREENS[0]).await;
+fn every_task_is_won_by_clicks_that_are_two_seconds_apart_and_not_by_doing_nothing() {
+    check_scenes("solve", ALL_SCENES, SCREENS[0]);
 }
 
-#[tokio::test]
-async fn every_stop_of_every_scene_fits_a_laptop_with_all_its_labels() {
-    check_scenes("look", ALL_SCENES, SCREENS[0]).await;
+#[test]
+fn every_stop_of_every_scene_fits_a_laptop_with_all_its_labels() {
+    check_scenes("look", ALL_SCENES, SCREENS[0]);
 }
 
-#[tokio::test]
-async fn every_stop_of_every_scene_fits_a_phone_with_all_its_labels() {
-    check_scenes("look", ALL_SCENES, SCREENS[1]).await;
+#[test]
+fn every_stop_of_every_scene_fits_a_phone_with_all_its_labels() {
+    check_scenes("look", ALL_SCENES, SCREENS[1]);
 }
 
-#[tokio::test]
-async fn the_failures_of_holes_and_searches_fit_both_screens() {
+#[test]
+fn the_failures_of_holes_and_searches_fit_both_screens() {
     for size in SCREENS {
-        check_scenes("fail", "paxos/which_value,raft/two_votes,disk/comes_back,quorums/all_rules", size).await;
+        check_scenes("fail", "paxos/which_value,raft/two_votes,disk/comes_back,quorums/all_rules", size);
     }
 }
 
-#[tokio::test]
-async fn every_chapter_has_a_live_cluster_within_two_screens_which_rests_out_of_sight() {
+#[test]
+fn every_chapter_has_a_live_cluster_within_two_screens_which_rests_out_of_sight() {
     for size in SCREENS {
-        browse(LAPTOP, |page| {
-            Box::pin(async move {
-                prepare_reader(&page, size).await;
-                let mut findings = Vec::new();
-                // A later part of a chapter may begin with a puzzle or a proof.
-                for chapter in chapters().into_iter().filter(|page| !is_later_part(page)) {
-                    open(&page, &chapter).await;
-                    // A workbench may reach into the margins of the content, if these show it.
-                    let fits = "const content = document.querySelector('#mdbook-content');
-                        const box = getComputedStyle(content).overflowX === 'visible' ? document.body : content;
-                        return box.scrollWidth <= box.clientWidth";
-                    let (screens, in_sight, out_of_sight): (f64, bool, bool) =
-                        serde_json::from_value(page.script("return reader.first()").await).expect("three values");
-                    assert_eq!((in_sight, out_of_sight), (true, false), "whether {chapter} asks for frames");
-                    assert_eq!(page.script(fits).await, true, "{chapter} is too wide");
-                    if screens > 2.0 {
-                        findings.push(format!("{chapter} after {screens:.1} screens"));
-                    }
-                }
-                assert_eq!(findings, [""; 0], "at {size:?}");
-            })
-        })
-        .await;
-    }
-}
-
-#[tokio::test]
-async fn a_chapter_is_accessible_and_prints_a_picture_of_each_scene() {
-    browse(NARROW, |page| {
-        Box::pin(async move {
-            open(&page, "quorums.html").await;
-            page.script("const it = document.querySelector('kvs-zoo'); it.id = 'first'; it.scrollIntoView()").await;
-            alive(&page, "first").await;
-            assert_clean(&page, "a chapter").await;
-            let pictures = "return [...new Set([...document.querySelectorAll('kvs-zoo:not(details *)')]
-                .map((it) => it.querySelector(':scope > img').checkVisibility()))]";
-            assert_eq!(page.script(pictures).await, json!([false]), "they would give away the answers");
-            page.on_paper(true).await;
-            assert_eq!(page.script(pictures).await, json!([true]));
-            assert_eq!(look(&page, "first", "find('.scene').checkVisibility()").await, false);
-        })
-    })
-    .await;
-}
-
-#[tokio::test]
-async fn the_search_of_the_front_page_finds_the_terms_of_the_book() {
-    browse(WIDE, |page| {
-        Box::pin(async move {
-            for (term, chapter) in [
-                ("fsync", "one-server"),
-                ("CAP", "copies"),
-                ("vector clock", "time"),
-                ("consistent hashing", "shards"),
-                ("sloppy quorum", "quorums"),
-                ("fencing token", "consensus"),
-                ("two-phase commit", "transactions"),
-                ("metastable", "load"),
-            ] {
-                page.go(site()).await;
-                page.until("it can be used", "return document.querySelector('[data-testid=find]') !== null").await;
-                page.fill("[data-testid=find]", term).await;
-                page.click("[data-testid=search-book]").await;
-                let first = "return [...document.querySelectorAll('#mdbook-searchresults a')].slice(0, 3)";
-                page.until(term, &format!("{first}.length > 0")).await;
-                let found = page.script(&format!("{first}.map(it => it.pathname)")).await;
-                let wanted = Value::from(format!("/book/{chapter}.html"));
-                assert!(found.as_array().is_some_and(|found| found.contains(&wanted)), "{term}: {found}");
+        let page = browse(LAPTOP);
+        prepare_reader(&page, size);
+        let mut findings = Vec::new();
+        // A later part of a chapter may begin with a puzzle or a proof.
+        for chapter in chapters().into_iter().filter(|page| !is_later_part(page)) {
+            open(&page, &chapter);
+            // A workbench may reach into the margins of the content, if these show it.
+            let fits = "const content = document.querySelector('#mdbook-content');
+                const box = getComputedStyle(content).overflowX === 'visible' ? document.body : content;
+                return box.scrollWidth <= box.clientWidth";
+            let (screens, in_sight, out_of_sight): (f64, bool, bool) =
+                serde_json::from_value(page.script("return reader.first()")).expect("three values");
+            assert_eq!((in_sight, out_of_sight), (true, false), "whether {chapter} asks for frames");
+            assert_eq!(page.script(fits), true, "{chapter} is too wide");
+            if screens > 2.0 {
+                findings.push(format!("{chapter} after {screens:.1} screens"));
             }
-        })
-    })
-    .await;
+        }
+        assert_eq!(findings, [""; 0], "at {size:?}");
+    }
+}
+
+#[test]
+fn a_chapter_is_accessible_and_prints_a_picture_of_each_scene() {
+    let page = browse(NARROW);
+    open(&page, "quorums.html");
+    page.script("const it = document.querySelector('kvs-zoo'); it.id = 'first'; it.scrollIntoView()");
+    alive(&page, "first");
+    assert_clean(&page, "a chapter");
+    let pictures = "return [...new Set([...document.querySelectorAll('kvs-zoo:not(details *)')]
+        .map((it) => it.querySelector(':scope > img').checkVisibility()))]";
+    assert_eq!(page.script(pictures), json!([false]), "they would give away the answers");
+    page.on_paper(true);
+    assert_eq!(page.script(pictures), json!([true]));
+    assert_eq!(look(&page, "first", "find('.scene').checkVisibility()"), false);
+}
+
+#[test]
+fn the_search_of_the_front_page_finds_the_terms_of_the_book() {
+    let page = browse(WIDE);
+    for (term, chapter) in [
+        ("fsync", "one-server"),
+        ("CAP", "copies"),
+        ("vector clock", "time"),
+        ("consistent hashing", "shards"),
+        ("sloppy quorum", "quorums"),
+        ("fencing token", "consensus"),
+        ("two-phase commit", "transactions"),
+        ("metastable", "load"),
+    ] {
+        page.go(site());
+        page.until("it can be used", "return document.querySelector('[data-testid=find]') !== null");
+        page.fill("[data-testid=find]", term);
+        page.click("[data-testid=search-book]");
+        let first = "return [...document.querySelectorAll('#mdbook-searchresults a')].slice(0, 3)";
+        page.until(term, &format!("{first}.length > 0"));
+        let found = page.script(&format!("{first}.map(it => it.pathname)"));
+        let wanted = Value::from(format!("/book/{chapter}.html"));
+        assert!(found.as_array().is_some_and(|found| found.contains(&wanted)), "{term}: {found}");
+    }
 }

@@ -28,86 +28,73 @@ const DAMAGE_WORKERS: &str = "
 
 const IS_TOLD: &str = "return document.querySelector('[data-testid=crash]') !== null";
 
-async fn report(page: &Page) -> String {
-    let text = page.script("return document.querySelector('[data-testid=crash] textarea').value").await;
+fn report(page: &Page) -> String {
+    let text = page.script("return document.querySelector('[data-testid=crash] textarea').value");
     text.as_str().expect("text").to_owned()
 }
 
-#[tokio::test]
-async fn after_a_panic_a_link_opens_the_same_run() {
-    read_empty(WIDE, "replicated?seed=4", |page| {
-        Box::pin(async move {
-            page.click("[data-testid=put]").await;
-            seek(&page, 700_000).await;
-            let follows = "return location.href === document.querySelector('[data-testid=link]').value";
-            page.until("the address follows", follows).await;
-            let address = page.address().await;
-            let shown = "return document.querySelector('svg.cluster').textContent";
-            let before = page.script(shown).await;
+#[test]
+fn after_a_panic_a_link_opens_the_same_run() {
+    let page = read_empty(WIDE, "replicated?seed=4");
+    page.click("[data-testid=put]");
+    seek(&page, 700_000);
+    let follows = "return location.href === document.querySelector('[data-testid=link]').value";
+    page.until("the address follows", follows);
+    let address = page.address();
+    let shown = "return document.querySelector('svg.cluster').textContent";
+    let before = page.script(shown);
 
-            page.script(INTERFERE).await;
-            page.click("[data-menu='1']").await;
-            page.until("the user is told", IS_TOLD).await;
-            assert!(page.text("[data-testid=crash]").await.contains("has crashed"));
-            let report = report(&page).await;
-            assert!(report.contains("panicked at") && report.contains(&address), "{report}");
-            assert_eq!(page.script("return document.getElementById('kvs-zoo-page').inert").await, json!(true));
+    page.script(INTERFERE);
+    page.click("[data-menu='1']");
+    page.until("the user is told", IS_TOLD);
+    assert!(page.text("[data-testid=crash]").contains("has crashed"));
+    let report = report(&page);
+    assert!(report.contains("panicked at") && report.contains(&address), "{report}");
+    assert_eq!(page.script("return document.getElementById('kvs-zoo-page').inert"), json!(true));
 
-            page.click("[data-testid=crash-again]").await;
-            let is_new = "return document.querySelector('[data-testid=crash]') === null && \
-                          document.querySelector('[data-node]') !== null";
-            page.until("the page is loaded again", is_new).await;
-            assert_eq!((now_us(&page).await, page.script(shown).await), (700_000, before));
-            page.click("[data-menu='1']").await;
-            page.until("it works", "return document.querySelector('[data-testid=popover]') !== null").await;
-        })
-    })
-    .await;
+    page.click("[data-testid=crash-again]");
+    let is_new = "return document.querySelector('[data-testid=crash]') === null && \
+                  document.querySelector('[data-node]') !== null";
+    page.until("the page is loaded again", is_new);
+    assert_eq!((now_us(&page), page.script(shown)), (700_000, before));
+    page.click("[data-menu='1']");
+    page.until("it works", "return document.querySelector('[data-testid=popover]') !== null");
 }
 
-#[tokio::test]
-async fn after_a_panic_each_embedded_run_has_a_link() {
-    browse(WIDE, |page| {
-        Box::pin(async move {
-            page.go(&format!("{}a/chapter/chapter.html", site())).await;
-            alive(&page, "first").await;
-            page.script("document.getElementById('first').run.input('put k=x -> Berlin; run 1s'); return true").await;
-            let link = "decodeURIComponent(find('[data-testid=open-page]').href).split('#')[1]";
-            until(&page, "first", "the link follows", &format!("{link} === decodeURIComponent(run.link)")).await;
-            let run = look(&page, "first", "run.link").await;
+#[test]
+fn after_a_panic_each_embedded_run_has_a_link() {
+    let page = browse(WIDE);
+    page.go(&format!("{}a/chapter/chapter.html", site()));
+    alive(&page, "first");
+    page.script("document.getElementById('first').run.input('put k=x -> Berlin; run 1s'); return true");
+    let link = "decodeURIComponent(find('[data-testid=open-page]').href).split('#')[1]";
+    until(&page, "first", "the link follows", &format!("{link} === decodeURIComponent(run.link)"));
+    let run = look(&page, "first", "run.link");
 
-            page.script(INTERFERE).await;
-            page.script(
-                "document.getElementById('first').shadowRoot.querySelector('[data-node=Bob]').dispatchEvent(new \
-                         MouseEvent('click', { bubbles: true, composed: true })); return true",
-            )
-            .await;
-            until(&page, "first", "the user is told", "find('[data-testid=crash]') !== null").await;
-            let again = "decodeURIComponent(find('[data-testid=crash-again]').href).split('#')[1]";
-            let run = run.as_str().expect("a link").to_owned();
-            assert_eq!(look(&page, "first", &format!("{again} === decodeURIComponent({run:?})")).await, json!(true));
-            assert_eq!(look(&page, "first", "run === undefined").await, json!(true), "scripts can't use it either");
-            assert_eq!(page.script("return window.violations").await, json!([]), "nothing that a strict page forbids");
-        })
-    })
-    .await;
+    page.script(INTERFERE);
+    page.script(
+        "document.getElementById('first').shadowRoot.querySelector('[data-node=Bob]').dispatchEvent(new \
+                 MouseEvent('click', { bubbles: true, composed: true })); return true",
+    );
+    until(&page, "first", "the user is told", "find('[data-testid=crash]') !== null");
+    let again = "decodeURIComponent(find('[data-testid=crash-again]').href).split('#')[1]";
+    let run = run.as_str().expect("a link").to_owned();
+    assert_eq!(look(&page, "first", &format!("{again} === decodeURIComponent({run:?})")), json!(true));
+    assert_eq!(look(&page, "first", "run === undefined"), json!(true), "scripts can't use it either");
+    assert_eq!(page.script("return window.violations"), json!([]), "nothing that a strict page forbids");
 }
 
-#[tokio::test]
-async fn after_a_crash_of_a_worker_the_page_goes_on() {
-    read_empty(WIDE, "replicated?seed=4", |page| {
-        Box::pin(async move {
-            page.click("[data-testid=put]").await;
-            page.script(DAMAGE_WORKERS).await;
-            page.click("[data-testid=search]").await;
-            page.until("the user is told", IS_TOLD).await;
-            let text = page.text("[data-testid=crash]").await;
-            assert!(text.contains("background worker"), "{text}");
-            assert!(report(&page).await.contains("in a background worker"));
-            page.script("document.querySelector('[data-testid=crash] button:last-of-type').click(); return true").await;
-            assert_eq!(page.script(IS_TOLD).await, Value::Bool(false), "it can be closed");
-            seek(&page, 900_000).await;
-        })
-    })
-    .await;
+#[test]
+fn after_a_crash_of_a_worker_the_page_goes_on() {
+    let page = read_empty(WIDE, "replicated?seed=4");
+    page.click("[data-testid=put]");
+    page.script(DAMAGE_WORKERS);
+    page.click("[data-testid=search]");
+    page.until("the user is told", IS_TOLD);
+    let text = page.text("[data-testid=crash]");
+    assert!(text.contains("background worker"), "{text}");
+    assert!(report(&page).contains("in a background worker"));
+    page.script("document.querySelector('[data-testid=crash] button:last-of-type').click(); return true");
+    assert_eq!(page.script(IS_TOLD), Value::Bool(false), "it can be closed");
+    seek(&page, 900_000);
 }

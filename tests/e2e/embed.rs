@@ -1,28 +1,28 @@
 //! Embedded playgrounds: a page with a strict content security policy, with the built playground in a folder below it.
 
-use fantoccini::key::Key;
 use serde_json::{Value, json};
 
 use crate::harness::{Page, README_PAGE, Site, WIDE, browse, built, has_devtools, site};
 use crate::releases;
 use crate::scenes::{STORY, TASK};
+use crate::webdriver::key;
 
 /// Opens a test page, and waits until its first playground is running.
-async fn chapter(page: &Page) {
-    page.go(&format!("{}a/chapter/chapter.html", site())).await;
-    alive(page, "first").await;
+fn chapter(page: &Page) {
+    page.go(&format!("{}a/chapter/chapter.html", site()));
+    alive(page, "first");
 }
 
-pub(crate) async fn alive(page: &Page, id: &str) {
+pub(crate) fn alive(page: &Page, id: &str) {
     let script =
         format!("return document.getElementById('{id}').shadowRoot?.querySelector('[data-node], .sheet svg') != null");
-    page.until(&format!("`{id}` is alive"), &script).await;
+    page.until(&format!("`{id}` is alive"), &script);
 }
 
 /// Evaluates a script for an embedded playground. In it, `it` is the element, `run` its run, and `find` searches inside
 /// it.
-pub(crate) async fn look(page: &Page, id: &str, script: &str) -> Value {
-    page.script(&within(id, script)).await
+pub(crate) fn look(page: &Page, id: &str, script: &str) -> Value {
+    page.script(&within(id, script))
 }
 
 fn within(id: &str, script: &str) -> String {
@@ -32,94 +32,76 @@ fn within(id: &str, script: &str) -> String {
     )
 }
 
-pub(crate) async fn until(page: &Page, id: &str, what: &str, script: &str) {
-    page.until(what, &within(id, script)).await;
+pub(crate) fn until(page: &Page, id: &str, what: &str, script: &str) {
+    page.until(what, &within(id, script));
 }
 
-#[tokio::test]
-async fn smoke_the_tag_of_the_readme_shows_its_scene() {
-    browse(WIDE, |page| {
-        Box::pin(async move {
-            page.go(&format!("{}{}", site(), &README_PAGE[1..])).await;
-            page.script("document.querySelector('kvs-zoo').id = 'readme'; return true").await;
-            until(&page, "readme", "the scene is loaded", "run?.state().store === 'small-quorums'").await;
-            alive(&page, "readme").await;
-        })
-    })
-    .await;
+#[test]
+fn smoke_the_tag_of_the_readme_shows_its_scene() {
+    let page = browse(WIDE);
+    page.go(&format!("{}{}", site(), &README_PAGE[1..]));
+    page.script("document.querySelector('kvs-zoo').id = 'readme'; return true");
+    until(&page, "readme", "the scene is loaded", "run?.state().store === 'small-quorums'");
+    alive(&page, "readme");
 }
 
-#[tokio::test]
-async fn elements_on_a_strict_page_share_one_program_and_load_lazily() {
-    browse(WIDE, |page| {
-        Box::pin(async move {
-            chapter(&page).await;
-            alive(&page, "second").await;
-            assert_eq!(look(&page, "far", "run === undefined").await, json!(true), "it was not scrolled into view");
-            // The Wasm file is fetched only once.
-            let twice = "const names = performance.getEntriesByType('resource').map(({ name }) => name).filter((name) => name.endsWith('.wasm'));
-                 return names.length === 0 ? 'none' : names.filter((name, place) => names.indexOf(name) !== place)";
-            assert_eq!(page.script(twice).await, json!([]));
-            let fetched =
-                "return performance.getEntriesByType('resource').filter(({ name }) => name.includes('/kvs/')).length";
-            page.script("document.getElementById('wrong').scrollIntoView(); return true").await;
-            until(
-                &page,
-                "wrong",
-                "the last one before the gap is done",
-                "it.shadowRoot.querySelector('.trouble').hidden === false",
-            )
-            .await;
-            let before = page.script(fetched).await;
-            page.script("document.getElementById('far').scrollIntoView(); return true").await;
-            alive(&page, "far").await;
-            assert_eq!(page.script(twice).await, json!([]), "all share it");
-            assert_eq!(page.script(fetched).await, before, "a further one costs nothing");
-            assert_eq!(look(&page, "far", "run.state().store").await, json!("raft"));
-            assert_eq!(
-                look(&page, "second", "run.state().nodes.length").await,
-                json!(6),
-                "three replicas and three clients"
-            );
-            assert!(
-                look(&page, "second", "find('[data-testid=scene-head]').innerText")
-                    .await
-                    .as_str()
-                    .expect("text")
-                    .contains("Three replicas each keep a copy")
-            );
-            assert_eq!(page.script("return window.violations").await, json!([]), "nothing that a strict page forbids");
-        })
-    })
-    .await;
+#[test]
+fn elements_on_a_strict_page_share_one_program_and_load_lazily() {
+    let page = browse(WIDE);
+    chapter(&page);
+    alive(&page, "second");
+    assert_eq!(look(&page, "far", "run === undefined"), json!(true), "it was not scrolled into view");
+    // The Wasm file is fetched only once.
+    let twice = "const names = performance.getEntriesByType('resource').map(({ name }) => name)
+        .filter((name) => name.endsWith('.wasm'));
+         return names.length === 0 ? 'none' : names.filter((name, place) => names.indexOf(name) !== place)";
+    assert_eq!(page.script(twice), json!([]));
+    let fetched = "return performance.getEntriesByType('resource').filter(({ name }) => name.includes('/kvs/')).length";
+    page.script("document.getElementById('wrong').scrollIntoView(); return true");
+    until(
+        &page,
+        "wrong",
+        "the last one before the gap is done",
+        "it.shadowRoot.querySelector('.trouble').hidden === false",
+    );
+    let before = page.script(fetched);
+    page.script("document.getElementById('far').scrollIntoView(); return true");
+    alive(&page, "far");
+    assert_eq!(page.script(twice), json!([]), "all share it");
+    assert_eq!(page.script(fetched), before, "a further one costs nothing");
+    assert_eq!(look(&page, "far", "run.state().store"), json!("raft"));
+    assert_eq!(look(&page, "second", "run.state().nodes.length"), json!(6), "three replicas and three clients");
+    assert!(
+        look(&page, "second", "find('[data-testid=scene-head]').innerText")
+            .as_str()
+            .expect("text")
+            .contains("Three replicas each keep a copy")
+    );
+    assert_eq!(page.script("return window.violations"), json!([]), "nothing that a strict page forbids");
 }
 
-#[tokio::test]
-async fn playback_is_suspended_outside_the_viewport() {
-    browse(WIDE, |page| {
-        Box::pin(async move {
-            chapter(&page).await;
-            assert_eq!(look(&page, "first", "run.isPlaying").await, json!(false), "nothing moves unasked");
-            page.script("document.getElementById('far').scrollIntoView(); return true").await;
-            alive(&page, "far").await;
-            until(&page, "far", "time passes", "run.isPlaying && run.now > 0").await;
-            page.script("window.scrollTo(0, 0); return true").await;
-            // The run pauses once the browser reports that it is out of view, which can take a while.
-            let rests = "(window.last = [window.now, window.now = run.now])[0] === window.last[1] && run.isPlaying";
-            until(&page, "far", "it rests, though it plays", rests).await;
-            let before = look(&page, "far", "run.now").await;
-            page.click("#light").await;
-            page.click("#light").await;
-            assert_eq!(look(&page, "far", "run.now").await, before);
-            page.script("document.getElementById('far').scrollIntoView(); return true").await;
-            until(&page, "far", "it goes on", &format!("run.now > {before}")).await;
-        })
-    })
-    .await;
+#[test]
+fn playback_is_suspended_outside_the_viewport() {
+    let page = browse(WIDE);
+    chapter(&page);
+    assert_eq!(look(&page, "first", "run.isPlaying"), json!(false), "nothing moves unasked");
+    page.script("document.getElementById('far').scrollIntoView(); return true");
+    alive(&page, "far");
+    until(&page, "far", "time passes", "run.isPlaying && run.now > 0");
+    page.script("window.scrollTo(0, 0); return true");
+    // The run pauses once the browser reports that it is out of view, which can take a while.
+    let rests = "(window.last = [window.now, window.now = run.now])[0] === window.last[1] && run.isPlaying";
+    until(&page, "far", "it rests, though it plays", rests);
+    let before = look(&page, "far", "run.now");
+    page.click("#light");
+    page.click("#light");
+    assert_eq!(look(&page, "far", "run.now"), before);
+    page.script("document.getElementById('far').scrollIntoView(); return true");
+    until(&page, "far", "it goes on", &format!("run.now > {before}"));
 }
 
-#[tokio::test]
-async fn a_still_picture_is_shown_until_the_program_replaces_it_in_place() {
+#[test]
+fn a_still_picture_is_shown_until_the_program_replaces_it_in_place() {
     // The height of the element, and the middle of each node, relative to the element.
     let measures = "(() => {
         const box = it.getBoundingClientRect();
@@ -129,606 +111,487 @@ async fn a_still_picture_is_shown_until_the_program_replaces_it_in_place() {
             return [(left + right) / 2 - box.left, (top + bottom) / 2 - box.top];
         })];
     })()";
-    browse(WIDE, |page| {
-        Box::pin(async move {
-            chapter(&page).await;
-            until(&page, "far", "the picture is shown", "find('.still .node')?.checkVisibility() === true").await;
-            assert_eq!(look(&page, "far", "run === undefined").await, json!(true));
-            let before = look(&page, "far", measures).await;
-            page.script("document.getElementById('far').scrollIntoView(); return true").await;
-            alive(&page, "far").await;
-            let after = look(&page, "far", measures).await;
-            let numbers = |value: &Value| -> Vec<f64> {
-                value.as_array().expect("a list").iter().map(|number| number.as_f64().expect("a number")).collect()
-            };
-            let (before, after) = (numbers(&before), numbers(&after));
-            let is_same =
-                before.len() == after.len() && before.iter().zip(&after).all(|(one, other)| (one - other).abs() < 10.0);
-            assert!(is_same, "{before:?} became {after:?}");
+    let page = browse(WIDE);
+    chapter(&page);
+    until(&page, "far", "the picture is shown", "find('.still .node')?.checkVisibility() === true");
+    assert_eq!(look(&page, "far", "run === undefined"), json!(true));
+    let before = look(&page, "far", measures);
+    page.script("document.getElementById('far').scrollIntoView(); return true");
+    alive(&page, "far");
+    let after = look(&page, "far", measures);
+    let numbers = |value: &Value| -> Vec<f64> {
+        value.as_array().expect("a list").iter().map(|number| number.as_f64().expect("a number")).collect()
+    };
+    let (before, after) = (numbers(&before), numbers(&after));
+    let is_same =
+        before.len() == after.len() && before.iter().zip(&after).all(|(one, other)| (one - other).abs() < 10.0);
+    assert!(is_same, "{before:?} became {after:?}");
 
-            // Without the program, the picture stays.
-            let folder = releases::folder("no_program");
-            releases::release(b'a', &folder);
-            let program = std::fs::read_dir(&folder).expect("the build").map(|file| file.expect("a file").path());
-            for file in program.filter(|file| file.extension().is_some_and(|ending| ending == "wasm")) {
-                std::fs::remove_file(file).expect("it is removed");
-            }
-            let poor = Site::open(folder);
-            page.go(&format!("{}a/chapter/chapter.html", poor.address)).await;
-            until(&page, "first", "an error is shown", "find('[data-testid=trouble]')?.hidden === false").await;
-            until(&page, "far", "the picture is shown", "find('.still .node')?.checkVisibility() === true").await;
-        })
-    })
-    .await;
+    // Without the program, the picture stays.
+    let folder = releases::folder("no_program");
+    releases::release(b'a', &folder);
+    let program = std::fs::read_dir(&folder).expect("the build").map(|file| file.expect("a file").path());
+    for file in program.filter(|file| file.extension().is_some_and(|ending| ending == "wasm")) {
+        std::fs::remove_file(file).expect("it is removed");
+    }
+    let poor = Site::open(folder);
+    page.go(&format!("{}a/chapter/chapter.html", poor.address));
+    until(&page, "first", "an error is shown", "find('[data-testid=trouble]')?.hidden === false");
+    until(&page, "far", "the picture is shown", "find('.still .node')?.checkVisibility() === true");
 }
 
-#[tokio::test]
-async fn a_scene_reserves_about_its_height_before_it_is_loaded_in_chromium() {
-    browse(WIDE, |page| {
-        Box::pin(async move {
-            chapter(&page).await;
-            for width in [1280, 390] {
-                page.resize(width, 800).await;
-                for name in ["story", "task"] {
-                    // Far below the window, it isn't loaded.
-                    let tag = format!("<kvs-zoo id={name}{width} src={name}.kvs></kvs-zoo>");
-                    page.script(&format!("far.insertAdjacentHTML('beforebegin', '{tag}')")).await;
-                    let id = &format!("{name}{width}");
-                    until(&page, id, "the frame is shown", "find('.still > .stage').offsetHeight > 400").await;
-                    let reserved = look(&page, id, "it.offsetHeight").await.as_f64().expect("a height");
-                    look(&page, id, "it.load().then(() => true)").await;
-                    alive(&page, id).await;
-                    let needed = look(&page, id, "it.offsetHeight").await.as_f64().expect("a height");
-                    assert!((reserved - needed).abs() < 60.0, "{id} reserves {reserved} pixels and needs {needed}");
-                }
-            }
-        })
-    })
-    .await;
+#[test]
+fn a_scene_reserves_about_its_height_before_it_is_loaded_in_chromium() {
+    let page = browse(WIDE);
+    chapter(&page);
+    for width in [1280, 390] {
+        page.resize(width, 800);
+        for name in ["story", "task"] {
+            // Far below the window, it isn't loaded.
+            let tag = format!("<kvs-zoo id={name}{width} src={name}.kvs></kvs-zoo>");
+            page.script(&format!("far.insertAdjacentHTML('beforebegin', '{tag}')"));
+            let id = &format!("{name}{width}");
+            until(&page, id, "the frame is shown", "find('.still > .stage').offsetHeight > 400");
+            let reserved = look(&page, id, "it.offsetHeight").as_f64().expect("a height");
+            look(&page, id, "it.load().then(() => true)");
+            alive(&page, id);
+            let needed = look(&page, id, "it.offsetHeight").as_f64().expect("a height");
+            assert!((reserved - needed).abs() < 60.0, "{id} reserves {reserved} pixels and needs {needed}");
+        }
+    }
 }
 
 /// Yew handles the events of a script only when that has ended, as it handles a reader's while it is busy.
-#[tokio::test]
-async fn clicks_and_keys_work_while_the_page_is_busy() {
+#[test]
+fn clicks_and_keys_work_while_the_page_is_busy() {
     let send = |selector: &str, kind: &str, name: &str, key: &str| {
         let options = json!({ "bubbles": true, "composed": true, "cancelable": true, "key": key });
         format!("find('{selector}').dispatchEvent(new {kind}('{name}', {options}))")
     };
-    browse(WIDE, |page| {
-        Box::pin(async move {
-            chapter(&page).await;
-            let arrow = send("[data-testid=step]", "KeyboardEvent", "keydown", "ArrowRight");
-            assert_eq!(look(&page, "first", &arrow).await, false, "the browser doesn't act on the key");
-            assert_eq!(page.script("return window.turned").await, 0, "nor does the book");
+    let page = browse(WIDE);
+    chapter(&page);
+    let arrow = send("[data-testid=step]", "KeyboardEvent", "keydown", "ArrowRight");
+    assert_eq!(look(&page, "first", &arrow), false, "the browser doesn't act on the key");
+    assert_eq!(page.script("return window.turned"), 0, "nor does the book");
 
-            let tag = "<kvs-zoo id=puzzle src=/book/scenes/raft/late_append.kvs></kvs-zoo>";
-            look(&page, "first", &format!("it.outerHTML = '{tag}'")).await;
-            let read_on = "(find('[data-testid=scene-next]')?.click(), find('[data-offer]') !== null)";
-            until(&page, "puzzle", "it takes moves", read_on).await;
-            for (moves, kind, name) in [(1, "MouseEvent", "click"), (2, "KeyboardEvent", "keydown")] {
-                look(&page, "puzzle", &send("[data-offer]", kind, name, "Enter")).await;
-                until(&page, "puzzle", name, &format!("find('.board-moves ol').children.length === {moves}")).await;
-            }
-        })
-    })
-    .await;
+    let tag = "<kvs-zoo id=puzzle src=/book/scenes/raft/late_append.kvs></kvs-zoo>";
+    look(&page, "first", &format!("it.outerHTML = '{tag}'"));
+    let read_on = "(find('[data-testid=scene-next]')?.click(), find('[data-offer]') !== null)";
+    until(&page, "puzzle", "it takes moves", read_on);
+    for (moves, kind, name) in [(1, "MouseEvent", "click"), (2, "KeyboardEvent", "keydown")] {
+        look(&page, "puzzle", &send("[data-offer]", kind, name, "Enter"));
+        until(&page, "puzzle", name, &format!("find('.board-moves ol').children.length === {moves}"));
+    }
 }
 
-#[tokio::test]
-async fn an_element_and_its_page_do_not_affect_each_other() {
-    browse(WIDE, |page| {
-        Box::pin(async move {
-            chapter(&page).await;
-            let size = "parseFloat(getComputedStyle(find('[data-testid=step]')).fontSize)";
-            assert!(
-                look(&page, "first", size).await.as_f64().expect("a size") < 20.0,
-                "the book's styles stay outside"
-            );
-            let inherited = "['.stage', '.transport'].map(find).filter((part) => part !== null).every((part) => {
-                const { letterSpacing, textTransform, textAlign } = getComputedStyle(part);
-                return letterSpacing === 'normal' && textTransform === 'none' && textAlign === 'start';
-            })";
-            assert_eq!(look(&page, "first", inherited).await, json!(true), "it inherits nothing from the book's text");
-            let color = "getComputedStyle(it.querySelector('p')).color === getComputedStyle(document.body).color";
-            assert_eq!(look(&page, "first", color).await, json!(true), "the text between the tags is the book's");
-            look(&page, "first", "find('[data-testid=step]').focus()").await;
-            let before = look(&page, "first", "run.now").await;
-            page.press(Key::Right).await;
-            until(&page, "first", "an arrow is a step", &format!("run.now > {before}")).await;
-            assert_eq!(page.script("return window.turned").await, json!(0), "and no turned page");
-            page.script("document.getElementById('cut').focus(); return true").await;
-            page.press(Key::Right).await;
-            page.until("outside it is the book's", "return window.turned === 1").await;
-            // The element is as high as its content.
-            let height = "[it.getBoundingClientRect().height, find('.root').getBoundingClientRect().height]";
-            let heights = look(&page, "first", height).await;
-            assert_eq!(heights[0], heights[1]);
-            look(&page, "first", "find('details').open = true").await;
-            let taller = format!("{height}[0] > {} && {height}[0] === {height}[1]", heights[0]);
-            until(&page, "first", "it makes room for what was opened", &taller).await;
-            look(&page, "first", "find('.more:last-of-type').open = true").await;
-            let has_styles =
-                "find('.verdicts') !== null && getComputedStyle(find('.verdicts')).listStyleType === 'none'";
-            until(&page, "first", "the guarantees are shown with their styles", has_styles).await;
-        })
-    })
-    .await;
+#[test]
+fn an_element_and_its_page_do_not_affect_each_other() {
+    let page = browse(WIDE);
+    chapter(&page);
+    let size = "parseFloat(getComputedStyle(find('[data-testid=step]')).fontSize)";
+    assert!(look(&page, "first", size).as_f64().expect("a size") < 20.0, "the book's styles stay outside");
+    let inherited = "['.stage', '.transport'].map(find).filter((part) => part !== null).every((part) => {
+        const { letterSpacing, textTransform, textAlign } = getComputedStyle(part);
+        return letterSpacing === 'normal' && textTransform === 'none' && textAlign === 'start';
+    })";
+    assert_eq!(look(&page, "first", inherited), json!(true), "it inherits nothing from the book's text");
+    let color = "getComputedStyle(it.querySelector('p')).color === getComputedStyle(document.body).color";
+    assert_eq!(look(&page, "first", color), json!(true), "the text between the tags is the book's");
+    look(&page, "first", "find('[data-testid=step]').focus()");
+    let before = look(&page, "first", "run.now");
+    page.press(key::RIGHT);
+    until(&page, "first", "an arrow is a step", &format!("run.now > {before}"));
+    assert_eq!(page.script("return window.turned"), json!(0), "and no turned page");
+    page.script("document.getElementById('cut').focus(); return true");
+    page.press(key::RIGHT);
+    page.until("outside it is the book's", "return window.turned === 1");
+    // The element is as high as its content.
+    let height = "[it.getBoundingClientRect().height, find('.root').getBoundingClientRect().height]";
+    let heights = look(&page, "first", height);
+    assert_eq!(heights[0], heights[1]);
+    look(&page, "first", "find('details').open = true");
+    let taller = format!("{height}[0] > {} && {height}[0] === {height}[1]", heights[0]);
+    until(&page, "first", "it makes room for what was opened", &taller);
+    look(&page, "first", "find('.more:last-of-type').open = true");
+    let has_styles = "find('.verdicts') !== null && getComputedStyle(find('.verdicts')).listStyleType === 'none'";
+    until(&page, "first", "the guarantees are shown with their styles", has_styles);
 }
 
-#[tokio::test]
-async fn an_invalid_attribute_shows_an_error_and_the_fallback_content() {
-    browse(WIDE, |page| {
-        Box::pin(async move {
-            chapter(&page).await;
-            page.script("document.getElementById('wrong').scrollIntoView(); return true").await;
-            until(
-                &page,
-                "wrong",
-                "it is said",
-                "find('[data-testid=trouble]').innerText.includes('no store `elephant`')",
-            )
-            .await;
-            let shown = "it.querySelector('p').checkVisibility()";
-            assert_eq!(look(&page, "wrong", shown).await, json!(true), "what is left of it");
-            assert_eq!(look(&page, "first", shown).await, json!(false), "it is alive instead");
-            // An author can reserve more height than the element needs. On paper, that would leave a gap.
-            look(&page, "first", "it.style.minHeight = '3000px'").await;
-            if has_devtools() {
-                page.on_paper(true).await;
-                assert_eq!(look(&page, "first", "it.offsetHeight < 1000").await, json!(true), "no gap on paper");
-                assert_eq!(
-                    look(&page, "first", &format!("[{shown}, find('.stage').checkVisibility()]")).await,
-                    json!([true, false])
-                );
-                let live = "['.scene .stage', '.scene-verbs'].map((part) => find(part).checkVisibility())";
-                assert_eq!(look(&page, "second", live).await, json!([true, false]), "a picture without buttons");
-                page.on_paper(false).await;
-            }
-            assert_eq!(look(&page, "first", shown).await, json!(false));
-            // A text that controls the broken element reports the same error.
-            let control = "const text = document.getElementById('cut');
-                 text.dataset.kvsFor = 'wrong'; text.click(); return true";
-            page.script(control).await;
-            let reports = "return document.getElementById('cut').dataset.kvsTrouble?.includes('no store `elephant`')";
-            page.until("the text reports it", reports).await;
-            page.script("document.getElementById('wrong').setAttribute('store', 'local'); return true").await;
-            alive(&page, "wrong").await;
-            assert_eq!(look(&page, "wrong", "find('[data-testid=trouble]').hidden").await, json!(true));
-            let theme = "const it = document.createElement('kvs-zoo');
-                 Object.assign(it, { id: 'sepia', store: 'local', theme: 'sepia' });
-                 document.body.append(it); it.load().catch(() => {}); return true";
-            page.script(theme).await;
-            until(
-                &page,
-                "sepia",
-                "the theme is rejected",
-                "find('[data-testid=trouble]').innerText.includes('not `sepia`')",
-            )
-            .await;
-            look(&page, "sepia", "it.theme = 'dark'").await;
-            alive(&page, "sepia").await;
-        })
-    })
-    .await;
+#[test]
+fn an_invalid_attribute_shows_an_error_and_the_fallback_content() {
+    let page = browse(WIDE);
+    chapter(&page);
+    page.script("document.getElementById('wrong').scrollIntoView(); return true");
+    until(&page, "wrong", "it is said", "find('[data-testid=trouble]').innerText.includes('no store `elephant`')");
+    let shown = "it.querySelector('p').checkVisibility()";
+    assert_eq!(look(&page, "wrong", shown), json!(true), "what is left of it");
+    assert_eq!(look(&page, "first", shown), json!(false), "it is alive instead");
+    // An author can reserve more height than the element needs. On paper, that would leave a gap.
+    look(&page, "first", "it.style.minHeight = '3000px'");
+    if has_devtools() {
+        page.on_paper(true);
+        assert_eq!(look(&page, "first", "it.offsetHeight < 1000"), json!(true), "no gap on paper");
+        assert_eq!(look(&page, "first", &format!("[{shown}, find('.stage').checkVisibility()]")), json!([true, false]));
+        let live = "['.scene .stage', '.scene-verbs'].map((part) => find(part).checkVisibility())";
+        assert_eq!(look(&page, "second", live), json!([true, false]), "a picture without buttons");
+        page.on_paper(false);
+    }
+    assert_eq!(look(&page, "first", shown), json!(false));
+    // A text that controls the broken element reports the same error.
+    let control = "const text = document.getElementById('cut');
+         text.dataset.kvsFor = 'wrong'; text.click(); return true";
+    page.script(control);
+    let reports = "return document.getElementById('cut').dataset.kvsTrouble?.includes('no store `elephant`')";
+    page.until("the text reports it", reports);
+    page.script("document.getElementById('wrong').setAttribute('store', 'local'); return true");
+    alive(&page, "wrong");
+    assert_eq!(look(&page, "wrong", "find('[data-testid=trouble]').hidden"), json!(true));
+    let theme = "const it = document.createElement('kvs-zoo');
+         Object.assign(it, { id: 'sepia', store: 'local', theme: 'sepia' });
+         document.body.append(it); it.load().catch(() => {}); return true";
+    page.script(theme);
+    until(&page, "sepia", "the theme is rejected", "find('[data-testid=trouble]').innerText.includes('not `sepia`')");
+    look(&page, "sepia", "it.theme = 'dark'");
+    alive(&page, "sepia");
 }
 
-#[tokio::test]
-async fn text_can_highlight_nodes_and_control_the_element() {
-    browse(WIDE, |page| {
-        Box::pin(async move {
-            chapter(&page).await;
-            let words = "document.getElementById('light')";
-            page.script(&format!(
-                "{words}.dispatchEvent(new PointerEvent('pointerover', {{ bubbles: true }})); return true"
-            ))
-            .await;
-            until(&page, "first", "Tokyo is lit", "find('.node.lit')?.dataset.node === 'Tokyo'").await;
-            page.script(&format!(
-                "{words}.dispatchEvent(new PointerEvent('pointerout', {{ bubbles: true }})); return true"
-            ))
-            .await;
-            until(&page, "first", "nothing is", "find('.lit') === null").await;
+#[test]
+fn text_can_highlight_nodes_and_control_the_element() {
+    let page = browse(WIDE);
+    chapter(&page);
+    let words = "document.getElementById('light')";
+    page.script(&format!("{words}.dispatchEvent(new PointerEvent('pointerover', {{ bubbles: true }})); return true"));
+    until(&page, "first", "Tokyo is lit", "find('.node.lit')?.dataset.node === 'Tokyo'");
+    page.script(&format!("{words}.dispatchEvent(new PointerEvent('pointerout', {{ bubbles: true }})); return true"));
+    until(&page, "first", "nothing is", "find('.lit') === null");
 
-            // Controls in the text before the first playground refer to the first one.
-            page.click("#cut").await;
-            until(&page, "first", "both links are cut", "run.state().cuts.length === 4").await;
-            page.script("document.getElementById('seek').focus(); return true").await;
-            page.press(Key::Enter).await;
-            until(&page, "first", "two seconds have passed", "run.now === 2000").await;
-            page.click("#named").await;
-            until(&page, "second", "Berlin of the second is down", "run.state().nodes[0].isUp === false").await;
-            assert_eq!(look(&page, "first", "run.state().nodes[0].isUp").await, json!(true));
-            page.click("#nonsense").await;
-            page.until(
-                "it is said",
-                "return document.getElementById('nonsense').dataset.kvsTrouble?.startsWith('Line 1, column 1')",
-            )
-            .await;
-        })
-    })
-    .await;
+    // Controls in the text before the first playground refer to the first one.
+    page.click("#cut");
+    until(&page, "first", "both links are cut", "run.state().cuts.length === 4");
+    page.script("document.getElementById('seek').focus(); return true");
+    page.press(key::ENTER);
+    until(&page, "first", "two seconds have passed", "run.now === 2000");
+    page.click("#named");
+    until(&page, "second", "Berlin of the second is down", "run.state().nodes[0].isUp === false");
+    assert_eq!(look(&page, "first", "run.state().nodes[0].isUp"), json!(true));
+    page.click("#nonsense");
+    page.until(
+        "it is said",
+        "return document.getElementById('nonsense').dataset.kvsTrouble?.startsWith('Line 1, column 1')",
+    );
 }
 
-#[tokio::test]
-async fn a_scene_goes_on_after_its_element_was_moved_and_ends_with_another_run() {
-    browse(WIDE, |page| {
-        Box::pin(async move {
-            chapter(&page).await;
-            // Time passes only in view.
-            look(&page, "second", "it.scrollIntoView()").await;
-            alive(&page, "second").await;
-            let phase = "find('[data-testid=scene]')?.dataset.phase";
-            until(&page, "second", "the question is shown", &format!("{phase} === 'asking'")).await;
-            look(&page, "second", "find('[data-testid=scene-answer]').click()").await;
-            until(&page, "second", "the outcome has played", &format!("{phase} === 'end'")).await;
-            look(&page, "second", "it.parentElement.append(it)").await;
-            until(&page, "second", "the reasons are still shown", "find('[data-testid=scene-reasons]') !== null").await;
-            look(&page, "second", &format!("run.load({{ schedule: {} }})", json!(STORY))).await;
-            until(&page, "second", "the scene begins again", &format!("{phase} === 'playing'")).await;
-            look(&page, "second", "run.load({ store: 'replicated' })").await;
-            until(&page, "second", "the scene is gone", &format!("{phase} === undefined")).await;
-        })
-    })
-    .await;
+#[test]
+fn a_scene_goes_on_after_its_element_was_moved_and_ends_with_another_run() {
+    let page = browse(WIDE);
+    chapter(&page);
+    // Time passes only in view.
+    look(&page, "second", "it.scrollIntoView()");
+    alive(&page, "second");
+    let phase = "find('[data-testid=scene]')?.dataset.phase";
+    until(&page, "second", "the question is shown", &format!("{phase} === 'asking'"));
+    look(&page, "second", "find('[data-testid=scene-answer]').click()");
+    until(&page, "second", "the outcome has played", &format!("{phase} === 'end'"));
+    look(&page, "second", "it.parentElement.append(it)");
+    until(&page, "second", "the reasons are still shown", "find('[data-testid=scene-reasons]') !== null");
+    look(&page, "second", &format!("run.load({{ schedule: {} }})", json!(STORY)));
+    until(&page, "second", "the scene begins again", &format!("{phase} === 'playing'"));
+    look(&page, "second", "run.load({ store: 'replicated' })");
+    until(&page, "second", "the scene is gone", &format!("{phase} === undefined"));
 }
 
-#[tokio::test]
-async fn a_removed_element_is_freed_in_chromium() {
-    browse(WIDE, |page| {
-        Box::pin(async move {
-            chapter(&page).await;
-            let remove = "const it = document.getElementById('first'); window.removed = new WeakRef(it); it.remove(); \
-                          return true";
-            page.script(remove).await;
-            for _ in 0..20 {
-                page.collect_garbage().await;
-                if page.script("return window.removed.deref() === undefined").await == json!(true) {
-                    return;
-                }
-                tokio::time::sleep(std::time::Duration::from_millis(200)).await;
-            }
-            panic!("something still refers to the element");
-        })
-    })
-    .await;
+#[test]
+fn a_removed_element_is_freed_in_chromium() {
+    let page = browse(WIDE);
+    chapter(&page);
+    let remove = "const it = document.getElementById('first'); window.removed = new WeakRef(it); it.remove(); \
+                  return true";
+    page.script(remove);
+    for _ in 0..20 {
+        page.collect_garbage();
+        if page.script("return window.removed.deref() === undefined") == json!(true) {
+            return;
+        }
+        std::thread::sleep(std::time::Duration::from_millis(200));
+    }
+    panic!("something still refers to the element");
 }
 
-#[tokio::test]
-async fn a_frame_fits_its_content_and_ignores_forged_sizes() {
-    browse(WIDE, |page| {
-        Box::pin(async move {
-            page.go(&format!("{}a/chapter/frames.html", site())).await;
-            let inside = "document.getElementById('frame').contentDocument";
-            page.until(
-                "it is alive",
-                &format!("return {inside}.querySelector('kvs-zoo')?.shadowRoot.querySelector('[data-node]') != null"),
-            )
-            .await;
-            let fits = format!(
-                "return document.getElementById('frame').clientHeight === \
-                Math.ceil({inside}.documentElement.getBoundingClientRect().height) && \
-                document.getElementById('frame').clientHeight > 300"
-            );
-            page.until("it has room", &fits).await;
-            page.script("window.forge('https://elsewhere.example'); return true").await;
-            assert_eq!(page.script(&fits).await, json!(true), "from elsewhere it does not count");
-            page.script("window.forge(location.origin); return true").await;
-            assert_eq!(page.script("return document.getElementById('frame').style.height").await, json!("999px"));
-            let stranger = "return document.getElementById('stranger').style.height === '4000px'";
-            page.until("the other one has what it asked for, within reason", stranger).await;
-        })
-    })
-    .await;
+#[test]
+fn a_frame_fits_its_content_and_ignores_forged_sizes() {
+    let page = browse(WIDE);
+    page.go(&format!("{}a/chapter/frames.html", site()));
+    let inside = "document.getElementById('frame').contentDocument";
+    page.until(
+        "it is alive",
+        &format!("return {inside}.querySelector('kvs-zoo')?.shadowRoot.querySelector('[data-node]') != null"),
+    );
+    let fits = format!(
+        "return document.getElementById('frame').clientHeight === \
+        Math.ceil({inside}.documentElement.getBoundingClientRect().height) && \
+        document.getElementById('frame').clientHeight > 300"
+    );
+    page.until("it has room", &fits);
+    page.script("window.forge('https://elsewhere.example'); return true");
+    assert_eq!(page.script(&fits), json!(true), "from elsewhere it does not count");
+    page.script("window.forge(location.origin); return true");
+    assert_eq!(page.script("return document.getElementById('frame').style.height"), json!("999px"));
+    let stranger = "return document.getElementById('stranger').style.height === '4000px'";
+    page.until("the other one has what it asked for, within reason", stranger);
 }
 
-#[tokio::test]
-async fn the_embed_code_of_a_moment_works_in_a_chapter() {
-    browse(WIDE, |page| {
-        Box::pin(async move {
-            page.open_empty("replicated?seed=5").await;
-            page.click("[data-link=Berlin-Tokyo]").await;
-            page.click("[data-testid=put]").await;
-            page.click("[data-testid=embed] summary").await;
-            let text = page.text("[data-testid=embed-element]").await;
-            assert!(text.contains("src=\"kvs/kvs-zoo.js\""), "{text}");
-            // The page's link also names the figure beside its stage, which changes its checksum.
-            let run_of = |link: &str| format!("{link}.replace(/.*#|&(figure|sum)=[^&]*/g, '')");
-            let link = run_of("return document.querySelector('[data-testid=link]').value");
-            let link = page.script(&link).await;
-            page.go(&format!("{}a/chapter/stranger.html", site())).await;
-            let paste = format!(
-                "document.body.innerHTML = {}; document.querySelector('kvs-zoo').id = 'pasted';
-                 const script = document.createElement('script');
-                 script.type = 'module'; script.src = 'kvs/kvs-zoo.js'; document.head.append(script); return true",
-                json!(text)
-            );
-            page.script(&paste).await;
-            alive(&page, "pasted").await;
-            assert_eq!(look(&page, "pasted", &run_of("run.link")).await, link);
-            // A whole link replaces the other attributes.
-            look(&page, "pasted", "[it.store = 'raft', it.seed = 9, it.run = 'https://example.org/kvs/#local?seed=3']")
-                .await;
-            until(
-                &page,
-                "pasted",
-                "the linked run is shown",
-                "run.state().store === 'local' && run.state().seed === '3'",
-            )
-            .await;
-        })
-    })
-    .await;
+#[test]
+fn the_embed_code_of_a_moment_works_in_a_chapter() {
+    let page = browse(WIDE);
+    page.open_empty("replicated?seed=5");
+    page.click("[data-link=Berlin-Tokyo]");
+    page.click("[data-testid=put]");
+    page.click("[data-testid=embed] summary");
+    let text = page.text("[data-testid=embed-element]");
+    assert!(text.contains("src=\"kvs/kvs-zoo.js\""), "{text}");
+    // The page's link also names the figure beside its stage, which changes its checksum.
+    let run_of = |link: &str| format!("{link}.replace(/.*#|&(figure|sum)=[^&]*/g, '')");
+    let link = run_of("return document.querySelector('[data-testid=link]').value");
+    let link = page.script(&link);
+    page.go(&format!("{}a/chapter/stranger.html", site()));
+    let paste = format!(
+        "document.body.innerHTML = {}; document.querySelector('kvs-zoo').id = 'pasted';
+         const script = document.createElement('script');
+         script.type = 'module'; script.src = 'kvs/kvs-zoo.js'; document.head.append(script); return true",
+        json!(text)
+    );
+    page.script(&paste);
+    alive(&page, "pasted");
+    assert_eq!(look(&page, "pasted", &run_of("run.link")), link);
+    // A whole link replaces the other attributes.
+    look(&page, "pasted", "[it.store = 'raft', it.seed = 9, it.run = 'https://example.org/kvs/#local?seed=3']");
+    until(&page, "pasted", "the linked run is shown", "run.state().store === 'local' && run.state().seed === '3'");
 }
 
-#[tokio::test]
-async fn a_figure_has_no_controls_and_explains_a_stale_read() {
-    browse(WIDE, |page| {
-        Box::pin(async move {
-            page.go(&format!("{}a/chapter/stranger.html", site())).await;
-            let paste = "document.body.innerHTML = '<kvs-zoo id=figure controls=none at=end><p>A stale read.</p></kvs-zoo>';
-                 const it = document.getElementById('figure');
-                 it.setAttribute('schedule', 'zoo replicated\\nput x=1 -> Berlin expect ok\\nget x -> Lima expect none');
-                 it.style.height = '450px';
-                 const script = document.createElement('script');
-                 script.type = 'module'; script.src = 'kvs/kvs-zoo.js'; document.head.append(script); return true";
-            page.script(paste).await;
-            alive(&page, "figure").await;
-            let is_explained = "find('.anomaly .headline').textContent.startsWith('Alice found no value for x at Lima')";
-            until(&page, "figure", "the moment explains itself", is_explained).await;
-            let hidden =
-                "['.transport', '.anomaly .verbs', '.more'].every((part) => find(part).getClientRects().length === 0)";
-            assert_eq!(look(&page, "figure", hidden).await, json!(true), "there are no controls");
-            let fits = "((picture, caption) => it.clientHeight === 450 && picture.height > 100 && picture.bottom <= caption.top
-                 && caption.bottom <= it.getBoundingClientRect().bottom + 1)(
-                 find('.stage').getBoundingClientRect(), it.querySelector('p').getBoundingClientRect())";
-            assert_eq!(look(&page, "figure", fits).await, json!(true), "the picture and its caption share the height");
-        })
-    })
-    .await;
+#[test]
+fn a_figure_has_no_controls_and_explains_a_stale_read() {
+    let page = browse(WIDE);
+    page.go(&format!("{}a/chapter/stranger.html", site()));
+    let paste = "document.body.innerHTML = '<kvs-zoo id=figure controls=none at=end><p>A stale read.</p></kvs-zoo>';
+         const it = document.getElementById('figure');
+         it.setAttribute('schedule', 'zoo replicated\\nput x=1 -> Berlin expect ok\\nget x -> Lima expect none');
+         it.style.height = '450px';
+         const script = document.createElement('script');
+         script.type = 'module'; script.src = 'kvs/kvs-zoo.js'; document.head.append(script); return true";
+    page.script(paste);
+    alive(&page, "figure");
+    let is_explained = "find('.anomaly .headline').textContent.startsWith('Alice found no value for x at Lima')";
+    until(&page, "figure", "the moment explains itself", is_explained);
+    let hidden = "['.transport', '.anomaly .verbs', '.more'].every((part) => find(part).getClientRects().length === 0)";
+    assert_eq!(look(&page, "figure", hidden), json!(true), "there are no controls");
+    let fits = "((picture, caption) => it.clientHeight === 450 && picture.height > 100 && picture.bottom <= caption.top
+         && caption.bottom <= it.getBoundingClientRect().bottom + 1)(
+         find('.stage').getBoundingClientRect(), it.querySelector('p').getBoundingClientRect())";
+    assert_eq!(look(&page, "figure", fits), json!(true), "the picture and its caption share the height");
 }
 
-#[tokio::test]
-async fn a_script_can_give_an_element_a_task_and_do_it() {
-    browse(WIDE, |page| {
-        Box::pin(async move {
-            chapter(&page).await;
-            look(&page, "first", &format!("[it.store = it.seed = null, it.schedule = {}]", json!(TASK))).await;
-            until(&page, "first", "the task is shown", "find('[data-phase=turn]') !== null").await;
-            let solution = "isolate Berlin; put x=2 -> Berlin expect ok; Bob: get x -> Tokyo expect 1";
-            look(&page, "first", &format!("run.input('{solution}')")).await;
-            until(&page, "first", "it is won", "find('[data-success=reader]') !== null").await;
-        })
-    })
-    .await;
+#[test]
+fn a_script_can_give_an_element_a_task_and_do_it() {
+    let page = browse(WIDE);
+    chapter(&page);
+    look(&page, "first", &format!("[it.store = it.seed = null, it.schedule = {}]", json!(TASK)));
+    until(&page, "first", "the task is shown", "find('[data-phase=turn]') !== null");
+    let solution = "isolate Berlin; put x=2 -> Berlin expect ok; Bob: get x -> Tokyo expect 1";
+    look(&page, "first", &format!("run.input('{solution}')"));
+    until(&page, "first", "it is won", "find('[data-success=reader]') !== null");
 }
 
-#[tokio::test]
-async fn an_element_shows_the_figure_that_it_names() {
-    browse(WIDE, |page| {
-        Box::pin(async move {
-            chapter(&page).await;
-            let height = look(&page, "first", "it.offsetHeight").await;
-            look(&page, "first", "[it.store = 'raft', it.figure = 'logs']").await;
-            let is_shown = "find('[data-figure=logs] svg')?.checkVisibility() && !find('.stage').checkVisibility()";
-            until(&page, "first", "the logs replace the network", is_shown).await;
-            assert_eq!(look(&page, "first", "it.offsetHeight").await, height);
-            assert_eq!(page.script("return window.violations").await, json!([]), "nothing that a strict page forbids");
-        })
-    })
-    .await;
+#[test]
+fn an_element_shows_the_figure_that_it_names() {
+    let page = browse(WIDE);
+    chapter(&page);
+    let height = look(&page, "first", "it.offsetHeight");
+    look(&page, "first", "[it.store = 'raft', it.figure = 'logs']");
+    let is_shown = "find('[data-figure=logs] svg')?.checkVisibility() && !find('.stage').checkVisibility()";
+    until(&page, "first", "the logs replace the network", is_shown);
+    assert_eq!(look(&page, "first", "it.offsetHeight"), height);
+    assert_eq!(page.script("return window.violations"), json!([]), "nothing that a strict page forbids");
 }
 
-#[tokio::test]
-async fn the_page_and_an_element_work_offline_after_the_first_visit() {
-    browse(WIDE, |page| {
-        Box::pin(async move {
-            let own = Site::open(built());
-            page.go(&own.address).await;
-            page.until("it is shown", "return document.querySelector('[data-node]') !== null").await;
-            page.until("all of it is kept", "return navigator.serviceWorker.controller !== null").await;
-            // The script of the code is kept only once a reader has needed it.
-            let show_code = async || {
-                page.go("about:blank").await;
-                page.go(&format!("{}#raft?seed=2", own.address)).await;
-                page.until("a run is shown", "return document.querySelector('[data-node=Berlin]') !== null").await;
-                page.click("[data-testid=open-code]").await;
-                page.until("its code is shown", "return document.querySelector('kvs-code .source') !== null").await;
-            };
-            show_code().await;
-            own.close();
-            show_code().await;
-            page.go(&format!("{}embed.html?store=local", own.address)).await;
-            page.until(
-                "so is a store",
-                "return document.querySelector('kvs-zoo')?.shadowRoot?.querySelector('[data-node]') != null",
-            )
-            .await;
-        })
-    })
-    .await;
+#[test]
+fn the_page_and_an_element_work_offline_after_the_first_visit() {
+    let page = browse(WIDE);
+    let own = Site::open(built());
+    page.go(&own.address);
+    page.until("it is shown", "return document.querySelector('[data-node]') !== null");
+    page.until("all of it is kept", "return navigator.serviceWorker.controller !== null");
+    // The script of the code is kept only once a reader has needed it.
+    let show_code = || {
+        page.go("about:blank");
+        page.go(&format!("{}#raft?seed=2", own.address));
+        page.until("a run is shown", "return document.querySelector('[data-node=Berlin]') !== null");
+        page.click("[data-testid=open-code]");
+        page.until("its code is shown", "return document.querySelector('kvs-code .source') !== null");
+    };
+    show_code();
+    own.close();
+    show_code();
+    page.go(&format!("{}embed.html?store=local", own.address));
+    page.until(
+        "so is a store",
+        "return document.querySelector('kvs-zoo')?.shadowRoot?.querySelector('[data-node]') != null",
+    );
 }
 
-#[tokio::test]
-async fn elements_work_in_an_mdbook_and_in_print() {
+#[test]
+fn elements_work_in_an_mdbook_and_in_print() {
     let folder = std::env::var("KVS_ZOO_BOOK").expect("KVS_ZOO_BOOK names the book; `scripts/test e2e` builds it");
     assert!(std::path::Path::new(&folder).join("print.html").exists(), "the book was not built");
-    browse(WIDE, |page| {
-        Box::pin(async move {
-            page.go(&format!("{}other/copies.html", site())).await;
-            page.script("document.getElementById('stale').scrollIntoView(); return true").await;
-            alive(&page, "stale").await;
-            page.click("[data-kvs-do]").await;
-            until(&page, "stale", "the links are cut", "run.state().cuts.length === 4").await;
-            look(&page, "stale", "find('[data-testid=step]').focus()").await;
-            page.press(Key::Right).await;
-            until(&page, "stale", "an arrow is a step", "run.now > 0").await;
-            assert!(page.address().await.ends_with("/other/copies.html"), "and the book's page is the same");
-            page.go(&format!("{}other/deeper/leader.html", site())).await;
-            alive(&page, "leader").await;
-            // Its schedule is in a file, with a path from the top folder of the book.
-            let load = "document.getElementById('crash').load().catch(() => {}); return true";
-            page.script(load).await;
-            alive(&page, "crash").await;
-            page.go(&format!("{}other/deeper/blocks.html", site())).await;
-            page.script("document.querySelector('kvs-zoo').id = 'block'; return true").await;
-            alive(&page, "block").await;
-            // mdBook prints this page at once, and Firefox then waits for an answer to its dialog.
-            if !has_devtools() {
-                return;
-            }
-            page.go(&format!("{}other/print.html", site())).await;
-            page.until("all chapters are there", "return document.querySelectorAll('kvs-zoo').length === 7").await;
-            page.until("the element is defined", "return customElements.get('kvs-zoo') !== undefined").await;
-            page.script(load).await;
-            alive(&page, "crash").await;
-            let text =
-                "return document.querySelector('#stale img') !== null && document.querySelector('#stale em') !== null";
-            assert_eq!(page.script(text).await, json!(true), "what is between the tags was read as Markdown");
-        })
-    })
-    .await;
+    let page = browse(WIDE);
+    page.go(&format!("{}other/copies.html", site()));
+    page.script("document.getElementById('stale').scrollIntoView(); return true");
+    alive(&page, "stale");
+    page.click("[data-kvs-do]");
+    until(&page, "stale", "the links are cut", "run.state().cuts.length === 4");
+    look(&page, "stale", "find('[data-testid=step]').focus()");
+    page.press(key::RIGHT);
+    until(&page, "stale", "an arrow is a step", "run.now > 0");
+    assert!(page.address().ends_with("/other/copies.html"), "and the book's page is the same");
+    page.go(&format!("{}other/deeper/leader.html", site()));
+    alive(&page, "leader");
+    // Its schedule is in a file, with a path from the top folder of the book.
+    let load = "document.getElementById('crash').load().catch(() => {}); return true";
+    page.script(load);
+    alive(&page, "crash");
+    page.go(&format!("{}other/deeper/blocks.html", site()));
+    page.script("document.querySelector('kvs-zoo').id = 'block'; return true");
+    alive(&page, "block");
+    // mdBook prints this page at once, and Firefox then waits for an answer to its dialog.
+    if !has_devtools() {
+        return;
+    }
+    page.go(&format!("{}other/print.html", site()));
+    page.until("all chapters are there", "return document.querySelectorAll('kvs-zoo').length === 7");
+    page.until("the element is defined", "return customElements.get('kvs-zoo') !== undefined");
+    page.script(load);
+    alive(&page, "crash");
+    let text = "return document.querySelector('#stale img') !== null && document.querySelector('#stale em') !== null";
+    assert_eq!(page.script(text), json!(true), "what is between the tags was read as Markdown");
 }
 
-#[tokio::test]
-async fn an_authors_own_store_has_a_hole_and_no_link_brings_code_for_it() {
-    browse(WIDE, |page| {
-        Box::pin(async move {
-            page.go(&format!("{}other/own/store.html", site())).await;
-            page.script("document.querySelector('kvs-zoo').id = 'hole'; return true").await;
-            until(&page, "hole", "the puzzle is drawn", "run !== undefined && find('.bench-scene svg') !== null").await;
-            for (button, result) in [
-                ("mend-it", "[data-verdict=fails]"),
-                ("ideas", "[data-testid=show-code]"),
-                ("show-code", "[data-verdict=alike]"),
-            ] {
-                look(&page, "hole", &format!("find('[data-testid={button}]').click()")).await;
-                until(&page, "hole", result, &format!("find('{result}') !== null")).await;
-            }
-            look(&page, "finished", "it.scrollIntoView()").await;
-            alive(&page, "finished").await;
-            look(&page, "finished", "run.input('put x=1 expect ok')").await;
-            until(&page, "finished", "her line is marked", "/PutOk/.test(find('.marked')?.textContent)").await;
-            assert_eq!(look(&page, "finished", "find('[data-testid=open-page]')").await, Value::Null);
+#[test]
+fn an_authors_own_store_has_a_hole_and_no_link_brings_code_for_it() {
+    let page = browse(WIDE);
+    page.go(&format!("{}other/own/store.html", site()));
+    page.script("document.querySelector('kvs-zoo').id = 'hole'; return true");
+    until(&page, "hole", "the puzzle is drawn", "run !== undefined && find('.bench-scene svg') !== null");
+    for (button, result) in [
+        ("mend-it", "[data-verdict=fails]"),
+        ("ideas", "[data-testid=show-code]"),
+        ("show-code", "[data-verdict=alike]"),
+    ] {
+        look(&page, "hole", &format!("find('[data-testid={button}]').click()"));
+        until(&page, "hole", result, &format!("find('{result}') !== null"));
+    }
+    look(&page, "finished", "it.scrollIntoView()");
+    alive(&page, "finished");
+    look(&page, "finished", "run.input('put x=1 expect ok')");
+    until(&page, "finished", "her line is marked", "/PutOk/.test(find('.marked')?.textContent)");
+    assert_eq!(look(&page, "finished", "find('[data-testid=open-page]')"), Value::Null);
 
-            page.go(&format!("{}other/kvs/embed.html?schedule=zoo+own/chain.rs", site())).await;
-            page.script("document.querySelector('kvs-zoo').id = 'frame'; return true").await;
-            until(&page, "frame", "it refuses", "/files of this site/.test(it.shadowRoot?.textContent)").await;
-        })
-    })
-    .await;
+    page.go(&format!("{}other/kvs/embed.html?schedule=zoo+own/chain.rs", site()));
+    page.script("document.querySelector('kvs-zoo').id = 'frame'; return true");
+    until(&page, "frame", "it refuses", "/files of this site/.test(it.shadowRoot?.textContent)");
 }
 
-#[tokio::test]
-async fn elements_and_text_that_a_framework_adds_later_work() {
-    browse(WIDE, |page| {
-        Box::pin(async move {
-            page.go(&format!("{}a/chapter/stranger.html", site())).await;
-            // The properties are set before the element is defined, and the page loads the script from two addresses.
-            let add = "window.warnings = []; console.warn = window.onerror = (text) => { window.warnings.push(text); };
-                 const element = document.createElement('kvs-zoo');
-                 Object.assign(element, { id: 'late', run: 'replicated?v=1&seed=7', autoplay: false });
-                 for (const name of ['draggable', 'itemprop', 'stroe']) element.setAttribute(name, 'x');
-                 document.body.append(element);
-                 for (const address of ['kvs/kvs-zoo.js', 'kvs/kvs-zoo.js?again']) {
-                     const script = document.createElement('script');
-                     script.type = 'module'; script.src = address; document.head.append(script);
-                 }
-                 return true";
-            page.script(add).await;
-            alive(&page, "late").await;
-            let attributes = "[it.getAttribute('run'), it.hasAttribute('autoplay')]";
-            assert_eq!(look(&page, "late", attributes).await, json!(["replicated?v=1&seed=7", false]));
-            let warning = "kvs-zoo: there is no attribute \"stroe\". Did you mean \"store\"?";
-            assert_eq!(page.script("return window.warnings").await, json!([warning]));
+#[test]
+fn elements_and_text_that_a_framework_adds_later_work() {
+    let page = browse(WIDE);
+    page.go(&format!("{}a/chapter/stranger.html", site()));
+    // The properties are set before the element is defined, and the page loads the script from two addresses.
+    let add = "window.warnings = []; console.warn = window.onerror = (text) => { window.warnings.push(text); };
+         const element = document.createElement('kvs-zoo');
+         Object.assign(element, { id: 'late', run: 'replicated?v=1&seed=7', autoplay: false });
+         for (const name of ['draggable', 'itemprop', 'stroe']) element.setAttribute(name, 'x');
+         document.body.append(element);
+         for (const address of ['kvs/kvs-zoo.js', 'kvs/kvs-zoo.js?again']) {
+             const script = document.createElement('script');
+             script.type = 'module'; script.src = address; document.head.append(script);
+         }
+         return true";
+    page.script(add);
+    alive(&page, "late");
+    let attributes = "[it.getAttribute('run'), it.hasAttribute('autoplay')]";
+    assert_eq!(look(&page, "late", attributes), json!(["replicated?v=1&seed=7", false]));
+    let warning = "kvs-zoo: there is no attribute \"stroe\". Did you mean \"store\"?";
+    assert_eq!(page.script("return window.warnings"), json!([warning]));
 
-            let write = "const text = document.createElement('span');
-                 text.id = 'text'; text.dataset.kvsDo = 'put x=1 -> Berlin'; text.append('Write'); document.body.prepend(text); return true";
-            page.script(write).await;
-            page.until("it is a button", "return document.getElementById('text').getAttribute('role') === 'button'").await;
-            page.script("document.getElementById('text').focus(); return true").await;
-            page.press(Key::Enter).await;
-            until(&page, "late", "the write is sent once", "run.history().length === 1").await;
+    let write = "const text = document.createElement('span');
+         text.id = 'text'; text.dataset.kvsDo = 'put x=1 -> Berlin'; text.append('Write');
+         document.body.prepend(text); return true";
+    page.script(write);
+    page.until("it is a button", "return document.getElementById('text').getAttribute('role') === 'button'");
+    page.script("document.getElementById('text').focus(); return true");
+    page.press(key::ENTER);
+    until(&page, "late", "the write is sent once", "run.history().length === 1");
 
-            look(&page, "late", "[it.run = null, it.src = 'story.kvs']").await;
-            until(&page, "late", "the scene replaces the run", "find('[data-testid=scene]') !== null").await;
-        })
-    })
-    .await;
+    look(&page, "late", "[it.run = null, it.src = 'story.kvs']");
+    until(&page, "late", "the scene replaces the run", "find('[data-testid=scene]') !== null");
 }
 
-#[tokio::test]
-async fn a_click_on_a_text_does_not_scroll_it_away() {
-    browse(WIDE, |page| {
-        Box::pin(async move {
-            chapter(&page).await;
-            let add = "const link = document.createElement('a');
-                 Object.assign(link, { id: 'link', href: '#', textContent: 'Crash Berlin' });
-                 Object.assign(link.dataset, { kvsFor: 'first', kvsDo: 'crash Berlin' });
-                 document.querySelector('.far').after(link); return true";
-            page.script(add).await;
-            page.click("#link").await;
-            until(&page, "first", "Berlin is down", "run.state().nodes[0].isUp === false").await;
-            let is_visible = "const { top, bottom } = document.getElementById('link').getBoundingClientRect(); return \
-                top >= 0 && bottom <= innerHeight";
-            assert_eq!(page.script(is_visible).await, json!(true));
-        })
-    })
-    .await;
+#[test]
+fn a_click_on_a_text_does_not_scroll_it_away() {
+    let page = browse(WIDE);
+    chapter(&page);
+    let add = "const link = document.createElement('a');
+         Object.assign(link, { id: 'link', href: '#', textContent: 'Crash Berlin' });
+         Object.assign(link.dataset, { kvsFor: 'first', kvsDo: 'crash Berlin' });
+         document.querySelector('.far').after(link); return true";
+    page.script(add);
+    page.click("#link");
+    until(&page, "first", "Berlin is down", "run.state().nodes[0].isUp === false");
+    let is_visible = "const { top, bottom } = document.getElementById('link').getBoundingClientRect(); return \
+        top >= 0 && bottom <= innerHeight";
+    assert_eq!(page.script(is_visible), json!(true));
 }
 
-#[tokio::test]
-async fn the_address_of_a_frame_cannot_run_a_script() {
-    browse(WIDE, |page| {
-        Box::pin(async move {
-            page.go(&format!("{}embed.html?store=local&onclick=alert(1)&utm_source=x", site())).await;
-            let is_alive = "return document.querySelector('kvs-zoo')?.shadowRoot?.querySelector('[data-node]') != null";
-            page.until("the store is shown", is_alive).await;
-            assert_eq!(page.script("return document.querySelector('kvs-zoo').onclick").await, Value::Null);
-        })
-    })
-    .await;
+#[test]
+fn the_address_of_a_frame_cannot_run_a_script() {
+    let page = browse(WIDE);
+    page.go(&format!("{}embed.html?store=local&onclick=alert(1)&utm_source=x", site()));
+    let is_alive = "return document.querySelector('kvs-zoo')?.shadowRoot?.querySelector('[data-node]') != null";
+    page.until("the store is shown", is_alive);
+    assert_eq!(page.script("return document.querySelector('kvs-zoo').onclick"), Value::Null);
 }
 
-#[tokio::test]
-async fn a_text_that_the_browser_refuses_to_copy_is_selected() {
-    browse(WIDE, |page| {
-        Box::pin(async move {
-            page.open_empty("replicated?seed=5").await;
-            page.click("[data-testid=put]").await;
-            let refuse = "Object.defineProperty(navigator, 'clipboard', { value: { writeText: () => Promise.reject(new Error('denied')) } });
-                 return true";
-            page.script(refuse).await;
-            page.click("[data-testid=copy-schedule]").await;
-            let is_selected = "const field = document.querySelector('[data-testid=copy-by-hand]');
-                 return field !== null && field.selectionStart === 0 && field.selectionEnd === field.value.length
-                     && field.value === document.querySelector('[data-testid=schedule-text]').textContent";
-            page.until("the schedule is selected", is_selected).await;
-        })
-    })
-    .await;
+#[test]
+fn a_text_that_the_browser_refuses_to_copy_is_selected() {
+    let page = browse(WIDE);
+    page.open_empty("replicated?seed=5");
+    page.click("[data-testid=put]");
+    let refuse = "Object.defineProperty(navigator, 'clipboard',
+        { value: { writeText: () => Promise.reject(new Error('denied')) } });
+         return true";
+    page.script(refuse);
+    page.click("[data-testid=copy-schedule]");
+    let is_selected = "const field = document.querySelector('[data-testid=copy-by-hand]');
+         return field !== null && field.selectionStart === 0 && field.selectionEnd === field.value.length
+             && field.value === document.querySelector('[data-testid=schedule-text]').textContent";
+    page.until("the schedule is selected", is_selected);
 }
 
-#[tokio::test]
+#[test]
 #[ignore = "`scripts/test docusaurus` builds the site first"]
-async fn elements_work_in_docusaurus_after_client_side_navigation() {
-    browse(WIDE, |page| {
-        Box::pin(async move {
-            page.go(&format!("{}other/", site())).await;
-            alive(&page, "stale").await;
-            page.click("[data-kvs-do]").await;
-            until(&page, "stale", "both links are cut", "run.state().cuts.length === 4").await;
-            page.script("window.isSamePage = true; return true").await;
-            page.click("main a[href$='/leader']").await;
-            page.until("the next page is shown", "return document.getElementById('leader') !== null").await;
-            alive(&page, "leader").await;
-            let is_up = "run.state().nodes.find(({ name }) => name === 'Tokyo').isUp";
-            look(&page, "leader", "run.seek(0)").await;
-            assert_eq!(look(&page, "leader", is_up).await, json!(true));
-            page.script("document.querySelector('[data-kvs-do]').focus(); return true").await;
-            page.press(Key::Enter).await;
-            until(&page, "leader", "Tokyo is down", &format!("!{is_up}")).await;
-            assert_eq!(page.script("return window.isSamePage").await, json!(true));
-        })
-    })
-    .await;
+fn elements_work_in_docusaurus_after_client_side_navigation() {
+    let page = browse(WIDE);
+    page.go(&format!("{}other/", site()));
+    alive(&page, "stale");
+    page.click("[data-kvs-do]");
+    until(&page, "stale", "both links are cut", "run.state().cuts.length === 4");
+    page.script("window.isSamePage = true; return true");
+    page.click("main a[href$='/leader']");
+    page.until("the next page is shown", "return document.getElementById('leader') !== null");
+    alive(&page, "leader");
+    let is_up = "run.state().nodes.find(({ name }) => name === 'Tokyo').isUp";
+    look(&page, "leader", "run.seek(0)");
+    assert_eq!(look(&page, "leader", is_up), json!(true));
+    page.script("document.querySelector('[data-kvs-do]').focus(); return true");
+    page.press(key::ENTER);
+    until(&page, "leader", "Tokyo is down", &format!("!{is_up}"));
+    assert_eq!(page.script("return window.isSamePage"), json!(true));
 }

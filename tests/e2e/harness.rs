@@ -2,31 +2,23 @@
 //!
 //! The browser is Chromium, or Firefox if `KVS_ZOO_BROWSER` is `firefox`.
 
-use std::future::Future;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::io::{BufRead, BufReader, Write};
 use std::net::{TcpListener, TcpStream};
 use std::path::{Path, PathBuf};
-use std::pin::Pin;
-use std::process::Stdio;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
+use std::thread;
 use std::time::{Duration, Instant};
 
-use fantoccini::actions::{
-    ActionSequence, InputSource, KeyAction, KeyActions, MOUSE_BUTTON_LEFT, MouseActions, PointerAction, TouchActions,
-};
-use fantoccini::elements::Element;
-use fantoccini::key::Key;
-use fantoccini::wd::{WebDriverCompatibleCommand, WindowHandle};
-use fantoccini::{Client, ClientBuilder, Locator};
-use hyper_util::client::legacy::connect::HttpConnector;
 use serde_json::{Value, json};
-use tokio::io::AsyncBufReadExt;
-use tokio::process::{Child, Command};
+
+use crate::webdriver::{Session, key};
 
 /// The longest wait for the page before a test fails.
 const TIMEOUT: Duration = Duration::from_secs(120);
+/// The time between two looks at a page that a test waits for.
+const POLL: Duration = Duration::from_millis(30);
 
 /// The size of the browser window, and a setting of the system.
 #[derive(Clone, Copy)]
@@ -46,47 +38,37 @@ pub(crate) const LAPTOP: Screen = Screen { width: 1366, height: 910, ..WIDE };
 /// A small phone.
 pub(crate) const NARROW: Screen = Screen { width: 360, height: 740, is_still: false };
 
-/// A page in a browser.
+/// A page in a browser. Dropping it closes the browser.
 pub(crate) struct Page {
-    client: Client,
+    session: Session,
 }
 
-pub(crate) type Story = Pin<Box<dyn Future<Output = ()> + Send>>;
+/// A tab of the browser.
+pub(crate) struct Tab(Value);
 
-/// Opens the page at an address fragment, runs `story`, and closes the browser even if `story` fails.
-pub(crate) async fn read(screen: Screen, fragment: &str, story: impl FnOnce(Page) -> Story + Send + 'static) {
-    let fragment = fragment.to_owned();
-    browse(screen, |page| {
-        Box::pin(async move {
-            page.open(&fragment).await;
-            story(page).await;
-        })
-    })
-    .await;
+/// Opens a browser at an address fragment of the playground.
+pub(crate) fn read(screen: Screen, fragment: &str) -> Page {
+    let page = browse(screen);
+    page.open(fragment);
+    page
 }
 
 /// Like [`read`], but with an empty cluster whose time is stopped: see [`Page::open_empty`].
-pub(crate) async fn read_empty(screen: Screen, link: &'static str, story: impl FnOnce(Page) -> Story + Send + 'static) {
-    browse(screen, |page| {
-        Box::pin(async move {
-            page.open_empty(link).await;
-            story(page).await;
-        })
-    })
-    .await;
+pub(crate) fn read_empty(screen: Screen, link: &str) -> Page {
+    let page = browse(screen);
+    page.open_empty(link);
+    page
 }
 
-/// Opens a browser, runs `story`, and closes the browser even if `story` fails.
-pub(crate) async fn browse(screen: Screen, story: impl FnOnce(Page) -> Story) {
-    let (mut driver, port) = start_driver().await;
-    let client = connect(port, screen).await;
-    let page = Page { client: client.clone() };
-    let outcome = tokio::spawn(story(page)).await;
-    let _session_may_be_gone = client.close().await;
-    let _driver_may_be_gone = driver.kill().await;
-    if let Err(failure) = outcome {
-        std::panic::resume_unwind(failure.into_panic());
-    }
+/// Opens a browser.
+pub(crate) fn browse(screen: Screen) -> Page {
+    let session = if is_firefox() {
+        Session::start("geckodriver", &firefox(screen))
+    } else {
+        let program = std::env::var("CHROMEDRIVER").unwrap_or_else(|_| "chromedriver".into());
+        Session::start(&program, &chromium(screen))
+    };
+    Page { session }
 }
 
 /// Whether the tests can control the browser through its developer tools.
@@ -96,53 +78,6 @@ pub(crate) fn has_devtools() -> bool {
 
 fn is_firefox() -> bool {
     std::env::var_os("KVS_ZOO_BROWSER").is_some_and(|browser| browser == "firefox")
-}
-
-/// Starts a WebDriver server on a free port.
-async fn start_driver() -> (Child, u16) {
-    let (program, before_port) = if is_firefox() {
-        ("geckodriver".into(), "Listening on 127.0.0.1:")
-    } else {
-        (std::env::var("CHROMEDRIVER").unwrap_or_else(|_| "chromedriver".into()), "successfully on port ")
-    };
-    // Chromedriver takes a port that is free in IPv6, and ends if another program has the same one in IPv4.
-    for _ in 0..5 {
-        if let Some(started) = try_driver(&program, before_port).await {
-            return started;
-        }
-    }
-    panic!("{program} finds no free port");
-}
-
-/// Starts a WebDriver server, and reads its port from its output. Returns None if it ends without naming one.
-async fn try_driver(program: &str, before_port: &str) -> Option<(Child, u16)> {
-    let mut driver = Command::new(program)
-        .arg("--port=0")
-        .stdout(Stdio::piped())
-        .stderr(Stdio::null())
-        .kill_on_drop(true)
-        .spawn()
-        .unwrap_or_else(|error| panic!("{program} does not start ({error}); scripts/setup installs it"));
-    let mut lines = tokio::io::BufReader::new(driver.stdout.take().expect("its output is piped")).lines();
-    while let Some(line) = lines.next_line().await.expect("the driver prints text") {
-        let port = line.rsplit_once(before_port).map(|(_, port)| port.trim_end_matches('.').parse());
-        if let Some(Ok(port)) = port {
-            // Keep reading its output, or the server blocks when the pipe is full.
-            tokio::spawn(async move { while let Ok(Some(_)) = lines.next_line().await {} });
-            return Some((driver, port));
-        }
-    }
-    None
-}
-
-async fn connect(port: u16, screen: Screen) -> Client {
-    let capabilities = if is_firefox() { firefox(screen) } else { chromium(screen) };
-    let Value::Object(capabilities) = capabilities else { unreachable!("both are written as objects") };
-    ClientBuilder::new(HttpConnector::new())
-        .capabilities(capabilities)
-        .connect(&format!("http://127.0.0.1:{port}"))
-        .await
-        .unwrap_or_else(|error| panic!("the browser does not start: {error}"))
 }
 
 fn firefox(screen: Screen) -> Value {
@@ -188,10 +123,10 @@ impl Site {
         let is_gone = Arc::new(AtomicBool::new(false));
         let closed = is_gone.clone();
         // One thread per connection and one connection per request, so that no request blocks another.
-        std::thread::spawn(move || {
+        thread::spawn(move || {
             for stream in listener.incoming().flatten().filter(|_| !closed.load(Ordering::SeqCst)) {
                 let dist = dist.clone();
-                std::thread::spawn(move || answer(&dist, &stream));
+                thread::spawn(move || answer(&dist, &stream));
             }
         });
         Self { address: format!("http://{address}/"), is_gone }
@@ -290,19 +225,19 @@ fn answer(dist: &Path, mut stream: &TcpStream) -> std::io::Result<()> {
 
 impl Page {
     /// Opens a store by its address fragment, and its usual drawers.
-    pub(crate) async fn open(&self, fragment: &str) {
-        self.visit(fragment).await;
-        self.open_drawers().await;
+    pub(crate) fn open(&self, fragment: &str) {
+        self.visit(fragment);
+        self.open_drawers();
     }
 
     /// Opens a store without its first write, and stops time. So a request has the same moment in each run.
-    pub(crate) async fn open_empty(&self, link: &str) {
-        self.open(&format!("{link}{}at=1us", if link.contains('?') { '&' } else { '?' })).await;
-        self.stop_time().await;
+    pub(crate) fn open_empty(&self, link: &str) {
+        self.open(&format!("{link}{}at=1us", if link.contains('?') { '&' } else { '?' }));
+        self.stop_time();
     }
 
     /// Gives all frames the same time until [`Self::resume_time`]. A run that plays then moves only by steps and seeks.
-    pub(crate) async fn stop_time(&self) {
+    pub(crate) fn stop_time(&self) {
         // In Firefox, a script of the driver has globals of its own, so it must name `window`.
         let stop = "window.isTimeStopped = true;
             window.realFrame ??= window.requestAnimationFrame;
@@ -312,25 +247,24 @@ impl Page {
                 last = now;
                 draw(now - lost);
             })";
-        self.script(stop).await;
+        self.script(stop);
     }
 
     /// Ends [`Self::stop_time`].
-    pub(crate) async fn resume_time(&self) {
-        self.script("window.isTimeStopped = false").await;
+    pub(crate) fn resume_time(&self) {
+        self.script("window.isTimeStopped = false");
     }
 
     /// Opens a store by its address fragment, and waits until its pictures are shown.
-    pub(crate) async fn visit(&self, fragment: &str) {
+    pub(crate) fn visit(&self, fragment: &str) {
         // Changing only the fragment wouldn't reload the page.
-        self.client.goto("about:blank").await.expect("a blank page");
-        let address = format!("{}#{fragment}", site());
-        self.client.goto(&address).await.expect("the page loads");
-        self.until("the cluster is shown", "return document.querySelector('[data-node], .sheet svg') !== null").await;
+        self.go("about:blank");
+        self.go(&format!("{}#{fragment}", site()));
+        self.until("the cluster is shown", "return document.querySelector('[data-node], .sheet svg') !== null");
     }
 
     /// Opens the drawers that show a run's requests, state and events, and its figure, if the page has them.
-    pub(crate) async fn open_drawers(&self) {
+    pub(crate) fn open_drawers(&self) {
         let open = "const closed = ['share', 'search', 'events', 'servers', 'guarantees', 'requests']
                 .map((name) => document.querySelector(`[data-testid=open-${name}][aria-expanded=false]`))
                 .filter((button) => button);
@@ -340,232 +274,213 @@ impl Page {
             // Share has paused the run.
             if (closed[0]?.dataset.testid === 'open-share') pause?.click();
             return closed.length === 0";
-        if self.script(open).await == Value::Bool(false) {
-            self.until("the drawers are open", "return document.activeElement.matches('[data-drawer=requests]')").await;
+        if self.script(open) == Value::Bool(false) {
+            self.until("the drawers are open", "return document.activeElement.matches('[data-drawer=requests]')");
         }
     }
 
     /// Opens an address.
-    pub(crate) async fn go(&self, address: &str) {
-        self.client.goto(address).await.unwrap_or_else(|error| panic!("{address}: {error}"));
+    pub(crate) fn go(&self, address: &str) {
+        self.session.post("url", &json!({ "url": address }));
     }
 
     /// Goes back one page. A script must not do that: the driver runs it again if its page is gone before it replies.
-    pub(crate) async fn back(&self) {
-        self.client.back().await.expect("the browser goes back");
+    pub(crate) fn back(&self) {
+        self.session.post("back", &json!({}));
     }
 
     /// Loads the page again.
-    pub(crate) async fn reload(&self) {
-        self.client.refresh().await.expect("the page is loaded again");
+    pub(crate) fn reload(&self) {
+        self.session.post("refresh", &json!({}));
     }
 
     /// Opens an address in a new tab, and returns the tab that was shown before.
-    pub(crate) async fn go_in_new_tab(&self, address: &str) -> WindowHandle {
-        let before = self.client.window().await.expect("a tab is shown");
-        let tab = self.client.new_window(true).await.expect("a new tab");
-        self.show_tab(tab.handle).await;
-        self.go(address).await;
+    pub(crate) fn go_in_new_tab(&self, address: &str) -> Tab {
+        let before = Tab(self.session.get("window"));
+        let mut new = self.session.post("window/new", &json!({ "type": "tab" }));
+        self.show_tab(&Tab(new["handle"].take()));
+        self.go(address);
         before
     }
 
     /// Shows a tab that is already open.
-    pub(crate) async fn show_tab(&self, tab: WindowHandle) {
-        self.client.switch_to_window(tab).await.expect("the tab is open");
+    pub(crate) fn show_tab(&self, Tab(handle): &Tab) {
+        self.session.post("window", &json!({ "handle": handle }));
     }
 
     /// Switches between print and screen styles. Only Chromium can: see [`has_devtools`].
-    pub(crate) async fn on_paper(&self, is_paper: bool) {
+    pub(crate) fn on_paper(&self, is_paper: bool) {
         let media = if is_paper { "print" } else { "" };
-        let command = DevTools { command: "Emulation.setEmulatedMedia", parameters: json!({ "media": media }) };
-        self.client.issue_cmd(command).await.expect("the browser shows what is printed");
+        self.devtools("Emulation.setEmulatedMedia", &json!({ "media": media }));
     }
 
     /// Gives the page exactly this size. Only Chromium can.
-    pub(crate) async fn resize(&self, width: u32, height: u32) {
+    pub(crate) fn resize(&self, width: u32, height: u32) {
         let parameters = json!({ "width": width, "height": height, "deviceScaleFactor": 1, "mobile": width < 500 });
-        let command = DevTools { command: "Emulation.setDeviceMetricsOverride", parameters };
-        self.client.issue_cmd(command).await.expect("the page is resized");
+        self.devtools("Emulation.setDeviceMetricsOverride", &parameters);
     }
 
     /// Gives the page a touch screen, on which buttons are larger. Only Chromium can.
-    pub(crate) async fn with_touch(&self) {
-        let command =
-            DevTools { command: "Emulation.setTouchEmulationEnabled", parameters: json!({ "enabled": true }) };
-        self.client.issue_cmd(command).await.expect("the page has a touch screen");
+    pub(crate) fn with_touch(&self) {
+        self.devtools("Emulation.setTouchEmulationEnabled", &json!({ "enabled": true }));
     }
 
     /// Runs a script in each page that is opened from now on, before the page's own. Only Chromium can.
-    pub(crate) async fn prepare_pages(&self, source: &str) {
-        let parameters = json!({ "source": source });
-        let command = DevTools { command: "Page.addScriptToEvaluateOnNewDocument", parameters };
-        self.client.issue_cmd(command).await.expect("the browser takes the script");
+    pub(crate) fn prepare_pages(&self, source: &str) {
+        self.devtools("Page.addScriptToEvaluateOnNewDocument", &json!({ "source": source }));
     }
 
     /// Switches to dark mode.
-    pub(crate) async fn in_the_dark(&self) {
+    pub(crate) fn in_the_dark(&self) {
         let features = json!([{ "name": "prefers-color-scheme", "value": "dark" }]);
-        let command = DevTools { command: "Emulation.setEmulatedMedia", parameters: json!({ "features": features }) };
-        self.client.issue_cmd(command).await.expect("the browser shows it in the dark");
+        self.devtools("Emulation.setEmulatedMedia", &json!({ "features": features }));
     }
 
     /// Frees all objects that nothing refers to.
-    pub(crate) async fn collect_garbage(&self) {
-        let command = DevTools { command: "HeapProfiler.collectGarbage", parameters: json!({}) };
-        self.client.issue_cmd(command).await.expect("the browser collects garbage");
+    pub(crate) fn collect_garbage(&self) {
+        self.devtools("HeapProfiler.collectGarbage", &json!({}));
+    }
+
+    /// Sends a command of Chrome's developer tools.
+    fn devtools(&self, command: &str, parameters: &Value) {
+        self.session.post("goog/cdp/execute", &json!({ "cmd": command, "params": parameters }));
     }
 
     /// Presses a key in the focused element.
-    pub(crate) async fn press(&self, key: impl Into<char>) {
-        let value = key.into();
-        let keys = KeyActions::new("keyboard".into()).then(KeyAction::Down { value }).then(KeyAction::Up { value });
-        self.client.perform_actions(keys).await.expect("the key is pressed");
+    pub(crate) fn press(&self, key: char) {
+        self.press_together(&[key]);
     }
 
     /// Presses a key while Ctrl is down.
-    pub(crate) async fn press_with_control(&self, key: impl Into<char>) {
-        let (control, key) = (Key::Control.into(), key.into());
-        let down = [control, key].map(|value| KeyAction::Down { value });
-        let up = [key, control].map(|value| KeyAction::Up { value });
-        let keys = down.into_iter().chain(up).fold(KeyActions::new("keyboard".into()), KeyActions::then);
-        self.client.perform_actions(keys).await.expect("the keys are pressed");
+    pub(crate) fn press_with_control(&self, key: char) {
+        self.press_together(&[key::CONTROL, key]);
+    }
+
+    fn press_together(&self, keys: &[char]) {
+        let down = keys.iter().map(|key| json!({ "type": "keyDown", "value": key }));
+        let up = keys.iter().rev().map(|key| json!({ "type": "keyUp", "value": key }));
+        let keyboard = json!({ "type": "key", "id": "keyboard", "actions": Vec::from_iter(down.chain(up)) });
+        self.session.post("actions", &json!({ "actions": [keyboard] }));
     }
 
     /// Runs a script in the page.
-    pub(crate) async fn script(&self, script: &str) -> Value {
-        self.client.execute(script, vec![]).await.unwrap_or_else(|error| panic!("{script}: {error}"))
+    pub(crate) fn script(&self, script: &str) -> Value {
+        self.session.post("execute/sync", &json!({ "script": script, "args": [] }))
     }
 
     /// Waits until a script returns true.
-    pub(crate) async fn until(&self, what: &str, script: &str) {
+    pub(crate) fn until(&self, what: &str, script: &str) {
         let began = Instant::now();
-        while self.script(script).await != Value::Bool(true) {
+        while self.script(script) != Value::Bool(true) {
             assert!(began.elapsed() < TIMEOUT, "waited {TIMEOUT:?} until {what}");
-            tokio::time::sleep(Duration::from_millis(30)).await;
+            thread::sleep(POLL);
         }
     }
 
     /// Waits until the page has an element.
-    pub(crate) async fn shows(&self, selector: &str) {
-        self.until(selector, &format!("return document.querySelector({}) !== null", json!(selector))).await;
+    pub(crate) fn shows(&self, selector: &str) {
+        self.until(selector, &format!("return document.querySelector({}) !== null", json!(selector)));
     }
 
     /// Waits until the text of an element contains some words.
-    pub(crate) async fn says(&self, selector: &str, words: &str) {
+    pub(crate) fn says(&self, selector: &str, words: &str) {
         let text = format!("document.querySelector({})?.textContent", json!(selector));
-        self.until(&format!("{selector} says `{words}`"), &format!("return {text}.includes({})", json!(words))).await;
+        self.until(&format!("{selector} says `{words}`"), &format!("return {text}.includes({})", json!(words)));
     }
 
     /// Starts a search for a wrong reply, and waits until a script returns true. The search begins with the same seed
     /// in every test and ends after a fixed number of runs. So this fails only if no run ends within the timeout,
     /// however slow the machine is.
-    pub(crate) async fn search_until(&self, what: &str, script: &str) {
+    pub(crate) fn search_until(&self, what: &str, script: &str) {
         // Without internal invariants.
-        self.click("[data-testid=search-panel] [role=switch]").await;
-        self.click("[data-testid=search]").await;
+        self.click("[data-testid=search-panel] [role=switch]");
+        self.click("[data-testid=search]");
         let progress = "return document.querySelector('[data-testid=search-panel]')?.textContent";
-        let (mut last, mut since) = (Value::Null, Instant::now());
-        while self.script(script).await != Value::Bool(true) {
-            let now = self.script(progress).await;
+        let mut last = Value::Null;
+        let mut since = Instant::now();
+        while self.script(script) != Value::Bool(true) {
+            let now = self.script(progress);
             if now != last {
-                (last, since) = (now, Instant::now());
+                last = now;
+                since = Instant::now();
             }
             assert!(since.elapsed() < TIMEOUT, "no progress for {TIMEOUT:?}, waiting until {what}: {last}");
-            tokio::time::sleep(Duration::from_millis(30)).await;
+            thread::sleep(POLL);
         }
     }
 
     /// Finds an element. Waits until it is there, because parts of the page are fetched when they are needed.
-    async fn find(&self, selector: &str) -> Element {
-        let element = self.client.wait().at_most(TIMEOUT).for_element(Locator::Css(selector)).await;
-        element.unwrap_or_else(|error| panic!("{selector}: {error}"))
+    fn find(&self, selector: &str) -> String {
+        self.shows(selector);
+        self.session.element(selector)
     }
 
     /// Clicks an element. Fails if it is missing or not visible.
-    pub(crate) async fn click(&self, selector: &str) {
-        let element = self.find(selector).await;
+    pub(crate) fn click(&self, selector: &str) {
+        let element = self.find(selector);
         // Open the menu that contains the element, and scroll to it.
         let show = "element.closest('[popover]:not(:popover-open)')?.showPopover(); element.scrollIntoView({ block: \
                     'center' })";
-        self.script(&format!("const element = document.querySelector({}); {show}", json!(selector))).await;
+        self.script(&format!("const element = document.querySelector({}); {show}", json!(selector)));
         // Firefox can't scroll to a part of a picture, and to Chromium a horizontal link has no height. So their
         // `click` refuses.
         if is_firefox() || selector.starts_with("[data-link") {
-            return self.drag(&[self.middle(selector).await]).await;
+            return self.drag(&[self.middle(selector)]);
         }
-        element.click().await.unwrap_or_else(|error| panic!("click on {selector}: {error}"));
+        self.session.post(&format!("{element}/click"), &json!({}));
     }
 
     /// Returns the middle of an element in the window.
-    pub(crate) async fn middle(&self, selector: &str) -> [f64; 2] {
-        self.find(selector).await;
+    pub(crate) fn middle(&self, selector: &str) -> [f64; 2] {
+        self.shows(selector);
         let middle = "const { x, y, width, height } = element.getBoundingClientRect();
             return [x + width / 2, y + height / 2]";
         let script = format!("const element = document.querySelector({}); {middle}", json!(selector));
-        serde_json::from_value(self.script(&script).await).expect("two numbers")
+        serde_json::from_value(self.script(&script)).expect("two numbers")
     }
 
     /// Presses the mouse at the first point, moves it to the others, and releases it.
-    pub(crate) async fn drag(&self, points: &[[f64; 2]]) {
-        self.drag_by(MouseActions::new("mouse".into()), points).await;
+    pub(crate) fn drag(&self, points: &[[f64; 2]]) {
+        self.drag_by("mouse", points);
     }
 
     /// Like [`Self::drag`], with a finger.
-    pub(crate) async fn swipe(&self, points: &[[f64; 2]]) {
-        self.drag_by(TouchActions::new("finger".into()), points).await;
+    pub(crate) fn swipe(&self, points: &[[f64; 2]]) {
+        self.drag_by("touch", points);
     }
 
-    async fn drag_by(&self, mut pointer: impl InputSource<Action = PointerAction>, points: &[[f64; 2]]) {
-        for (index, [x, y]) in points.iter().enumerate() {
-            pointer =
-                pointer.then(PointerAction::MoveTo { duration: Some(Duration::ZERO), x: x.round(), y: y.round() });
-            if index == 0 {
-                pointer = pointer.then(PointerAction::Down { button: MOUSE_BUTTON_LEFT });
-            }
-        }
-        let actions: ActionSequence = pointer.then(PointerAction::Up { button: MOUSE_BUTTON_LEFT }).into();
-        self.client.perform_actions(actions).await.unwrap_or_else(|error| panic!("drag along {points:?}: {error}"));
+    fn drag_by(&self, pointer_type: &str, points: &[[f64; 2]]) {
+        let move_to =
+            |[x, y]: &[f64; 2]| json!({ "type": "pointerMove", "duration": 0, "x": x.round(), "y": y.round() });
+        let mut actions: Vec<Value> = points.iter().map(move_to).collect();
+        actions.insert(1, json!({ "type": "pointerDown", "button": 0 }));
+        actions.push(json!({ "type": "pointerUp", "button": 0 }));
+        let parameters = json!({ "pointerType": pointer_type });
+        let pointer = json!({ "type": "pointer", "id": pointer_type, "parameters": parameters, "actions": actions });
+        self.session.post("actions", &json!({ "actions": [pointer] }));
     }
 
     /// Replaces the text in a field.
-    pub(crate) async fn fill(&self, selector: &str, text: &str) {
-        let element = self.find(selector).await;
-        element.clear().await.unwrap_or_else(|error| panic!("clear {selector}: {error}"));
-        element.send_keys(text).await.unwrap_or_else(|error| panic!("type into {selector}: {error}"));
+    pub(crate) fn fill(&self, selector: &str, text: &str) {
+        let element = self.find(selector);
+        self.session.post(&format!("{element}/clear"), &json!({}));
+        self.session.post(&format!("{element}/value"), &json!({ "text": text }));
     }
 
     /// Selects an option by its value.
-    pub(crate) async fn choose(&self, selector: &str, value: &str) {
-        let element = self.find(selector).await;
-        element.select_by_value(value).await.unwrap_or_else(|error| panic!("{selector} = {value}: {error}"));
+    pub(crate) fn choose(&self, selector: &str, value: &str) {
+        let option = self.find(&format!("{selector} option[value={}]", json!(value)));
+        self.session.post(&format!("{option}/click"), &json!({}));
     }
 
     /// The visible text of an element; empty if there is none.
-    pub(crate) async fn text(&self, selector: &str) -> String {
+    pub(crate) fn text(&self, selector: &str) -> String {
         let script = format!("return document.querySelector({})?.innerText ?? ''", json!(selector));
-        self.script(&script).await.as_str().unwrap_or_default().to_owned()
+        self.script(&script).as_str().unwrap_or_default().to_owned()
     }
 
     /// The current address.
-    pub(crate) async fn address(&self) -> String {
-        self.client.current_url().await.expect("the page has an address").to_string()
-    }
-}
-
-/// A Chrome DevTools command, sent through the WebDriver server.
-#[derive(Debug)]
-struct DevTools {
-    command: &'static str,
-    parameters: Value,
-}
-
-impl WebDriverCompatibleCommand for DevTools {
-    fn endpoint(&self, base: &url::Url, session: Option<&str>) -> Result<url::Url, url::ParseError> {
-        base.join(&format!("session/{}/goog/cdp/execute", session.unwrap_or_default()))
-    }
-
-    fn method_and_body(&self, _request: &url::Url) -> (http::Method, Option<String>) {
-        let body = json!({ "cmd": self.command, "params": self.parameters });
-        (http::Method::POST, Some(body.to_string()))
+    pub(crate) fn address(&self) -> String {
+        self.session.get("url").as_str().expect("the page has an address").to_owned()
     }
 }

@@ -3,25 +3,21 @@
 use crate::harness::{WIDE, read_empty};
 use crate::{answer, seek};
 
-#[tokio::test]
+#[test]
 #[ignore = "`scripts/test hydro` builds its page first"]
-async fn a_write_reaches_only_the_servers_that_are_not_cut_off() {
-    read_empty(WIDE, "hydro?seed=1", |page| {
-        Box::pin(async move {
-            page.click("[data-link=Berlin-Lima]").await;
-            page.click("[data-link=Tokyo-Lima]").await;
-            page.fill("[data-testid=key]", "color").await;
-            page.fill("[data-testid=value]", "red").await;
-            page.click("[data-testid=put]").await;
-            seek(&page, 2_000_000).await;
-            assert_eq!(answer(&page).await, "ok");
+fn a_write_reaches_only_the_servers_that_are_not_cut_off() {
+    let page = read_empty(WIDE, "hydro?seed=1");
+    page.click("[data-link=Berlin-Lima]");
+    page.click("[data-link=Tokyo-Lima]");
+    page.fill("[data-testid=key]", "color");
+    page.fill("[data-testid=value]", "red");
+    page.click("[data-testid=put]");
+    seek(&page, 2_000_000);
+    assert_eq!(answer(&page), "ok");
 
-            for (server, us, value) in [("Tokyo", 3_000_000, "red"), ("Lima", 4_000_000, "none")] {
-                page.click(&format!("[data-testid=get-{server}]")).await;
-                seek(&page, us).await;
-                assert_eq!(answer(&page).await, value, "{server}");
-            }
-        })
-    })
-    .await;
+    for (server, us, value) in [("Tokyo", 3_000_000, "red"), ("Lima", 4_000_000, "none")] {
+        page.click(&format!("[data-testid=get-{server}]"));
+        seek(&page, us);
+        assert_eq!(answer(&page), value, "{server}");
+    }
 }

@@ -1,140 +1,120 @@
 //! The page without a mouse: where the focus goes, and which keys change the run.
 
-use fantoccini::key::Key;
 use serde_json::json;
 
 use crate::harness::{Page, WIDE, browse, read_empty, site};
 use crate::scenes::{STORY, TASK, phase};
+use crate::webdriver::key;
 use crate::{now_us, open_scene, pause};
 
 /// Focuses a control and presses Enter.
-async fn enter(page: &Page, selector: &str) {
-    page.until(selector, &format!("return document.querySelector({}) !== null", json!(selector))).await;
-    page.script(&format!("document.querySelector({}).focus()", json!(selector))).await;
-    page.press(Key::Enter).await;
+fn enter(page: &Page, selector: &str) {
+    page.until(selector, &format!("return document.querySelector({}) !== null", json!(selector)));
+    page.script(&format!("document.querySelector({}).focus()", json!(selector)));
+    page.press(key::ENTER);
 }
 
-async fn has_focus(page: &Page, selector: &str) {
+fn has_focus(page: &Page, selector: &str) {
     let script = format!("return document.activeElement.matches({})", json!(selector));
-    page.until(&format!("{selector} has the focus"), &script).await;
+    page.until(&format!("{selector} has the focus"), &script);
 }
 
-#[tokio::test]
-async fn the_focus_stays_in_the_panel_whose_button_vanishes_or_is_disabled() {
-    read_empty(WIDE, "replicated?seed=1", |page| {
-        Box::pin(async move {
-            enter(&page, "[data-menu='2']").await;
-            has_focus(&page, "[data-testid=crash]").await;
-            page.press(Key::Escape).await;
-            has_focus(&page, "[data-menu='2']").await;
-            page.press(Key::Enter).await;
-            has_focus(&page, "[data-testid=crash]").await;
-            page.press(Key::Enter).await;
-            page.shows("[data-node=Lima].down").await;
-            has_focus(&page, "[data-menu='2']").await;
+#[test]
+fn the_focus_stays_in_the_panel_whose_button_vanishes_or_is_disabled() {
+    let page = read_empty(WIDE, "replicated?seed=1");
+    enter(&page, "[data-menu='2']");
+    has_focus(&page, "[data-testid=crash]");
+    page.press(key::ESCAPE);
+    has_focus(&page, "[data-menu='2']");
+    page.press(key::ENTER);
+    has_focus(&page, "[data-testid=crash]");
+    page.press(key::ENTER);
+    page.shows("[data-node=Lima].down");
+    has_focus(&page, "[data-menu='2']");
 
-            enter(&page, "[data-testid=undo]").await;
-            has_focus(&page, ".transport").await;
-            enter(&page, "[data-testid=put]").await;
-            enter(&page, "[data-testid=in-flight] .chip").await;
-            has_focus(&page, ".popover button").await;
-            page.press(Key::Escape).await;
-            has_focus(&page, "[data-testid=in-flight] .chip").await;
+    enter(&page, "[data-testid=undo]");
+    has_focus(&page, ".transport");
+    enter(&page, "[data-testid=put]");
+    enter(&page, "[data-testid=in-flight] .chip");
+    has_focus(&page, ".popover button");
+    page.press(key::ESCAPE);
+    has_focus(&page, "[data-testid=in-flight] .chip");
 
-            enter(&page, "[data-testid=get-Tokyo]").await;
-            page.resume_time().await;
-            enter(&page, "[data-testid=why]").await;
-            enter(&page, "[data-testid=compare-twin]").await;
-            has_focus(&page, "dialog h2").await;
-            page.press(Key::Escape).await;
-            has_focus(&page, "[data-testid=compare-twin]").await;
-            enter(&page, "[data-testid=rewind]").await;
-            has_focus(&page, "[data-testid=play]").await;
+    enter(&page, "[data-testid=get-Tokyo]");
+    page.resume_time();
+    enter(&page, "[data-testid=why]");
+    enter(&page, "[data-testid=compare-twin]");
+    has_focus(&page, "dialog h2");
+    page.press(key::ESCAPE);
+    has_focus(&page, "[data-testid=compare-twin]");
+    enter(&page, "[data-testid=rewind]");
+    has_focus(&page, "[data-testid=play]");
 
-            enter(&page, "[data-testid=open-options]").await;
-            has_focus(&page, "[data-drawer=options]").await;
-            page.press(Key::Escape).await;
-            has_focus(&page, "[data-testid=open-options]").await;
-        })
-    })
-    .await;
+    enter(&page, "[data-testid=open-options]");
+    has_focus(&page, "[data-drawer=options]");
+    page.press(key::ESCAPE);
+    has_focus(&page, "[data-testid=open-options]");
 }
 
-#[tokio::test]
-async fn a_new_page_begins_at_its_heading() {
-    browse(WIDE, |page| {
-        Box::pin(async move {
-            page.go(site()).await;
-            enter(&page, "[data-testid=to-comparison]").await;
-            has_focus(&page, ".comparison h1").await;
-            enter(&page, "[data-testid=home]").await;
-            has_focus(&page, ".front h1").await;
-        })
-    })
-    .await;
+#[test]
+fn a_new_page_begins_at_its_heading() {
+    let page = browse(WIDE);
+    page.go(site());
+    enter(&page, "[data-testid=to-comparison]");
+    has_focus(&page, ".comparison h1");
+    enter(&page, "[data-testid=home]");
+    has_focus(&page, ".front h1");
 }
 
-#[tokio::test]
-async fn a_task_is_done_and_a_question_is_answered_by_keys() {
-    browse(WIDE, |page| {
-        Box::pin(async move {
-            open_scene(&page, TASK).await;
-            page.script("document.querySelector('[data-node=Berlin]').focus()").await;
-            page.press(Key::Down).await;
-            has_focus(&page, "[data-menu='0']").await;
-            page.press(Key::Enter).await;
-            enter(&page, "[data-testid=isolate]").await;
-            enter(&page, "[data-button='0']").await;
-            page.says("[data-node=Alice]", "2 is saved").await;
-            page.press(Key::Tab).await;
-            page.press(Key::Enter).await;
-            page.shows("[data-success=reader]").await;
-            enter(&page, "[data-wall]").await;
-            has_focus(&page, ".scene *").await;
+#[test]
+fn a_task_is_done_and_a_question_is_answered_by_keys() {
+    let page = browse(WIDE);
+    open_scene(&page, TASK);
+    page.script("document.querySelector('[data-node=Berlin]').focus()");
+    page.press(key::DOWN);
+    has_focus(&page, "[data-menu='0']");
+    page.press(key::ENTER);
+    enter(&page, "[data-testid=isolate]");
+    enter(&page, "[data-button='0']");
+    page.says("[data-node=Alice]", "2 is saved");
+    page.press(key::TAB);
+    page.press(key::ENTER);
+    page.shows("[data-success=reader]");
+    enter(&page, "[data-wall]");
+    has_focus(&page, ".scene *");
 
-            open_scene(&page, STORY).await;
-            phase(&page, "asking").await;
-            enter(&page, "[data-testid=scene-answer]").await;
-            phase(&page, "end").await;
-            has_focus(&page, "[data-testid=scene-foot]").await;
-        })
-    })
-    .await;
+    open_scene(&page, STORY);
+    phase(&page, "asking");
+    enter(&page, "[data-testid=scene-answer]");
+    phase(&page, "end");
+    has_focus(&page, "[data-testid=scene-foot]");
 }
 
-#[tokio::test]
-async fn arrows_open_lists_and_move_sliders_and_letters_act_only_in_the_picture() {
-    read_empty(WIDE, "replicated?seed=1", |page| {
-        Box::pin(async move {
-            enter(&page, "[data-testid=put]").await;
-            page.script("document.querySelector('[data-testid=to-comparison]').focus()").await;
-            page.press('u').await;
-            let can_undo = "return !document.querySelector('[data-testid=undo]').disabled";
-            assert_eq!(page.script(can_undo).await, json!(true), "a letter on a link changes nothing");
-            page.script("document.querySelector('[data-node=Berlin]').focus()").await;
-            page.press('u').await;
-            page.until(
-                "in the picture, it undoes the request",
-                "return document.querySelector('[data-testid=undo]').disabled",
-            )
-            .await;
+#[test]
+fn arrows_open_lists_and_move_sliders_and_letters_act_only_in_the_picture() {
+    let page = read_empty(WIDE, "replicated?seed=1");
+    enter(&page, "[data-testid=put]");
+    page.script("document.querySelector('[data-testid=to-comparison]').focus()");
+    page.press('u');
+    let can_undo = "return !document.querySelector('[data-testid=undo]').disabled";
+    assert_eq!(page.script(can_undo), json!(true), "a letter on a link changes nothing");
+    page.script("document.querySelector('[data-node=Berlin]').focus()");
+    page.press('u');
+    page.until("in the picture, it undoes the request", "return document.querySelector('[data-testid=undo]').disabled");
 
-            enter(&page, "[data-testid=put]").await;
-            for _ in 0..8 {
-                page.click("[data-testid=step]").await;
-            }
-            pause(&page).await;
-            let end = now_us(&page).await;
-            page.script("document.querySelector('[data-testid=seek]').focus()").await;
-            page.press(Key::Left).await;
-            assert_eq!(now_us(&page).await, end - end / 100);
+    enter(&page, "[data-testid=put]");
+    for _ in 0..8 {
+        page.click("[data-testid=step]");
+    }
+    pause(&page);
+    let end = now_us(&page);
+    page.script("document.querySelector('[data-testid=seek]').focus()");
+    page.press(key::LEFT);
+    assert_eq!(now_us(&page), end - end / 100);
 
-            page.script("document.querySelector('[data-testid=choose-figure]').focus()").await;
-            page.press(Key::Down).await;
-            page.script("return new Promise(resolve => setTimeout(resolve, 300))").await;
-            // The list is open, and nothing is chosen.
-            page.shows("[data-figure=versions]").await;
-        })
-    })
-    .await;
+    page.script("document.querySelector('[data-testid=choose-figure]').focus()");
+    page.press(key::DOWN);
+    page.script("return new Promise(resolve => setTimeout(resolve, 300))");
+    // The list is open, and nothing is chosen.
+    page.shows("[data-figure=versions]");
 }

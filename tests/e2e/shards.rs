@@ -3,42 +3,38 @@
 use crate::harness::{Page, WIDE, read_empty};
 use crate::seek;
 
-async fn moves(page: &Page) -> String {
-    page.text("[data-testid=moves]").await
+fn moves(page: &Page) -> String {
+    page.text("[data-testid=moves]")
 }
 
-#[tokio::test]
-async fn a_joining_server_takes_over_about_a_quarter_of_the_keys() {
-    read_empty(WIDE, "sharded?seed=1", |page| {
-        Box::pin(async move {
-            page.click("[data-testid=fill]").await;
-            seek(&page, 12_000_000).await;
-            assert_eq!(moves(&page).await, "120 keys, each with one owner.");
-            page.click("[data-testid=join-S4]").await;
-            seek(&page, 16_000_000).await;
-            let said = moves(&page).await;
-            let moved: u32 = said.split(' ').nth(3).and_then(|word| word.parse().ok()).expect("a number");
-            assert!(said.starts_with("Shard map 2: ") && (15..=45).contains(&moved), "{said}");
-            // Each key is a line of length 0.
-            let marked = "return [...document.querySelectorAll('.own .f-moved')]
-                .reduce((sum, dots) => sum + (dots.getAttribute('d') ?? '').split('h0').length - 1, 0)";
-            let marked = page.script(marked).await;
-            assert_eq!(marked, moved);
+#[test]
+fn a_joining_server_takes_over_about_a_quarter_of_the_keys() {
+    let page = read_empty(WIDE, "sharded?seed=1");
+    page.click("[data-testid=fill]");
+    seek(&page, 12_000_000);
+    assert_eq!(moves(&page), "120 keys, each with one owner.");
+    page.click("[data-testid=join-S4]");
+    seek(&page, 16_000_000);
+    let said = moves(&page);
+    let moved: u32 = said.split(' ').nth(3).and_then(|word| word.parse().ok()).expect("a number");
+    assert!(said.starts_with("Shard map 2: ") && (15..=45).contains(&moved), "{said}");
+    // Each key is a line of length 0.
+    let marked = "return [...document.querySelectorAll('.own .f-moved')]
+        .reduce((sum, dots) => sum + (dots.getAttribute('d') ?? '').split('h0').length - 1, 0)";
+    let marked = page.script(marked);
+    assert_eq!(marked, moved);
 
-            // The server leaves again, this time by a click in the picture.
-            page.click("[data-menu='3']").await;
-            assert_eq!(page.text("[data-testid=membership]").await, "Leave");
-            page.click("[data-testid=membership]").await;
-            seek(&page, 20_000_000).await;
-            assert!(moves(&page).await.starts_with(&format!("Shard map 3: {moved} of 120")), "{}", moves(&page).await);
+    // The server leaves again, this time by a click in the picture.
+    page.click("[data-menu='3']");
+    assert_eq!(page.text("[data-testid=membership]"), "Leave");
+    page.click("[data-testid=membership]");
+    seek(&page, 20_000_000);
+    assert!(moves(&page).starts_with(&format!("Shard map 3: {moved} of 120")), "{}", moves(&page));
 
-            // The address contains the whole run.
-            page.until("the address follows", "return location.hash.includes('at=20s')").await;
-            let address = page.address().await;
-            page.open("replicated").await;
-            page.open(address.split_once('#').expect("a fragment").1).await;
-            assert!(moves(&page).await.starts_with("Shard map 3: "), "{}", moves(&page).await);
-        })
-    })
-    .await;
+    // The address contains the whole run.
+    page.until("the address follows", "return location.hash.includes('at=20s')");
+    let address = page.address();
+    page.open("replicated");
+    page.open(address.split_once('#').expect("a fragment").1);
+    assert!(moves(&page).starts_with("Shard map 3: "), "{}", moves(&page));
 }

@@ -3,173 +3,145 @@
 use crate::harness::{Page, WIDE, browse, read, read_empty};
 use crate::{open_run, seek};
 
-async fn verdict(page: &Page, guarantee: &str) -> String {
+fn verdict(page: &Page, guarantee: &str) -> String {
     let script = format!("return document.querySelector('[data-guarantee=\"{guarantee}\"]').dataset.verdict");
-    page.script(&script).await.as_str().expect("a word").to_owned()
+    page.script(&script).as_str().expect("a word").to_owned()
 }
 
-async fn count(page: &Page, selector: &str) -> u64 {
-    page.script(&format!("return document.querySelectorAll({selector:?}).length")).await.as_u64().expect("a number")
+fn count(page: &Page, selector: &str) -> u64 {
+    page.script(&format!("return document.querySelectorAll({selector:?}).length")).as_u64().expect("a number")
 }
 
 /// Breaks a guarantee by hand: after a partition, replicas can't synchronize because anti-entropy and rumors are off.
-#[tokio::test]
-async fn a_broken_guarantee_highlights_the_operations_that_prove_it() {
-    read_empty(WIDE, "replicated?seed=1", |page| {
-        Box::pin(async move {
-            assert_eq!(page.text("[data-testid=breaches]").await, "Its guarantees hold so far.");
-            let schedule = "zoo replicated anti-entropy=off rumors=off\ncut Berlin | Tokyo Lima\nAlice: put k=one -> Berlin\n\
-                            Bob: put k=two -> Tokyo\nrun 1s\nheal\nrun 60s\n";
-            open_run(&page, schedule).await;
-            page.until("it is broken", "return document.querySelector('[data-verdict=breach]') !== null").await;
-            assert_eq!(verdict(&page, "Eventually consistent").await, "breach");
-            assert!(page.text("[data-testid=breaches]").await.contains("broken."));
-            page.click("[data-guarantee='Eventually consistent'] button").await;
-            let pointed = "[...document.querySelectorAll('.own [data-pointed]')].map((it) => it.dataset.operation)";
-            page.until("both are marked", &format!("return [...new Set({pointed})].sort().join() === '0,1'")).await;
+#[test]
+fn a_broken_guarantee_highlights_the_operations_that_prove_it() {
+    let page = read_empty(WIDE, "replicated?seed=1");
+    assert_eq!(page.text("[data-testid=breaches]"), "Its guarantees hold so far.");
+    let schedule = "zoo replicated anti-entropy=off rumors=off\ncut Berlin | Tokyo Lima\nAlice: put k=one -> Berlin\n\
+                    Bob: put k=two -> Tokyo\nrun 1s\nheal\nrun 60s\n";
+    open_run(&page, schedule);
+    page.until("it is broken", "return document.querySelector('[data-verdict=breach]') !== null");
+    assert_eq!(verdict(&page, "Eventually consistent"), "breach");
+    assert!(page.text("[data-testid=breaches]").contains("broken."));
+    page.click("[data-guarantee='Eventually consistent'] button");
+    let pointed = "[...document.querySelectorAll('.own [data-pointed]')].map((it) => it.dataset.operation)";
+    page.until("both are marked", &format!("return [...new Set({pointed})].sort().join() === '0,1'"));
 
-            // Before the violation, the verdict is different.
-            seek(&page, 500_000).await;
-            page.until("it is not broken yet", "return document.querySelector('[data-verdict=breach]') === null").await;
-        })
-    })
-    .await;
+    // Before the violation, the verdict is different.
+    seek(&page, 500_000);
+    page.until("it is not broken yet", "return document.querySelector('[data-verdict=breach]') === null");
 }
 
-#[tokio::test]
-async fn the_space_time_diagram_and_the_time_bar_go_to_a_moment() {
-    read_empty(WIDE, "replicated?seed=1", |page| {
-        Box::pin(async move {
-            page.click("[data-testid=put]").await;
-            seek(&page, 1_000_000).await;
-            page.choose("[data-testid=choose-figure]", "time").await;
-            assert_eq!(count(&page, ".own [data-operation]").await, 1);
-            assert!(count(&page, ".own [data-id]").await > 3, "messages are drawn");
+#[test]
+fn the_space_time_diagram_and_the_time_bar_go_to_a_moment() {
+    let page = read_empty(WIDE, "replicated?seed=1");
+    page.click("[data-testid=put]");
+    seek(&page, 1_000_000);
+    page.choose("[data-testid=choose-figure]", "time");
+    assert_eq!(count(&page, ".own [data-operation]"), 1);
+    assert!(count(&page, ".own [data-id]") > 3, "messages are drawn");
 
-            // A click on an arrow selects the message and goes to the moment when it was sent.
-            page.script(
-                "const arrow = document.querySelector('.own [data-id]');
-                 window.sent = Number(arrow.dataset.go);
-                 arrow.dispatchEvent(new MouseEvent('click', { bubbles: true }))",
-            )
-            .await;
-            page.until(
-                "the present is there",
-                "return Number(document.querySelector('[data-testid=now]').dataset.us) === window.sent",
-            )
-            .await;
-            page.shows(".message.picked").await;
+    // A click on an arrow selects the message and goes to the moment when it was sent.
+    page.script(
+        "const arrow = document.querySelector('.own [data-id]');
+         window.sent = Number(arrow.dataset.go);
+         arrow.dispatchEvent(new MouseEvent('click', { bubbles: true }))",
+    );
+    page.until(
+        "the present is there",
+        "return Number(document.querySelector('[data-testid=now]').dataset.us) === window.sent",
+    );
+    page.shows(".message.picked");
 
-            // A drag goes back and forth in time, from the beginning to the end.
-            let drag = "const diagram = document.querySelector('[data-testid=time-bar] .sheet');
-                const { left, width } = diagram.getBoundingClientRect();
-                window.send = (type, part) =>
-                    diagram.dispatchEvent(new PointerEvent(type, { bubbles: true, clientX: left + part * width }));
-                send('pointerdown', 0.8)";
-            page.script(drag).await;
-            for (part, is_there) in [(1.0, "now === 1000000"), (0.2, "now > 0 && now < 1000000"), (0.0, "now === 0")] {
-                page.script(&format!("send('pointermove', {part})")).await;
-                let now = "const now = Number(document.querySelector('[data-testid=now]').dataset.us)";
-                page.until(is_there, &format!("{now}; return {is_there}")).await;
-            }
-        })
-    })
-    .await;
+    // A drag goes back and forth in time, from the beginning to the end.
+    let drag = "const diagram = document.querySelector('[data-testid=time-bar] .sheet');
+        const { left, width } = diagram.getBoundingClientRect();
+        window.send = (type, part) =>
+            diagram.dispatchEvent(new PointerEvent(type, { bubbles: true, clientX: left + part * width }));
+        send('pointerdown', 0.8)";
+    page.script(drag);
+    for (part, is_there) in [(1.0, "now === 1000000"), (0.2, "now > 0 && now < 1000000"), (0.0, "now === 0")] {
+        page.script(&format!("send('pointermove', {part})"));
+        let now = "const now = Number(document.querySelector('[data-testid=now]').dataset.us)";
+        page.until(is_there, &format!("{now}; return {is_there}"));
+    }
 }
 
-#[tokio::test]
-async fn smoke_a_search_finds_a_run_that_can_be_replayed() {
-    read_empty(WIDE, "replicated?seed=1&values=lww-wrapper", |page| {
-        Box::pin(async move {
-            page.click("[data-testid=step]").await;
-            // With another seed, in one of 250 runs that it finds, other requests soon hide the violation.
-            let found = "return document.querySelector('[data-testid=watch]') !== null";
-            page.search_until("something is found", found).await;
-            page.click("[data-testid=watch]").await;
-            page.resume_time().await;
-            page.until("it is broken", "return document.querySelector('[data-verdict=breach]') !== null").await;
-            // The run found may violate more than one guarantee.
-            assert_eq!(count(&page, ".verdict .trouble").await, 1);
-        })
-    })
-    .await;
-    read_empty(WIDE, "local?seed=1", |page| {
-        Box::pin(async move {
-            page.click("[data-testid=put]").await;
-            page.click("[data-testid=search]").await;
-            page.until(
-                "runs are counted",
-                "return /[1-9][0-9]* runs/.test(document.querySelector('[data-testid=search-progress]')?.textContent)",
-            )
-            .await;
-            page.click("[data-testid=search-cancel]").await;
-            page.until("it has ended", "return document.querySelector('[data-testid=search]') !== null").await;
-        })
-    })
-    .await;
+#[test]
+fn smoke_a_search_finds_a_run_that_can_be_replayed() {
+    let page = read_empty(WIDE, "replicated?seed=1&values=lww-wrapper");
+    page.click("[data-testid=step]");
+    // With another seed, in one of 250 runs that it finds, other requests soon hide the violation.
+    let found = "return document.querySelector('[data-testid=watch]') !== null";
+    page.search_until("something is found", found);
+    page.click("[data-testid=watch]");
+    page.resume_time();
+    page.until("it is broken", "return document.querySelector('[data-verdict=breach]') !== null");
+    // The run found may violate more than one guarantee.
+    assert_eq!(count(&page, ".verdict .trouble"), 1);
+}
+
+#[test]
+fn smoke_a_search_counts_its_runs_and_can_be_canceled() {
+    let page = read_empty(WIDE, "local?seed=1");
+    page.click("[data-testid=put]");
+    page.click("[data-testid=search]");
+    page.until(
+        "runs are counted",
+        "return /[1-9][0-9]* runs/.test(document.querySelector('[data-testid=search-progress]')?.textContent)",
+    );
+    page.click("[data-testid=search-cancel]");
+    page.until("it has ended", "return document.querySelector('[data-testid=search]') !== null");
 }
 
 /// Raft with local reads gives no linearizability. Even after a stale read, the search looks for one only on request.
-#[tokio::test]
-async fn the_search_checks_another_guarantee_only_if_the_reader_names_it() {
-    browse(WIDE, |page| {
-        Box::pin(async move {
-            let schedule = "zoo raft reads=local\nfire Election Berlin\nrun 250ms\nAlice: put x=1 -> Berlin expect ok\nrun 200ms\n\
-                            isolate Berlin\nrun 2s\n\
-                            Alice: put x=2 -> Tokyo expect ok\nBob: get x -> Berlin expect 1\n";
-            open_run(&page, schedule).await;
-            let goal = "document.querySelector('[data-testid=search-goal]')";
-            page.until("it looks for its own", &format!("return {goal}?.value === ''")).await;
-            let change = "dispatchEvent(new Event('change', { bubbles: true }))";
-            page.until("it is named", &format!("{goal}.value = 'linearizable'; return {goal}.{change}")).await;
-            page.click("[data-testid=search]").await;
-            page.until("something is found", "return document.querySelector('[data-testid=found]') !== null").await;
-            assert!(page.text("[data-testid=found]").await.starts_with("Linearizable: broken."));
-            page.shows("[data-testid=found] .board svg").await;
-        })
-    })
-    .await;
+#[test]
+fn the_search_checks_another_guarantee_only_if_the_reader_names_it() {
+    let page = browse(WIDE);
+    let schedule = "zoo raft reads=local\nfire Election Berlin\nrun 250ms\nAlice: put x=1 -> Berlin expect ok\n\
+                    run 200ms\nisolate Berlin\nrun 2s\n\
+                    Alice: put x=2 -> Tokyo expect ok\nBob: get x -> Berlin expect 1\n";
+    open_run(&page, schedule);
+    let goal = "document.querySelector('[data-testid=search-goal]')";
+    page.until("it looks for its own", &format!("return {goal}?.value === ''"));
+    let change = "dispatchEvent(new Event('change', { bubbles: true }))";
+    page.until("it is named", &format!("{goal}.value = 'linearizable'; return {goal}.{change}"));
+    page.click("[data-testid=search]");
+    page.until("something is found", "return document.querySelector('[data-testid=found]') !== null");
+    assert!(page.text("[data-testid=found]").starts_with("Linearizable: broken."));
+    page.shows("[data-testid=found] .board svg");
 }
 
-#[tokio::test]
-async fn a_background_worker_ends_with_the_page_of_the_run_that_it_judges() {
-    read(WIDE, "raft", |page| {
-        Box::pin(async move {
-            let count = "const Original = window.Worker;
-                 [window.started, window.ended] = [0, 0];
-                 window.Worker = class extends Original {
-                     constructor(...values) { super(...values); window.started += 1; }
-                     postMessage(message) { super.postMessage(message); window.first ??= message; }
-                     terminate() { super.terminate(); window.ended += 1; }
-                 };
-                 return true";
-            page.script(count).await;
-            page.click("[data-testid=traffic]").await;
-            page.choose("[data-testid=speed]", "10×").await;
-            page.until("a worker judges the run", "return window.started === 1").await;
-            page.until("it has the compiled program", "return window.first instanceof WebAssembly.Module").await;
-            page.click("[data-testid=home]").await;
-            page.until("it has ended", "return window.ended === 1").await;
-        })
-    })
-    .await;
+#[test]
+fn a_background_worker_ends_with_the_page_of_the_run_that_it_judges() {
+    let page = read(WIDE, "raft");
+    let count = "const Original = window.Worker;
+         [window.started, window.ended] = [0, 0];
+         window.Worker = class extends Original {
+             constructor(...values) { super(...values); window.started += 1; }
+             postMessage(message) { super.postMessage(message); window.first ??= message; }
+             terminate() { super.terminate(); window.ended += 1; }
+         };
+         return true";
+    page.script(count);
+    page.click("[data-testid=traffic]");
+    page.choose("[data-testid=speed]", "10×");
+    page.until("a worker judges the run", "return window.started === 1");
+    page.until("it has the compiled program", "return window.first instanceof WebAssembly.Module");
+    page.click("[data-testid=home]");
+    page.until("it has ended", "return window.ended === 1");
 }
 
-#[tokio::test]
-async fn a_run_is_exported() {
-    read_empty(WIDE, "replicated?seed=1", |page| {
-        Box::pin(async move {
-            page.click("[data-testid=put]").await;
-            seek(&page, 1_000_000).await;
-            page.click(".exports summary").await;
-            page.script(
-                "window.files = []; URL.createObjectURL = blob => { blob.text().then(t => \
-                         window.files.push(t)); return '#'; }",
-            )
-            .await;
-            page.click("[data-testid=export-jepsen]").await;
-            page.until("the history has the put", "return window.files.some((text) => text.includes(':f :put'))").await;
-        })
-    })
-    .await;
+#[test]
+fn a_run_is_exported() {
+    let page = read_empty(WIDE, "replicated?seed=1");
+    page.click("[data-testid=put]");
+    seek(&page, 1_000_000);
+    page.click(".exports summary");
+    page.script(
+        "window.files = []; URL.createObjectURL = blob => { blob.text().then(t => \
+                 window.files.push(t)); return '#'; }",
+    );
+    page.click("[data-testid=export-jepsen]");
+    page.until("the history has the put", "return window.files.some((text) => text.includes(':f :put'))");
 }
