@@ -21,18 +21,24 @@ tools_target=$logs/tools
 
 # What serving the page needs.
 set_up_trunk() {
-    local bindgen_version
-    bindgen_version=$(locked_version wasm-bindgen)
-    # wasm-bindgen works only with the library of exactly the same version.
-    [ "$(version_of wasm-bindgen)" = "$bindgen_version" ] ||
-        # Without --locked: the published lock file names a crate version that no longer exists.
-        install_tool "wasm-bindgen-cli@$bindgen_version" "wasm-bindgen wasm-bindgen-test-runner" --no-default-features
+    set_up_wasm_bindgen
     # Without the features for TLS and for finding newer versions: trunk only serves pages on this machine.
     at_least "$(version_of trunk)" "$trunk_version" ||
         install_tool "trunk@$trunk_version" trunk --locked --no-default-features
     # Without the features for serving books.
     at_least "$(version_of mdbook)" "$oldest_mdbook_version" ||
         install_tool "mdbook@$mdbook_version" mdbook --locked --no-default-features --features search
+}
+
+# wasm-bindgen works only with the library of exactly the same version.
+set_up_wasm_bindgen() {
+    local version
+    version=$(locked_version wasm-bindgen)
+    [ "$(version_of wasm-bindgen)" != "$version" ] || return 0
+    ! download_tool "wasm-bindgen-cli@$version" "wasm-bindgen wasm-bindgen-test-runner" || return 0
+    # The whole package takes three times as long to compile as the part that trunk calls.
+    quietly "install wasm-bindgen (about a minute)" cargo_install --force --path scripts/wasm-bindgen
+    install scripts/wasm-bindgen/wasm-bindgen-test-runner "$cargo_home/bin/"
 }
 
 # What the tests need as well.
@@ -110,14 +116,13 @@ sha256() {
     if have sha256sum; then sha256sum "$1"; else shasum -a 256 "$1"; fi | cut -d ' ' -f 1
 }
 
-# Compiles without optimization, which is faster. Only wasm-bindgen has much to do in each build of the page.
+# Compiles without optimization, which is faster. These tools have little to do.
 compile_tool() {
-    local level=0
-    [[ $* != *wasm-bindgen* ]] || level=1
-    quietly "install ${*: -1} (some minutes)" env -u CARGO_BUILD_TARGET -u RUSTFLAGS CARGO_TARGET_DIR="$tools_target" \
-        CARGO_PROFILE_RELEASE_OPT_LEVEL=$level CARGO_PROFILE_RELEASE_LTO=off CARGO_PROFILE_RELEASE_CODEGEN_UNITS=16 \
-        cargo install "$@"
+    CARGO_PROFILE_RELEASE_OPT_LEVEL=0 CARGO_PROFILE_RELEASE_LTO=off CARGO_PROFILE_RELEASE_CODEGEN_UNITS=16 \
+        quietly "install ${*: -1} (some minutes)" cargo_install "$@"
 }
+
+cargo_install() { env -u CARGO_BUILD_TARGET -u RUSTFLAGS CARGO_TARGET_DIR="$tools_target" cargo install "$@"; }
 
 wasm_opt_is_recent() { at_least "$(version_of wasm-opt)" "$oldest_binaryen_version"; }
 

@@ -86,10 +86,17 @@ test("a tool is compiled if its build is missing, does not run here, or is for o
   }
 });
 
+const bindgen = /name = "wasm-bindgen"\nversion = "(.*)"/.exec(readFileSync(join(root, "Cargo.lock"), "utf8"))[1];
+
+test("our small wasm-bindgen has the version of the library", () => {
+  const manifest = readFileSync(join(root, "scripts/wasm-bindgen/Cargo.toml"), "utf8");
+  for (const line of [`version = "${bindgen}"`, `wasm-bindgen-cli-support = "=${bindgen}"`])
+    assert.ok(manifest.includes(`\n${line}\n`), `scripts/wasm-bindgen/Cargo.toml needs the line ${line}`);
+});
+
 test("the table has the versions that the scripts ask for", () => {
   const table = readFileSync(join(root, "scripts/lib/prebuilt.txt"), "utf8");
   const tools = readFileSync(join(root, "scripts/lib/tools.sh"), "utf8");
-  const bindgen = /name = "wasm-bindgen"\nversion = "(.*)"/.exec(readFileSync(join(root, "Cargo.lock"), "utf8"))[1];
   const version = (name) => new RegExp(`^${name}_version=(.*)$`, "m").exec(tools)[1];
   for (const tool of [
     `trunk@${version("trunk")}`,
