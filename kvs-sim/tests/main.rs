@@ -1,5 +1,5 @@
 //! The tests of stores in the simulator.
-//! `cargo test -p kvs-sim --test sim raft` runs the tests with `raft` in their names.
+//! `cargo test -p kvs-sim --test sim raft -- --include-ignored` runs the tests with `raft` in their names.
 
 #![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "a failed test panics")]
 #![cfg(not(target_arch = "wasm32"))]
@@ -8,6 +8,7 @@ mod allocations;
 mod anomalies;
 mod cases;
 mod commands;
+mod default_search;
 mod determinism;
 #[path = "../../tests/support/effort.rs"]
 mod effort;

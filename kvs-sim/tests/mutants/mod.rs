@@ -80,6 +80,7 @@ fn run(mutant: &Mutant, options: &[(&str, &str)], seed: u64) -> Option<Box<Count
 
 #[test]
 fn every_disabled_safety_option_is_detected() {
+    let mut missed = Vec::new();
     for mutant in mutants() {
         for (case, mut options) in cases(mutant).into_iter().enumerate() {
             options.push(mutant.off);
@@ -87,12 +88,16 @@ fn every_disabled_safety_option_is_detected() {
             let detected = find_from(&name, mutant.seeds[case], 1..=mutant.budget, |seed| {
                 run(mutant, &options, seed).filter(|found| mutant.seen_by.contains(&found.violation.name()))
             });
-            assert!(detected.is_some(), "{name}: not detected in {} runs with {options:?}", mutant.budget);
+            if detected.is_none() {
+                missed.push(format!("{name}: not detected in {} runs with {options:?}", mutant.budget));
+            }
         }
     }
+    assert!(missed.is_empty(), "{}", missed.join("\n"));
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn enabled_safety_options_prevent_all_violations() {
     for mutant in mutants() {
         for (options, known) in cases(mutant).iter().zip(mutant.seeds) {

@@ -51,6 +51,7 @@ fn list() -> (String, Vec<Search>) {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn search_finds_what_the_list_says() {
     let (head, mut searches) = list();
     if std::env::var_os("KVS_BLESS").is_some() {
@@ -101,9 +102,7 @@ fn every_safety_option_is_in_the_list() {
     let safety = safety.filter(|name| *name != "journal");
     let missing: BTreeSet<&str> = safety.filter(|name| !listed.contains(name) && !HARMLESS.contains(name)).collect();
     assert!(missing.is_empty(), "add a line to searches.txt for each of {missing:?}");
-    assert!(
-        searches.iter().all(|search| catalog::stores().iter().any(|store| search.store.starts_with(store.name)))
-    );
+    assert!(searches.iter().all(|search| catalog::stores().iter().any(|store| search.store.starts_with(store.name))));
 }
 
 /// The list also has options that the search never finds. Another test must catch these.

@@ -13,7 +13,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         id: "Groups: the old owner answers until the new one has the keys",
         kind: "sharded-raft",
         under: MOVES,
-        mix: Mix::Everything,
+        mix: Mix::Usual,
         off: ("fencing", "off"),
         seen_by: &["one group per key", "one group per write", "Linearizable", "Durable"],
         budget: 200,
@@ -23,7 +23,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         id: "Groups: each server enters the shard map when it hears of it",
         kind: "sharded-raft",
         under: MOVES,
-        mix: Mix::Everything,
+        mix: Mix::Usual,
         off: ("map-in-log", "off"),
         seen_by: &[
             "equal states",

@@ -31,6 +31,7 @@ fn coverage(kind: Option<&'static str>) -> Vec<&'static Coverage> {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn each_fault_hits_each_role_of_each_store() {
     use Fault::{Crash, CutLink, DamagedFile, Delay, Drift, EarlyTimer, FlippedBit, Overload, Pause, Skew, Wipe};
     let mut missing = Vec::new();
@@ -69,6 +70,7 @@ fn each_fault_hits_each_role_of_each_store() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn each_option_and_each_choice_is_used() {
     let used: BTreeSet<&(&str, String)> = coverage(None).into_iter().flat_map(|coverage| &coverage.settings).collect();
     let mut missing = BTreeSet::new();
@@ -102,6 +104,7 @@ fn find_marks(folder: &Path, marks: &mut BTreeSet<String>) {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn each_mark_is_reached() {
     let mut missing = BTreeSet::new();
     for folder in ["../kvs-process/src", "../kvs-core/src"] {

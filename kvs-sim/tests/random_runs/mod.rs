@@ -1,4 +1,5 @@
-//! Runs thousands of random clusters with every safety option on: no guarantee and no invariant may break.
+//! Runs thousands of random clusters with every safety option on: no guarantee and no invariant may break. Unlike those
+//! of the default search, these runs have random options and damaged disks.
 //!
 //! `KVS_EFFORT=long` makes ten times as many runs. `KVS_SEED=4711 KVS_RUNS=100` adds 100 runs from that seed on, before
 //! the usual ones. Those always take place, because the tests also check what they cover.
@@ -9,7 +10,7 @@ use std::sync::OnceLock;
 
 use kvs_core::fault::Fault;
 use kvs_core::process::Mark;
-use kvs_sim::explore::{Hunt, RequestMix};
+use kvs_sim::explore::{RequestMix, Style};
 
 use crate::effort::effort;
 use crate::rig::{Coverage, Mix, Variety, report, simulate, simulate_hunt};
@@ -284,9 +285,8 @@ const RUNS: [Run; 47] = [
 /// have no final phase without faults.
 fn mix_of(seed: u64) -> Mix {
     match seed % 16 {
-        0 => Mix::NoCrashes,
         1 => Mix::Large,
-        2 | 3 => Mix::Everything,
+        0 | 2 | 3 => Mix::Usual,
         _ => Mix::Races,
     }
 }
@@ -348,21 +348,6 @@ fn assert_seen(coverage: &Coverage, marks: &[Mark]) {
 
 #[test]
 #[ignore = "slow: the second tier runs it"]
-fn every_store_passes_the_other_styles_of_run() {
-    let mut failures = Vec::new();
-    for Run { name, kind, options, requests, .. } in &RUNS {
-        for turn in seeds(12) {
-            let (fixed, mix) = (in_turn(options, turn), (Mix::Styles, Variety::All));
-            if let Err(broken) = simulate(kind, 2 * turn, &fixed, mix, *requests, &mut Coverage::default()) {
-                failures.push(format!("{name}, KVS_SEED={turn}: {}", report(&broken)));
-                break;
-            }
-        }
-    }
-    assert!(failures.is_empty(), "{}", failures.join("\n"));
-}
-
-#[test]
 fn local_keeps_its_invariants() {
     use kvs_core::client::{GAVE_UP, RETRIED};
     use kvs_core::server::{OUTDATED, RECOVERED, REPEATED};
@@ -370,6 +355,7 @@ fn local_keeps_its_invariants() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn replicated_keeps_its_invariants() {
     use kvs_core::client::{GAVE_UP, RETRIED};
     use kvs_core::gossip::{AWAKENED, COOLED, DIFFERENCE_FOUND, DROPPED};
@@ -380,6 +366,7 @@ fn replicated_keeps_its_invariants() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn sharded_keeps_its_invariants() {
     use kvs_core::client::REROUTED;
     use kvs_core::server::{RECOVERED, REPEATED};
@@ -389,6 +376,7 @@ fn sharded_keeps_its_invariants() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn sharded_raft_keeps_its_invariants() {
     use kvs_core::client::{REDIRECTED, REROUTED};
     use kvs_core::server::REPEATED;
@@ -400,12 +388,14 @@ fn sharded_raft_keeps_its_invariants() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn sharded_rabia_keeps_its_invariants() {
     use kvs_core::sharding::{HANDED_OVER, INSTALLED};
     assert_seen(run("Sharded Rabia"), &[HANDED_OVER, INSTALLED]);
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn sharded_paxos_keeps_its_invariants() {
     use kvs_core::client::REROUTED;
     use kvs_core::sharding::{HANDED_OVER, INSTALLED, WRONG_SHARD};
@@ -414,6 +404,7 @@ fn sharded_paxos_keeps_its_invariants() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn shards_with_primaries_keep_their_invariants() {
     use kvs_core::sharding::{HANDED_OVER, INSTALLED, WRONG_SHARD};
     use kvs_core::stores::primary_backup::{FINISHED, IN_PLACE};
@@ -421,22 +412,26 @@ fn shards_with_primaries_keep_their_invariants() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn transactions_over_primaries_keep_their_invariants() {
     assert_seen(run("Transactions over primary-backup and chain"), &[kvs_core::sharding::HANDED_OVER]);
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn transactions_keep_their_invariants() {
     assert_seen(run("Transactions"), &[kvs_core::client::RESERVED]);
     run("Transactions, serializable");
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn transactions_over_rabia_keep_their_invariants() {
     assert_seen(run("Transactions over Rabia"), &[kvs_core::stores::rabia::TOSSED]);
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn sharded_and_replicated_keeps_its_invariants() {
     use kvs_core::gossip::DIFFERENCE_FOUND;
     use kvs_core::sharding::{COMING, FORWARDED, HANDED_OVER, INSTALLED, STRAY, WRONG_SHARD};
@@ -446,6 +441,7 @@ fn sharded_and_replicated_keeps_its_invariants() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn sharded_causal_keeps_its_invariants() {
     use kvs_core::server::{HELD_BACK, PARKED};
     use kvs_core::sharding::{COMING, FORWARDED, HANDED_OVER, INSTALLED, STRAY, WRONG_SHARD};
@@ -454,6 +450,7 @@ fn sharded_causal_keeps_its_invariants() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn raft_keeps_its_invariants() {
     use kvs_core::client::REDIRECTED;
     use kvs_core::server::REPEATED;
@@ -468,6 +465,7 @@ fn raft_keeps_its_invariants() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn smr_keeps_its_invariants() {
     use kvs_core::client::RETRIED;
     use kvs_core::server::REPEATED;
@@ -480,6 +478,7 @@ fn smr_keeps_its_invariants() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn primary_backup_keeps_its_invariants() {
     use kvs_core::stores::primary_backup::{
         BEHIND, DEPOSED, ENTERED, GAP, IN_PLACE, INSTALLED, REFUSED, REPEATED, STUCK, VIEW_CHANGED, WITHOUT_STATE,
@@ -490,6 +489,7 @@ fn primary_backup_keeps_its_invariants() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn primary_backup_in_a_chain_keeps_its_invariants() {
     use kvs_core::stores::primary_backup::{
         BEHIND, ENTERED, FINISHED, GAP, IN_PLACE, INSTALLED, REFUSED, REPEATED, STUCK, VIEW_CHANGED, WITHOUT_STATE,
@@ -500,12 +500,14 @@ fn primary_backup_in_a_chain_keeps_its_invariants() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn primary_backup_with_leases_keeps_its_invariants() {
     use kvs_core::stores::primary_backup::{LEASED, NO_LEASE};
     assert_seen(run("Primary-backup and chain with leases"), &[LEASED, NO_LEASE]);
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn abd_keeps_its_invariants() {
     use kvs_core::client::{GAVE_UP, RETRIED};
     use kvs_core::server::{OUTDATED, RECOVERED};
@@ -514,6 +516,7 @@ fn abd_keeps_its_invariants() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn linearizable_keeps_its_invariants() {
     use kvs_core::stores::paxos::{
         ASKED, BEHIND, CAUGHT_UP, CHECKPOINT, FILLED, LEADS, LEASED, NO_LEASE, QUEUED, STALE_BALLOT, STALE_VOTE,
@@ -527,6 +530,7 @@ fn linearizable_keeps_its_invariants() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn versioned_keeps_its_invariants() {
     use kvs_core::client::{
         COPIES_POSSIBLE, FIRST_COPY, GAVE_UP, IN_ANOTHER_LIFE, MAY_HAVE_ARRIVED, MAY_STILL_ARRIVE, NEVER_LEFT,
@@ -540,6 +544,7 @@ fn versioned_keeps_its_invariants() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn journals_survive_disks_that_reorder() {
     run("Raft, disks that reorder");
     run("Multi-Paxos, disks that reorder");
@@ -547,12 +552,14 @@ fn journals_survive_disks_that_reorder() {
 
 /// A reply waits for the engine's own syncs and for nothing else.
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn engines_survive_disks_that_reorder() {
     run("Versioned in a flat file, disks that reorder");
     run("Versioned in an embedded database, disks that reorder");
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn leases_hold_in_races_for_one_key() {
     use kvs_core::stores::{paxos, primary_backup};
     assert_seen(run("Multi-Paxos, lease reads"), &[paxos::LEASED, paxos::NO_LEASE]);
@@ -561,6 +568,7 @@ fn leases_hold_in_races_for_one_key() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn competing_leaders_agree_on_one_log() {
     run("Raft, reads from new leaders");
     run("Raft, one entry per message");
@@ -568,6 +576,7 @@ fn competing_leaders_agree_on_one_log() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn majorities_agree_on_one_key() {
     run("Multi-Paxos, read index");
     run("Multi-Paxos, roles together, one key");
@@ -576,6 +585,7 @@ fn majorities_agree_on_one_key() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn deleted_keys_stay_deleted_with_short_lived_tombstones() {
     use kvs_core::gossip::{AWAKENED, DROPPED};
     assert_seen(run("Gossip replication, short-lived tombstones"), &[AWAKENED, DROPPED]);
@@ -584,6 +594,7 @@ fn deleted_keys_stay_deleted_with_short_lived_tombstones() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn members_and_shard_maps_change_one_server_at_a_time() {
     use kvs_core::sharding::{FORWARDED, WRONG_SHARD};
     use kvs_core::stores::raft::{JOINS, LEAVES};
@@ -593,6 +604,7 @@ fn members_and_shard_maps_change_one_server_at_a_time() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn counters_sets_and_full_queues_break_no_invariant() {
     run("Counters and sets");
     assert!(run("Raft, full queues").losses.contains("Overload"), "no queue was full");
@@ -601,18 +613,22 @@ fn counters_sets_and_full_queues_break_no_invariant() {
 /// Regression tests: random runs that once broke something, with their options.
 #[test]
 fn past_failures_stay_fixed() {
+    // A seed gives the same run only with the kinds of fault that it had then.
+    use Fault::{BadLinks, Crash, DamagedFile, Delay, EarlyTimer, FlippedBit, Overload, PartialView, Partition, Wipe};
+    let with_crashes: &[Fault] = &[];
+    let without_crashes: &[Fault] = &[Crash, Wipe, FlippedBit, DamagedFile];
     let broken = [
         // A late copy of a forwarded request arrived at a server that had since become the owner of the key.
         (
             116_032,
-            Mix::NoCrashes,
+            without_crashes,
             "sharded shards=2 spares=0 misrouted=forwarded retries=4 latency-min=0s latency-max=5ms loss=5% \
              duplication=5%",
         ),
         // A read of all keys did not return the versions of the deletes that it had seen.
         (
             128_511,
-            Mix::Everything,
+            with_crashes,
             "sharded-causal shards=3 replicas=3 router=modulo clients=2 routing=round-robin direct-mail=off \
              anti-entropy-interval=1s misrouted=refused journal=on \
              retries=20 latency-min=5ms loss=25% sync-latency=1ms",
@@ -620,13 +636,13 @@ fn past_failures_stay_fixed() {
         // The only server of a view crashed. No guarantee survives that.
         (
             4_731,
-            Mix::Everything,
+            with_crashes,
             "primary-backup clients=1 retries=40 latency-min=5ms latency-max=5ms loss=25% duplication=25% \
              views=external",
         ),
         (
             4_731,
-            Mix::Everything,
+            with_crashes,
             "primary-backup clients=1 retries=40 latency-min=5ms latency-max=5ms loss=25% duplication=25% \
              form=chain views=external",
         ),
@@ -634,7 +650,7 @@ fn past_failures_stay_fixed() {
         // view knew nothing of either.
         (
             25_717,
-            Mix::Everything,
+            with_crashes,
             "primary-backup replicas=5 clients=3 routing=round-robin journal=on retries=40 latency-min=5ms \
              latency-max=5ms crash-fate=torn sync-latency=30ms backups=3 primary-reads=lease",
         ),
@@ -642,7 +658,7 @@ fn past_failures_stay_fixed() {
         // for another server in the same term.
         (
             43_877,
-            Mix::Everything,
+            with_crashes,
             "raft spares=2 clients=1 routing=round-robin reads=read-index retries=20 latency-min=0s loss=25% fifo=on \
              sync-latency=1ms election-timeout=1s heartbeat=50ms snapshot-every=4",
         ),
@@ -650,15 +666,16 @@ fn past_failures_stay_fixed() {
         // copy of the put arrived.
         (
             2_813,
-            Mix::Everything,
+            with_crashes,
             "versioned retries=20 latency-min=5ms latency-max=500ms loss=25% drop-copies=off \
              assume-no-dup=off request-loss=25%",
         ),
     ];
-    for (seed, mix, zoo) in broken {
-        let usual = mix.hunt(parse_schedule(&format!("zoo {zoo}")).expect("a store").architecture);
-        // These runs are older than these kinds of fault.
-        let hunt = Hunt { faults: usual.faults.without(&[Fault::PartialView, Fault::Overload]), ..usual };
+    for (seed, left_out, zoo) in broken {
+        let mut hunt = Mix::Usual.hunt(parse_schedule(&format!("zoo {zoo}")).expect("a store").architecture);
+        hunt.style = Some(Style::Steady);
+        hunt.faults = hunt.faults.without(&[BadLinks, Delay, EarlyTimer, Overload, PartialView, Partition]);
+        hunt.faults = hunt.faults.without(left_out);
         if let Err(broken) = simulate_hunt(&hunt, seed, &mut Coverage::default()) {
             panic!("{zoo}, seed {seed}: {}", report(&broken));
         }

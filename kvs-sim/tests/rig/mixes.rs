@@ -1,56 +1,52 @@
-//! The mixes of random runs: their faults, workloads and unusual options.
+//! What the random runs have besides the default search: damaged disks, large stores, and timeouts that are too short.
 
-use kvs_core::fault::{Fault, Faults};
+use kvs_core::fault::Fault;
 use kvs_core::zoo::Architecture;
 use kvs_sim::explore::{Hunt, RequestMix, Style};
 
-/// The kinds of fault in a run, its size, and what is checked.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+/// The size and the timing of the store in a run, and what is checked.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Mix {
-    /// Every kind of fault in a small store, then a phase without faults, after which clients must have replies and
-    /// replicas must be equal.
-    Everything,
-    /// Like `Everything`, but without crashes. No server loses its memory, so no acknowledged write may be missing at
-    /// the end.
-    NoCrashes,
-    /// Like `Everything`, with more keys, clients, servers and shards, logs that are compacted after a few entries, and
-    /// tombstones that expire soon.
+    /// The faults and styles of the default search in a small store. Then a phase without faults, after which clients
+    /// must have replies and replicas must be equal.
+    Usual,
+    /// Faults at a steady pace, with more keys, clients, servers and shards, logs that are compacted after a few
+    /// entries, and tombstones that expire soon. Then the same phase without faults.
     Large,
     /// Timeouts shorter than the latency: elections, leases, view changes and retries race with late messages. Only
     /// safety is judged.
     Races,
-    /// The store of `Everything`, in the styles of run that the other mixes lack. Even seeds take turns among them.
-    Styles,
 }
 
 impl Mix {
     /// Returns a search through runs of this mix.
     pub(crate) fn hunt(self, architecture: Architecture) -> Hunt {
-        let usual = Hunt::new(architecture);
-        let style = (self != Self::Styles).then_some(Style::Steady);
-        Hunt { faults: self.faults(usual.faults), style, checks_progress: self != Self::Races, ..usual }
-    }
-
-    /// Returns the kinds of fault in this mix, from those that apply to the store.
-    fn faults(self, usual: Faults) -> Faults {
-        // Here, the architecture itself determines how unreliable links are.
-        let races = usual.with(&[Fault::FlippedBit, Fault::DamagedFile]).without(&[Fault::BadLinks]);
-        let large = races.without(&[Fault::Delay, Fault::EarlyTimer]);
-        let small = large.without(&[Fault::Partition]);
+        let mut hunt = Hunt::new(architecture);
+        // The default search leaves these out, because such a run can hardly be shrunk.
+        hunt.faults = hunt.faults.with(&[Fault::FlippedBit, Fault::DamagedFile]);
         match self {
-            Self::Styles => usual,
-            Self::Races => races,
-            Self::Large => large,
-            Self::Everything => small,
-            Self::NoCrashes => small.without(&[Fault::Crash, Fault::Wipe, Fault::FlippedBit, Fault::DamagedFile]),
+            Self::Usual => {}
+            // Otherwise so many requests for one key overlap that the checker can't decide the run.
+            Self::Large => {
+                hunt.faults = hunt.faults.without(&[Fault::BadLinks, Fault::Delay, Fault::EarlyTimer]);
+                hunt.style = Some(Style::Steady);
+            }
+            Self::Races => {
+                // The options of the store already make its links slow and unreliable.
+                hunt.faults = hunt.faults.without(&[Fault::BadLinks]);
+                // The other styles wait for a leader, which these timeouts may never allow.
+                hunt.style = Some(Style::Steady);
+                hunt.checks_progress = false;
+            }
         }
+        hunt
     }
 
     /// Returns the workload, with a random number of keys and steps in some mixes.
     pub(crate) fn workload(self, pick: &mut impl FnMut(&[u32]) -> u32) -> RequestMix {
         let usual = RequestMix::default();
         match self {
-            Self::Everything | Self::NoCrashes | Self::Styles => usual,
+            Self::Usual => usual,
             Self::Large => RequestMix { keys: pick(&[3, 6, 12]), moves: pick(&[40, 80, 160]), ..usual },
             Self::Races => RequestMix { keys: pick(&[1, 2, 4]), moves: pick(&[60, 120]), ..usual },
         }
@@ -59,7 +55,7 @@ impl Mix {
     /// Returns the options that this mix draws in place of the usual ones.
     pub(crate) fn draws(self, kind: &'static str) -> Vec<&'static Draw> {
         let (for_all, for_store) = match self {
-            Self::Everything | Self::NoCrashes | Self::Styles => return Vec::new(),
+            Self::Usual => return Vec::new(),
             Self::Large => (LARGE, large(kind)),
             Self::Races => (LATE, races(kind)),
         };

@@ -1,0 +1,77 @@
+//! Each built-in store passes the search that users get from `kvs hunt`, from `hunt` and on the page.
+//!
+//! `KVS_EFFORT=long` makes ten times as many runs.
+
+use kvs_core::catalog;
+use kvs_sim::explore::Target;
+use kvs_sim::schedule::Schedule;
+use kvs_sim::search::{Search, Verdict};
+
+use crate::effort::effort;
+use crate::support::parse_schedule;
+
+/// Stores whose options bring in code that the defaults don't run.
+const VARIANTS: [&str; 22] = [
+    "local journal=on",
+    "replicated delivery=causal",
+    "replicated values=lww",
+    "replicated values=counter",
+    "replicated values=set",
+    "sharded misrouted=forwarded journal=on",
+    "sharded-replicated routing=proxy",
+    "sharded-causal routing=proxy",
+    "primary-backup form=chain backups=2",
+    "primary-backup primary-reads=lease journal=on",
+    "raft reads=lease",
+    "raft reads=read-index spares=2",
+    "sharded-raft ordering=multi-paxos",
+    "sharded-raft ordering=rabia",
+    "sharded-raft ordering=chain",
+    "linearizable roles=together",
+    "linearizable reads=lease",
+    "linearizable reads=read-index",
+    "versioned engine=flat-file",
+    "versioned engine=embedded",
+    "transactions replicas=3",
+    "transactions isolation=serializable",
+];
+
+/// Searches each store with this many runs. Panics with the failures of all of them.
+fn assert_pass<'a>(stores: impl IntoIterator<Item = &'a str>, runs: u32) {
+    let mut failures = Vec::new();
+    for store in stores {
+        let architecture = parse_schedule(&format!("zoo {store}")).expect("a store").architecture;
+        let search = Search { runs, ..Search::new(architecture, Target::Claims, &[]) };
+        match search.run(&mut |_| true) {
+            Verdict::Passed(_) => {}
+            Verdict::Invalid(why) => failures.push(format!("{store}: {why}")),
+            Verdict::Failed { counterexample, seed, .. } => {
+                let schedule = Schedule::from_recording(&counterexample.recording);
+                failures.push(format!("kvs hunt {store} --seed {seed}: {}\n{schedule}", counterexample.what()));
+            }
+        }
+    }
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
+}
+
+fn built_in() -> impl Iterator<Item = &'static str> {
+    catalog::stores().iter().map(|store| store.name)
+}
+
+#[test]
+fn each_store_passes_its_first_runs() {
+    // Seeds take turns among the styles of run. This many have each style but the long one.
+    assert_pass(built_in(), 12);
+}
+
+#[test]
+#[ignore = "slow: the second tier runs it"]
+fn each_store_passes() {
+    assert_pass(built_in(), effort(500, 5_000));
+}
+
+#[test]
+#[ignore = "slow: the second tier runs it"]
+fn each_variant_passes() {
+    assert_pass(VARIANTS, effort(120, 1_200));
+}
