@@ -425,6 +425,7 @@ fn random_history(random: &mut Random, deletes: u32) -> (CausalHistory, Vec<(usi
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn session_guarantees_agree_with_brute_force() {
     use SessionGuarantee::{MonotonicReads, MonotonicWrites, ReadYourWrites, WritesFollowReads};
     // How often each guarantee held, and how often it was broken.
@@ -453,6 +454,7 @@ fn session_guarantees_agree_with_brute_force() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn histories_with_deletes_and_repeated_values_agree_with_brute_force() {
     // How often the verdict was "holds", "broken", and "broken" only by matching deletes.
     let mut counts = [0; 3];
@@ -524,6 +526,7 @@ proptest! {
     #![proptest_config(fixed_cases(40_000))]
 
     #[test]
+    #[ignore = "slow: the second tier runs it"]
     fn bad_patterns_match_the_definitions(sessions in sessions()) {
         let Some(small) = Small::new(&sessions) else {
             prop_assert!(history(&sessions).is_none());

@@ -327,12 +327,14 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow: the second tier runs it"]
     fn whole_stores(history in history(store_op())) {
         compare(&StoreModel::default(), &history);
     }
 
     /// Interrupted by small budgets again and again, the search reaches the same verdict.
     #[test]
+    #[ignore = "slow: the second tier runs it"]
     fn interrupted_searches_reach_the_same_verdict(history in history(access(1))) {
         let mut check = Linearizability::new(StoreModel { has_one_key: true });
         let mut numbers = vec![0; history.len()];

@@ -81,6 +81,7 @@ fn compare(verdicts: impl Fn(Vec<Operation>) -> (Verdict<()>, bool)) {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn sequential_consistency_agrees_with_brute_force() {
     compare(|mut all| {
         let mut check = SequentialConsistency::new(StoreModel { has_one_key: true });

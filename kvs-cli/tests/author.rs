@@ -72,6 +72,7 @@ fn each_mistake_in_a_scene_gets_its_line() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn an_idea_must_get_the_verdict_that_its_author_says() {
     Book::new().expect("scenes src --runs 5", 0, "no mistake");
     for (old, new, words) in [
@@ -83,6 +84,7 @@ fn an_idea_must_get_the_verdict_that_its_author_says() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn another_scene_refutes_an_idea_that_the_search_cannot() {
     let scene = SCENE.replace(RULE, "version > self.version && version != 150");
     let attack =
@@ -151,6 +153,7 @@ fn mdbook_ships_the_file_and_names_the_places_as_they_were_written() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn hunt_judges_a_file_as_cargo_does_and_its_counterexample_replays() {
     let book = Book::new().with("src/bug.rs", &STORE.replace(RULE, "true"));
     book.expect("hunt src/chain.rs --runs 10", 0, &hunt(&chain::server()).runs(10).check_all().unwrap().to_string());

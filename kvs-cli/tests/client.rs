@@ -68,6 +68,7 @@ impl Zoo {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn raft_survives_the_death_of_any_process() -> Result<()> {
     Zoo::start("raft")?.survives_any_death()
 }
@@ -75,15 +76,8 @@ fn raft_survives_the_death_of_any_process() -> Result<()> {
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn other_stores_survive_the_death_of_any_process() -> Result<()> {
-    let stores = [
-        "paxos",
-        "rabia",
-        "abd",
-        "primary-backup",
-        "primary-backup form=chain",
-        "sharded-raft replicas=3",
-        "gossip",
-    ];
+    let stores =
+        ["paxos", "rabia", "abd", "primary-backup", "primary-backup form=chain", "sharded-raft replicas=3", "gossip"];
     for store in stores {
         println!("{store}");
         Zoo::start(store)?.survives_any_death()?;
@@ -175,6 +169,7 @@ fn a_versioned_key_can_be_updated() -> Result<()> {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn a_read_of_all_keys_asks_every_shard() -> Result<()> {
     for store in ["sharded", "sharded-replicated", "sharded-causal"] {
         let zoo = Zoo::start(store)?;

@@ -63,6 +63,7 @@ fn run(words: &str) -> Result<Output> {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn strangers_cannot_stop_a_server_or_keep_clients_out() -> Result<()> {
     let folder = tempfile::tempdir()?;
     let (_server, address) = start_server(folder.path())?;
@@ -83,6 +84,7 @@ fn strangers_cannot_stop_a_server_or_keep_clients_out() -> Result<()> {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn errors_name_the_option_and_the_rule() -> Result<()> {
     // Accepts connections, but never replies.
     let silent = TcpListener::bind("127.0.0.1:0")?;

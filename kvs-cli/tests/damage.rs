@@ -148,6 +148,7 @@ fn single_server_refuses_to_start_and_names_the_damaged_file() -> Result<()> {
 
 /// `x=newer` is confirmed by R1 and R2. Then a bit of an older record on R2's disk flips, and R1 is off.
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn damaged_replica_does_not_bring_an_old_value_back() -> Result<()> {
     let folder = tempfile::tempdir()?;
     let addresses: [String; 3] = free_addresses()?;
@@ -262,6 +263,7 @@ fn a_server_says_what_it_drops_and_takes_no_used_folder_for_a_new_one() -> Resul
 
 /// `x=new` is confirmed by S1 and S2. Then S2 loses the last block of its journal, and S1 is off.
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn a_raft_server_without_its_last_block_elects_no_leader_that_lacks_it() -> Result<()> {
     let data = tempfile::tempdir()?;
     let addresses: [String; 3] = free_addresses()?;
@@ -391,6 +393,7 @@ fn a_cluster_that_cannot_go_on_says_why() -> Result<()> {
 
 /// Plain `cargo test` builds the example first, and so does `cargo build --examples`.
 #[test]
+#[ignore = "slow to compile: the second tier runs it"]
 fn a_users_engine_serves_and_keeps_its_values_when_it_is_killed() -> Result<()> {
     let (folder, [address]) = (tempfile::tempdir()?, free_addresses()?);
     let example = Path::new(crate::KVS).with_file_name("examples").join("serve_my_engine");

@@ -31,6 +31,7 @@ impl Drop for Serving {
 }
 
 #[test]
+#[ignore = "slow to compile: the second tier runs it"]
 fn a_users_store_is_listed_simulated_and_searched() {
     let run = |words, code| run(&my_kvs(), words, code);
     assert!(run("stores", 0).contains("\nrelay\n\n`kvs stores NAME`"));
@@ -44,6 +45,7 @@ fn a_users_store_is_listed_simulated_and_searched() {
 }
 
 #[test]
+#[ignore = "slow to compile: the second tier runs it"]
 fn a_panic_of_a_users_store_is_a_finding_with_a_seed_and_a_schedule() {
     let (picky, folder) = (my_kvs().with_file_name("picky"), tempfile::tempdir().unwrap());
     let found = run(&picky, "hunt picky", 1);
@@ -54,6 +56,7 @@ fn a_panic_of_a_users_store_is_a_finding_with_a_seed_and_a_schedule() {
 }
 
 #[test]
+#[ignore = "slow to compile: the second tier runs it"]
 fn a_users_store_runs_as_real_processes() {
     let data = tempfile::tempdir().unwrap();
     let mut serve = Command::new(my_kvs());

@@ -408,6 +408,7 @@ fn disk_failures_are_not_reported_as_missing_keys() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn directory_is_locked_and_starts_a_new_generation_when_wiped() {
     let place = tempfile::tempdir().expect("a directory");
     let options = EngineOptions::Embedded(EmbeddedDbOptions::default());
@@ -483,6 +484,7 @@ fn a_write_fails_or_is_found_again_whatever_happens_to_an_open_directory() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn a_directory_stays_locked_without_its_files_and_under_another_name() {
     let place = tempfile::tempdir().expect("a directory");
     let (old, new) = (place.path().join("old"), place.path().join("new"));

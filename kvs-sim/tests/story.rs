@@ -60,6 +60,7 @@ fn replaced_leader_has_not_stepped_down_when_it_answers() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn known_runs_round_trip_as_text_and_as_recordings() {
     for (name, text) in known::schedules() {
         let schedule = parse_schedule(&text).expect("it is parsed above");

@@ -54,6 +54,7 @@ fn a_search_reports_its_progress_and_the_smallest_run_it_found() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn the_replay_of_a_found_run_pauses_where_it_breaks_the_guarantee() {
     let run = run("replicated", &[("values", "lww-wrapper")]);
     // A client can get a stale answer shortly before, and a wiped disk can lose a write that need not be kept.

@@ -170,6 +170,7 @@ fn hunt_on_two_threads() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn code_that_hangs_ends_the_process_with_one_message() {
     let bugs: &[(_, &[_])] = &[
         ("blocks in boot", &["The step in which S2 boots has not returned for 1s in the run with seed 17"]),
@@ -210,6 +211,7 @@ fn limit_of_zero_lets_a_step_take_its_time() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn waiting_for_a_worker_or_outside_of_the_simulator_is_no_hang() {
     let code = || {
         let work = || {

@@ -80,6 +80,7 @@ fn cluster_reports_divergence_and_stale_reads() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn failure_of_a_built_in_store_is_a_schedule_that_breaks_the_guarantee() {
     let store = KVSServer::<KeyValue, _, _>::new(Raft, RoundRobin).local_reads();
     let failure = fails(hunt(&store).check(Guarantee::Linearizability), "", 6);

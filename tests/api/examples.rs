@@ -16,6 +16,7 @@ fn output_of(example: &str) -> String {
 macro_rules! snapshots {
     ($($example:ident),*) => {$(
         #[test]
+        #[ignore = "slow to compile: the second tier runs it"]
         fn $example() {
             insta::assert_snapshot!(output_of(stringify!($example)));
         }

@@ -227,6 +227,7 @@ impl<const SORTS: bool> Crdt for List<SORTS> {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn a_crdt_is_compared_by_what_it_reads() {
     fn check<const SORTS: bool>() -> Result<Summary, Error> {
         hunt(&KVSServer::<List<SORTS>, _, _>::new(Gossip::default(), Sticky)).runs(10).check(Guarantee::Convergence)

@@ -100,6 +100,7 @@ fn right_protocol_passes() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn request_reaches_a_server_at_most_once_even_across_crashes() {
     let alone = KVSServer::new(Servers::<Central<Queue<ONE>, NO_DEDUPE>, _>::new(), Sticky).replicas(1);
     passes(hunt(&alone).runs(200).check(Guarantee::Linearizability));
@@ -175,6 +176,7 @@ fn a_restart_right_after_a_reply_shows_what_a_single_server_forgets() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn silent_and_endless_protocols_do_not_pass() {
     assert_eq!(check::<SILENT>(), Err(Error::Invalid("no read was answered in any run, so nothing was tested".into())));
     let once = |hunt: Hunt| hunt.runs(1).requests(3).without_faults().check(Guarantee::Linearizability);

@@ -65,6 +65,7 @@ fn check<V: Crdt>() -> Result<Summary, Error> {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn right_value_passes_with_every_kind_of_gossip() {
     fn check(store: &KVSServer<Counter<RIGHT>, impl Backend<Counter<RIGHT>>, impl Routing>) {
         passes(hunt(store).runs(30).with(Fault::Wipe).with(Fault::Roaming).check(Guarantee::Convergence));

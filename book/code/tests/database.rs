@@ -39,6 +39,7 @@ fn play(text: &str) -> ScheduleOutcome {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn private_writes_give_read_committed() {
     assert!(!holds(&with_rules(0), ReadCommitted));
     assert!(holds(&with_rules(1), ReadCommitted));
@@ -57,6 +58,7 @@ fn snapshot_isolation_needs_the_snapshot_and_the_check_of_writes() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn the_check_of_reads_makes_it_serializable_even_without_that_of_writes() {
     assert!(!holds(&with_rules(3), StrictSerializability));
     assert!(holds(&server(), StrictSerializability));

@@ -43,6 +43,7 @@ fn win_with_detour(attempt: &mut Attempt, random: &mut Stream) {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn other_attacks_than_the_authors_get_an_ending_and_can_be_restored_and_undone() {
     let mut random = Stream::new(1, Purpose::Workload);
     let (scenes, mut other_attacks) = (scenes_with("finish"), 0);

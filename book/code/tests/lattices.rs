@@ -65,6 +65,7 @@ impl Page {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn each_failure_shows_in_the_replicas_and_the_books_answer_survives_the_run_that_refutes_its_start() {
     check_all(&scenes_with("break"), &|name, _| {
         let mut page = Page::open(name);

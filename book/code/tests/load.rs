@@ -60,6 +60,7 @@ fn waits() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn goodput() {
     let mut table = format!("{:<27}before   sale  2-6 s after  16-26 s after\n", "replies in time, a second");
     for (name, options, recovers) in [

@@ -1,4 +1,5 @@
-//! Tests what the chapters say about their stores. `cargo test -p kvs-book raft::` runs the tests of one chapter.
+//! Tests what the chapters say about their stores.
+//! `cargo test -p kvs-book raft:: -- --include-ignored` runs the tests of one chapter.
 
 #![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "a failed test panics")]
 #![cfg(not(target_arch = "wasm32"))]

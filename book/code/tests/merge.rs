@@ -91,6 +91,7 @@ fn check_rows(rows: &[(u32, u32)]) {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn the_table_has_the_numbers_of_40_replicas() {
     check_rows(&[(40, 1), (40, 2), (40, 3), (40, 4)]);
 }
@@ -102,6 +103,7 @@ fn the_table_has_the_numbers_of_400_replicas() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn the_printed_rumor_spreads_like_the_built_in_one() {
     let store = server().replicas(25).option("anti-entropy", "off");
     let printed = measure(100, |seed| {

@@ -4,6 +4,7 @@ use kvs_book::paxos::server;
 use kvs_zoo::prelude::*;
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn it_is_linearizable() {
     for replicas in [1, 3, 5] {
         let hunt = hunt(&server().replicas(replicas)).runs(60).with(Fault::EarlyTimer);
@@ -24,6 +25,7 @@ fn any_two_servers_go_on_and_the_seat_stays_sold() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn the_most_frequent_value_passes_with_three_servers() {
     let store = server().option("take-highest", "off").option("take-frequent", "on");
     hunt(&store).runs(100).check(Guarantee::Linearizability).unwrap();

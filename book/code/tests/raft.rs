@@ -6,6 +6,7 @@ use kvs_sim::explore;
 use kvs_zoo::prelude::*;
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn it_is_linearizable() {
     for replicas in [1, 3, 5] {
         let hunt = hunt(&server().replicas(replicas)).runs(100).with(Fault::EarlyTimer);
@@ -28,6 +29,7 @@ fn clients_find_a_new_leader() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn the_search_of_the_page_finds_each_missing_rule() {
     const CHECKS: [&str; 5] =
         ["election safety", "state machine safety", "commits stay", "leader completeness", "Linearizable"];
@@ -43,6 +45,7 @@ fn the_search_of_the_page_finds_each_missing_rule() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn the_usual_hunt_finds_figure_8() {
     let error = hunt(&server().option("own-term", "off")).check(Guarantee::Linearizability).unwrap_err();
     assert!(error.failure().unwrap().reason().contains("without entry"), "{error}");

@@ -187,6 +187,7 @@ fn check_listing(name: &str, text: &str) -> Checked {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn every_scene_plays_to_its_end_and_is_no_race() {
     check_all(&scenes(), &|_, text| {
         comment(text, "title ").ok_or("it needs a `title`")?;

@@ -6,6 +6,7 @@ use kvs_zoo::prelude::*;
 
 // ANCHOR: compose
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn a_shop_needs_three_stores() -> Result<(), Error> {
     let carts = KVSServer::<Siblings, _, _>::new(Gossip::default(), Sticky).journal();
     let seats = KVSServer::<KeyValue, _, _>::new(Raft, Leader);

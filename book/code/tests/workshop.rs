@@ -97,6 +97,7 @@ fn each_template_has_its_own_address_and_runs() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn the_page_and_cargo_find_a_bug_in_the_same_run() {
     let pages = ["store", "gossip"].map(|name| test(&template(name).text, None).unwrap());
     for (bench, compiled) in pages.iter().zip([hunt(&store::server()), hunt(&gossip::server())]) {
@@ -109,6 +110,7 @@ fn the_page_and_cargo_find_a_bug_in_the_same_run() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn a_mended_store_passes_and_the_verdict_says_what_was_tested() {
     let redirect = "if cx.me() != NodeId(0) { return cx.redirect(request.id, Some(NodeId(0))); } let response";
     let tested = test(&template("store").text.replace("let response", redirect), None).err().unwrap();
@@ -116,6 +118,7 @@ fn a_mended_store_passes_and_the_verdict_says_what_was_tested() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn the_primary_is_right_until_it_claims_too_much() {
     let text = template("primary").text.replace("Survives::TransientFaults", "Survives::AnyMinority");
     hunt(&primary::server()).runs(50).check_all().unwrap();

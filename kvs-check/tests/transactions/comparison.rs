@@ -177,18 +177,21 @@ fn appends_twice(all: &[Transaction]) -> bool {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn lists_agree_with_brute_force() {
     let kinds = compare(Workload::Lists);
     assert!(kinds.len() >= 14, "{kinds:?}");
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn registers_agree_with_brute_force() {
     let kinds = compare(Workload::Registers);
     assert!(kinds.len() >= 12, "{kinds:?}");
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn registers_with_timestamps_agree_with_brute_force() {
     let kinds = compare(Workload::Timestamps);
     assert!(kinds.len() >= 12, "{kinds:?}");

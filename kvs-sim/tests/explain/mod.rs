@@ -90,6 +90,7 @@ fn checked_report(found: &Found, name: &str) -> Report {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn sentences_of_the_cases() {
     let mut text = String::new();
     for (name, schedule) in cases() {
@@ -123,6 +124,7 @@ fn sentences_of_what_each_store_tells_readers_to_try() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn facts_of_random_runs_have_their_evidence() {
     let (mut all, mut unexplained) = (0, String::new());
     for (seed, found) in random_runs(effort(20, 160)) {
@@ -165,6 +167,7 @@ fn gist_after(found: &Found, change: impl FnOnce(&mut Vec<(Moment, Input)>)) -> 
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn renamed_values_and_a_harmless_fault_change_no_fact() {
     let rename = |(_, input): &mut (Moment, Input)| {
         if let Input::Call { call, .. } = input

@@ -390,6 +390,7 @@ fn exported_scenes_get_the_same_verdict() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn exported_random_runs_get_the_same_verdict() {
     let mut broken = BTreeSet::new();
     for (name, options) in [
