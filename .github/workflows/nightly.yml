@@ -17,7 +17,21 @@ jobs:
       fail-fast: false
       matrix:
         step:
-          [long-stores, long-checks, long-book, tasks, peers, libraries, hydro, node, firefox, docusaurus, deny, publish]
+          - long-stores
+          - long-variants
+          - long-options
+          - long-checks
+          - long-book
+          - long-files
+          - tasks
+          - peers
+          - libraries
+          - hydro
+          - node
+          - firefox
+          - docusaurus
+          - deny
+          - publish
     steps:
       - uses: actions/checkout@v4
       - run: scripts/test ${{ matrix.step }}

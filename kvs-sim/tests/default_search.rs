@@ -5,7 +5,7 @@
 use kvs_core::catalog;
 use kvs_sim::explore::Target;
 use kvs_sim::schedule::Schedule;
-use kvs_sim::search::{Search, Verdict};
+use kvs_sim::search::{Limits, Search, Verdict};
 
 use crate::effort::effort;
 use crate::support::parse_schedule;
@@ -41,8 +41,8 @@ fn assert_pass<'a>(stores: impl IntoIterator<Item = &'a str>, runs: u32) {
     let mut failures = Vec::new();
     for store in stores {
         let architecture = parse_schedule(&format!("zoo {store}")).expect("a store").architecture;
-        let search = Search { runs, ..Search::new(architecture, Target::Claims, &[]) };
-        match search.run(&mut |_| true) {
+        let limits = Limits { runs: Some(runs), ..Limits::default() };
+        match Search::new(architecture, Target::Claims, &[]).run_on_threads(limits, &mut |_| {}) {
             Verdict::Passed(_) => {}
             Verdict::Invalid(why) => failures.push(format!("{store}: {why}")),
             Verdict::Failed { counterexample, seed, .. } => {
