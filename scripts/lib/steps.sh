@@ -18,8 +18,10 @@ run_steps() {
     for name; do await "$name"; done
 }
 
+has_begun() { [[ $begun == *" $1 "* ]]; }
+
 begin() {
-    [[ $begun != *" $1 "* ]] || return 0
+    ! has_begun "$1" || return 0
     step=$1 began=$SECONDS begun="$begun$1 "
     "step_${step//-/_}"
     [ -e "$TMPDIR/$step.pid" ] || note_time
