@@ -1,12 +1,15 @@
 //! A leader with followers, as in PostgreSQL and Redis.
 //!
-//! The leader appends each write to its log, and ships the log to the followers. It confirms a write at once, or when
-//! `wait-for` followers have it. Followers answer reads from their own copy. With `failover`, a follower takes over if
-//! the leader is silent, and the writes that it lacks are lost.
+//! The leader appends each write to its log, and ships the log to the
+//! followers. It confirms a write at once, or when `wait-for` followers
+//! have it. Followers answer reads from their own copy. With
+//! `failover`, a follower takes over if the leader is silent, and the
+//! writes that it lacks are lost.
 //!
-//! To stay short, a server never compacts its log, and saves all of it with each change.
+//! To stay short, a server never compacts its log, and saves all of it
+//! with each change.
 //!
-//! Switch `failover` on, and test it.
+//! To break it, change the default of `failover` to true, and test it.
 
 use kvs_zoo::prelude::*;
 

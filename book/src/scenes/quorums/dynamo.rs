@@ -1,12 +1,16 @@
-//! Quorums without a leader, as in Cassandra and Riak. DeCandia et al., *Dynamo*, SOSP 2007, sections 4.5 and 4.6.
+//! Quorums without a leader, as in Cassandra and Riak. DeCandia et al.,
+//! *Dynamo*, SOSP 2007, sections 4.5 and 4.6.
 //!
-//! Each key has `n` replicas. Any server coordinates a request: it asks all of them, and replies when `w` have stored a
-//! write, or `r` have answered a read. With `sloppy`, other servers stand in for the replicas that don't answer.
+//! Each key has `n` replicas. Any server coordinates a request: it asks
+//! all of them, and replies when `w` have stored a write, or `r` have
+//! answered a read. With `sloppy`, other servers stand in for the
+//! replicas that don't answer.
 //!
-//! The write with the latest timestamp wins, as in Cassandra; the paper keeps concurrent writes with vector clocks.
-//! To stay short, there is no anti-entropy, and a server saves all its data with each change.
+//! The write with the latest timestamp wins, as in Cassandra; the paper
+//! keeps concurrent writes with vector clocks. To stay short, there is
+//! no anti-entropy, and a server saves all its data with each change.
 //!
-//! Set `r` to 1, or switch `sloppy` on with five replicas, and test it.
+//! To break it, change the default of `r` to 1, and test it.
 
 use kvs_zoo::prelude::*;
 
