@@ -108,7 +108,14 @@ impl Payload for Message {
     }
 
     fn brief(&self) -> Option<String> {
-        matches!(self, Self::UpdateAck { .. }).then(|| "stored".into())
+        match self {
+            Self::UpdateAck { .. } => Some("stored".into()),
+            Self::QueryReply { entries, .. } => match &entries[..] {
+                [Register { value: Some(value), .. }] => Some(format!("has {value}")),
+                _ => None,
+            },
+            Self::Query { .. } | Self::Update { .. } => None,
+        }
     }
 
     fn round(&self) -> Option<(RoundId, RoundStep)> {
