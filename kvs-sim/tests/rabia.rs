@@ -148,7 +148,7 @@ fn messages_too_far_ahead_are_ignored() {
     // This boots the replica.
     replica.hear(9, Message::Decision { slot: 0, command: LogCommand::Noop }, &mut disk);
     for message in [
-        Message::State { slot: u64::MAX, phase: 1, value: true },
+        Message::State { slot: u64::MAX, phase: 1, value: true, request: Some(command(1)) },
         Message::Vote { slot: 0, phase: u32::MAX, vote: None },
         Message::Decision { slot: 1_000, command: LogCommand::Noop },
     ] {
@@ -174,8 +174,8 @@ fn later_states_do_not_change_a_vote() {
         let mut effects = Vec::new();
         for (from, message) in [
             (1, Message::Proposal { slot: 0, command: command(1) }),
-            (2, Message::State { slot: 0, phase: 1, value: false }),
-            (1, Message::State { slot: 0, phase: 1, value: true }),
+            (2, Message::State { slot: 0, phase: 1, value: false, request: None }),
+            (1, Message::State { slot: 0, phase: 1, value: true, request: Some(command(1)) }),
         ] {
             effects.extend(replica.hear(from, message, &mut disk));
         }

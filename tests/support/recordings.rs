@@ -28,7 +28,7 @@ const RUNS: [(&str, u64, u64); 14] = [
     ("raft loss=5% duplication=5%", 17, 0xaf79_5c80_f797_34fd),
     ("sharded-raft loss=5% duplication=5%", 18, 0xa6c5_a72c_f8e1_0914),
     ("paxos loss=5% duplication=5%", 19, 0xb2e7_c2e2_6a42_dc7d),
-    ("rabia loss=5% duplication=5%", 20, 0x475f_6b86_899f_eed7),
+    ("rabia loss=5% duplication=5%", 20, 0xac50_bcac_f07c_1402),
     ("versioned loss=5% duplication=5%", 21, 0x3eef_0f2c_f72d_6cc9),
     ("transactions loss=5% duplication=5%", 22, 0x11bd_d0a9_2488_738b),
 ];

@@ -472,7 +472,6 @@ fn smr_keeps_its_invariants() {
     use kvs_core::stores::rabia::{
         ADOPTED, CAUGHT_UP, COMPACTED, FORFEITED, PUSHED_BACK, RESUMED, STRAGGLER_TOLD, TOSSED,
     };
-    // `ASKED` is too rare for these runs alone. `coverage` demands it of all runs together.
     let slots = [ADOPTED, FORFEITED, PUSHED_BACK, TOSSED, REPEATED, RETRIED];
     assert_seen(run("Rabia"), &[&slots[..], &[CAUGHT_UP, COMPACTED, RESUMED, STRAGGLER_TOLD]].concat());
 }

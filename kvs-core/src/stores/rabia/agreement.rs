@@ -105,7 +105,7 @@ pub struct SlotAgreement {
     stage: Awaited,
     proposals: SortedMap<NodeId, LogCommand>,
     phases: SortedMap<u32, PhaseMessages>,
-    /// The request that a majority has proposed, if this replica stored it before a crash.
+    /// The request that a majority has proposed, if another replica's state has named it, or the disk after a crash.
     held: Option<LogCommand>,
 }
 
@@ -157,12 +157,17 @@ impl SlotAgreement {
         }
     }
 
+    /// Records the request that came with a state of 1.
+    pub fn hold(&mut self, request: LogCommand) {
+        self.held = Some(request);
+    }
+
     /// Returns the next message to send, or the decision, if enough messages have arrived. `toss` tosses the replica's
     /// own coin.
     pub fn turn(&mut self, rules: Parameters<'_>, toss: &mut dyn FnMut() -> bool) -> Option<Turn> {
         match self.stage {
             Awaited::Proposals if count(&self.proposals) < rules.heard_min() => None,
-            Awaited::Proposals => Some(self.state(1, self.most_proposed(rules).is_some(), false)),
+            Awaited::Proposals => Some(self.state(1, self.majority_proposal(rules).is_some(), false)),
             Awaited::States(phase) if count(&self.phases.get(&phase)?.states) < rules.heard_min() => None,
             Awaited::States(phase) => Some(self.vote(phase, rules, toss)),
             Awaited::Votes(phase) => {
@@ -220,10 +225,15 @@ impl SlotAgreement {
 
     /// Returns the request that a majority has proposed, as far as this replica knows.
     pub fn most_proposed(&self, rules: Parameters<'_>) -> Option<&LogCommand> {
+        self.majority_proposal(rules).or(self.held.as_ref())
+    }
+
+    /// Returns the request that this replica has itself received in the proposals of a majority.
+    fn majority_proposal(&self, rules: Parameters<'_>) -> Option<&LogCommand> {
         let many = |command: &&LogCommand| {
             number(self.proposals.values().filter(|other| other == command)) >= majority(rules.replicas)
         };
-        self.proposals.values().find(many).or(self.held.as_ref())
+        self.proposals.values().find(many)
     }
 
     /// Returns the slot's request if 1 is decided; None if this replica does not have it.

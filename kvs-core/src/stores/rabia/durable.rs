@@ -17,7 +17,7 @@ pub(super) enum Record {
         slot: u64,
         said: Said,
     },
-    /// The request that a majority has proposed, stored before the replica sends state 1.
+    /// The request that a majority has proposed, stored with the replica's first message after it knows that.
     Held {
         slot: u64,
         command: LogCommand,

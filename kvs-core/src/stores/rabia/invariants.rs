@@ -10,7 +10,8 @@
 //! - **validity**: slots contain only requests that clients have sent, and no request is in two slots.
 //! - **common coin**: a replica tosses the coin only if it received nothing but `?` votes, and the coin is the same
 //!   everywhere.
-//! - **request retention**: a replica that has sent state 1 for a slot keeps the slot's request, even across crashes.
+//! - **request retention**: a replica that has sent state 1 for a slot, in any phase, has the slot's request, even
+//!   after a crash.
 
 use core::ops::Range;
 
@@ -71,7 +72,8 @@ impl Invariant for RabiaInvariants {
     fn on_step(&mut self, step: &Step<'_>) -> Checked {
         let Some(rabia) = step.server().and_then(agreement::<Rabia>) else { return Ok(()) };
         let slot = rabia.applied();
-        let has_sent = self.states.get(&(slot, 1)).is_some_and(|states| states.get(&step.node) == Some(&true));
+        let mut phases = self.states.range((slot, 1)..(slot, u32::MAX));
+        let has_sent = phases.any(|(_, states)| states.get(&step.node) == Some(&true));
         // A replica with a damaged disk sends nothing for the slot any more.
         let is_bound = has_sent && self.options.rules.is_on(Rule::PersistVotes) && !rabia.is_silent();
         check(!is_bound || rabia.agreement().most_proposed(self.rules(slot)).is_some(), "request retention", || {
@@ -99,17 +101,13 @@ impl RabiaInvariants {
                     format!("it proposed {known} for slot {slot}, and now {command}")
                 })
             }
-            Message::State { slot, phase, value } => self.said_state(from, (*slot, *phase), *value),
+            Message::State { slot, phase, value, .. } => self.said_state(from, (*slot, *phase), *value),
             Message::Vote { slot, phase, vote } => self.said_vote(from, (*slot, *phase), *vote),
             Message::Decision { slot, command } => self.decided(from, *slot, command, facts),
             Message::CatchUpReply { missed: Missed::Decisions { from: first, commands }, .. } => {
                 (*first..).zip(commands.iter()).try_for_each(|(slot, command)| self.decided(from, slot, command, facts))
             }
-            Message::Forward { .. }
-            | Message::AskProposal { .. }
-            | Message::GiveProposal { .. }
-            | Message::CatchUp { .. }
-            | Message::CatchUpReply { .. } => Ok(()),
+            Message::Forward { .. } | Message::CatchUp { .. } | Message::CatchUpReply { .. } => Ok(()),
         }
     }
 

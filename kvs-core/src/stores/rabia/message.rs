@@ -7,7 +7,6 @@ use kvs_process::request::Write;
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantNames};
 
-use super::Said;
 use crate::consensus::LogCommand;
 use crate::storage::MachineSnapshot;
 
@@ -34,6 +33,8 @@ pub enum Message {
         phase: u32,
         /// Whether the request goes into the slot.
         value: bool,
+        /// If it does: the request, which a majority has proposed.
+        request: Option<LogCommand>,
     },
     /// The second round of a phase: the estimate that a majority has sent.
     Vote {
@@ -49,18 +50,6 @@ pub enum Message {
         /// The slot.
         slot: u64,
         /// The request; a no-op if the slot stays empty.
-        command: LogCommand,
-    },
-    /// Asks for the request of a slot. The sender knows that the slot gets a request, but not which one.
-    AskProposal {
-        /// The slot.
-        slot: u64,
-    },
-    /// The reply to `AskProposal`: the request that a majority has proposed.
-    GiveProposal {
-        /// The slot.
-        slot: u64,
-        /// The request.
         command: LogCommand,
     },
     /// Asks for all decisions from a slot on.
@@ -111,25 +100,12 @@ impl Timer {
     }
 }
 
-impl Message {
-    /// Makes a message of a replica's proposal, state or vote.
-    pub(super) fn of(slot: u64, said: &Said) -> Self {
-        match said {
-            Said::Proposal(command) => Self::Proposal { slot, command: command.clone() },
-            Said::State { phase, value } => Self::State { slot, phase: *phase, value: *value },
-            Said::Vote { phase, vote } => Self::Vote { slot, phase: *phase, vote: *vote },
-        }
-    }
-}
-
 pub(super) const KINDS: &[MessageKind] = &[
     MessageKind::new("Forward", Color::Data, "a replica sends a request to the others"),
     MessageKind::new("Proposal", Color::Proposal, "the request that a replica proposes for a slot"),
     MessageKind::new("State", Color::Query, "round 1: did a majority propose the same request?"),
     MessageKind::new("Vote", Color::Answer, "round 2: what a majority has said, or ? without one"),
     MessageKind::new("Decision", Color::Transfer, "the decision for a slot"),
-    MessageKind::new("AskProposal", Color::Ack, "asks for the decided request"),
-    MessageKind::new("GiveProposal", Color::Ack, "the decided request"),
     MessageKind::new("CatchUp", Color::Repair, "asks for missed decisions"),
     MessageKind::new("CatchUpReply", Color::Repair, "the missed decisions"),
 ];
@@ -140,7 +116,7 @@ impl Payload for Message {
             Self::Forward { command }
             | Self::Proposal { command, .. }
             | Self::Decision { command, .. }
-            | Self::GiveProposal { command, .. } => command.carries(write),
+            | Self::State { request: Some(command), .. } => command.carries(write),
             Self::CatchUpReply { missed: Missed::Decisions { commands, .. }, .. } => {
                 commands.iter().any(|command| command.carries(write))
             }
@@ -151,10 +127,9 @@ impl Payload for Message {
 
     fn brief(&self) -> Option<String> {
         Some(match self {
-            Self::Proposal { command, .. } | Self::GiveProposal { command, .. } => format!("{command}"),
+            Self::Proposal { command, .. } => format!("{command}"),
             Self::State { value, .. } => format!("state {}", bit(*value)),
             Self::Vote { vote, .. } => format!("vote {}", vote.map_or('?', bit)),
-            Self::AskProposal { .. } => "send the request".into(),
             _ => return None,
         })
     }
@@ -168,14 +143,13 @@ impl fmt::Display for Message {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Forward { command } => command.fmt(f),
-            Self::Proposal { slot, command } | Self::GiveProposal { slot, command } => {
+            Self::Proposal { slot, command } => {
                 write!(f, "slot {slot}: {command}")
             }
-            Self::State { slot, phase, value } => write!(f, "slot {slot}, phase {phase}: {}", bit(*value)),
+            Self::State { slot, phase, value, .. } => write!(f, "slot {slot}, phase {phase}: {}", bit(*value)),
             Self::Vote { slot, phase, vote } => write!(f, "slot {slot}, phase {phase}: {}", vote.map_or('?', bit)),
             Self::Decision { slot, command: LogCommand::Noop } => write!(f, "slot {slot} stays empty"),
             Self::Decision { slot, command } => write!(f, "slot {slot} is {command}"),
-            Self::AskProposal { slot } => write!(f, "slot {slot}: send the request"),
             Self::CatchUp { from } => write!(f, "send decisions from slot {from} on"),
             Self::CatchUpReply { until, missed: Missed::Snapshot(_) } => {
                 write!(f, "snapshot of all slots before {until}")

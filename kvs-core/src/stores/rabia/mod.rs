@@ -11,8 +11,9 @@
 //! paper, a crashed replica stops for good. Here it can restart, so every proposal, state and vote is on disk before it
 //! is sent.
 //!
-//! A replica can learn that a request goes into a slot without having that request, and asks the others for it. If all
-//! replicas that have it are down, the slot waits until one of them restarts.
+//! The paper agrees on one bit, and finds the slot's request among the proposals that a replica has received. That
+//! needs every proposal to arrive, even from a replica that crashes. Here messages can be lost, so a state of 1 also
+//! carries the request. A replica can reach the decision 1 only after it has received or sent such a state.
 //!
 //! **Damaged disks**: each record repeats which slot the replica was working on. If it may have lost votes about that
 //! slot, it sends no new ones, and waits until the others have decided. It counts as failed until then. After Alagappan
@@ -134,8 +135,6 @@ pub const FORFEITED: Mark = Mark("proposals differ: the slot stays empty");
 pub const PUSHED_BACK: Mark = Mark("its proposal lost: proposes it again");
 /// All votes received were `?`, so the coin decides.
 pub const TOSSED: Mark = Mark("received only votes of ?: tosses the coin");
-/// The slot gets a request that this replica does not have.
-pub const ASKED: Mark = Mark("decided, but the request is missing: asks for it");
 /// Another replica is behind.
 pub const STRAGGLER_TOLD: Mark = Mark("sends decisions to a replica that is behind");
 /// The disk is damaged: the replica may have lost votes.
@@ -187,8 +186,8 @@ pub struct Rabia {
     levels: SortedMap<NodeId, u64>,
     /// Requests that wait for the batch to fill.
     gathering: Vec<Arc<Request>>,
-    /// Whether this replica has asked the others for the slot's request.
-    has_asked: bool,
+    /// Whether the journal has the request that a majority has proposed for the open slot.
+    has_stored_request: bool,
     resend_is_set: bool,
 }
 
@@ -207,11 +206,11 @@ impl Agreement for Rabia {
             Event::Receive { from, message } => match message {
                 Message::Forward { command } => self.on_forward(&command, cx),
                 Message::Proposal { slot, command } => self.on_proposal(from, slot, command, cx),
-                Message::State { slot, phase, value } => self.on_state(from, slot, phase, value, cx),
+                Message::State { slot, phase, value, request } => {
+                    self.on_state(from, slot, Said::State { phase, value }, request, cx);
+                }
                 Message::Vote { slot, phase, vote } => self.on_said(from, slot, Said::Vote { phase, vote }, cx),
                 Message::Decision { slot, command } => self.on_decision(from, slot, command, cx),
-                Message::AskProposal { slot } => self.on_ask_proposal(from, slot, cx),
-                Message::GiveProposal { slot, command } => self.on_give_proposal(from, slot, command, cx),
                 Message::CatchUp { from: slot } => self.on_catch_up(from, slot, cx),
                 Message::CatchUpReply { until, missed } => self.on_catch_up_reply(from, until, &missed, cx),
             },
@@ -301,7 +300,7 @@ impl Rabia {
             early: SortedMap::new(),
             levels: SortedMap::new(),
             gathering: Vec::new(),
-            has_asked: false,
+            has_stored_request: false,
             resend_is_set: false,
         }
     }
@@ -345,8 +344,12 @@ impl Rabia {
         self.on_said(from, slot, Said::Proposal(command), cx);
     }
 
-    fn on_state(&mut self, from: NodeId, slot: u64, phase: u32, value: bool, cx: &mut Cx<'_>) {
-        self.on_said(from, slot, Said::State { phase, value }, cx);
+    fn on_state(&mut self, from: NodeId, slot: u64, state: Said, request: Option<LogCommand>, cx: &mut Cx<'_>) {
+        self.on_said(from, slot, state, cx);
+        let agreement = if slot == self.slot { Some(&mut self.agreement) } else { self.later.get_mut(&slot) };
+        if let (Some(agreement), Some(request)) = (agreement, request) {
+            agreement.hold(request);
+        }
         if slot == self.slot && !self.options.votes_are_frozen {
             let again = self.agreement.vote_again(self.me, self.rules());
             if let Some(Turn::Say { said, .. }) = again {
@@ -381,24 +384,6 @@ impl Rabia {
         }
     }
 
-    fn on_ask_proposal(&mut self, from: NodeId, slot: u64, cx: &mut Cx<'_>) {
-        self.record_slot(from, slot);
-        if slot < self.slot {
-            self.send_decision(from, slot, cx);
-        } else if slot == self.slot
-            && let Some(command) = self.agreement.most_proposed(self.rules()).cloned()
-        {
-            cx.durably().send(from, Message::GiveProposal { slot, command });
-        }
-    }
-
-    fn on_give_proposal(&mut self, from: NodeId, slot: u64, command: LogCommand, cx: &mut Cx<'_>) {
-        self.record_slot(from, slot);
-        if slot == self.slot && self.agreement.stage() == Awaited::Decided(true) {
-            self.store_early_decision(slot, command, cx);
-        }
-    }
-
     fn store_early_decision(&mut self, slot: u64, command: LogCommand, cx: &mut Cx<'_>) {
         if slot - self.slot > u64::from(self.ahead_max()) {
             cx.mark(TOO_FAR, slot);
@@ -413,8 +398,7 @@ impl Rabia {
     fn make_progress(&mut self, cx: &mut Cx<'_>) {
         loop {
             if let Some(command) = self.early.remove(&self.slot) {
-                let is_own = matches!(self.agreement.stage(), Awaited::Decided(_));
-                self.decide(&command, is_own, cx);
+                self.decide(&command, false, cx);
                 continue;
             }
             if self.is_silent() {
@@ -436,17 +420,10 @@ impl Rabia {
                     self.send_durably(said, cx);
                 }
                 Some(Turn::Decide(_)) => {}
-                None => match self.outcome() {
-                    Some(command) => self.decide(&command, true, cx),
-                    None => {
-                        if matches!(self.agreement.stage(), Awaited::Decided(_)) && !self.has_asked {
-                            self.has_asked = true;
-                            cx.mark(ASKED, self.slot);
-                            self.send_to_all(&Message::AskProposal { slot: self.slot }, cx);
-                        }
-                        return;
-                    }
-                },
+                None => {
+                    let Some(command) = self.outcome() else { return };
+                    self.decide(&command, true, cx);
+                }
             }
         }
     }
@@ -464,19 +441,32 @@ impl Rabia {
     #[track_caller]
     fn send_durably(&mut self, said: Said, cx: &mut Cx<'_>) {
         if cx.rule(Rule::PersistVotes, true) {
-            // A replica that sends state 1 in phase 1 has the request that a majority proposed. It stores the request,
-            // because after a crash it may be the only replica that still has it.
-            if let Said::State { phase: 1, value: true } = said
+            // After a crash, this replica may have to send state 1 while all others that have the request are down.
+            if !self.has_stored_request
                 && let Some(command) = self.agreement.most_proposed(self.rules()).cloned()
             {
                 self.journal.append(cx.disk(), &Record::Held { slot: self.slot, command });
+                self.has_stored_request = true;
             }
             self.journal.append(cx.disk(), &Record::Said { slot: self.slot, said: said.clone() });
         }
-        self.send_to_all(&Message::of(self.slot, &said), cx);
+        self.send_to_all(&self.message(&said), cx);
         let rules = Parameters { options: &self.options, ..self.rules() };
         self.agreement.hear(self.me, said.clone(), rules);
         self.said.push(said);
+    }
+
+    /// Makes a message of this replica's proposal, state or vote for the open slot.
+    fn message(&self, said: &Said) -> Message {
+        let slot = self.slot;
+        match *said {
+            Said::Proposal(ref command) => Message::Proposal { slot, command: command.clone() },
+            Said::State { phase, value } => {
+                let request = if value { self.agreement.most_proposed(self.rules()).cloned() } else { None };
+                Message::State { slot, phase, value, request }
+            }
+            Said::Vote { phase, vote } => Message::Vote { slot, phase, vote },
+        }
     }
 
     /// Stores a slot's decision, executes it and moves to the next slot. Tells the other replicas if this one decided
@@ -516,7 +506,7 @@ impl Rabia {
         self.slot = slot;
         self.promise_slot();
         self.said.clear();
-        self.has_asked = false;
+        self.has_stored_request = false;
         self.later = self.later.split_off(&slot);
         self.early = self.early.split_off(&slot);
         self.agreement = self.later.remove(&slot).unwrap_or_default();

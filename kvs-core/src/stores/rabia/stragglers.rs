@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 
 use kvs_process::process::NodeId;
 
-use super::{Awaited, CAUGHT_UP, Cx, LogCommand, Message, Missed, Rabia, Rule, STRAGGLER_TOLD, Timer};
+use super::{CAUGHT_UP, Cx, LogCommand, Message, Missed, Rabia, Rule, STRAGGLER_TOLD, Timer};
 
 impl Rabia {
     /// Records that another replica has reached at least this slot.
@@ -69,9 +69,6 @@ impl Rabia {
     pub(super) fn on_resend(&mut self, cx: &mut Cx<'_>) {
         self.resend_is_set = false;
         self.resend_messages(cx);
-        if matches!(self.agreement.stage(), Awaited::Decided(_)) {
-            self.send_to_all(&Message::AskProposal { slot: self.slot }, cx);
-        }
         let is_idle = self.said.is_empty();
         let asked = self.others().filter(|other| match self.levels.get(other) {
             Some(level) if *level < self.slot => is_idle,
@@ -84,7 +81,7 @@ impl Rabia {
 
     pub(super) fn resend_messages(&self, cx: &mut Cx<'_>) {
         for said in &self.said {
-            self.send_to_all(&Message::of(self.slot, said), cx);
+            self.send_to_all(&self.message(said), cx);
         }
     }
 

@@ -40,6 +40,8 @@ struct Envelope {
     from: u32,
     to: u32,
     said: Said,
+    /// The request that comes with a state of 1.
+    request: Option<LogCommand>,
 }
 
 /// A state of the model.
@@ -124,13 +126,14 @@ impl Slot {
     /// Computes the fingerprint of the state. Earlier messages of a replica matter only if it may crash and have to
     /// restore them.
     fn seal(mut self) -> Self {
+        let rules = Parameters { options: &self.options, replicas: REPLICAS, slot: self.number };
         let replica = |replica: &Replica| {
             let said = if self.crashes > 0 {
                 &replica.said[..]
             } else {
                 replica.said.last().map_or(&[][..], std::slice::from_ref)
             };
-            fingerprint_of(&(replica.agreement.stage(), said, replica.decided))
+            fingerprint_of(&(replica.agreement.stage(), replica.agreement.most_proposed(rules), said, replica.decided))
         };
         let replicas: Vec<u128> = self.replicas.iter().map(replica).collect();
         let mut envelopes: Vec<u128> = self.envelopes.iter().map(fingerprint_of).collect();
@@ -164,8 +167,18 @@ impl Slot {
         let speaker = &mut self.replicas[replica as usize];
         speaker.said.push(said.clone());
         speaker.agreement.hear(NodeId(replica), said.clone(), rules);
-        let others = (0..REPLICAS).filter(|to| *to != replica);
-        self.envelopes.extend(others.map(|to| Envelope { from: replica, to, said: said.clone() }));
+        for to in (0..REPLICAS).filter(|to| *to != replica) {
+            self.envelopes.push(self.envelope(replica, to, said));
+        }
+    }
+
+    fn envelope(&self, from: u32, to: u32, said: &Said) -> Envelope {
+        let rules = Parameters { options: &self.options, replicas: REPLICAS, slot: self.number };
+        let request = match said {
+            Said::State { value: true, .. } => self.replicas[from as usize].agreement.most_proposed(rules).cloned(),
+            _ => None,
+        };
+        Envelope { from, to, said: said.clone(), request }
     }
 
     /// Lets a replica continue as far as it can after a message.
@@ -194,8 +207,14 @@ impl Slot {
         if self.decisions.len() > 1 {
             self.broken.get_or_insert("two decisions");
         }
-        let own = self.replicas[replica as usize].agreement.request(NodeId(replica), rules).filter(|_| value);
-        let Some(own) = own.map(fingerprint_of) else { return };
+        if !value {
+            return;
+        }
+        let Some(own) = self.replicas[replica as usize].agreement.request(NodeId(replica), rules) else {
+            self.broken.get_or_insert("a decision for a request that the replica lacks");
+            return;
+        };
+        let own = fingerprint_of(own);
         if self.proposed.iter().filter(|(_, command)| *command == own).count() < 2 {
             self.broken.get_or_insert("a request that no majority has proposed");
         }
@@ -222,7 +241,7 @@ impl Slot {
         let least = order(self.replicas[replica as usize].agreement.stage());
         for other in (0..REPLICAS).filter(|other| *other != replica) {
             let said = self.replicas[other as usize].said.iter().filter(|said| order_of(said) >= least);
-            let envelopes = said.map(|said| Envelope { from: other, to: replica, said: said.clone() });
+            let envelopes = said.map(|said| self.envelope(other, replica, said));
             self.envelopes.extend(envelopes.collect::<Vec<_>>());
         }
     }
@@ -262,8 +281,12 @@ impl Space for Slot {
                 let rules = Parameters { options: &self.options, replicas: REPLICAS, slot: self.number };
                 // Remove the later index first, so that the earlier one stays valid.
                 for place in along.into_iter().chain([place]) {
-                    let Envelope { from, said, .. } = self.envelopes.remove(place);
-                    self.replicas[to as usize].agreement.hear(NodeId(from), said, rules);
+                    let Envelope { from, said, request, .. } = self.envelopes.remove(place);
+                    let agreement = &mut self.replicas[to as usize].agreement;
+                    agreement.hear(NodeId(from), said, rules);
+                    if let Some(request) = request {
+                        agreement.hold(request);
+                    }
                 }
                 self.go_on(to, toss);
             }
