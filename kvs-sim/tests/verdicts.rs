@@ -35,6 +35,16 @@ fn an_expected_verdict_ignores_what_follows_at_the_same_instant() {
 }
 
 #[test]
+fn a_fault_excuses_a_write_that_was_served_at_the_same_instant() {
+    for fault in ["crash S1", "wipe S1"] {
+        let text = format!("zoo versioned\nput x=1\ndeliver Request C1->S1\n{fault}\nrun 1s\nexpect durable broken");
+        let outcome = play(&parse_schedule(&text).expect("a schedule"), &mut ());
+        assert_eq!(outcome.failure, None, "{fault}");
+        assert!(first_violation(&outcome.recording, outcome.end, false).is_none(), "{fault}");
+    }
+}
+
+#[test]
 fn a_schedule_and_a_replay_of_its_run_find_the_same_breach() {
     let schedule = parse_schedule(&format!("{APART}run 1000s\nexpect convergent holds")).expect("a schedule");
     let outcome = play(&schedule, &mut ());

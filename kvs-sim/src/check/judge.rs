@@ -14,7 +14,7 @@ use kvs_process::op::KVSOperation;
 use kvs_process::request::Request;
 use kvs_process::routing::map::ShardMap;
 use kvs_process::sorted::SortedSet;
-use kvs_process::time::Time;
+use kvs_process::time::{Span, Time};
 use kvs_process::zoo::{Architecture, Claim, Guarantee, Names, Role};
 
 use super::history::RunHistory;
@@ -211,7 +211,7 @@ impl Judge {
         }
     }
 
-    /// Returns the time up to which faults excuse lost writes.
+    /// Returns the time before which a write must have been called for a fault to excuse its loss.
     fn excused_until(&self, run: &Run<'_>) -> Time {
         let durability = self.claims.iter().find(|claim| claim.guarantee == Guarantee::Durability);
         let Some(Claim { ended_by, .. }) = durability else { return Time::ZERO };
@@ -219,10 +219,14 @@ impl Judge {
             return Time::MAX;
         }
         let is_lost = ended_by.contains(&Fault::LostMemory) && run.faults(&self.first).contains(&Fault::LostMemory);
+        // A write that was called at the very instant of a fault may have been confirmed before it.
+        let just_after = |time: Time| time + Span::from_us(1);
         let excuses = run.inputs.iter().filter_map(|(at, input)| match input {
-            Input::Crash(_) if ended_by.contains(&Fault::Crash) => Some(at.time),
-            Input::Crash(node) if is_lost && run.architecture.role(*node) != Role::ViewService => Some(at.time),
-            Input::Wipe(_) if ended_by.contains(&Fault::Wipe) => Some(at.time),
+            Input::Crash(_) if ended_by.contains(&Fault::Crash) => Some(just_after(at.time)),
+            Input::Crash(node) if is_lost && run.architecture.role(*node) != Role::ViewService => {
+                Some(just_after(at.time))
+            }
+            Input::Wipe(_) if ended_by.contains(&Fault::Wipe) => Some(just_after(at.time)),
             // The server notices the damage at its next start, and then has no writes any more.
             Input::FlipBit { .. } | Input::DamageFile { .. } if ended_by.contains(&Fault::DamagedDisk) => {
                 Some(Time::MAX)
