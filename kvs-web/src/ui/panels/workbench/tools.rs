@@ -45,6 +45,8 @@ pub struct Tools {
     /// A problem that is none of the code.
     pub notice: Option<String>,
     pub(super) room: NodeRef,
+    /// The width and the height of the room when it was last shown, in pixels.
+    size: (u32, u32),
     picture: Option<Picture>,
     is_picture_new: bool,
     /// The task of the last picture that was asked for.
@@ -62,6 +64,7 @@ impl Tools {
             completions: Default::default(),
             notice: None,
             room: NodeRef::default(),
+            size: (0, 0),
             picture: None,
             is_picture_new: false,
             drawn: None,
@@ -136,11 +139,14 @@ impl Tools {
         {
             room.set_scroll_top(position - room.client_height() / 2);
         }
-        let size = (room.client_width().unsigned_abs(), room.client_height().unsigned_abs());
+        let is_shown = room.client_width() > 0;
+        if is_shown {
+            self.size = (room.client_width().unsigned_abs(), room.client_height().unsigned_abs());
+        }
         // The figure of a lattice also brings errors and values, so it is drawn while the code hides it.
-        let is_due = if bench.session().is_some() { self.pause.is_none() } else { size.0 > 0 };
+        let is_due = if bench.session().is_some() { self.pause.is_none() } else { is_shown };
         if is_due
-            && let Some(task) = bench.draw(size)
+            && let Some(task) = bench.draw(self.size)
             && self.drawn.as_ref() != Some(&task)
         {
             self.drawn = Some(task.clone());
