@@ -264,7 +264,8 @@ export class KvsZoo extends HTMLElement {
     if (!location.hash.startsWith(`#answer=${words.join("-").toLowerCase()}.`)) return;
     // The scenes above get their heights while this one loads.
     await this.load().catch(() => {});
-    this.#root.scrollIntoView({ behavior: "instant", block: "center" });
+    // On a busy machine it is still empty, so only its top is known.
+    this.#root.scrollIntoView({ behavior: "instant", block: "start" });
   }
 
   async #begin() {
