@@ -11,7 +11,7 @@ use crate::component::reads::ReadMode;
 use crate::component::server::ServerOptions;
 use crate::component::smr::KVStoreConfig;
 use crate::component::transactions::TransactionOptions;
-use crate::component::values::{Timestamps, Values};
+use crate::component::values::Values;
 use crate::component::versioned::VersionedOptions;
 use crate::environment::{DiskOptions, LinkOptions, LoadOptions};
 use crate::message::PacketLoss;
@@ -225,14 +225,6 @@ impl Architecture {
     /// Returns the longest time until servers react to the failure of one of them. None if they don't have to.
     pub fn reacts_within(&self) -> Option<Span> {
         self.properties().reacts_within
-    }
-
-    /// Whether wall clocks alone decide which of two values is newer.
-    pub fn trusts_clocks(&self) -> bool {
-        let has_wall_clock_stamps =
-            self.storage == StorageOptions::Lattice(Values::Lww) && self.server.timestamps == Timestamps::WallClock;
-        // With causal delivery, a replica has seen everything that its client has seen, and assigns a later timestamp.
-        has_wall_clock_stamps && !self.properties().delivers_causally
     }
 
     /// Returns the read mode, in stores that have this option.

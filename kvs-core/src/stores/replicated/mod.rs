@@ -6,6 +6,7 @@ mod site_invariants;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
+use kvs_process::component::values::Timestamps;
 use kvs_process::fault::Fault;
 use kvs_process::invariant::InvariantList;
 use kvs_process::process::{NodeId, Server};
@@ -56,7 +57,7 @@ impl StoreProtocol for GossipConfig {
         // Without a journal, a crash loses the writes that only the crashed replica had.
         let crashes: &[Fault] = if store.server.journal { &[Fault::Wipe] } else { &[Fault::Crash, Fault::Wipe] };
         // A write with the timestamp of a slow clock loses to older writes, and one with an equal timestamp can.
-        let clocks: &[Fault] = if store.trusts_clocks() { &[Fault::Skew, Fault::Tie] } else { &[] };
+        let clocks: &[Fault] = if trusts_clocks(store) { &[Fault::Skew, Fault::Tie] } else { &[] };
         // A replica with a damaged disk stays down, with the writes that only it has.
         let lost_by = [crashes, clocks, &[Fault::DamagedDisk]].concat();
         // If a write is lost, sites that never had it hold back the writes that depend on it.
@@ -148,6 +149,14 @@ impl GossipConfig {
         let rumors = if self.rumor_mongering { self.gossip_interval } else { Span::ZERO };
         if self.anti_entropy { rumors.max(self.anti_entropy_interval) } else { rumors }
     }
+}
+
+/// Whether wall clocks alone decide which of two values is newer.
+fn trusts_clocks(store: &Architecture) -> bool {
+    let has_wall_clock_stamps =
+        store.storage == StorageOptions::Lattice(Values::Lww) && store.server.timestamps == Timestamps::WallClock;
+    // With causal delivery, a replica has seen everything that its client has seen, and assigns a later timestamp.
+    has_wall_clock_stamps && !store.properties().delivers_causally
 }
 
 /// Returns the kind of causal consistency that the store has, if any.
