@@ -360,6 +360,15 @@ fn the_messages_of_every_store_have_their_own_look() {
     }
 }
 
+#[test]
+fn the_log_of_a_users_store_is_drawn() {
+    let file = include_str!("../../kvs-web/templates/followers.rs");
+    let store = kvs_interpreter::load("followers.rs", file).unwrap();
+    let player = played(&Schedule::parse_for("put x=1 expect ok\nrun 500ms", store.architecture()).unwrap());
+    let description = wide(Figure::Logs, &player).description;
+    assert!(description.contains("S2, follower, term 1; 1: put x=1, committed"), "{description}");
+}
+
 /// The texts of one scene's figure of each kind, from top to bottom, and what a screen reader says.
 #[test]
 fn figures_match_the_approved_ones() {

@@ -226,6 +226,7 @@ fn quorums_count_the_servers_that_answered() {
     let labels = |text: &str| texts(&drawn(&run(&format!("{store}\n{text}")), &direction), "quorum");
     assert_eq!(labels("put x=1 -> R1 expect ok\nC2: get x -> R2 expect none"), ["3 stored x=1", "2 answered C2"]);
     assert_eq!(labels("put x=1 -> R2\nrun 500ms"), ["2 stored x=1"], "a write that still waits for its quorum");
+    assert_eq!(labels("hold Update R2->R3\nput x=1 -> R2\nrun 500ms"), ["1 stored x=1"]);
 }
 
 #[test]

@@ -23,7 +23,7 @@ fn every_known_run_that_breaks_a_guarantee_has_an_anomaly() {
             found += 1;
         }
     }
-    assert!(found >= 55, "{found} anomalies");
+    assert!(found >= 58, "{found} anomalies");
 }
 
 fn first(text: &str) -> Option<Anomaly> {

@@ -56,7 +56,7 @@ fn limits_of_protocols_can_be_made_small() {
             }
         }
     }
-    assert!(limits > 5, "the limits are found");
+    assert!(limits >= 8, "only {limits} limits are found");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! What the random runs have besides the default search: damaged disks, large stores, and timeouts that are too short.
+//! Mixes of faults that the default search lacks: damaged disks, large stores, and timeouts that are too short.
 
 use kvs_core::fault::Fault;
 use kvs_core::zoo::Architecture;
