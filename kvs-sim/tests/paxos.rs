@@ -256,6 +256,16 @@ fn deposed_leader_answers_if_acceptors_ignore_leases() {
     assert_eq!(broken_in(&format!("{head} leases-bind=off")), Some("ballot lease"));
 }
 
+/// A2 has heard nothing of the leader's ballot, and no write comes that would tell it.
+#[test]
+fn an_acceptor_that_missed_the_election_confirms_reads() {
+    for reads in ["read-index", "lease"] {
+        let faults = "isolate A2\nrun 2s\nheal\ncrash A1\nrun 10s";
+        let text = format!("zoo linearizable reads={reads}\n{faults}\nget k expect none");
+        assert_eq!(first_violation(&text), None, "{reads}");
+    }
+}
+
 /// L1 has crashed and L3 leads. L2, which only the proxy can reach, still names L1 as the leader.
 #[test]
 fn proxy_finds_the_leader_despite_a_stale_hint() {

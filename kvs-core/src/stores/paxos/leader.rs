@@ -390,7 +390,8 @@ impl Leader {
     }
 
     /// Counts an acceptor's reply to a read. If `f + 1` acceptors had promised no higher ballot when they replied, no
-    /// other leader had a newer command chosen before the read arrived.
+    /// other leader had a newer command chosen before the read arrived. A lower ballot counts too: an acceptor that
+    /// has missed the election hears of this ballot only with the next write.
     pub(super) fn on_read_index_reply(
         &mut self,
         from: NodeId,
@@ -402,7 +403,7 @@ impl Leader {
         let Some(read) = self.reads.get_mut(&sender) else { return };
         if read.request.id == id
             && read.index.is_some()
-            && promised == self.ballot
+            && promised <= self.ballot
             && read.votes.add(from) > self.config.f
         {
             self.end_read(sender, cx);
