@@ -32,6 +32,7 @@ await() {
     local status=0
     [ -e "$TMPDIR/$1.pid" ] || return 0
     step=$1
+    say "=== $step: its output from the background"
     wait "$(cat "$TMPDIR/$step.pid")" || status=$?
     rm "$TMPDIR/$step.pid"
     cat "$TMPDIR/$step.log"

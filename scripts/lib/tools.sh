@@ -96,8 +96,11 @@ download_tool() {
     have curl || return 1
     rm -rf "$work"
     mkdir -p "$work" "$cargo_home/bin"
-    attempt "download $1" curl --silent --show-error --fail --location --connect-timeout 10 --retry 1 \
-        --output "$work/archive" "$releases/$path" || return 1
+    if ! attempt "download $1" curl --silent --show-error --fail --location --connect-timeout 10 --retry 1 \
+        --output "$work/archive" "$releases/$path"; then
+        say "setup: $1 can't be downloaded, so it has to come from elsewhere."
+        return 1
+    fi
     if [ "$(sha256 "$work/archive")" != "$sum" ]; then
         say "setup: the download of $1 has another checksum than scripts/lib/prebuilt.txt expects, so it is not used."
         return 1
