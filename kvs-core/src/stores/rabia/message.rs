@@ -113,10 +113,10 @@ pub(super) const KINDS: &[MessageKind] = &[
 impl Payload for Message {
     fn carries(&self, write: &Write) -> bool {
         match self {
-            Self::Forward { command }
-            | Self::Proposal { command, .. }
-            | Self::Decision { command, .. }
-            | Self::State { request: Some(command), .. } => command.carries(write),
+            // A state's request is left out, so that the stage shows "state 1" and not one more copy of the value.
+            Self::Forward { command } | Self::Proposal { command, .. } | Self::Decision { command, .. } => {
+                command.carries(write)
+            }
             Self::CatchUpReply { missed: Missed::Decisions { commands, .. }, .. } => {
                 commands.iter().any(|command| command.carries(write))
             }
@@ -143,9 +143,7 @@ impl fmt::Display for Message {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Forward { command } => command.fmt(f),
-            Self::Proposal { slot, command } => {
-                write!(f, "slot {slot}: {command}")
-            }
+            Self::Proposal { slot, command } => write!(f, "slot {slot}: {command}"),
             Self::State { slot, phase, value, .. } => write!(f, "slot {slot}, phase {phase}: {}", bit(*value)),
             Self::Vote { slot, phase, vote } => write!(f, "slot {slot}, phase {phase}: {}", vote.map_or('?', bit)),
             Self::Decision { slot, command: LogCommand::Noop } => write!(f, "slot {slot} stays empty"),
