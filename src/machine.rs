@@ -7,20 +7,6 @@ use std::sync::Arc;
 use kvs_check::linearizable::Linearizability;
 use kvs_check::model::Model;
 use kvs_check::{Budget, Undecided, Verdict};
-use kvs_core::machine::{MachineState, takes_operations};
-pub(crate) use kvs_core::machine::{from_answer, to_op};
-use kvs_core::op::{KVSOperation as Op, KVSResponse as Answer, Key, Outcome, Value};
-use kvs_core::zoo::StorageOptions;
-use kvs_sim::check::Proof;
-use kvs_sim::explore::{CustomCheck, specification};
-use kvs_sim::{HistoryEvent, Runner};
-use serde::{Deserialize, Serialize};
-
-use crate::blueprint::Blueprint;
-use crate::data::{decode, encode, to_bytes};
-use crate::guard::{catch, fail};
-use crate::{Guarantee, KVStoreSMR, KeyValue, Random};
-
 /// Your own state machine, for [`Raft`](crate::Raft), [`MultiPaxos`](crate::MultiPaxos), [`Rabia`](crate::Rabia) and
 /// the other backends that order requests.
 ///
@@ -74,6 +60,19 @@ use crate::{Guarantee, KVStoreSMR, KeyValue, Random};
 /// ```
 #[doc(inline)]
 pub use kvs_core::machine::StateMachine;
+use kvs_core::machine::{MachineState, takes_operations};
+pub(crate) use kvs_core::machine::{from_answer, to_op};
+use kvs_core::op::{KVSOperation as Op, KVSResponse as Answer, Key, Outcome, Value};
+use kvs_core::zoo::StorageOptions;
+use kvs_sim::check::Proof;
+use kvs_sim::explore::{CustomCheck, specification};
+use kvs_sim::{HistoryEvent, Runner};
+use serde::{Deserialize, Serialize};
+
+use crate::blueprint::Blueprint;
+use crate::data::{decode, encode, to_bytes};
+use crate::guard::{catch, fail};
+use crate::{Guarantee, KVStoreSMR, KeyValue, Random};
 
 /// Makes a store that orders requests execute them on this machine.
 pub(crate) fn add_to<M: StateMachine>(mut blueprint: Blueprint) -> Blueprint {

@@ -1,10 +1,5 @@
 //! The door for a whole protocol.
 
-use kvs_core::zoo::{Architecture, ProcessOptions};
-
-use crate::blueprint::Blueprint;
-use crate::{Backend, StateMachine, machine};
-
 pub use kvs_core::op::{ClientId, Key, RequestId, Value};
 pub use kvs_core::options::{option, options};
 /// Your own protocol: the state of one server, and what it does on each event.
@@ -89,6 +84,10 @@ pub use kvs_core::status::{
 pub use kvs_core::time::{Instant, Span, Time};
 pub use kvs_core::transaction::TransactionOp;
 pub use kvs_core::zoo::Servers;
+use kvs_core::zoo::{Architecture, ProcessOptions};
+
+use crate::blueprint::Blueprint;
+use crate::{Backend, StateMachine, machine};
 
 impl<M: StateMachine, P: Process<M, Options: ProcessOptions>> Backend<M> for Servers<P, M> {
     fn blueprint(&self) -> Blueprint {

@@ -6,12 +6,10 @@ use std::marker::PhantomData;
 use std::sync::Arc;
 use std::time::Duration;
 
-use kvs_core::zoo::Architecture;
-use kvs_core::zoo::{Store, StoreInfo};
+use kvs_core::zoo::{Architecture, Store, StoreInfo};
 
-use crate::Span;
 use crate::blueprint::{Blueprint, UNNAMED};
-use crate::{Backend, Error, Routing};
+use crate::{Backend, Error, Routing, Span};
 
 /// A store, composed of values `V`, a backend `S` that stores and replicates them, and a router `R`.
 ///

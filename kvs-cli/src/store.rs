@@ -2,9 +2,7 @@ use std::collections::BTreeMap;
 
 use kvs_core::catalog;
 use kvs_core::process::NodeId;
-use kvs_core::zoo::Role;
-use kvs_core::zoo::Store;
-use kvs_core::zoo::{Architecture, DistinctOptions, OptionError, Sites};
+use kvs_core::zoo::{Architecture, DistinctOptions, OptionError, Role, Sites, Store};
 use kvs_web::model::author::is_rust;
 
 use crate::{Result, error};

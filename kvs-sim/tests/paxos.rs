@@ -3,12 +3,11 @@
 use std::collections::BTreeMap;
 
 use kvs_core::time::Time;
-use kvs_sim::Replay;
 use kvs_sim::check::Violation;
 use kvs_sim::check::invariants::Invariants;
-use kvs_sim::explore;
 use kvs_sim::schedule::Schedule;
 use kvs_sim::world::{Observer, WorldEvent};
+use kvs_sim::{Replay, explore};
 
 use crate::support::parse_schedule;
 

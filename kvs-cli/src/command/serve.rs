@@ -5,7 +5,6 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 use std::{io, thread};
 
-use crate::server::check_encoding;
 use clap::value_parser;
 use kvs_core::process::NodeId;
 use kvs_core::zoo::{Architecture, Names};
@@ -16,7 +15,7 @@ use crate::cluster::{Cluster, Settings};
 use crate::maelstrom::{self, Workload};
 use crate::network::ClusterConfig;
 use crate::seal::Secret;
-use crate::server::Server;
+use crate::server::{Server, check_encoding};
 use crate::survival::Availability;
 use crate::{Result, assign, error, files, log, parse_store, survival};
 

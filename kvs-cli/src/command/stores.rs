@@ -2,8 +2,7 @@
 
 use kvs_core::catalog::stores;
 use kvs_core::process::MessageKind;
-use kvs_core::zoo::Architecture;
-use kvs_core::zoo::Store;
+use kvs_core::zoo::{Architecture, Store};
 use kvs_sim::schedule::{message_kinds, timer_names};
 use serde_json::{Value, json};
 

@@ -18,8 +18,6 @@ mod tokens;
 mod wall;
 mod words;
 
-use crate::geometry::Area;
-pub use crate::geometry::{Point, Segment};
 pub use direction::{Button, Direction};
 use kvs_process::process::NodeId;
 use kvs_process::zoo::Architecture;
@@ -31,6 +29,8 @@ pub use spotlight::Spotlight;
 use wall::Wall;
 
 use crate::Selection;
+use crate::geometry::Area;
+pub use crate::geometry::{Point, Segment};
 use crate::markup::{Element, element, number};
 use crate::player::script::Lit;
 use crate::player::{News, Player};

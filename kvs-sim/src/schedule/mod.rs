@@ -32,7 +32,6 @@ use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-pub use self::lattice::{Check, LatticeScene};
 pub use error::{ParseError, ParseProblem};
 pub use front::{
     Allowed, Button, Carry, Control, Dial, Excerpt, Front, Hole, Idea, Listing, Order, QuizAnswer, Setting, Task,
@@ -51,6 +50,7 @@ pub use run::{
 };
 pub use vocabulary::{message_kinds, timer_names};
 
+pub use self::lattice::{Check, LatticeScene};
 use crate::world::Moment;
 use crate::{Fate, Input, Links, Pattern, Recording};
 

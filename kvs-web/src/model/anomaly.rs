@@ -5,6 +5,8 @@
 //! many inputs gets no steps: the worker shrinks it, and the page offers the small run.
 
 use kvs_core::time::Time;
+use kvs_draw::player::Player;
+use kvs_draw::stage::Spotlight;
 use kvs_sim::check::explain::{Explanation, HopRole};
 use kvs_sim::check::{Anomaly, AnomalyKind};
 use kvs_sim::explore::{Counterexample, shrink_anomaly};
@@ -13,8 +15,6 @@ use kvs_sim::{HistoryEvent, Input, Runner};
 use serde::{Deserialize, Serialize};
 
 use crate::model::share;
-use kvs_draw::player::Player;
-use kvs_draw::stage::Spotlight;
 
 /// The most events and inputs of a run that the main thread replays at all. A replay takes some milliseconds.
 const SHORT_MAX: u64 = 10_000;

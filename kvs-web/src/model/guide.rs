@@ -5,6 +5,10 @@ use std::rc::Rc;
 
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::Architecture;
+use kvs_draw::command::Command;
+use kvs_draw::figure::Figure;
+use kvs_draw::player::{Changes, CommandError, Player, Standard};
+use kvs_draw::stage::Direction;
 use kvs_sim::Recording;
 use kvs_sim::schedule::{Line, Schedule, Statement};
 use kvs_sim::world::Moment;
@@ -19,10 +23,6 @@ use super::zoo::numbers::Before;
 use super::zoo::opening::Opening;
 use super::zoo::parts::StoreType;
 use super::zoo::retell::{name_by_site, retold};
-use kvs_draw::command::Command;
-use kvs_draw::figure::Figure;
-use kvs_draw::player::{Changes, CommandError, Player, Standard};
-use kvs_draw::stage::Direction;
 
 /// How long a new run goes on before its first write, and after it. That suffices for an election, and for gossip.
 const WARM_UP: Span = Span::from_secs(3);

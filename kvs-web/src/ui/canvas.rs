@@ -1,11 +1,11 @@
 //! An element whose contents the painter owns. Yew never changes them.
 
+use kvs_draw::markup::Element;
 use wasm_bindgen::JsValue;
 use web_sys::Element as Node;
 use yew::NodeRef;
 
 use super::painter::Painter;
-use kvs_draw::markup::Element;
 
 /// An element that shows a picture of its own size.
 #[derive(Default)]

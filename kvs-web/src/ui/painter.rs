@@ -3,10 +3,9 @@
 
 use std::collections::BTreeSet;
 
+use kvs_draw::markup::Element;
 use wasm_bindgen::JsValue;
 use web_sys::{Document, Element as Node};
-
-use kvs_draw::markup::Element;
 
 const SVG: &str = "http://www.w3.org/2000/svg";
 

@@ -3,8 +3,9 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use crate::model::guide::GuidedPlayer;
 use kvs_draw::player::Player;
+
+use crate::model::guide::GuidedPlayer;
 
 /// The player with its scene, and a revision number that grows when panels must render again. Panels borrow the player
 /// while they render and keep no copy.

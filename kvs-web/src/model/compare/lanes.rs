@@ -1,11 +1,10 @@
 //! Several runs that share one clock.
 
 use kvs_core::time::{Span, Time};
-use kvs_sim::Recording;
-use kvs_sim::explore::Figures;
-
 use kvs_draw::command::{Command, Speed};
 use kvs_draw::player::Player;
+use kvs_sim::Recording;
+use kvs_sim::explore::Figures;
 
 /// Number of intervals in a chart.
 const STRETCHES: u64 = 40;

@@ -8,8 +8,7 @@ use std::fmt::Write;
 
 use kvs_core::catalog;
 use kvs_core::time::Time;
-use kvs_core::zoo::Store;
-use kvs_core::zoo::{Architecture, DistinctOptions, Kind, OptionError, OptionSpec, OptionValue, parse_span};
+use kvs_core::zoo::{Architecture, DistinctOptions, Kind, OptionError, OptionSpec, OptionValue, Store, parse_span};
 use kvs_sim::Recording;
 use kvs_sim::explore::{FaultScenario, ScenarioRun};
 

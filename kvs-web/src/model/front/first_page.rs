@@ -6,9 +6,10 @@
 use std::fs;
 use std::path::Path;
 
+use kvs_draw::stage::to_bare_svg;
+
 use super::{CHAPTERS, HEADLINE, LINKS, dare};
 use crate::model::guide::GuidedPlayer;
-use kvs_draw::stage::to_bare_svg;
 
 fn first_page() -> String {
     let mut run = GuidedPlayer::of(&dare());

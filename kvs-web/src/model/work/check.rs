@@ -5,6 +5,7 @@ use kvs_core::fault::Fault;
 use kvs_core::sorted::SortedSet;
 use kvs_core::time::Time;
 use kvs_core::zoo::{Claim, Guarantee};
+use kvs_draw::player::Player;
 use kvs_sim::check::{Judge, Run};
 use kvs_sim::world::Moment;
 use kvs_sim::{History, Recording, Runner, check};
@@ -13,7 +14,6 @@ use serde::{Deserialize, Serialize};
 use super::Report;
 use crate::model::share;
 use crate::model::share::ShareError;
-use kvs_draw::player::Player;
 
 /// The most operations judged; later ones are ignored. With more, judging takes seconds.
 pub const OPERATIONS_MAX: usize = 2_000;

@@ -1,12 +1,12 @@
 //! Explains an anomaly: finds its causes, and what prevents it.
 
+use kvs_draw::player::Player;
 use kvs_sim::check::Anomaly;
 use serde::{Deserialize, Serialize};
 
 use super::Report;
 use crate::model::anomaly::Explained;
 use crate::model::share;
-use kvs_draw::player::Player;
 
 /// A job: explain an anomaly of a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

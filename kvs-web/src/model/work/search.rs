@@ -5,6 +5,8 @@ use kvs_core::op::KVSOperation;
 use kvs_core::process::NodeId;
 use kvs_core::time::{Span, Time};
 use kvs_core::zoo::{Architecture, Guarantee};
+use kvs_draw::player::violations;
+use kvs_draw::scene::Script;
 use kvs_sim::check::{Anomaly, AnomalyKind};
 use kvs_sim::explore::{Counterexample, with_plain_data};
 use kvs_sim::moves::{Move, Play, in_story, reduce};
@@ -20,8 +22,6 @@ use crate::model::code::place_of;
 use crate::model::share;
 use crate::model::share::ShareError;
 use crate::model::workbench::{LabTest, Reply, Stage, Submission, Tester};
-use kvs_draw::player::violations;
-use kvs_draw::scene::Script;
 
 /// How many random runs the search of a scene tries.
 pub const RUNS: u32 = 1_000;

@@ -1,6 +1,8 @@
 //! The layout of a run without a scene in a chapter. Panels that don't fit beside text are collapsed.
 
 use kvs_core::time::Time;
+use kvs_draw::command::Command;
+use kvs_draw::player::Player;
 use yew::prelude::*;
 
 use super::turns::PanelGroup;
@@ -8,8 +10,6 @@ use super::{App, Embedded, Msg};
 use crate::model::guide::GuidedPlayer;
 use crate::ui::panels::disclosure::Disclosure;
 use crate::ui::panels::{guarantees, notice, operations, transport};
-use kvs_draw::command::Command;
-use kvs_draw::player::Player;
 
 impl App {
     pub(super) fn chapter(&self, ctx: &Context<Self>, embedded: &Embedded) -> Html {

@@ -1,5 +1,6 @@
 //! The code beside the picture: the function that has sent the selected message, or that has just run.
 
+use kvs_draw::Selection;
 use yew::prelude::*;
 
 use super::turns::PanelGroup;
@@ -9,7 +10,6 @@ use crate::model::code;
 use crate::ui::fetch::CODE;
 use crate::ui::panels::transport::clock;
 use crate::ui::panels::with_element::WithElement;
-use kvs_draw::Selection;
 
 impl App {
     /// Returns the file of the store, if an author's page has brought it. No link to the playground can have it.

@@ -5,6 +5,9 @@ use std::rc::Rc;
 
 use kvs_core::process::NodeId;
 use kvs_core::time::Time;
+use kvs_draw::command::Command;
+use kvs_draw::figure::{Axis, Figure, View, draw, draw_time_bar};
+use kvs_draw::{Selection, markup};
 use kvs_sim::world::Sequence;
 use wasm_bindgen::JsCast;
 use web_sys::Element;
@@ -17,10 +20,6 @@ use crate::model::guide::GuidedPlayer;
 use crate::ui::canvas::Canvas;
 use crate::ui::panels::shards::shards;
 use crate::ui::panels::{open_list, value_of};
-use kvs_draw::Selection;
-use kvs_draw::command::Command;
-use kvs_draw::figure::{Axis, Figure, View, draw, draw_time_bar};
-use kvs_draw::markup;
 
 /// How many pixels a pointer may move during a click. If it moves further, it drags.
 const SLIP: i32 = 4;

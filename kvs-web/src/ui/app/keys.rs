@@ -1,6 +1,8 @@
 //! The keyboard: which keys the run handles, what they do, and where the focus is.
 
 use kvs_core::process::NodeId;
+use kvs_draw::Selection;
+use kvs_draw::command::Command;
 use wasm_bindgen::JsCast;
 use web_sys::Element;
 use yew::prelude::*;
@@ -9,8 +11,6 @@ use super::{App, Drawer};
 use crate::model::keymap::KeyAction;
 use crate::ui::focus::focus_on;
 use crate::ui::panels::popover;
-use kvs_draw::Selection;
-use kvs_draw::command::Command;
 
 impl App {
     /// Whether the run handles the key of an action now.

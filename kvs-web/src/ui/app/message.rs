@@ -1,8 +1,13 @@
 //! Messages to [`App`](super::App).
 
-use kvs_core::process::NodeId;
 use std::rc::Rc;
 
+use kvs_core::process::NodeId;
+use kvs_draw::Selection;
+use kvs_draw::command::Command;
+use kvs_draw::figure::Figure;
+use kvs_draw::player::Changes;
+use kvs_draw::player::script::Lit;
 use yew::AttrValue;
 
 use super::{Drawer, Gesture};
@@ -11,11 +16,6 @@ use crate::model::guide::GuideStep;
 use crate::model::keymap::KeyAction;
 use crate::model::scene::{Pane, Success};
 use crate::model::work::Verdicts;
-use kvs_draw::Selection;
-use kvs_draw::command::Command;
-use kvs_draw::figure::Figure;
-use kvs_draw::player::Changes;
-use kvs_draw::player::script::Lit;
 
 /// A message to [`App`](super::App).
 pub enum Msg {

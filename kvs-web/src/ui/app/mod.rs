@@ -28,6 +28,11 @@ pub use drawers::Drawer;
 use figures::FigureCanvas;
 use gloo_events::EventListener;
 use gloo_timers::callback::Timeout;
+use kvs_draw::Selection;
+use kvs_draw::command::Command;
+use kvs_draw::figure::Figure;
+use kvs_draw::keyspace::standing_by;
+use kvs_draw::player::{Changes, CommandError, Player};
 use listeners::listeners;
 use memory::MemoryMonitor;
 pub use message::Msg;
@@ -48,11 +53,6 @@ use crate::ui::nav::nav;
 use crate::ui::panels::anomaly::recall_stops;
 use crate::ui::shared_player::SharedPlayer;
 use crate::ui::{focus, frame};
-use kvs_draw::Selection;
-use kvs_draw::command::Command;
-use kvs_draw::figure::Figure;
-use kvs_draw::keyspace::standing_by;
-use kvs_draw::player::{Changes, CommandError, Player};
 
 /// Minimum time between two updates of a panel while the run plays. The picture is redrawn in every frame.
 const PANELS_EVERY_MS: f64 = 120.0;

@@ -1,6 +1,7 @@
 //! Shows one run of a comparison: its small picture and its figures.
 
 use kvs_core::time::Time;
+use kvs_draw::stage::{Direction, Interaction, Stage};
 use wasm_bindgen::JsValue;
 use yew::prelude::*;
 
@@ -8,7 +9,6 @@ use crate::model::compare::Lane;
 use crate::model::compare::figures::{Tone, rows};
 use crate::ui::canvas::Canvas;
 use crate::ui::panels::term::term;
-use kvs_draw::stage::{Direction, Interaction, Stage};
 
 /// The small picture of a run.
 #[derive(Default)]

@@ -5,19 +5,18 @@ use std::rc::Rc;
 use gloo_timers::callback::Timeout;
 use kvs_core::catalog;
 use kvs_core::time::Time;
+use kvs_draw::command::Speed;
 use kvs_sim::explore::{FaultScenario, survey};
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
-use crate::ui::frame::prefers_reduced_motion;
-
 use super::view::{Compare, SharedComparison};
 use crate::model::compare::{Comparison, ComparisonLink};
+use crate::ui::frame::prefers_reduced_motion;
 use crate::ui::nav::nav;
 use crate::ui::panels::load::LoadCurves;
 use crate::ui::panels::{notice, open_list, value_of};
 use crate::ui::root::update_address;
-use kvs_draw::command::Speed;
 
 /// Properties of [`ComparisonPage`].
 #[derive(Clone, Properties)]

@@ -6,6 +6,7 @@ use std::rc::Rc;
 use gloo_events::{EventListener, EventListenerOptions};
 use gloo_timers::callback::Timeout;
 use kvs_core::time::Time;
+use kvs_draw::command::Speed;
 use kvs_sim::explore::{FaultPeriod, Measure};
 use wasm_bindgen::JsCast;
 use web_sys::Element;
@@ -19,7 +20,6 @@ use crate::model::{keymap, share};
 use crate::ui::frame::FrameLoop;
 use crate::ui::panels::transport::{STEP, STEP_BACK, clock, slider_key};
 use crate::ui::panels::value_of;
-use kvs_draw::command::Speed;
 
 /// Minimum time between two updates of figures and charts while the runs play. The pictures are redrawn in every frame.
 const PANELS_EVERY_MS: f64 = 120.0;

@@ -1,5 +1,7 @@
 use std::rc::Rc;
 
+use kvs_draw::command::Command;
+use kvs_draw::stage::Spotlight;
 use kvs_sim::check::Anomaly;
 use kvs_sim::check::explain::HopRole;
 use web_sys::{Element, ScrollLogicalPosition};
@@ -15,8 +17,6 @@ use crate::ui::focus::{focus_near, scroll_to};
 use crate::ui::saved::{recall, remember};
 use crate::ui::shared_player::SharedPlayer;
 use crate::ui::worker::Worker;
-use kvs_draw::command::Command;
-use kvs_draw::stage::Spotlight;
 
 const STOPS: &str = "stops";
 

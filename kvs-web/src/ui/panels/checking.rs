@@ -4,6 +4,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use kvs_core::zoo::Architecture;
+use kvs_draw::player::Player;
 use kvs_sim::check::Judge;
 use yew::prelude::*;
 
@@ -11,7 +12,6 @@ use crate::model::share;
 use crate::model::work::{Check, Checked, Job, Report, Verdicts};
 use crate::ui::shared_player::SharedPlayer;
 use crate::ui::worker::Worker;
-use kvs_draw::player::Player;
 
 /// Minimum pause between two judgements by the worker while the run plays.
 const REST_MS: f64 = 400.0;

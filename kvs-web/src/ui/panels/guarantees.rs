@@ -2,6 +2,7 @@ use std::rc::Rc;
 
 use kvs_core::fault::Fault;
 use kvs_core::sorted::SortedSet;
+use kvs_draw::player::Player;
 use yew::prelude::*;
 
 use super::term::term;
@@ -9,7 +10,6 @@ use super::transport::clock;
 use crate::model::sentence;
 use crate::model::work::{Beginning, Checked, GuaranteeResult, Verdicts};
 use crate::ui::shared_player::SharedPlayer;
-use kvs_draw::player::Player;
 
 #[derive(Properties, PartialEq)]
 pub struct GuaranteesProps {

@@ -2,6 +2,7 @@
 
 use kvs_core::time::Time;
 use kvs_core::zoo::Architecture;
+use kvs_draw::colors::hue;
 use kvs_sim::Recording;
 use yew::prelude::*;
 
@@ -12,7 +13,6 @@ use crate::model::share;
 use crate::model::work::load::{CurvePoint, LoadCurve, MEANING};
 use crate::model::work::{Job, Report};
 use crate::ui::worker::Worker;
-use kvs_draw::colors::hue;
 
 /// The size of a chart in SVG units.
 const WIDTH: f64 = 600.0;

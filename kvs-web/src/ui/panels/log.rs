@@ -1,4 +1,5 @@
 use gloo_timers::callback::Timeout;
+use kvs_draw::command::Command;
 use web_sys::Element;
 use yew::prelude::*;
 
@@ -6,7 +7,6 @@ use super::clipboard::{download, use_copied};
 use super::value_of;
 use crate::model::transcript::{self, FILTERS, Filter, LineKind};
 use crate::ui::shared_player::SharedPlayer;
-use kvs_draw::command::Command;
 
 #[derive(Properties, PartialEq)]
 pub struct LogProps {

@@ -2,9 +2,8 @@
 
 use kvs_core::process::NodeId;
 use kvs_core::storage::smr::KVStoreSMR;
-use yew::prelude::*;
-
 use kvs_draw::player::Player;
+use yew::prelude::*;
 
 /// Returns the size, log position, metrics and subscribers of a server's store. Empty for nodes of other stores.
 pub fn inside(player: &Player, node: NodeId) -> Html {

@@ -1,9 +1,9 @@
 use kvs_core::zoo::{Architecture, Kind, OptionSpec, OptionValue};
+use kvs_draw::command::Command;
 use yew::prelude::*;
 
 use super::{open_list, value_of};
 use crate::ui::shared_player::SharedPlayer;
-use kvs_draw::command::Command;
 
 #[derive(Properties, PartialEq)]
 pub struct OptionsProps {

@@ -1,6 +1,10 @@
 use kvs_core::process::NodeId;
 use kvs_core::time::Span;
 use kvs_core::zoo::GivenNames;
+use kvs_draw::command::Command;
+use kvs_draw::player::Player;
+use kvs_draw::stage::Point;
+use kvs_draw::{Selection, disk_view};
 use kvs_sim::world::{MessageStatus, Sequence};
 use kvs_sim::{Fate, Input, Links};
 use web_sys::HtmlElement;
@@ -9,10 +13,6 @@ use yew::prelude::*;
 use super::operations::Operations;
 use super::value_of;
 use crate::ui::shared_player::SharedPlayer;
-use kvs_draw::command::Command;
-use kvs_draw::player::Player;
-use kvs_draw::stage::Point;
-use kvs_draw::{Selection, disk_view};
 
 #[derive(Properties, PartialEq)]
 pub struct PopoverProps {

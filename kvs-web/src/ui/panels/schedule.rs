@@ -1,4 +1,5 @@
 use gloo_timers::callback::Timeout;
+use kvs_draw::command::Command;
 use kvs_draw::scene::{Moments, Still};
 use kvs_sim::check::play_within;
 use kvs_sim::schedule::{RunLimits, Schedule};
@@ -14,7 +15,6 @@ use crate::model::scene::Script;
 use crate::model::share::encode_schedule;
 use crate::model::snippet;
 use crate::ui::saved::use_draft;
-use kvs_draw::command::Command;
 
 #[derive(Properties, PartialEq)]
 pub struct ScheduleDialogProps {

@@ -2,6 +2,7 @@ use std::cell::RefCell;
 
 use kvs_core::time::Time;
 use kvs_core::zoo::{Architecture, Guarantee};
+use kvs_draw::command::Command;
 use kvs_sim::Recording;
 use kvs_sim::explore::Hunt;
 use kvs_sim::schedule::Front;
@@ -15,7 +16,6 @@ use crate::model::zoo::guarantees::given;
 use crate::model::{sentence, share};
 use crate::ui::shared_player::SharedPlayer;
 use crate::ui::worker::Team;
-use kvs_draw::command::Command;
 
 #[derive(Properties, PartialEq)]
 pub struct SearchProps {

@@ -1,9 +1,9 @@
+use kvs_draw::command::Command;
+use kvs_draw::keyspace::{Keyspace, standing_by};
 use kvs_sim::Input;
 use yew::prelude::*;
 
 use crate::ui::shared_player::SharedPlayer;
-use kvs_draw::command::Command;
-use kvs_draw::keyspace::{Keyspace, standing_by};
 
 /// Number of keys that a click on "Put … keys" writes.
 const FILL: u32 = 120;

@@ -1,5 +1,7 @@
 use std::borrow::Cow;
 
+use kvs_draw::player::Player;
+use kvs_draw::scene::{Picture, Still};
 use kvs_sim::{History, Runner, export};
 use yew::prelude::*;
 
@@ -9,8 +11,6 @@ use super::value_of;
 use crate::model::guide::GuidedPlayer;
 use crate::model::{share, snippet};
 use crate::ui::shared_player::SharedPlayer;
-use kvs_draw::player::Player;
-use kvs_draw::scene::{Picture, Still};
 
 #[derive(Properties, PartialEq)]
 pub struct SharePanelProps {

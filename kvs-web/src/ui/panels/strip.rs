@@ -1,12 +1,12 @@
 //! The messages in flight as a list: for screen readers, and for touch screens, where moving messages are hard to hit.
 
+use kvs_draw::Selection;
+use kvs_draw::stage::{MESSAGES_MAX, kind_of};
 use kvs_sim::world::{MessageStatus, Sequence};
 use yew::prelude::*;
 
 use crate::ui::focus::InputDevice;
 use crate::ui::shared_player::SharedPlayer;
-use kvs_draw::Selection;
-use kvs_draw::stage::{MESSAGES_MAX, kind_of};
 
 const LISTED_MAX: usize = 24;
 /// The most messages in the list while the run plays: about as many as fit beside each other.

@@ -1,11 +1,11 @@
 use kvs_core::time::Time;
+use kvs_draw::command::{Command, Speed};
 use yew::prelude::*;
 
 use super::value_of;
 use crate::model::transcript::Announcer;
 use crate::ui::frame;
 use crate::ui::shared_player::SharedPlayer;
-use kvs_draw::command::{Command, Speed};
 
 #[derive(Properties, PartialEq)]
 pub struct TransportProps {

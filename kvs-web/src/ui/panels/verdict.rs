@@ -3,6 +3,7 @@
 use std::rc::Rc;
 
 use kvs_core::zoo::Guarantee;
+use kvs_draw::player::Player;
 use kvs_draw::stage::has_siblings;
 use kvs_sim::check::AnomalyKind;
 use yew::prelude::*;
@@ -11,7 +12,6 @@ use super::checking::use_judgement;
 use crate::model::sentence;
 use crate::model::work::{Checked, Verdicts};
 use crate::ui::shared_player::SharedPlayer;
-use kvs_draw::player::Player;
 
 #[derive(Properties, PartialEq)]
 pub struct VerdictProps {
