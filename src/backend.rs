@@ -1,15 +1,21 @@
 //! The built-in ways to store and replicate values.
 
-use kvs_core::component::versioned::VersionedOptions;
 use kvs_core::gossip::{Delivery, GossipConfig};
-use kvs_core::storage::engine::{EmbeddedDbOptions, EngineOptions, FlatFileOptions};
 use kvs_core::stores::primary_backup::{self, Form};
 use kvs_core::stores::{abd, local, paxos, rabia, raft, replicated, versioned};
-use kvs_core::zoo::{AnyProtocol, Architecture, Shards, StorageOptions};
+use kvs_process::store::component::engine::{EmbeddedDbOptions, EngineOptions, FlatFileOptions};
+use kvs_process::store::component::versioned::VersionedOptions;
+use kvs_process::store::{AnyProtocol, Architecture, Shards, StorageOptions};
 
-use crate::blueprint::Blueprint;
 #[cfg(doc)]
-use crate::{Causal, KVStoreSMR, LastWriteWins, Siblings};
+use crate::Causal;
+#[cfg(doc)]
+use crate::KVStoreSMR;
+#[cfg(doc)]
+use crate::LastWriteWins;
+#[cfg(doc)]
+use crate::Siblings;
+use crate::blueprint::Blueprint;
 use crate::{Crdt, KeyValue, StateMachine, Versioned, crdt, machine};
 
 /// A way to store and replicate values `V`: the `S` of a [`KVSServer`](crate::KVSServer).

@@ -1,7 +1,7 @@
 //! Collects the parts and options of a user's store, and turns them into a store of the simulator.
 
 use kvs_core::catalog;
-use kvs_core::zoo::{Architecture, Store, StoreInfo};
+use kvs_process::store::{Architecture, Store, StoreInfo};
 
 use crate::Error;
 use crate::guard::protect;

@@ -53,12 +53,10 @@ use std::marker::PhantomData;
 /// assert_eq!(error.failure().unwrap().inputs(), 2); // Two increments at different replicas.
 /// ```
 #[doc(inline)]
-pub use kvs_core::crdt::Crdt;
-use kvs_core::crdt::{Change, Compared, Stored};
-use kvs_core::lattice::check_laws;
-use kvs_core::op::{KVSOperation as Op, Key};
-use kvs_core::status::StorageRef;
-use kvs_core::zoo::StorageOptions;
+pub use kvs_process::model::Crdt;
+use kvs_process::model::{Change, Compared, KVSOperation as Op, Key, Stored, check_laws};
+use kvs_process::status::StorageRef;
+use kvs_process::store::StorageOptions;
 use kvs_sim::check::{Run, Violation, have_caught_up};
 use kvs_sim::explore::{CustomCheck, specification};
 use kvs_sim::{Input, Runner};

@@ -57,15 +57,15 @@ use std::marker::PhantomData;
 use std::ops::Bound;
 use std::sync::Arc;
 
-use kvs_core::choice::{Purpose, Stream};
-use kvs_core::custom::Part;
-use kvs_core::disk::{Disk, Honesty};
-pub use kvs_core::key::{Key, Value};
 pub use kvs_core::storage::engine::{
-    Batch, BatchEffect, Change, ExpectedVersion, Files, Generation, Incarnation, KeyRange, Plan, Storage, StorageError,
-    StorageFault,
+    Batch, BatchEffect, Change, ExpectedVersion, Files, Incarnation, KeyRange, Plan, Storage, StorageError,
 };
 use kvs_core::storage::engine::{CustomEngine, OpenEngine};
+use kvs_process::data::Part;
+pub use kvs_process::disk::StorageFault;
+use kvs_process::disk::{Disk, Honesty};
+pub use kvs_process::model::{Generation, Key, Value};
+use kvs_process::random::{Purpose, Stream};
 
 use crate::blueprint::Blueprint;
 use crate::{Backend, Error, FlatFile, Random, Version, Versioned};

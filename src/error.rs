@@ -2,8 +2,7 @@
 
 use std::fmt;
 
-use kvs_core::command::KVStoreError;
-use kvs_core::key::TooLong;
+use kvs_process::model::{KVStoreError, TooLong};
 
 use crate::Failure;
 

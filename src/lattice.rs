@@ -39,4 +39,5 @@
 //! # Ok::<(), Error>(())
 //! ```
 
-pub use kvs_core::lattice::{DomPair, HybridTimestamp, MapUnion, Max, Pair, SetUnion, UpDownCounter};
+pub use kvs_core::lattice::{DomPair, MapUnion, Max, Pair, SetUnion, UpDownCounter};
+pub use kvs_process::model::HybridTimestamp;

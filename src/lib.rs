@@ -154,19 +154,19 @@ pub mod smr;
 mod values;
 
 pub use kvs_core::catalog;
-pub use kvs_core::command::KVStoreError;
-pub use kvs_core::crdt::Replica;
-pub use kvs_core::fault::Fault;
-pub use kvs_core::guard::watch;
-pub use kvs_core::lattice::{Dot, Merge, ReplicaId, VectorClock};
-pub use kvs_core::process::NodeId;
-pub use kvs_core::version::{Version, Versioned};
-pub use kvs_core::zoo::{Claim, Figure, Guarantee, Store, StoreInfo, Survives};
+pub use kvs_process::model::{Dot, KVStoreError, Merge, Replica, ReplicaId, VectorClock, Version, Versioned};
+pub use kvs_process::process::NodeId;
+pub use kvs_process::store::guard::watch;
+pub use kvs_process::store::{Claim, Fault, Figure, Guarantee, Store, StoreInfo, Survives};
 pub use kvs_sim::explore::Coverage;
 pub use kvs_sim::search::{Replayed, Summary, Untested};
 
 #[cfg(feature = "tokio")]
-pub use crate::asynchronous::{AsyncContext, AsyncProcess, Tokio};
+pub use crate::asynchronous::AsyncContext;
+#[cfg(feature = "tokio")]
+pub use crate::asynchronous::AsyncProcess;
+#[cfg(feature = "tokio")]
+pub use crate::asynchronous::Tokio;
 pub use crate::backend::{
     Abd, Backend, Chain, EmbeddedDb, FlatFile, Gossip, InMemory, Local, MultiPaxos, PrimaryBackup, Rabia, Raft, Sharded,
 };
@@ -193,28 +193,191 @@ pub mod prelude {
     pub use std::time::Duration;
 
     #[doc(no_inline)]
-    pub use serde::{Deserialize, Serialize};
+    pub use serde::Deserialize;
+    #[doc(no_inline)]
+    pub use serde::Serialize;
 
+    #[doc(no_inline)]
+    pub use crate::Abd;
+    #[cfg(feature = "tokio")]
+    #[doc(no_inline)]
+    pub use crate::AsyncContext;
+    #[cfg(feature = "tokio")]
+    #[doc(no_inline)]
+    pub use crate::AsyncProcess;
+    #[doc(no_inline)]
+    pub use crate::Backend;
+    #[doc(no_inline)]
+    pub use crate::Causal;
+    #[doc(no_inline)]
+    pub use crate::Chain;
+    #[doc(no_inline)]
+    pub use crate::Claim;
+    #[doc(no_inline)]
+    pub use crate::Client;
+    #[doc(no_inline)]
+    pub use crate::ClientId;
+    #[doc(no_inline)]
+    pub use crate::Cluster;
+    #[doc(no_inline)]
+    pub use crate::Color;
+    #[doc(no_inline)]
+    pub use crate::Context;
+    #[doc(no_inline)]
+    pub use crate::Crdt;
+    #[doc(no_inline)]
+    pub use crate::Data;
+    #[doc(no_inline)]
+    pub use crate::Dot;
+    #[doc(no_inline)]
+    pub use crate::EmbeddedDb;
+    #[doc(no_inline)]
+    pub use crate::Error;
+    #[doc(no_inline)]
+    pub use crate::Failure;
+    #[doc(no_inline)]
+    pub use crate::Fault;
+    #[doc(no_inline)]
+    pub use crate::Field;
+    #[doc(no_inline)]
+    pub use crate::FlatFile;
+    #[doc(no_inline)]
+    pub use crate::Gossip;
+    #[doc(no_inline)]
+    pub use crate::Guarantee;
+    #[doc(no_inline)]
+    pub use crate::Hunt;
+    #[doc(no_inline)]
+    pub use crate::InMemory;
+    #[doc(no_inline)]
+    pub use crate::Instant;
+    #[doc(no_inline)]
+    pub use crate::KVSOperation;
+    #[doc(no_inline)]
+    pub use crate::KVSResponse;
+    #[doc(no_inline)]
+    pub use crate::KVSServer;
+    #[doc(no_inline)]
+    pub use crate::KVStoreError;
+    #[doc(no_inline)]
+    pub use crate::KVStoreSMR;
+    #[doc(no_inline)]
+    pub use crate::Key;
+    #[doc(no_inline)]
+    pub use crate::KeyValue;
+    #[doc(no_inline)]
+    pub use crate::Label;
+    #[doc(no_inline)]
+    pub use crate::LastWriteWins;
+    #[doc(no_inline)]
+    pub use crate::Leader;
+    #[doc(no_inline)]
+    pub use crate::Local;
+    #[doc(no_inline)]
+    pub use crate::LogEntry;
+    #[doc(no_inline)]
+    pub use crate::Merge;
+    #[doc(no_inline)]
+    pub use crate::MessageKind;
+    #[doc(no_inline)]
+    pub use crate::MultiPaxos;
+    #[doc(no_inline)]
+    pub use crate::NodeId;
+    #[doc(no_inline)]
+    pub use crate::PrimaryBackup;
+    #[doc(no_inline)]
+    pub use crate::Process;
+    #[doc(no_inline)]
+    pub use crate::Proxy;
+    #[doc(no_inline)]
+    pub use crate::Rabia;
+    #[doc(no_inline)]
+    pub use crate::Raft;
+    #[doc(no_inline)]
+    pub use crate::Random;
+    #[doc(no_inline)]
+    pub use crate::Replica;
+    #[doc(no_inline)]
+    pub use crate::ReplicaId;
+    #[doc(no_inline)]
+    pub use crate::Request;
+    #[doc(no_inline)]
+    pub use crate::RequestId;
+    #[doc(no_inline)]
+    pub use crate::RoundRobin;
+    #[doc(no_inline)]
+    pub use crate::Route;
+    #[doc(no_inline)]
+    pub use crate::Router;
+    #[doc(no_inline)]
+    pub use crate::Routine;
+    #[doc(no_inline)]
+    pub use crate::Routing;
+    #[doc(no_inline)]
+    pub use crate::RuleSet;
+    #[doc(no_inline)]
+    pub use crate::Seed;
+    #[doc(no_inline)]
+    pub use crate::ServerRole;
+    #[doc(no_inline)]
+    pub use crate::ServerStatus;
+    #[doc(no_inline)]
+    pub use crate::ServerValues;
+    #[doc(no_inline)]
+    pub use crate::Servers;
+    #[doc(no_inline)]
+    pub use crate::Sharded;
+    #[doc(no_inline)]
+    pub use crate::SharedDisk;
+    #[doc(no_inline)]
+    pub use crate::Siblings;
+    #[doc(no_inline)]
+    pub use crate::Span;
+    #[doc(no_inline)]
+    pub use crate::StateMachine;
+    #[doc(no_inline)]
+    pub use crate::Sticky;
+    #[doc(no_inline)]
+    pub use crate::Store;
+    #[doc(no_inline)]
+    pub use crate::StoreInfo;
+    #[doc(no_inline)]
+    pub use crate::Summary;
+    #[doc(no_inline)]
+    pub use crate::Survives;
+    #[doc(no_inline)]
+    pub use crate::Term;
+    #[doc(no_inline)]
+    pub use crate::Time;
+    #[cfg(feature = "tokio")]
+    #[doc(no_inline)]
+    pub use crate::Tokio;
+    #[doc(no_inline)]
+    pub use crate::TransactionOp;
+    #[doc(no_inline)]
+    pub use crate::Value;
+    #[doc(no_inline)]
+    pub use crate::VectorClock;
+    #[doc(no_inline)]
+    pub use crate::Version;
+    #[doc(no_inline)]
+    pub use crate::Versioned;
     #[doc(no_inline)]
     pub use crate::engine::*;
     #[doc(no_inline)]
+    pub use crate::hunt::hunt;
+    #[doc(no_inline)]
     pub use crate::lattice::*;
     #[doc(no_inline)]
+    pub use crate::note;
+    #[doc(no_inline)]
+    pub use crate::option;
+    #[doc(no_inline)]
+    pub use crate::options;
+    #[doc(no_inline)]
+    pub use crate::rules;
+    #[doc(no_inline)]
     pub use crate::smr::*;
-    #[doc(no_inline)]
-    pub use crate::{
-        Abd, Backend, Causal, Chain, Claim, Client, ClientId, Cluster, Color, Context, Crdt, Data, Dot, EmbeddedDb,
-        Error, Failure, Fault, Field, FlatFile, Gossip, Guarantee, Hunt, InMemory, Instant, KVSOperation, KVSResponse,
-        KVSServer, KVStoreError, KVStoreSMR, Key, KeyValue, Label, LastWriteWins, Leader, Local, LogEntry, Merge,
-        MessageKind, MultiPaxos, NodeId, PrimaryBackup, Process, Proxy, Rabia, Raft, Random, Replica, ReplicaId,
-        Request, RequestId, RoundRobin, Route, Router, Routine, Routing, RuleSet, Seed, ServerRole, ServerStatus,
-        ServerValues, Servers, Sharded, SharedDisk, Siblings, Span, StateMachine, Sticky, Store, StoreInfo, Summary,
-        Survives, Term, Time, TransactionOp, Value, VectorClock, Version, Versioned, hunt::hunt, note, option, options,
-        rules,
-    };
-    #[cfg(feature = "tokio")]
-    #[doc(no_inline)]
-    pub use crate::{AsyncContext, AsyncProcess, Tokio};
 }
 
 /// Runs the Rust of the README as a test.

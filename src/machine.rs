@@ -59,11 +59,12 @@ use kvs_check::{Budget, Undecided, Verdict};
 /// # Ok::<(), Error>(())
 /// ```
 #[doc(inline)]
-pub use kvs_core::machine::StateMachine;
-use kvs_core::machine::{MachineState, takes_operations};
-pub(crate) use kvs_core::machine::{from_answer, to_op};
-use kvs_core::op::{KVSOperation as Op, KVSResponse as Answer, Key, Outcome, Value};
-use kvs_core::zoo::StorageOptions;
+pub use kvs_process::model::StateMachine;
+use kvs_process::model::{
+    KVSOperation as Op, KVSResponse as Answer, Key, MachineState, Outcome, Value, takes_operations,
+};
+pub(crate) use kvs_process::model::{from_answer, to_op};
+use kvs_process::store::StorageOptions;
 use kvs_sim::check::Proof;
 use kvs_sim::explore::{CustomCheck, specification};
 use kvs_sim::{HistoryEvent, Runner};

@@ -3,11 +3,12 @@
 use std::cell::RefCell;
 use std::fmt;
 
-use kvs_core::time::Time;
-use kvs_core::zoo::Names;
+use kvs_process::store::Names;
+use kvs_process::store::invariant::WorldEvent;
+use kvs_process::time::Time;
 use kvs_sim::Runner;
 use kvs_sim::explore::Counterexample;
-use kvs_sim::world::{Observer, WorldEvent};
+use kvs_sim::world::Observer;
 
 /// Like `println!`, but only the [`Failure`](crate::Failure) shows the line, with the name of its server.
 ///

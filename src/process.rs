@@ -1,7 +1,9 @@
 //! The door for a whole protocol.
 
-pub use kvs_core::op::{ClientId, Key, RequestId, Value};
-pub use kvs_core::options::{option, options};
+pub use kvs_process::message::{Color, Label, MessageKind, Payload, RoundId, RoundStep, Routine};
+pub use kvs_process::model::transaction::TransactionOp;
+pub use kvs_process::model::{ClientId, Key, Request, RequestId, Value};
+pub use kvs_process::options::{RuleSet, option, options, rules};
 /// Your own protocol: the state of one server, and what it does on each event.
 ///
 /// Every server runs the same type. [`Servers`] makes it the backend of a [`KVSServer`](crate::KVSServer). Clients send
@@ -29,7 +31,7 @@ pub use kvs_core::options::{option, options};
 ///
 /// A hunt samples runs, and proves nothing. Without invariants, it sees a mistake only if that reaches a client, which
 /// can take several faults in a row. If the [`status`](Process::status) has a role, a term and a log, faults aim at the
-/// leader, and [four standard invariants](kvs_core::invariant::ConsensusInvariants) are checked after each step. An
+/// leader, and [four standard invariants](kvs_process::store::invariant::ConsensusInvariants) are checked after each step. An
 /// [invariant](Servers::with_invariant) of your own, such as "servers that have decided a key agree", shows other
 /// mistakes at once. To learn how many [runs](crate::Hunt::runs) your protocol needs, declare its safety
 /// [`rules!`], switch one off with [`KVSServer::option`](crate::KVSServer::option), and see when that is found.
@@ -72,19 +74,14 @@ pub use kvs_core::options::{option, options};
 /// println!("{error}"); // A get overtakes `Replicate`.
 /// ```
 #[doc(inline)]
-pub use kvs_core::process::Process;
-pub use kvs_core::process::{
-    Color, Context, Label, Mark, MessageKind, Payload, RoundId, RoundStep, Routine, SharedDisk,
-};
-pub use kvs_core::request::Request;
-pub use kvs_core::rules::{RuleSet, rules};
-pub use kvs_core::status::{
+pub use kvs_process::process::Process;
+pub use kvs_process::process::{Context, Mark, SharedDisk};
+pub use kvs_process::status::{
     Ballot, Field, LogEntry, Lookup, Memory, Record, ServerRole, ServerStatus, ServerValues, Term,
 };
-pub use kvs_core::time::{Instant, Span, Time};
-pub use kvs_core::transaction::TransactionOp;
-pub use kvs_core::zoo::Servers;
-use kvs_core::zoo::{Architecture, ProcessOptions};
+pub use kvs_process::store::Servers;
+use kvs_process::store::{Architecture, ProcessOptions};
+pub use kvs_process::time::{Instant, Span, Time};
 
 use crate::blueprint::Blueprint;
 use crate::{Backend, StateMachine, machine};

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use kvs_core::custom::Part;
-use kvs_core::op::{KVSOperation as Op, Key, RequestId};
-use kvs_core::routing::{CustomRouter, RoutingOptions};
+use kvs_process::data::Part;
+use kvs_process::model::{KVSOperation as Op, Key, RequestId};
+use kvs_process::routing::{CustomRouter, RoutingOptions};
 
 use crate::NodeId;
 use crate::blueprint::Blueprint;

@@ -6,7 +6,7 @@ use std::marker::PhantomData;
 use std::sync::Arc;
 use std::time::Duration;
 
-use kvs_core::zoo::{Architecture, Store, StoreInfo};
+use kvs_process::store::{Architecture, Store, StoreInfo};
 
 use crate::blueprint::{Blueprint, UNNAMED};
 use crate::{Backend, Error, Routing, Span};

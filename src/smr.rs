@@ -16,9 +16,9 @@
 //! # Ok::<(), Error>(())
 //! ```
 
-pub use kvs_core::command::{BatchData, BatchResult};
-pub use kvs_core::message::Notice;
-pub use kvs_core::op::BatchOperation;
-pub use kvs_core::storage::smr::{
-    Cause, ChangeNotification, ChangePosition, Eviction, KVStoreConfig, Metrics, PublishedChange, Queued, SnapshotError,
+pub use kvs_core::storage::smr::{Metrics, SnapshotError};
+pub use kvs_process::message::Notice;
+pub use kvs_process::model::{
+    BatchData, BatchOperation, BatchResult, Cause, ChangeNotification, ChangePosition, PublishedChange, Queued,
 };
+pub use kvs_process::store::component::smr::{Eviction, KVStoreConfig};

@@ -8,12 +8,12 @@ mod recordings;
 use std::time::Duration;
 
 use kvs_core::catalog;
-use kvs_core::process::NodeId;
-use kvs_core::time::Time;
 use kvs_draw::command::Command;
 use kvs_draw::markup;
 use kvs_draw::player::Player;
 use kvs_draw::stage::{Direction, Interaction, Stage};
+use kvs_process::process::NodeId;
+use kvs_process::time::Time;
 use kvs_sim::{Input, Links, Recording};
 use kvs_web::ui::painter::Painter;
 use wasm_bindgen_test::{wasm_bindgen_test, wasm_bindgen_test_configure};

@@ -1,4 +1,4 @@
-//! Clients in this process: each runs the [client](kvs_core::client::Client) of the simulator, which retries a request
+//! Clients in this process: each runs the [client](kvs_process::client::Client) of the simulator, which retries a request
 //! with the same ID.
 
 use std::sync::Arc;
@@ -6,11 +6,10 @@ use std::sync::mpsc::{Receiver, SyncSender, channel, sync_channel};
 use std::time::{Duration, Instant};
 use std::{io, thread};
 
-use kvs_core::message::{Call, Message};
-use kvs_core::node::Node;
-use kvs_core::op::{KVSOperation, Outcome};
-use kvs_core::process::NodeId;
-use kvs_core::zoo::Architecture;
+use kvs_process::message::{Call, Message};
+use kvs_process::model::{KVSOperation, Outcome};
+use kvs_process::process::NodeId;
+use kvs_process::store::{Architecture, Node};
 
 use crate::host::{Envelope, Host, Transport};
 use crate::network::{ClusterConfig, Inbox, Network};

@@ -9,8 +9,8 @@ use std::process::{Child, Command, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use kvs_core::process::NodeId;
-use kvs_core::zoo::{Architecture, Names};
+use kvs_process::process::NodeId;
+use kvs_process::store::{Architecture, Names};
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::network::Fault;

@@ -8,10 +8,11 @@ use std::fs::File;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use kvs_core::disk::frame::records;
-use kvs_core::disk::{Disk, DiskWrite, Honesty};
-use kvs_core::storage::engine::{self, Directory, EngineOptions, Files, StorageFault};
-use kvs_core::zoo::Architecture;
+use kvs_core::storage::engine::{self, Directory, Files};
+use kvs_process::disk::frame::records;
+use kvs_process::disk::{Disk, DiskWrite, Honesty, StorageFault};
+use kvs_process::store::Architecture;
+use kvs_process::store::component::engine::EngineOptions;
 
 /// The file that says which node of which store wrote the others. Nodes don't see it.
 const STORE: &str = "written-by";

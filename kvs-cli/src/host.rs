@@ -6,15 +6,14 @@ use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::{Duration, Instant, SystemTime};
 
-use kvs_core::choice::{Purpose, Stream};
-use kvs_core::disk::{Disk, Honesty};
-use kvs_core::message::Message;
-use kvs_core::node::Node;
-use kvs_core::process::{Clocks, Effect, Event, Leaves, Mark, NodeId, Timer};
-use kvs_core::storage::engine::{Directory, StorageFault};
-use kvs_core::time::{Span, Time};
-use kvs_core::zoo::{Architecture, Names};
-use kvs_core::{process, time};
+use kvs_core::storage::engine::Directory;
+use kvs_process::disk::{Disk, Honesty, StorageFault};
+use kvs_process::message::{Message, Timer};
+use kvs_process::process::{Clocks, Effect, Event, Leaves, Mark, NodeId};
+use kvs_process::random::{Purpose, Stream};
+use kvs_process::store::{Architecture, Names, Node};
+use kvs_process::time::{Span, Time};
+use kvs_process::{process, time};
 
 use crate::files::Opened;
 use crate::{files, log, print, random};

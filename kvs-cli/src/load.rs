@@ -7,17 +7,18 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use kvs_check::Verdict;
-use kvs_core::choice::{Choose, Purpose, Stream};
-use kvs_core::message::{Message, OpenTraffic, Traffic, open_traffic};
-use kvs_core::op::{KVSOperation, KVSResponse, Key, Outcome, Value};
-use kvs_core::process::NodeId;
 use kvs_core::stores;
-use kvs_core::time::{Span, Time};
-use kvs_core::transaction::TransactionOp;
-use kvs_core::zoo::Architecture;
+use kvs_process::message::{Message, OpenTraffic, Traffic, open_traffic};
+use kvs_process::model::transaction::TransactionOp;
+use kvs_process::model::{KVSOperation, KVSResponse, Key, Outcome, Value};
+use kvs_process::process::NodeId;
+use kvs_process::random::{Choose, Purpose, Stream};
+use kvs_process::store::Architecture;
+use kvs_process::store::invariant::WorldEvent;
+use kvs_process::time::{Span, Time};
 use kvs_sim::check::{Proof, judge_isolation};
 use kvs_sim::explore::{Percentiles, load_curve};
-use kvs_sim::world::{Observer, WorldEvent};
+use kvs_sim::world::Observer;
 use kvs_sim::{History, HistoryEvent, export};
 
 use crate::client::{Automatic, Client, Witness};

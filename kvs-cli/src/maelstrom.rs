@@ -13,11 +13,10 @@ use std::sync::mpsc::{Sender, SyncSender, channel, sync_channel};
 use std::sync::{Arc, PoisonError, RwLock};
 use std::thread;
 
-use kvs_core::command::KVStoreError;
-use kvs_core::message::Message;
-use kvs_core::op::{KVSOperation, KVSResponse, Kept, Key, Outcome, Value as StoreValue};
-use kvs_core::process::NodeId;
-use kvs_core::zoo::{Architecture, Names};
+use kvs_process::message::Message;
+use kvs_process::model::{KVSOperation, KVSResponse, KVStoreError, Kept, Key, Outcome, Value as StoreValue};
+use kvs_process::process::NodeId;
+use kvs_process::store::{Architecture, Names};
 use serde_json::{Value, json};
 
 use crate::client::{Client, new_client};

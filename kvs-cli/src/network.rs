@@ -12,9 +12,9 @@ use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError, RwLock, RwLockWrit
 use std::thread;
 use std::time::{Duration, Instant};
 
-use kvs_core::message::Message;
-use kvs_core::process::NodeId;
-use kvs_core::zoo::Architecture;
+use kvs_process::message::Message;
+use kvs_process::process::NodeId;
+use kvs_process::store::Architecture;
 use serde::{Deserialize, Serialize};
 
 use crate::connection::{Admission, Connection, PATIENCE};

@@ -5,9 +5,8 @@ use std::path::PathBuf;
 use std::sync::mpsc::{Receiver, channel};
 use std::thread;
 
-use kvs_core::node::Node;
-use kvs_core::process::NodeId;
-use kvs_core::zoo::{Architecture, Names};
+use kvs_process::process::NodeId;
+use kvs_process::store::{Architecture, Names, Node};
 
 use crate::host::Host;
 use crate::network::{ClusterConfig, Network};

@@ -8,12 +8,11 @@ use std::sync::mpsc::{Receiver, SyncSender};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use kvs_core::client::Client;
-use kvs_core::message::{Call, Message, Watch};
-use kvs_core::node::Node;
-use kvs_core::op::{KVSOperation, KVSResponse, Key, Outcome};
-use kvs_core::process::NodeId;
-use kvs_core::zoo::{Architecture, StorageOptions};
+use kvs_process::client::Client;
+use kvs_process::message::{Call, Message, Watch};
+use kvs_process::model::{KVSOperation, KVSResponse, Key, Outcome};
+use kvs_process::process::NodeId;
+use kvs_process::store::{Architecture, Node, StorageOptions};
 use kvs_sim::{Input, Refusal, Sim};
 
 use crate::client::{find, new_id, new_session};

@@ -1,8 +1,8 @@
 use std::collections::BTreeMap;
 
 use kvs_core::catalog;
-use kvs_core::process::NodeId;
-use kvs_core::zoo::{Architecture, DistinctOptions, OptionError, Role, Sites, Store};
+use kvs_process::process::NodeId;
+use kvs_process::store::{Architecture, DistinctOptions, OptionError, Role, Sites, Store};
 use kvs_web::model::author::is_rust;
 
 use crate::{Result, error};

@@ -1,11 +1,10 @@
 //! Finds out which processes of a cluster must not die, by killing each of them in the simulator.
 
-use kvs_core::environment::LinkOptions;
-use kvs_core::message::Call;
-use kvs_core::op::{KVSOperation, Key, Keyless, Outcome, Value};
-use kvs_core::process::NodeId;
-use kvs_core::time::Span;
-use kvs_core::zoo::{Architecture, Names};
+use kvs_process::message::Call;
+use kvs_process::model::{KVSOperation, Key, Keyless, Outcome, Value};
+use kvs_process::process::NodeId;
+use kvs_process::store::{Architecture, LinkOptions, Names};
+use kvs_process::time::Span;
 use kvs_sim::{Input, Recording, Runner};
 
 /// The least time that a store gets to elect a leader, replace a server or spread a write.

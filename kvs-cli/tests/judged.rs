@@ -14,8 +14,8 @@ use kvs_check::{Budget, Verdict};
 use kvs_cli::client::{Client, connect};
 use kvs_cli::cluster::{Cluster, Settings};
 use kvs_cli::load::{Load, insist};
-use kvs_core::choice::{Choose, Purpose, Stream};
-use kvs_core::op::{KVSOperation, Key};
+use kvs_process::model::{KVSOperation, Key};
+use kvs_process::random::{Choose, Purpose, Stream};
 
 type Result<T> = std::result::Result<T, Box<dyn Error>>;
 

@@ -17,7 +17,7 @@ use std::time::{Duration, Instant};
 
 use kvs_check::foreign::{CheckOptions, KeySource, ModelName, Reader};
 use kvs_check::{Budget, Verdict};
-use kvs_core::choice::{Choose, Probability, Purpose, Stream};
+use kvs_process::random::{Choose, Probability, Purpose, Stream};
 use serde_json::{Value, json};
 
 type Result<T> = std::result::Result<T, Box<dyn Error + Send + Sync>>;

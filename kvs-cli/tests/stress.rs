@@ -3,8 +3,8 @@
 use kvs_check::foreign::{CheckOptions, ModelName, Reader};
 use kvs_check::{Budget, Verdict};
 use kvs_cli::stress::{ServerRunner, StressConfig};
-use kvs_core::op::Key;
-use kvs_core::time::{Span, Time};
+use kvs_process::model::Key;
+use kvs_process::time::{Span, Time};
 use kvs_sim::check::play;
 use kvs_sim::explore::shrink;
 use kvs_sim::schedule::Statement;

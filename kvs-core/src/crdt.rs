@@ -4,20 +4,18 @@ use alloc::string::{String, ToString};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::command::KVStoreError;
-pub use kvs_process::component::values::Values;
-pub use kvs_process::crdt::{AnyCrdt, Change, Compared, Crdt, Replica, Stored};
-use kvs_process::data::Random;
-use kvs_process::op::{KVSOperation, Keyless, Value};
+use kvs_process::data::SortedSet;
+use kvs_process::model::{
+    AnyCrdt, CausalVersion, Change, Compared, Crdt, Dependencies, HybridTimestamp, KVSOperation, KVStoreError, Keyless,
+    Merge, Replica, ReplicaId, Stored, Value, VectorClock,
+};
 use kvs_process::process::NodeId;
-use kvs_process::sorted::SortedSet;
+use kvs_process::random::Random;
+use kvs_process::store::component::values::Values;
 use kvs_process::time::Time;
 use serde::{Deserialize, Serialize};
 
-use crate::lattice::{
-    CausalVersion, CausalWrapper, Dependencies, DomPair, HybridTimestamp, JoinedClock, Lww, LwwWrapper, Merge,
-    MvRegister, ReplicaId, SetUnion, UpDownCounter, VectorClock,
-};
+use crate::lattice::{CausalWrapper, DomPair, JoinedClock, Lww, LwwWrapper, MvRegister, SetUnion, UpDownCounter};
 
 /// Returns the choice of `values` that keeps a `V` under each key, if there is one.
 pub fn choice_of<V: Crdt>() -> Option<Values> {

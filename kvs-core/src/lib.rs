@@ -15,7 +15,7 @@
 //! - [`server`]: the servers that several stores share, which combine the components.
 //! - [`stores`]: the built-in stores. [`catalog`]: their list.
 //!
-//! The other modules are those of [`kvs_process`], which the stores are written against.
+//! The stores are written against [`kvs_process`], which has `Process`, requests, time and the disk.
 
 #![no_std]
 // `wasm-pack test` selects this crate, too, but its tests are native.
@@ -35,13 +35,3 @@ pub mod server;
 pub mod sharding;
 pub mod storage;
 pub mod stores;
-
-#[cfg(feature = "std")]
-#[doc(no_inline)]
-pub use kvs_process::guard;
-#[doc(no_inline)]
-pub use kvs_process::{
-    choice, choices, client, command, component, custom, data, disk, environment, erased, fault, invariant, key,
-    machine, message, node, op, options, process, quorum, quotes, request, routing, rules, shared, sorted, status,
-    time, transaction, version, workload, zoo,
-};

@@ -8,13 +8,15 @@ use std::ops::Bound;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use kvs_core::choice::{Choose as _, Odometer};
-use kvs_core::disk::{Disk, Honesty};
-use kvs_core::op::{Key, Value};
 use kvs_core::storage::engine::{
-    Batch, Change, Database, Directory, EmbeddedDbOptions, EmbeddedDbStorage, Engine, EngineOptions, ExpectedVersion,
-    Files, FlatFileMode, FlatFileOptions, Generation, InMemoryStorage, Incarnation, KeyRange, LineFormat, Storage,
-    StorageError, StorageFault, Version, Versioned,
+    Batch, Change, Database, Directory, EmbeddedDbStorage, Engine, ExpectedVersion, Files, InMemoryStorage,
+    Incarnation, KeyRange, Storage, StorageError,
+};
+use kvs_process::disk::{Disk, Honesty, StorageFault};
+use kvs_process::model::{Generation, Key, Value, Version, Versioned};
+use kvs_process::random::{Choose as _, Odometer};
+use kvs_process::store::component::engine::{
+    EmbeddedDbOptions, EngineOptions, FlatFileMode, FlatFileOptions, LineFormat,
 };
 use proptest::prelude::*;
 

@@ -2,6 +2,7 @@
 //! a server's memory and files.
 
 use kvs_process::process::NodeId;
+use kvs_process::store::Figure;
 use kvs_process::time::Time;
 use kvs_sim::moves::Action;
 use kvs_sim::puzzle::{Attempt, Hint, Puzzle, Turn};
@@ -9,7 +10,7 @@ use kvs_sim::story::{Culprit, Report};
 use kvs_sim::{Fate, Recording};
 
 use crate::command::Command;
-use crate::figure::{self, Circle, Controls, Drawing, Figure, Moves, Tone, View};
+use crate::figure::{self, Circle, Controls, Drawing, Moves, Tone, View};
 use crate::player::Player;
 
 /// The words at a circle if no rule is known to be missing.

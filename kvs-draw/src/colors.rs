@@ -2,7 +2,7 @@
 
 use kvs_process::process::NodeId;
 use kvs_process::status::Term;
-use kvs_process::zoo::Architecture;
+use kvs_process::store::Architecture;
 
 /// The color of requests that wait at a server.
 pub(crate) const QUEUE_HUE: &str = "hue2";

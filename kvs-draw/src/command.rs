@@ -1,7 +1,7 @@
 //! Every way to change the player, as one enum. Buttons, keys, links and scripts all send these commands.
 
+use kvs_process::store::Architecture;
 use kvs_process::time::{Span, Time};
-use kvs_process::zoo::Architecture;
 use kvs_sim::{Input, Recording};
 
 /// A command to the player.

@@ -1,11 +1,11 @@
 //! The hash ring and the keys on it: which shard owns which arc. The data for the panel *Where keys live*.
 
-use kvs_process::op::Key;
+use kvs_process::data::{SortedMap, SortedSet};
+use kvs_process::model::Key;
 use kvs_process::process::NodeId;
 use kvs_process::routing::hash::{HashOf, position_of};
 use kvs_process::routing::map::ShardMap;
 use kvs_process::routing::view::ShardName;
-use kvs_process::sorted::{SortedMap, SortedSet};
 
 use crate::player::Player;
 

@@ -1,7 +1,7 @@
 //! The selected part of the picture.
 
 use kvs_process::process::NodeId;
-use kvs_sim::world::Sequence;
+use kvs_process::store::invariant::Sequence;
 
 /// The part of the picture that the user has selected.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -1,10 +1,10 @@
 //! A puzzle and its picture, played at random: cards and arrows say what has happened, Undo undoes, and hints win.
 
-use kvs_core::choice::{Choose, Purpose, Stream};
-use kvs_core::process::NodeId;
 use kvs_draw::board::Board;
 use kvs_draw::figure::Drawing;
 use kvs_draw::scene::Script;
+use kvs_process::process::NodeId;
+use kvs_process::random::{Choose, Purpose, Stream};
 use kvs_sim::Fate;
 use kvs_sim::moves::Action;
 use kvs_sim::puzzle::{Attempt, Hint, Puzzle, Turn};

@@ -4,11 +4,12 @@ use std::fs;
 use std::path::Path;
 
 use kvs_core::catalog;
-use kvs_core::time::Time;
 use kvs_draw::command::Command;
-use kvs_draw::figure::{Drawing, Figure, View, draw, to_svg};
+use kvs_draw::figure::{Drawing, View, draw, to_svg};
 use kvs_draw::markup::Element;
 use kvs_draw::player::Player;
+use kvs_process::store::Figure;
+use kvs_process::time::Time;
 use kvs_sim::check::play;
 use kvs_sim::schedule::Schedule;
 
@@ -238,7 +239,7 @@ fn the_load_chart_has_the_retries_and_the_real_length_of_the_queue() {
     };
     assert!((80..=120).contains(&number("new requests: ")) && number("retries: ") > 200);
     assert_eq!(number("answered in time: "), 0);
-    let queue = player.world().queue_length(kvs_core::process::NodeId(0));
+    let queue = player.world().queue_length(kvs_process::process::NodeId(0));
     assert!(queue > 1_000 && number("queue: ") == queue - 1, "{queue}");
 }
 
@@ -291,7 +292,8 @@ fn a_confirmation_names_the_backup_that_has_the_write() {
 #[test]
 fn the_ring_counts_the_keys_that_servers_have_handed_over() {
     let start = "zoo sharded virtual-nodes=4\nfill 60\nsettle\n";
-    let held = |player: &Player| player.world().node(kvs_core::process::NodeId(3)).as_server().unwrap().lines().len();
+    let held =
+        |player: &Player| player.world().node(kvs_process::process::NodeId(3)).as_server().unwrap().lines().len();
     let player = run(&format!("{start}join S4\nsettle"));
     assert!(held(&run(start)) == 0 && held(&player) > 0);
     assert!(

@@ -1,12 +1,13 @@
 //! Each number in a figure is a claim about the run. These tests read it from the drawn text, and compare it with the
 //! protocols' own state, with the history, or with a value that follows from the schedule.
 
-use kvs_core::process::NodeId;
 use kvs_core::server::ReplicatedLog;
 use kvs_core::stores::raft::Raft;
-use kvs_core::time::Time;
-use kvs_draw::figure::{Drawing, Figure, View, draw};
+use kvs_draw::figure::{Drawing, View, draw};
 use kvs_draw::player::Player;
+use kvs_process::process::NodeId;
+use kvs_process::store::Figure;
+use kvs_process::time::Time;
 use kvs_sim::world::World;
 
 use crate::figures::{attribute, parts, played, run, run_on_page, saved, texts};

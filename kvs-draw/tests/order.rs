@@ -1,11 +1,11 @@
 //! The game of orders against the definitions: random histories of a real store, and all permutations of each.
 
-use kvs_core::op::{KVSOperation, Outcome as Reply};
-use kvs_core::zoo::Guarantee;
 use kvs_draw::figure::order::draw_with_sliders;
 use kvs_draw::order::{Game, Move, Outcome};
 use kvs_draw::player::Player;
 use kvs_draw::scene::{Moments, Picture, Script, Still};
+use kvs_process::model::{KVSOperation, Outcome as Reply};
+use kvs_process::store::Guarantee;
 use kvs_sim::schedule::Order;
 use kvs_sim::{History, HistoryEvent, Operation};
 

@@ -3,15 +3,15 @@
 use std::sync::Arc;
 
 use kvs_core::catalog;
-use kvs_core::message::{Call, Traffic};
-use kvs_core::op::{KVSOperation, Key, Value};
-use kvs_core::process::NodeId;
-use kvs_core::routing::map::moved;
-use kvs_core::time::{Span, Time};
 use kvs_draw::command::{Command, Speed};
 use kvs_draw::keyspace::Keyspace;
 use kvs_draw::player::Player;
-use kvs_sim::world::Sequence;
+use kvs_process::message::{Call, Traffic};
+use kvs_process::model::{KVSOperation, Key, Value};
+use kvs_process::process::NodeId;
+use kvs_process::routing::map::moved;
+use kvs_process::store::invariant::Sequence;
+use kvs_process::time::{Span, Time};
 use kvs_sim::{Fate, History, Input, Links, Recording, Replay, Trace, TraceEntry, TraceEvent};
 use proptest::prelude::*;
 

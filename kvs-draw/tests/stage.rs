@@ -1,12 +1,12 @@
 //! The stage: what it shows is what has happened, and all of it can be read.
 
 use kvs_core::catalog;
-use kvs_core::process::NodeId;
-use kvs_core::time::{Span, Time};
 use kvs_draw::command::Command;
 use kvs_draw::markup::Element;
 use kvs_draw::player::Player;
 use kvs_draw::stage::{Direction, Interaction, Point, Segment, Stage};
+use kvs_process::process::NodeId;
+use kvs_process::time::{Span, Time};
 
 use crate::figures::{attribute, regular_width, run, run_on_page};
 

@@ -7,7 +7,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::ops::Range;
 
-use kvs_process::zoo::Names;
+use kvs_process::store::Names;
 use once_cell::race::OnceBox;
 
 use crate::assist;

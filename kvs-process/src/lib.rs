@@ -8,16 +8,13 @@
 //!
 //! # Modules
 //!
-//! - The step function and what it may use: [`process`], [`time`], [`choice`] (randomness), [`disk`], [`environment`].
-//! - Operations and their results: [`key`], [`op`], [`command`], [`version`], [`request`], [`clock`], [`transaction`],
-//!   [`workload`].
-//! - The nodes of a cluster and what they send: [`node`], [`message`], [`notification`], the [`client`] and its
-//!   [`routing`].
-//! - What a server shows to checks and figures: [`status`], [`log`], [`invariant`].
-//! - The traits for values and state machines: [`merge`], [`crdt`], [`machine`], [`data`], [`custom`].
-//! - [`zoo`]: a store as a value, with its [`options`](mod@options), its [`rules`](mod@rules), the options of each
-//!   shared [`component`], and its guarantees. [`fault`]: the kinds of fault that can end a guarantee, or that a search
-//!   injects. [`catalog`]: the stores that have a name.
+//! A module uses only those before it.
+//!
+//! - The basics: [`data`] and its encoding, [`time`], [`random`] numbers, and how to declare [`options`](mod@options)
+//!   and safety rules.
+//! - What stores are made of: the data [`model`], the parts of [`replication`], [`routing`] to shards, and the [`disk`].
+//! - Nodes: a server shows a [`status`], sends a [`message`], and is a [`process`]. A [`client`] sends it requests.
+//! - [`store`]: a whole store as a value, with its options, guarantees and invariants.
 
 #![no_std]
 // `wasm-pack test` selects this crate, too, but its tests are native.
@@ -28,45 +25,18 @@ extern crate alloc;
 #[cfg(any(test, feature = "std"))]
 extern crate std;
 
-pub mod catalog;
-pub mod choice;
-pub mod chunked;
 pub mod client;
-pub mod clock;
-pub mod command;
-pub mod component;
-pub mod crdt;
-pub mod custom;
 pub mod data;
 pub mod disk;
-pub mod environment;
-pub mod erased;
-pub mod fault;
-#[cfg(feature = "std")]
-pub mod guard;
-pub mod invariant;
-pub mod key;
-pub mod log;
-pub mod machine;
 mod mark;
-pub mod merge;
 pub mod message;
-pub mod node;
+pub mod model;
 mod node_id;
-pub mod notification;
-pub mod op;
 pub mod options;
 pub mod process;
-pub mod quorum;
-pub mod quotes;
-pub mod request;
+pub mod random;
+pub mod replication;
 pub mod routing;
-pub mod rules;
-pub mod shared;
-pub mod sorted;
 pub mod status;
+pub mod store;
 pub mod time;
-pub mod transaction;
-pub mod version;
-pub mod workload;
-pub mod zoo;

@@ -7,14 +7,14 @@ use core::fmt;
 use kvs_check::Datum;
 use kvs_check::foreign::{MODEL_COMMENT, ModelName};
 use kvs_check::transactions::CommitStatus;
-use kvs_process::command::{BatchData, BatchResult, KVStoreError};
-use kvs_process::component::smr::Eviction;
-use kvs_process::op::{BatchOperation, KVSOperation, KVSResponse, Key, Keyless, OperationOf, Outcome, Value};
-use kvs_process::sorted::SortedMap;
-use kvs_process::transaction::TransactionOp;
-use kvs_process::version::{Version, Versioned};
-use kvs_process::workload::Workload;
-use kvs_process::zoo::{Architecture, StorageOptions};
+use kvs_process::data::SortedMap;
+use kvs_process::model::transaction::TransactionOp;
+use kvs_process::model::{
+    BatchData, BatchOperation, BatchResult, KVSOperation, KVSResponse, KVStoreError, Key, Keyless, OperationOf,
+    Outcome, Value, Version, Versioned, Workload,
+};
+use kvs_process::store::component::smr::Eviction;
+use kvs_process::store::{Architecture, StorageOptions};
 
 use crate::check::observed::{Access, transactions};
 use crate::{Ended, History, HistoryEvent, Operation};

@@ -1,7 +1,7 @@
 //! Classifies inputs as faults.
 
-use kvs_process::fault::Fault;
 use kvs_process::message::PacketLoss;
+use kvs_process::store::Fault;
 use kvs_process::time::Span;
 
 use crate::{Fate, Input};

@@ -1,16 +1,16 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
+use kvs_process::data::SortedMap;
 use kvs_process::message::Message;
-use kvs_process::op::{KVSOperation, Outcome, RequestId};
+use kvs_process::model::transaction::TransactionOp;
+use kvs_process::model::{KVSOperation, Outcome, Request, RequestId};
 use kvs_process::process::NodeId;
-use kvs_process::request::Request;
-use kvs_process::sorted::SortedMap;
+use kvs_process::store::invariant::WorldEvent;
 use kvs_process::time::Time;
-use kvs_process::transaction::TransactionOp;
 use serde::Serialize;
 
-use crate::world::{Observer, WorldEvent};
+use crate::world::Observer;
 
 /// A client operation, from its first request to its final outcome, including all retries.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

@@ -5,15 +5,16 @@ use alloc::vec::Vec;
 use core::ops::RangeInclusive;
 
 use kvs_process::disk::FileDamage;
-use kvs_process::environment::LinkOptions;
 use kvs_process::message::{Call, Message, OpenTraffic, PacketLoss, Traffic, Watch};
-use kvs_process::op::KVSOperation;
+use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
 use kvs_process::routing::view::{ShardName, View, ViewError};
+use kvs_process::store::LinkOptions;
+use kvs_process::store::invariant::Sequence;
 use kvs_process::time::Span;
 use serde::{Deserialize, Serialize};
 
-use crate::world::{Envelope, MessageStatus, Sequence, World};
+use crate::world::{Envelope, MessageStatus, World};
 
 /// An intervention of the user in a simulation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

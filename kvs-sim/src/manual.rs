@@ -3,13 +3,13 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::choice::Probability;
-use kvs_process::environment::LoadOptions;
+use kvs_process::random::Probability;
+use kvs_process::store::invariant::Sequence;
+use kvs_process::store::{Architecture, LoadOptions};
 use kvs_process::time::Span;
-use kvs_process::zoo::Architecture;
 use serde::{Deserialize, Serialize};
 
-use crate::world::{Envelope, MessageStatus, Observer, Sequence, World};
+use crate::world::{Envelope, MessageStatus, Observer, World};
 use crate::{Fate, Input, Pattern, Recording, Refusal, Runner};
 
 /// The time between two moves. It gives each its own instant, and is too short for a timer.

@@ -1,7 +1,7 @@
 use alloc::vec::Vec;
 
+use kvs_process::store::Architecture;
 use kvs_process::time::Time;
-use kvs_process::zoo::Architecture;
 use serde::{Deserialize, Serialize};
 
 use crate::world::{Moment, Observer};

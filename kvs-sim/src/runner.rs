@@ -1,8 +1,8 @@
 use kvs_process::message::Call;
-use kvs_process::op::{KVSOperation, Outcome};
+use kvs_process::model::{KVSOperation, Outcome};
 use kvs_process::process::NodeId;
+use kvs_process::store::Architecture;
 use kvs_process::time::{Span, Time};
-use kvs_process::zoo::Architecture;
 
 use crate::world::{Moment, Observer, World};
 use crate::{History, Input, Recording, Refusal, Replay, Sim};

@@ -2,13 +2,14 @@
 
 use alloc::vec::Vec;
 
-use kvs_process::message::Message;
-use kvs_process::process::{Mark, NodeId, SourceLine, Timer};
+use kvs_process::message::{Message, Timer};
+use kvs_process::process::{Mark, NodeId, SourceLine};
+use kvs_process::store::invariant::{Loss, Sequence, WorldEvent};
 use kvs_process::time::Time;
 use xxhash_rust::xxh64::Xxh64;
 
 use crate::Input;
-use crate::world::{Loss, Observer, Sequence, WorldEvent};
+use crate::world::Observer;
 
 /// An event with its time.
 #[derive(Clone, Debug, PartialEq, Eq)]

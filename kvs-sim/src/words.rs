@@ -5,14 +5,15 @@ use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
 use kvs_process::disk::FileDamage;
-use kvs_process::environment::LinkOptions;
 use kvs_process::message::Message;
-use kvs_process::op::{KVSResponse, Outcome};
+use kvs_process::model::{KVSResponse, Outcome};
+use kvs_process::options::OptionValue;
 use kvs_process::process::NodeId;
+use kvs_process::store::invariant::Loss;
+use kvs_process::store::{LinkOptions, Names};
 use kvs_process::time::{Span, Time};
-use kvs_process::zoo::{Names, OptionValue};
 
-use crate::world::{Loss, World};
+use crate::world::World;
 use crate::{Fate, Input, Links, Pattern, TraceEntry, TraceEvent};
 
 /// Describes an entry in a sentence. Returns None if other entries already say the same.

@@ -1,10 +1,10 @@
 //! In steady state, the simulator allocates once for each message and timer, whose type it erases. All other
 //! allocations are the protocol's own.
 
-use kvs_core::environment::{DiskOptions, LinkOptions};
-use kvs_core::process::{Context, NodeId, Process, Server};
-use kvs_core::request::Request;
-use kvs_core::time::Span;
+use kvs_process::model::Request;
+use kvs_process::process::{Context, NodeId, Process, Server};
+use kvs_process::store::{DiskOptions, LinkOptions};
+use kvs_process::time::Span;
 use kvs_sim::world::World;
 
 /// Sends a message back and forth with its partner and keeps a timer running, without any heap data.

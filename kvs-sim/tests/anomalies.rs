@@ -2,7 +2,7 @@
 //! observed.
 
 use kvs_check::Budget;
-use kvs_core::zoo::Guarantee;
+use kvs_process::store::Guarantee;
 use kvs_sim::check::{Anomaly, AnomalyKind};
 
 use crate::known;

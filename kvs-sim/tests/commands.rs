@@ -5,23 +5,23 @@ use std::sync::Arc;
 
 use kvs_check::{Budget, Verdict};
 use kvs_core::catalog;
-use kvs_core::choice::{Purpose, Stream};
-use kvs_core::command::{BatchResult, KVStoreError};
 use kvs_core::consensus::FOREIGN_SNAPSHOT;
-use kvs_core::custom::CustomOp;
-use kvs_core::data::{Random, encode};
-use kvs_core::lattice::VectorClock;
-use kvs_core::machine::{MachineState, StateMachine, from_op};
-use kvs_core::message::{Message, Return};
-use kvs_core::op::{BatchOperation, ClientId, KVSOperation, KVSResponse, Key, Outcome, RequestId, Value};
-use kvs_core::process::{Clocks, Effect, Event, Host, NodeId};
-use kvs_core::request::{Request, Seen};
 use kvs_core::storage::Machine;
-use kvs_core::storage::smr::{Batches, Eviction, KVStoreConfig, KVStoreSMR};
-use kvs_core::time::{Span, Time};
-use kvs_core::zoo::{Architecture, Guarantee, Role, StorageOptions};
+use kvs_core::storage::smr::KVStoreSMR;
+use kvs_process::data::encode;
+use kvs_process::message::{Message, Return};
+use kvs_process::model::{
+    BatchOperation, BatchResult, ClientId, CustomOp, KVSOperation, KVSResponse, KVStoreError, Key, MachineState,
+    Outcome, Request, RequestId, Seen, StateMachine, Value, VectorClock, from_op,
+};
+use kvs_process::process::{Clocks, Effect, Event, Host, NodeId};
+use kvs_process::random::{Purpose, Random, Stream};
+use kvs_process::store::component::smr::{Batches, Eviction, KVStoreConfig};
+use kvs_process::store::invariant::WorldEvent;
+use kvs_process::store::{Architecture, Guarantee, Role, StorageOptions};
+use kvs_process::time::{Span, Time};
 use kvs_sim::check::{Judge, Run, play};
-use kvs_sim::world::{Observer, WorldEvent};
+use kvs_sim::world::Observer;
 use kvs_sim::{History, Input, Runner, Sim};
 use proptest::prelude::*;
 use serde::{Deserialize, Serialize};
@@ -187,7 +187,7 @@ fn simple_stores_refuse_state_machine_operations() {
     let architecture = catalog::find("local").expect("a store").architecture();
     let sim = Sim::new(&architecture, 1, &mut ());
     for op in [KVSOperation::Size, KVSOperation::Clear, batch(&[set("a", "1")]), KVSOperation::Exists(key("a"))] {
-        let call = kvs_core::message::Call { op, to: None };
+        let call = kvs_process::message::Call { op, to: None };
         assert!(sim.check(&Input::Call { client: NodeId(1), call: call.into() }).is_err());
     }
     let problem = parse_schedule("zoo local\nput a=1 ttl=2s expect ok").expect("a valid schedule").run(&mut ()).failure;

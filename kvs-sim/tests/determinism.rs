@@ -3,8 +3,8 @@
 #[path = "../../tests/support/recordings.rs"]
 mod recordings;
 
-use kvs_core::process::NodeId;
-use kvs_core::time::{Span, Time};
+use kvs_process::process::NodeId;
+use kvs_process::time::{Span, Time};
 use kvs_sim::world::Moment;
 use kvs_sim::{Input, Replay, Trace, TraceHash};
 use recordings::{END, Fixed};

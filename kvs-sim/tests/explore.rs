@@ -2,12 +2,11 @@
 
 use kvs_check::{Budget, Verdict};
 use kvs_core::catalog;
-use kvs_core::fault::{Fault, Faults};
-use kvs_core::message::Call;
-use kvs_core::op::{KVSOperation, Key, Value};
-use kvs_core::process::NodeId;
-use kvs_core::time::Time;
-use kvs_core::zoo::{Architecture, Guarantee};
+use kvs_process::message::Call;
+use kvs_process::model::{KVSOperation, Key, Value};
+use kvs_process::process::NodeId;
+use kvs_process::store::{Architecture, Fault, Faults, Guarantee};
+use kvs_process::time::Time;
 use kvs_sim::check::{Judge, Run};
 use kvs_sim::explore::exhaustive::{Bounds, SearchLimits, Space, State, Transition, explore, search, standing_still};
 use kvs_sim::explore::{Counterexample, Hunt, first_violation, shrink};
@@ -141,7 +140,7 @@ fn incremental_and_final_verdicts_agree() {
 fn an_unknown_outcome_is_not_a_failure() {
     use kvs_check::linearizable::Linearizability;
     use kvs_check::model::{StoreModel, StoreOp};
-    use kvs_core::op::{KVSResponse, Outcome};
+    use kvs_process::model::{KVSResponse, Outcome};
     use kvs_sim::HistoryEvent;
     let hunt = Hunt {
         faults: Faults::INJECTABLE.without(&[Fault::Crash, Fault::Wipe, Fault::FlippedBit, Fault::DamagedFile]),

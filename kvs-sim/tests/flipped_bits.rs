@@ -3,18 +3,18 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use kvs_core::fault::{Fault, Faults};
-use kvs_core::process::{DAMAGED, Mark, NodeId};
 use kvs_core::stores::paxos::{LOST_SNAPSHOT, LOST_VOTES};
 use kvs_core::stores::primary_backup::LOST_STATE;
 use kvs_core::stores::rabia::SILENT;
 use kvs_core::stores::raft::LOST_ENTRIES;
-use kvs_core::time::Time;
-use kvs_core::zoo::Guarantee;
+use kvs_process::process::{DAMAGED, Mark, NodeId};
+use kvs_process::store::invariant::WorldEvent;
+use kvs_process::store::{Fault, Faults, Guarantee};
+use kvs_process::time::Time;
 use kvs_sim::check::play;
 use kvs_sim::explore::{Hunt, first_violation, verify};
 use kvs_sim::schedule::Schedule;
-use kvs_sim::world::{Observer, WorldEvent};
+use kvs_sim::world::Observer;
 use kvs_sim::{Input, Runner};
 
 use crate::support::parse_schedule;

@@ -2,7 +2,7 @@
 //! handled the request.
 
 use kvs_check::{Budget, Verdict};
-use kvs_core::zoo::Guarantee;
+use kvs_process::store::Guarantee;
 use kvs_sim::Replay;
 use kvs_sim::check::{Judge, Run, play};
 use kvs_sim::schedule::ScheduleOutcome;

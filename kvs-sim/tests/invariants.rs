@@ -1,14 +1,15 @@
 //! Invariants of rules that no option switches off. Each test shows the invariants a run as a faulty store would have
 //! played it, and as it really was.
 
-use kvs_core::message::Message;
-use kvs_core::op::KVSOperation;
-use kvs_core::time::Time;
-use kvs_core::transaction::{Action, TransactionOp};
+use kvs_process::message::Message;
+use kvs_process::model::KVSOperation;
+use kvs_process::model::transaction::{Action, TransactionOp};
+use kvs_process::store::invariant::WorldEvent;
+use kvs_process::time::Time;
 use kvs_sim::Runner;
 use kvs_sim::check::invariants::Invariants;
 use kvs_sim::schedule::Schedule;
-use kvs_sim::world::{Observer, WorldEvent};
+use kvs_sim::world::Observer;
 
 use crate::support::parse_schedule;
 

@@ -2,7 +2,7 @@
 
 use kvs_check::Budget;
 use kvs_check::foreign::{CheckOptions, Reader};
-use kvs_core::op::{KVSOperation, Outcome};
+use kvs_process::model::{KVSOperation, Outcome};
 use kvs_sim::check::play;
 
 use crate::support::parse_schedule;

@@ -3,13 +3,12 @@
 use std::collections::BTreeMap;
 
 use kvs_core::catalog;
-use kvs_core::crdt::Stored;
-use kvs_core::lattice::{BrokenLaw, DomPair, LwwWrapper, Merge, ReplicaId, SetUnion, VectorClock, check_laws};
-use kvs_core::message::Traffic;
-use kvs_core::op::Key;
-use kvs_core::process::NodeId;
-use kvs_core::status::StorageRef;
-use kvs_core::time::{Span, Time};
+use kvs_core::lattice::{DomPair, LwwWrapper, SetUnion};
+use kvs_process::message::Traffic;
+use kvs_process::model::{BrokenLaw, Key, Merge, ReplicaId, Stored, VectorClock, check_laws};
+use kvs_process::process::NodeId;
+use kvs_process::status::StorageRef;
+use kvs_process::time::{Span, Time};
 use kvs_sim::{Input, Recording, Replay};
 
 /// Returns the distinct states of each key that replicas reach while clients write over slow links.

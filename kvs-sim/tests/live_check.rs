@@ -8,12 +8,13 @@ use kvs_check::Budget;
 use kvs_check::linearizable::Linearizability;
 use kvs_check::model::{Access, Modification, Observed, StoreModel, StoreOp};
 use kvs_core::catalog;
-use kvs_core::op::{KVSOperation, Key, Outcome, Value};
-use kvs_core::time::Time;
-use kvs_core::zoo::{Architecture, Guarantee};
+use kvs_process::model::{KVSOperation, Key, Outcome, Value};
+use kvs_process::store::invariant::WorldEvent;
+use kvs_process::store::{Architecture, Guarantee};
+use kvs_process::time::Time;
 use kvs_sim::check::{AnomalyKind, LiveCheck};
 use kvs_sim::explore::Hunt;
-use kvs_sim::world::{Observer, WorldEvent};
+use kvs_sim::world::Observer;
 use kvs_sim::{History, HistoryEvent, Replay};
 
 use crate::support::parse_schedule;

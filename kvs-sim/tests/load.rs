@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use kvs_core::catalog;
-use kvs_core::op::Key;
-use kvs_core::process::NodeId;
-use kvs_core::time::{Span, Time};
-use kvs_core::zoo::Architecture;
+use kvs_process::model::Key;
+use kvs_process::process::NodeId;
+use kvs_process::store::Architecture;
+use kvs_process::time::{Span, Time};
 use kvs_sim::explore::load_curve::{Capacity, LoadPoint, capacity, measure, with_service_times};
 use kvs_sim::{History, Operation, Replay};
 

@@ -1,7 +1,7 @@
 //! Failures as moves. The checks replay their recordings as any other, and compare the captions with that trace.
 
-use kvs_core::message::Message;
-use kvs_core::zoo::{Guarantee, Names};
+use kvs_process::message::Message;
+use kvs_process::store::{Guarantee, Names};
 use kvs_sim::check::Property;
 use kvs_sim::explore::{Counterexample, Hunt, first_violation, first_violation_of, shrink};
 use kvs_sim::moves::Play;

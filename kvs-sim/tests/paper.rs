@@ -5,16 +5,16 @@
 //! independent simulation confirmed the paper's values. They depend on two details: a site counts consecutive contacts,
 //! and judges them by what was known when the cycle began.
 
-use kvs_core::choice::Probability;
-use kvs_core::environment::LinkOptions;
 use kvs_core::gossip::{Contacts, Cooling, GossipConfig, Ticks};
-use kvs_core::message::Call;
-use kvs_core::op::{KVSOperation, Key, Value};
-use kvs_core::process::NodeId;
-use kvs_core::time::{Span, Time};
-use kvs_core::zoo::Architecture;
 use kvs_core::{catalog, gossip};
-use kvs_sim::world::{Observer, WorldEvent};
+use kvs_process::message::Call;
+use kvs_process::model::{KVSOperation, Key, Value};
+use kvs_process::process::NodeId;
+use kvs_process::random::Probability;
+use kvs_process::store::invariant::WorldEvent;
+use kvs_process::store::{Architecture, LinkOptions};
+use kvs_process::time::{Span, Time};
+use kvs_sim::world::Observer;
 use kvs_sim::{Input, Sim};
 
 const SITES: u32 = 1_000;
@@ -39,7 +39,7 @@ fn rumor(config: &GossipConfig, seed: u64) -> (f64, f64) {
     let architecture = Architecture {
         servers: SITES,
         clients: 1,
-        protocol: kvs_core::zoo::AnyProtocol::new(config.clone()),
+        protocol: kvs_process::store::AnyProtocol::new(config.clone()),
         links: LinkOptions {
             latency_min: Span::from_ms(1),
             latency_max: Span::from_ms(40),

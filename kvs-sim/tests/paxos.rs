@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use kvs_core::time::Time;
+use kvs_process::store::invariant::WorldEvent;
+use kvs_process::time::Time;
 use kvs_sim::check::Violation;
 use kvs_sim::check::invariants::Invariants;
 use kvs_sim::schedule::Schedule;
-use kvs_sim::world::{Observer, WorldEvent};
+use kvs_sim::world::Observer;
 use kvs_sim::{Replay, explore};
 
 use crate::support::parse_schedule;
@@ -77,8 +78,8 @@ fn roles_of_one_server_need_no_messages() {
 
 #[test]
 fn a_server_with_all_roles_shows_its_ballot_timer_and_log() {
-    use kvs_core::process::NodeId;
-    use kvs_core::status::{Ballot, EntryState, Term};
+    use kvs_process::process::NodeId;
+    use kvs_process::status::{Ballot, EntryState, Term};
     let text = "zoo paxos roles=together\nput x=1 expect ok\nrun 1s\nhold P2b\nput x=2\nrun 300ms\nexpect R2 x = 1";
     let outcome = parse_schedule(text).expect("a schedule").run(&mut ());
     assert_eq!(outcome.failure, None);

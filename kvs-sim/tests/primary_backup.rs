@@ -2,9 +2,8 @@
 
 use kvs_check::{Budget, Verdict};
 use kvs_core::catalog;
-use kvs_core::fault::Fault;
-use kvs_core::process::NodeId;
-use kvs_core::zoo::Guarantee;
+use kvs_process::process::NodeId;
+use kvs_process::store::{Fault, Guarantee};
 use kvs_sim::check::{Judge, Judgement, Run, is_stuck, play};
 use kvs_sim::schedule::{Schedule, ScheduleOutcome};
 use kvs_sim::world::World;

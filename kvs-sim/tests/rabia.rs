@@ -3,18 +3,20 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use kvs_core::choice::{Choose, Purpose, Stream};
-use kvs_core::consensus::{Agreement, LogCommand};
-use kvs_core::disk::{Disk, Honesty};
-use kvs_core::op::{ClientId, KVSOperation, Key, RequestId, Value};
-use kvs_core::process::{Clocks, Effect, Event, Host, NodeId, PeerMessage, Server};
-use kvs_core::request::Request;
+use kvs_core::consensus::Agreement;
 use kvs_core::server::ReplicatedLog;
 use kvs_core::stores::rabia::agreement::{Parameters, Said, SlotAgreement, Turn};
 use kvs_core::stores::rabia::{Message, Rabia, RabiaOptions, TOO_FAR};
-use kvs_core::time::Time;
-use kvs_core::zoo::Architecture;
-use kvs_sim::world::{Observer, WorldEvent};
+use kvs_process::disk::{Disk, Honesty};
+use kvs_process::message::PeerMessage;
+use kvs_process::model::{ClientId, KVSOperation, Key, Request, RequestId, Value};
+use kvs_process::process::{Clocks, Effect, Event, Host, NodeId, Server};
+use kvs_process::random::{Choose, Purpose, Stream};
+use kvs_process::replication::LogCommand;
+use kvs_process::store::Architecture;
+use kvs_process::store::invariant::WorldEvent;
+use kvs_process::time::Time;
+use kvs_sim::world::Observer;
 
 use crate::support::parse_schedule;
 
@@ -130,7 +132,7 @@ impl Alone {
             step(&mut server, Event::Boot);
             server
         });
-        let message = kvs_core::message::Message::Peer(PeerMessage::new(message, Rabia::describe));
+        let message = kvs_process::message::Message::Peer(PeerMessage::new(message, Rabia::describe));
         step(server, Event::Receive { from: NodeId(from), message });
         effects
     }

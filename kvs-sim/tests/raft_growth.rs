@@ -3,8 +3,9 @@
 use std::fmt::Write;
 
 use kvs_core::stores::raft::COMPACTED;
-use kvs_core::time::Time;
-use kvs_sim::world::{Observer, WorldEvent};
+use kvs_process::store::invariant::WorldEvent;
+use kvs_process::time::Time;
+use kvs_sim::world::Observer;
 
 use crate::support::parse_schedule;
 

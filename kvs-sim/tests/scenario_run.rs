@@ -5,12 +5,13 @@ use std::collections::BTreeSet;
 
 use kvs_check::Verdict;
 use kvs_core::catalog;
-use kvs_core::op::{KVSOperation, Outcome};
-use kvs_core::process::NodeId;
-use kvs_core::time::{Span, Time};
-use kvs_core::zoo::{Architecture, Guarantee, Names};
+use kvs_process::model::{KVSOperation, Outcome};
+use kvs_process::process::NodeId;
+use kvs_process::store::invariant::WorldEvent;
+use kvs_process::store::{Architecture, Guarantee, Names};
+use kvs_process::time::{Span, Time};
 use kvs_sim::explore::{FaultScenario, Figures, Measure, PeriodFault, ScenarioRun};
-use kvs_sim::world::{Observer, WorldEvent};
+use kvs_sim::world::Observer;
 use kvs_sim::{History, Input, Recording, Replay, Trace, TraceEvent, first_difference};
 use proptest::prelude::*;
 

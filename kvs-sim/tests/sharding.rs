@@ -5,12 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use kvs_check::Budget;
-use kvs_core::op::Key;
-use kvs_core::process::NodeId;
-use kvs_core::routing::map::{Placement, ShardMap, moved};
-use kvs_core::routing::ring::{PlacedBy, RingOptions};
-use kvs_core::routing::view::{Shard, ShardName, View};
-use kvs_core::sorted::SortedSet;
+use kvs_process::data::SortedSet;
+use kvs_process::model::Key;
+use kvs_process::process::NodeId;
+use kvs_process::routing::map::{Placement, ShardMap, moved};
+use kvs_process::routing::ring::{PlacedBy, RingOptions};
+use kvs_process::routing::view::{Shard, ShardName, View};
 use kvs_sim::check::{Judge, Run, play};
 use kvs_sim::schedule::{Schedule, ScheduleOutcome};
 use kvs_sim::{Input, Replay};

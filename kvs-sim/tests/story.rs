@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::PathBuf;
 
-use kvs_core::time::Time;
+use kvs_process::time::Time;
 use kvs_sim::check::play;
 use kvs_sim::explore::verify;
 use kvs_sim::schedule::{QuizAnswer, Schedule, Statement};

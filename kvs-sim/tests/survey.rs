@@ -2,8 +2,8 @@
 
 use kvs_check::Budget;
 use kvs_core::catalog;
-use kvs_core::time::{Span, Time};
-use kvs_core::zoo::Guarantee;
+use kvs_process::store::Guarantee;
+use kvs_process::time::{Span, Time};
 use kvs_sim::check::{Judge, Run};
 use kvs_sim::explore::FaultScenario;
 use kvs_sim::explore::survey::{ConsistencyLevel, Trial, cost, trial, worst};

@@ -1,8 +1,8 @@
 //! The stories of runs that fail, and the shrinking that keeps them short.
 
-use kvs_core::process::NodeId;
-use kvs_core::time::Span;
-use kvs_core::zoo::Guarantee;
+use kvs_process::process::NodeId;
+use kvs_process::store::Guarantee;
+use kvs_process::time::Span;
 use kvs_sim::Runner;
 use kvs_sim::explore::{Counterexample, Hunt, first_violation, first_violation_of, shrink, with_plain_data};
 use kvs_sim::schedule::Schedule;

@@ -1,6 +1,6 @@
 //! Versioned values: equal behavior on all engines, and packet loss.
 
-use kvs_core::op::Outcome;
+use kvs_process::model::Outcome;
 use kvs_sim::schedule::Schedule;
 
 use crate::support::parse_schedule;

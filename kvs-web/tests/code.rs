@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 use std::fs;
 
 use kvs_core::catalog;
-use kvs_core::message::Traffic;
-use kvs_core::process::SourceLine;
-use kvs_core::time::{Span, Time};
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
+use kvs_process::message::Traffic;
+use kvs_process::process::SourceLine;
+use kvs_process::time::{Span, Time};
 use kvs_sim::{Input, Recording, TraceEvent};
 use kvs_web::model::code;
 use kvs_web::model::embed::Start;

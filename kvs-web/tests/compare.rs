@@ -1,7 +1,7 @@
 //! Comparisons: lanes advance together, links round-trip, and charts lead to events.
 
 use kvs_core::catalog;
-use kvs_core::time::{Span, Time};
+use kvs_process::time::{Span, Time};
 use kvs_sim::Input;
 use kvs_sim::explore::{FaultScenario, Figures, Measure, Sample, survey};
 use kvs_sim::world::Moment;

@@ -1,8 +1,8 @@
 //! A link and a schedule contain the run that is on the screen.
 
-use kvs_core::time::Time;
 use kvs_draw::command::Command;
-use kvs_draw::figure::Figure;
+use kvs_process::store::Figure;
+use kvs_process::time::Time;
 use kvs_web::model::embed::Start;
 use kvs_web::model::guide::GuidedPlayer;
 use kvs_web::model::share;

@@ -1,7 +1,7 @@
 //! Stores under load: the limits and curves that the page shows.
 
 use kvs_core::catalog;
-use kvs_core::time::Time;
+use kvs_process::time::Time;
 use kvs_sim::Recording;
 use kvs_sim::explore::load_curve::{capacity, with_service_times};
 use kvs_web::model::share;

@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use kvs_core::catalog;
-use kvs_core::message::{Call, Traffic};
-use kvs_core::op::{KVSOperation, Key, Value};
-use kvs_core::process::NodeId;
-use kvs_core::time::{Span, Time};
 use kvs_draw::command::{Command, Speed};
 use kvs_draw::player::Player;
+use kvs_process::message::{Call, Traffic};
+use kvs_process::model::{KVSOperation, Key, Value};
+use kvs_process::process::NodeId;
+use kvs_process::time::{Span, Time};
 use kvs_sim::check::explain::HopRole;
 use kvs_sim::check::{Anomaly, AnomalyKind, Judge};
 use kvs_sim::{History, Input, Links, Recording, Replay};

@@ -1,7 +1,7 @@
 //! The plain names of the page, in schedules and links.
 
 use kvs_core::catalog;
-use kvs_core::time::Time;
+use kvs_process::time::Time;
 use kvs_sim::schedule::{Schedule, Statement};
 use kvs_web::model::share;
 

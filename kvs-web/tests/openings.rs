@@ -1,8 +1,8 @@
 //! The runs with which the pages of the built-in stores open.
 
 use kvs_core::catalog;
-use kvs_core::time::Span;
 use kvs_draw::command::Command;
+use kvs_process::time::Span;
 use kvs_sim::Input;
 use kvs_sim::explore::verify;
 use kvs_sim::schedule::Schedule;

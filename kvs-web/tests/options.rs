@@ -1,8 +1,8 @@
 //! Changing an option repeats the run.
 
-use kvs_core::op::Outcome;
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
+use kvs_process::model::Outcome;
 use kvs_web::model::embed::Start;
 
 /// Returns the outcomes of the operations up to the present, oldest first.

@@ -1,9 +1,9 @@
 //! Plays small scenes as a reader does, frame by frame.
 
-use kvs_core::process::NodeId;
-use kvs_core::time::Time;
 use kvs_draw::command::Command;
-use kvs_draw::figure::Figure;
+use kvs_process::process::NodeId;
+use kvs_process::store::Figure;
+use kvs_process::time::Time;
 use kvs_sim::{Input, Links};
 use kvs_web::model::author::{FRAME_MS, Reader, Review};
 use kvs_web::model::embed::Start;

@@ -1,10 +1,10 @@
 //! The page, a schedule and the search agree on the same run.
 
 use kvs_core::catalog;
-use kvs_core::time::Time;
-use kvs_core::zoo::Guarantee;
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
+use kvs_process::store::Guarantee;
+use kvs_process::time::Time;
 use kvs_sim::Recording;
 use kvs_sim::check::{Judge, play};
 use kvs_sim::explore::first_violation_of;

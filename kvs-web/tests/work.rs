@@ -2,9 +2,9 @@
 
 use kvs_check::Budget;
 use kvs_core::catalog;
-use kvs_core::time::Time;
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
+use kvs_process::time::Time;
 use kvs_sim::Recording;
 use kvs_sim::check::Judgement;
 use kvs_sim::explore::first_violation;
@@ -85,7 +85,10 @@ fn the_replay_of_a_found_run_pauses_where_it_breaks_the_guarantee() {
         }
         let (_, end) = share::decode(&found.run).expect("it is one of ours");
         while player.is_playing() {
-            assert!(player.world().now() < end + kvs_core::time::Span::from_secs(5), "{seed}: no pause in {found:?}");
+            assert!(
+                player.world().now() < end + kvs_process::time::Span::from_secs(5),
+                "{seed}: no pause in {found:?}"
+            );
             let _changes = player.advance(16.0);
         }
         let run = player.run().expect("it is short");

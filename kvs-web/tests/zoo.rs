@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use kvs_core::catalog;
-use kvs_core::time::{Span, Time};
-use kvs_core::zoo::{Architecture, Guarantee};
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
 use kvs_draw::stage::{Point, Segment, Stage, to_bare_svg};
+use kvs_process::store::{Architecture, Guarantee};
+use kvs_process::time::{Span, Time};
 use kvs_sim::Input;
 use kvs_sim::check::Judge;
 use kvs_sim::search::{Search, Verdict};

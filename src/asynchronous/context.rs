@@ -5,9 +5,8 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::{fmt, future, mem};
 
-use kvs_core::choice::{Choose, Purpose, Stream};
-use kvs_core::options::{OptionValue, Options};
-use kvs_core::rules::SafetyRule;
+use kvs_process::options::{OptionValue, Options, SafetyRule};
+use kvs_process::random::{Choose, Purpose, Stream};
 use tokio::sync::oneshot;
 
 use super::AsyncProcess;

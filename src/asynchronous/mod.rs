@@ -7,8 +7,8 @@ mod server;
 use std::fmt::Debug;
 use std::time::Duration;
 
-use kvs_core::process::{PlainMessage, TimerName};
-use kvs_core::zoo::ProcessOptions;
+use kvs_process::message::{PlainMessage, TimerName};
+use kvs_process::store::ProcessOptions;
 
 pub use self::context::AsyncContext;
 use self::server::NoState;

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use kvs_core::command::BatchResult;
-use kvs_core::crdt::Change;
-use kvs_core::custom::{CustomOp, Encoded};
-use kvs_core::message::{Call, Watch};
-use kvs_core::op::{BatchOperation, KVSOperation as Op, KVSResponse as Answer, Key, Value};
+use kvs_process::data::Encoded;
+use kvs_process::message::{Call, Watch};
+use kvs_process::model::{
+    BatchOperation, BatchResult, Change, CustomOp, KVSOperation as Op, KVSResponse as Answer, Key, Value,
+};
 use kvs_sim::Input;
 
 use crate::data::decode;

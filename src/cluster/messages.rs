@@ -1,6 +1,7 @@
 //! Holds, drops and repeats the messages of a [`Cluster`].
 
-use kvs_sim::world::{MessageStatus, Sequence};
+use kvs_process::store::invariant::Sequence;
+use kvs_sim::world::MessageStatus;
 use kvs_sim::{Fate, Input, Pattern};
 
 use crate::{Cluster, Error};

@@ -6,15 +6,16 @@ mod messages;
 use std::marker::PhantomData;
 use std::time::Duration;
 
-use kvs_core::message::{Call, Message};
-use kvs_core::op::{KVSResponse as Answer, Outcome};
-use kvs_core::time::{Span, Time};
-use kvs_core::zoo::Names;
+use kvs_process::message::{Call, Message};
+use kvs_process::model::{KVSResponse as Answer, Outcome};
+use kvs_process::store::Names;
+use kvs_process::store::invariant::WorldEvent;
+use kvs_process::time::{Span, Time};
 use kvs_sim::check::{RECOVERY, Run, Violation, catching_up_time, have_caught_up, states};
 use kvs_sim::explore::{Counterexample, RunCheck, Target, first_found};
 use kvs_sim::search::{Search, check_determinism};
 use kvs_sim::story::contents;
-use kvs_sim::world::{Observer, WorldEvent};
+use kvs_sim::world::Observer;
 use kvs_sim::{Input, Links, Recording, Runner};
 
 pub use self::client::Client;

@@ -6,7 +6,7 @@ mod report;
 use std::num::NonZeroUsize;
 use std::time::{Duration, Instant};
 
-use kvs_core::fault::{Fault, Faults};
+use kvs_process::store::{Fault, Faults};
 use kvs_sim::explore::Target;
 use kvs_sim::search::{CLIENTS, Limits, Progress, Search, Verdict};
 
@@ -148,7 +148,7 @@ impl Hunt {
         Self { checks_invariants: false, ..self }
     }
 
-    /// Gives all runs the store's own options, also those that are [marked](kvs_core::options::OptionSpec::varied) to
+    /// Gives all runs the store's own options, also those that are [marked](kvs_process::options::OptionSpec::varied) to
     /// be varied. To keep a single one, set it.
     pub fn without_varied_options(self) -> Self {
         Self { varies_options: false, ..self }

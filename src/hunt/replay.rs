@@ -6,8 +6,8 @@
 
 use std::fmt::Display;
 
-use kvs_core::time::{Span, Time};
-use kvs_core::zoo::Architecture;
+use kvs_process::store::Architecture;
+use kvs_process::time::{Span, Time};
 use kvs_sim::edit::PacedScript;
 use kvs_sim::explore::{Counterexample, Tally, first_found, stall_after};
 use kvs_sim::search::Search;

@@ -105,8 +105,9 @@ impl<const BUG: u8> Process for Scripted<BUG> {
 
 /// Returns the name of the invariant that the search of the page finds broken, with its sentence.
 fn violation<const BUG: u8>() -> String {
-    let store = kvs_core::zoo::Architecture::without_retries(Servers::<Scripted<BUG>>::new());
-    let hunt = kvs_sim::explore::Hunt { faults: kvs_core::fault::Faults::NONE, ..kvs_sim::explore::Hunt::new(store) };
+    let store = kvs_process::store::Architecture::without_retries(Servers::<Scripted<BUG>>::new());
+    let hunt =
+        kvs_sim::explore::Hunt { faults: kvs_process::store::Faults::NONE, ..kvs_sim::explore::Hunt::new(store) };
     hunt.run(1).map(|found| format!("{}: {}", found.violation.name(), found.what())).unwrap_or_default()
 }
 

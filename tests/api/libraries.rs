@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use kvs_core::zoo::Architecture;
+use kvs_process::store::Architecture;
 use kvs_sim::{Input, Recording, Runner};
 use kvs_zoo::prelude::*;
 

@@ -1,6 +1,6 @@
 //! Settings mean the same in any order, and a pass says what was tested.
 
-use kvs_core::zoo::Architecture;
+use kvs_process::store::Architecture;
 use kvs_zoo::prelude::*;
 
 use crate::fails;

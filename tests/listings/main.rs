@@ -9,8 +9,8 @@ use std::cell::Cell;
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use kvs_core::zoo::Architecture;
 use kvs_interpreter::{PANIC, Program, listing};
+use kvs_process::store::Architecture;
 use kvs_sim::check::Violation;
 use kvs_sim::explore::{Hunt, RandomRun, first_violation};
 use kvs_sim::{Recording, TraceHash};

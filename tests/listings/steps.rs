@@ -2,8 +2,8 @@
 
 use std::ops::Range;
 
-use kvs_core::zoo::{Architecture, Names};
 use kvs_interpreter::{DIFFERENCE, ERROR, PANIC, Program, StepRecord, last_step, listing};
+use kvs_process::store::{Architecture, Names};
 use kvs_sim::TraceHash;
 use kvs_sim::check::Violation;
 use kvs_sim::explore::{Hunt, RandomRun};

@@ -3,13 +3,14 @@
 use std::sync::Arc;
 
 use kvs_core::catalog;
-use kvs_core::message::{Call, Traffic};
-use kvs_core::op::{KVSOperation, Key, Value};
-use kvs_core::process::NodeId;
-use kvs_core::time::{Span, Time};
-use kvs_core::zoo::Architecture;
+use kvs_process::message::{Call, Traffic};
+use kvs_process::model::{KVSOperation, Key, Value};
+use kvs_process::process::NodeId;
+use kvs_process::store::Architecture;
+use kvs_process::store::invariant::Sequence;
+use kvs_process::time::{Span, Time};
 use kvs_sim::schedule::Schedule;
-use kvs_sim::world::{Moment, Sequence};
+use kvs_sim::world::Moment;
 use kvs_sim::{Fate, Input, Links, Pattern, Recording, Replay, TraceHash};
 
 /// The end of each run.

@@ -1,9 +1,10 @@
 //! Each rule of the database gives the isolation level that the chapter says, and no more. So do locks.
 
 use kvs_book::database::{Database, Rule, server};
-use kvs_core::rules::SafetyRule;
-use kvs_draw::figure::{Figure, View, draw};
+use kvs_draw::figure::{View, draw};
 use kvs_draw::player::Player;
+use kvs_process::options::SafetyRule;
+use kvs_process::store::Figure;
 use kvs_sim::explore;
 use kvs_sim::schedule::{Schedule, ScheduleOutcome};
 use kvs_sim::story::Report;

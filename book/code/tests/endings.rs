@@ -1,6 +1,6 @@
 //! Puzzles with the line `finish`, whose last moves are made for the reader.
 
-use kvs_core::choice::{Choose, Purpose, Stream};
+use kvs_process::random::{Choose, Purpose, Stream};
 use kvs_sim::Fate;
 use kvs_sim::moves::{Action, Move};
 use kvs_sim::puzzle::{Attempt, Hint, Puzzle, Turn};

@@ -1,8 +1,8 @@
 //! The LSM tree is right with all its rules and wrong without any one of them, and its pictures say what happens.
 
 use kvs_book::lsm::{Rule, server};
-use kvs_core::rules::SafetyRule;
 use kvs_draw::scene::{Moments, Script, Still};
+use kvs_process::options::SafetyRule;
 use kvs_sim::explore::{self, verify};
 use kvs_sim::schedule::Schedule;
 use kvs_zoo::prelude::*;

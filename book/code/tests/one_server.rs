@@ -1,7 +1,7 @@
 //! The single server is right with all its rules, and wrong without any one of them.
 
 use kvs_book::one_server::{OneServer, Rule, server, server_with_cas};
-use kvs_core::rules::SafetyRule;
+use kvs_process::options::SafetyRule;
 use kvs_sim::{History, Operation, explore};
 use kvs_zoo::prelude::*;
 

@@ -1,7 +1,7 @@
 //! The small Raft is right with all its rules, and wrong without any one of them.
 
 use kvs_book::raft::{Rule, server, store};
-use kvs_core::rules::SafetyRule;
+use kvs_process::options::SafetyRule;
 use kvs_sim::explore;
 use kvs_zoo::prelude::*;
 

@@ -1,9 +1,9 @@
 //! The small sharded store is right with all its rules, and its ring has the properties that the chapter claims.
 
 use kvs_book::shards::{Ring, Rule, server, store};
-use kvs_core::routing::hash::{HashOf, position_of};
-use kvs_core::routing::ring::{RingOptions, RingRouter};
-use kvs_core::rules::SafetyRule;
+use kvs_process::options::SafetyRule;
+use kvs_process::routing::hash::{HashOf, position_of};
+use kvs_process::routing::ring::{RingOptions, RingRouter};
 use kvs_sim::explore;
 use kvs_sim::schedule::Schedule;
 use kvs_zoo::prelude::*;

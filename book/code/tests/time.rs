@@ -36,8 +36,8 @@ fn the_search_of_the_page_finds_each_missing_rule() {
 /// The invariant trusts the contexts. This test knows what each client has really read and written.
 #[test]
 fn exactly_the_writes_stay_that_no_later_writer_had_seen() {
-    use kvs_core::choice::{Choose, Purpose, Stream};
-    use kvs_core::op::Outcome;
+    use kvs_process::model::Outcome;
+    use kvs_process::random::{Choose, Purpose, Stream};
 
     crate::install_stores();
     for seed in 1..=20 {

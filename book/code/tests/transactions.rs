@@ -1,7 +1,7 @@
 //! Two-phase commit is right with all its rules and wrong without any one, and the chapter shows both its stores.
 
 use kvs_book::two_phase::{Rule, server, store};
-use kvs_core::rules::SafetyRule;
+use kvs_process::options::SafetyRule;
 use kvs_sim::explore;
 use kvs_sim::schedule::Schedule;
 use kvs_zoo::prelude::*;

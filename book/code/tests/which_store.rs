@@ -1,6 +1,6 @@
 //! The listings, the table and the links of the chapter "Which store when?".
 
-use kvs_core::zoo::Architecture;
+use kvs_process::store::Architecture;
 use kvs_web::model::route::Route;
 use kvs_zoo::prelude::*;
 

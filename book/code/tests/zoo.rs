@@ -5,7 +5,7 @@
 use std::fmt::Write as _;
 use std::path::Path;
 
-use kvs_core::zoo::Architecture;
+use kvs_process::store::Architecture;
 use kvs_web::model::share;
 use kvs_web::model::zoo::parts::{Slot, StoreType};
 

@@ -1,6 +1,6 @@
 //! The tests that both labs have.
 
-use kvs_process::fault::Fault;
+use kvs_process::store::Fault;
 use kvs_sim::search::Search;
 
 use crate::failure::{Checked, Failure};

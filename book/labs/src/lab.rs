@@ -1,8 +1,8 @@
 //! A lab with its stages and tests, and the two ways to run a test.
 
-use kvs_process::guard::protect;
 use kvs_process::routing::RoutingOptions;
-use kvs_process::zoo::Architecture;
+use kvs_process::store::Architecture;
+use kvs_process::store::guard::protect;
 use kvs_sim::search::{Limits, Search, Summary, Verdict};
 
 use crate::failure::{Checked, Failure};

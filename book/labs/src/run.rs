@@ -3,14 +3,15 @@
 use std::fmt;
 
 use kvs_process::message::Call;
-use kvs_process::op::{KVSOperation, KVSResponse, Key, Outcome, Value};
+use kvs_process::model::{KVSOperation, KVSResponse, Key, Outcome, Value};
 use kvs_process::process::NodeId;
 use kvs_process::status::ServerStatus;
+use kvs_process::store::Guarantee;
+use kvs_process::store::invariant::Sequence;
 use kvs_process::time::{Span, Time};
-use kvs_process::zoo::Guarantee;
 use kvs_sim::check::Violation;
 use kvs_sim::explore::{Counterexample, RunCheck, Target};
-use kvs_sim::world::{MessageStatus, Sequence};
+use kvs_sim::world::MessageStatus;
 use kvs_sim::{Fate, Input, Links, Pattern, Recording, Runner};
 
 use crate::failure::{Checked, EXPECTATION, Failure};

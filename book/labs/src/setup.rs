@@ -1,8 +1,8 @@
 //! The cluster in which the judge runs a reader's servers.
 
 use kvs_process::routing::RoutingOptions;
+use kvs_process::store::{Architecture, Guarantee, Survives};
 use kvs_process::time::Span;
-use kvs_process::zoo::{Architecture, Guarantee, Survives};
 use kvs_sim::explore::Target;
 use kvs_sim::search::{CLIENTS, Search};
 

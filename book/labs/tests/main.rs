@@ -26,7 +26,7 @@ use std::fmt::Debug;
 use std::ops::RangeInclusive;
 
 use kvs_labs::{LABS, Lab, PAXOS, RAFT, Test};
-use kvs_process::zoo::Architecture;
+use kvs_process::store::Architecture;
 
 use self::effort::effort;
 use self::solutions::planted::Change;

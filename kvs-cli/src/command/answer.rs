@@ -1,7 +1,6 @@
 //! The outcome of an operation as JSON.
 
-use kvs_core::command::{BatchData, BatchResult};
-use kvs_core::op::{KVSResponse, Kept, Outcome, Value};
+use kvs_process::model::{BatchData, BatchResult, KVSResponse, Kept, Outcome, Value};
 use serde_json::{Map, Value as Json, json};
 
 /// Whether a read found that its key does not exist.

@@ -1,8 +1,8 @@
 //! `kvs draw`: writes the picture of a schedule as SVG.
 
-use kvs_core::time::Time;
-use kvs_core::zoo::parse_span;
 use kvs_draw::scene::{Moments, Picture, Script, Still};
+use kvs_process::options::parse_span;
+use kvs_process::time::Time;
 use kvs_sim::schedule::{ParseError, Schedule};
 use kvs_web::model::author::check_opening;
 use serde_json::json;

@@ -7,11 +7,10 @@ use std::time::Duration;
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::value_parser;
-use kvs_core::fault::{Fault, Faults};
-use kvs_core::message::{Call, Traffic};
-use kvs_core::process::NodeId;
-use kvs_core::zoo::{Architecture, Claim, Guarantee};
 use kvs_interpreter::LatticeListing;
+use kvs_process::message::{Call, Traffic};
+use kvs_process::process::NodeId;
+use kvs_process::store::{Architecture, Claim, Fault, Faults, Guarantee};
 use kvs_sim::explore::exhaustive::{Bounds, explore};
 use kvs_sim::explore::{Counterexample, RequestMix, Target, shrink};
 use kvs_sim::schedule::{Line, Schedule, Statement};

@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 use std::{env, thread};
 
 use clap::Args;
-use kvs_core::zoo::Architecture;
 use kvs_labs::{LABS, Lab, Test};
+use kvs_process::store::Architecture;
 use serde::Serialize;
 use serde_json::json;
 

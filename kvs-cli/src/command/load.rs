@@ -5,7 +5,7 @@ use std::thread;
 use std::time::Duration;
 
 use clap::value_parser;
-use kvs_core::message::OpenTraffic;
+use kvs_process::message::OpenTraffic;
 use kvs_sim::explore::Percentiles;
 use serde_json::json;
 

@@ -25,7 +25,7 @@ use std::process::ExitCode;
 use clap::{CommandFactory, Parser, Subcommand};
 use clap_complete::Shell;
 use kvs_core::catalog;
-use kvs_core::zoo::Store;
+use kvs_process::store::Store;
 
 use self::output::{Format, Status};
 use self::request::Connection;

@@ -3,10 +3,10 @@
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
-use kvs_core::op::{KVSOperation, Key, Keyless, Outcome, Value};
-use kvs_core::time::Span;
-use kvs_core::version::Version;
-use kvs_core::zoo::{Architecture, parse_span};
+use kvs_process::model::{KVSOperation, Key, Keyless, Outcome, Value, Version};
+use kvs_process::options::parse_span;
+use kvs_process::store::Architecture;
+use kvs_process::time::Span;
 use kvs_sim::schedule::{Schedule, Statement};
 use serde_json::json;
 

@@ -4,9 +4,9 @@ use std::path::Path;
 
 use clap::ValueEnum;
 use kvs_check::Budget;
-use kvs_core::quotes::quoted;
-use kvs_core::time::Time;
-use kvs_core::zoo::Architecture;
+use kvs_process::data::quotes::quoted;
+use kvs_process::store::Architecture;
+use kvs_process::time::Time;
 use kvs_sim::check::explain::Experiment;
 use kvs_sim::check::{Anomaly, LiveCheck, play};
 use kvs_sim::explore::{Counterexample, RunCheck, first_found, shrink_anomaly, verify};
@@ -101,7 +101,7 @@ impl Arguments {
 
     fn replay(&self, name: &str, schedule: &Schedule, format: Format) -> Result<Status> {
         let schedule = &mut schedule.clone();
-        kvs_core::guard::protect(&mut schedule.architecture);
+        kvs_process::store::guard::protect(&mut schedule.architecture);
         let spinner = progress(0, "{spinner} simulating, {elapsed}");
         let mut trace = Trace::default();
         let outcome = if self.quiet { verify(schedule, &mut ()) } else { verify(schedule, &mut trace) };

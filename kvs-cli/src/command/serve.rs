@@ -6,8 +6,8 @@ use std::time::Duration;
 use std::{io, thread};
 
 use clap::value_parser;
-use kvs_core::process::NodeId;
-use kvs_core::zoo::{Architecture, Names};
+use kvs_process::process::NodeId;
+use kvs_process::store::{Architecture, Names};
 use serde_json::json;
 
 use super::output::{BOLD, Format, Status, paint, say, warn};

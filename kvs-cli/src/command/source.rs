@@ -3,7 +3,7 @@
 use std::fmt;
 use std::path::{Path, PathBuf};
 
-use kvs_core::zoo::Store;
+use kvs_process::store::Store;
 use kvs_web::model::author::{self, Mistake};
 use serde::Serialize;
 

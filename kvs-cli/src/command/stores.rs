@@ -1,8 +1,8 @@
 //! `kvs stores`: lists the stores, or describes one.
 
 use kvs_core::catalog::stores;
-use kvs_core::process::MessageKind;
-use kvs_core::zoo::{Architecture, Store};
+use kvs_process::message::MessageKind;
+use kvs_process::store::{Architecture, Store};
 use kvs_sim::schedule::{message_kinds, timer_names};
 use serde_json::{Value, json};
 

@@ -3,8 +3,8 @@
 use std::path::{Path, PathBuf};
 
 use kvs_core::catalog;
-use kvs_core::quotes::in_quotes;
-use kvs_core::zoo::Store;
+use kvs_process::data::quotes::in_quotes;
+use kvs_process::store::Store;
 use kvs_sim::schedule::Schedule;
 use kvs_web::model::author::is_rust;
 

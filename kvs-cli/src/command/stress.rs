@@ -5,11 +5,10 @@ use std::time::Duration;
 
 use clap::builder::PossibleValuesParser;
 use kvs_check::Verdict;
-use kvs_core::choice::Probability;
-use kvs_core::options::OptionSpec;
 use kvs_core::stores::versioned;
-use kvs_core::time::Span;
-use kvs_core::zoo::Kind;
+use kvs_process::options::{Kind, OptionSpec};
+use kvs_process::random::Probability;
+use kvs_process::time::Span;
 use kvs_sim::explore::shrink;
 use kvs_sim::search::setting;
 use serde_json::json;

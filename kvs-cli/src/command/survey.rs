@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use kvs_core::catalog;
-use kvs_core::zoo::Store;
+use kvs_process::store::Store;
 use kvs_sim::explore::survey::{SURVEYED, Share, Trial, cost, worst};
 use kvs_sim::explore::{FaultScenario, Figures};
 use serde_json::json;

@@ -3,11 +3,11 @@
 
 use std::fmt;
 
-use kvs_core::choice::Probability;
-use kvs_core::op::Key;
-use kvs_core::sorted::SortedSet;
-use kvs_core::time::Span;
-use kvs_core::zoo::{Kind, OptionValue};
+use kvs_process::data::SortedSet;
+use kvs_process::model::Key;
+use kvs_process::options::{Kind, OptionValue};
+use kvs_process::random::Probability;
+use kvs_process::time::Span;
 use serde::de::{Error, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 use serde_json::{Map, Value as Json};

@@ -8,10 +8,9 @@ mod tests;
 use alloc::string::ToString;
 use alloc::vec::Vec;
 
-use kvs_process::catalog;
-pub use kvs_process::catalog::{InstallError, add, install};
 use kvs_process::options::OptionSpec;
-use kvs_process::zoo::{Architecture, Store};
+pub use kvs_process::store::catalog::{InstallError, add, install};
+use kvs_process::store::{Architecture, Store, catalog};
 
 use crate::stores;
 

@@ -2,8 +2,9 @@ use alloc::sync::Arc;
 use core::fmt::Debug;
 
 use kvs_process::data::Data;
-use kvs_process::process::{Event, Label, NodeId, Protocol, TimerName};
-use kvs_process::request::Request;
+use kvs_process::message::{Label, TimerName};
+use kvs_process::model::Request;
+use kvs_process::process::{Event, NodeId, Protocol};
 use kvs_process::routing::view::View;
 use kvs_process::status::ServerStatus;
 use serde::Serialize;

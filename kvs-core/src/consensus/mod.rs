@@ -10,6 +10,5 @@ mod replica_context;
 pub(crate) mod test_host;
 
 pub use agreement::{Agreement, Progress, Unasked};
-pub use kvs_process::component::reads::ReadMode;
-pub use kvs_process::log::{LogCommand, Members};
+use kvs_process::replication::{LogCommand, Members, ReadMode};
 pub use replica_context::{FOREIGN_SNAPSHOT, ReplicaContext, Reply};

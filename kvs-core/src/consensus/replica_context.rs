@@ -3,10 +3,9 @@ use alloc::vec::Vec;
 use core::ops::{Deref, DerefMut};
 
 use kvs_process::disk::StorageFault;
-use kvs_process::log::LogCommand;
-use kvs_process::op::RequestId;
+use kvs_process::model::{Request, RequestId, Response};
 use kvs_process::process::{Context, Mark, NodeId, Protocol, SourceLine};
-use kvs_process::request::{Request, Response};
+use kvs_process::replication::LogCommand;
 use kvs_process::time::Time;
 
 use crate::storage::{Machine, MachineSnapshot};

@@ -3,15 +3,12 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::choice::Choose;
 use kvs_process::disk::{Disk, Honesty};
-use kvs_process::machine::MachineState;
-use kvs_process::message::Message;
-use kvs_process::op::{ClientId, KVSOperation, Key, RequestId, Value};
-use kvs_process::options::{OptionSpec, Options};
-use kvs_process::process::{Clocks, Detached, Effect, Host, Leaves, NodeId, PeerMessage, Timer};
-use kvs_process::request::Request;
-use kvs_process::rules::switched_off;
+use kvs_process::message::{Message, PeerMessage, Timer};
+use kvs_process::model::{ClientId, KVSOperation, Key, MachineState, Request, RequestId, Value};
+use kvs_process::options::{OptionSpec, Options, switched_off};
+use kvs_process::process::{Clocks, Detached, Effect, Host, Leaves, NodeId};
+use kvs_process::random::Choose;
 use kvs_process::time::Instant;
 
 use super::{Agreement, ReplicaContext, Reply};

@@ -3,12 +3,11 @@
 use alloc::boxed::Box;
 use alloc::sync::Arc;
 
-use kvs_process::op::Key;
+use kvs_process::model::{Key, VectorClock};
 use kvs_process::process::NodeId;
 use serde::{Deserialize, Serialize};
 
 use super::{Cx, DIFFERENCE_FOUND, EpidemicGossip, Item, Message, Timer, item};
-use crate::lattice::VectorClock;
 use crate::storage::LatticeKVSCore;
 
 /// A summary of a replica's store.

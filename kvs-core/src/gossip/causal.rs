@@ -14,15 +14,13 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::op::Key;
+use kvs_process::data::SortedMap;
+use kvs_process::model::{Dot, Key, Merge, ReplicaId, Stored, VectorClock};
 use kvs_process::options::choices;
 use kvs_process::process::{Context, Protocol};
-use kvs_process::sorted::SortedMap;
 use serde::Serialize;
 
 use super::{Item, Rule, RumorId};
-use crate::crdt::Stored;
-use crate::lattice::{Dot, Merge, ReplicaId, VectorClock};
 use crate::storage::LatticeKVSCore;
 
 choices! {

@@ -9,15 +9,15 @@
 
 use alloc::vec::Vec;
 
-use kvs_process::op::Key;
+use kvs_process::data::SortedMap;
+use kvs_process::model::{Key, Stored};
 use kvs_process::options::{Condition, GOSSIP, SAFETY, choices, options};
 use kvs_process::process::{Context, Mark, NodeId, Protocol};
-use kvs_process::sorted::SortedMap;
 use kvs_process::time::{Span, Time};
 use serde::{Deserialize, Serialize};
 
 use super::{Cx, EpidemicGossip, Item, Timer};
-use crate::crdt::{DeathCertificate, LastWriteWins, LwwContent, Stored, certificate_of};
+use crate::crdt::{DeathCertificate, LastWriteWins, LwwContent, certificate_of};
 use crate::storage::LatticeKVSCore;
 
 const LIMITED: &[Condition] = &[Condition::Is("certificates", "limited")];

@@ -23,13 +23,12 @@ use core::fmt;
 pub use anti_entropy::{Digest, Want};
 pub use causal::{Delivery, Updates};
 pub use certificates::{AWAKENED, Certificates, DROPPED, Dormant};
-use kvs_process::choice::Probability;
-use kvs_process::op::{Key, ShownValues, Value};
-use kvs_process::options::{Condition, GOSSIP, SAFETY, choices, options};
-use kvs_process::process::{Color, Context, Event, Label, Mark, MessageKind, NodeId, Payload, Protocol, Routine};
-use kvs_process::request::Write;
-use kvs_process::rules::{RuleSet, rules};
-use kvs_process::sorted::SortedSet;
+use kvs_process::data::SortedSet;
+use kvs_process::message::{Color, Label, MessageKind, Payload, Routine};
+use kvs_process::model::{Key, ReplicaId, ShownValues, Stored, Value, VectorClock, Write};
+use kvs_process::options::{Condition, GOSSIP, RuleSet, SAFETY, choices, options, rules};
+use kvs_process::process::{Context, Event, Mark, NodeId, Protocol};
+use kvs_process::random::Probability;
 use kvs_process::status::Field;
 use kvs_process::time::Span;
 pub use rumor::{Rumor, RumorId, Rumors};
@@ -38,8 +37,6 @@ use strum::{IntoStaticStr, VariantNames};
 
 use self::peers::Peers;
 use self::rumor::Subject;
-use crate::crdt::Stored;
-use crate::lattice::{ReplicaId, VectorClock};
 use crate::storage::LatticeKVSCore;
 
 const RUMORS: &[Condition] = &[Condition::Is("rumors", "on")];

@@ -3,14 +3,14 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::op::Key;
+use kvs_process::model::{Dot, Key};
 use kvs_process::process::NodeId;
 use serde::{Deserialize, Serialize};
 
 use super::{
     COOLED, Contacts, Cooling, Cx, EpidemicGossip, GossipConfig, Heard, Item, Message, RumorIdentity, Ticks, Timer,
 };
-use crate::lattice::{Dot, LwwWrapper, MapUnionWithTombstones};
+use crate::lattice::{LwwWrapper, MapUnionWithTombstones};
 use crate::storage::LatticeKVSCore;
 
 /// The ID of a rumor at the replica that spreads it.

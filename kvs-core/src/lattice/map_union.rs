@@ -1,4 +1,4 @@
-use kvs_process::sorted::{SortedMap, SortedSet};
+use kvs_process::data::{SortedMap, SortedSet};
 use serde::{Deserialize, Serialize};
 
 use super::Merge;

@@ -32,8 +32,9 @@ pub use causal_wrapper::CausalWrapper;
 pub use counter::{GrowOnlyCounter, UpDownCounter};
 pub use dom_pair::DomPair;
 pub use joined_clock::JoinedClock;
-pub use kvs_process::clock::{CausalVersion, Dependencies, Dot, HybridTimestamp, ReplicaId, VectorClock};
-pub use kvs_process::merge::{BrokenLaw, Merge, check_laws, is_at_most};
+use kvs_process::model::{
+    BrokenLaw, CausalVersion, Dependencies, Dot, HybridTimestamp, Merge, ReplicaId, VectorClock, check_laws, is_at_most,
+};
 pub use lww::{Lww, LwwWrapper};
 pub use map_union::{MapUnion, MapUnionWithTombstones};
 pub use mv_register::MvRegister;

@@ -1,7 +1,7 @@
 use alloc::vec::Vec;
 
-use kvs_process::key::{RequestId, Sender};
-use kvs_process::sorted::SortedMap;
+use kvs_process::data::SortedMap;
+use kvs_process::model::{RequestId, Sender};
 use serde::{Deserialize, Serialize};
 
 use super::{Dot, MapUnion, Max, Merge, ReplicaId, VectorClock};
@@ -104,7 +104,7 @@ impl<T: Clone + PartialEq> Merge for MvRegister<T> {
 
 #[cfg(test)]
 mod tests {
-    use kvs_process::key::ClientId;
+    use kvs_process::model::ClientId;
     use kvs_process::process::NodeId;
 
     use super::*;

@@ -1,4 +1,4 @@
-use kvs_process::sorted::SortedSet;
+use kvs_process::data::SortedSet;
 use serde::{Deserialize, Serialize};
 
 use super::Merge;

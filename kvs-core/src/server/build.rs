@@ -3,14 +3,14 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::machine::MachineState;
+use kvs_process::model::MachineState;
 use kvs_process::process::{NodeId, Server};
-use kvs_process::zoo::{Architecture, StorageOptions};
+use kvs_process::store::component::values::Values;
+use kvs_process::store::{Architecture, StorageOptions};
 
 use super::proxy::ShardProxy;
 use super::{DirectServer, ReplicatedLog};
 use crate::consensus::Agreement;
-use crate::crdt::Values;
 use crate::gossip::{EpidemicGossip, GossipConfig};
 use crate::sharding::Sharding;
 use crate::storage::smr::KVStoreSMR;

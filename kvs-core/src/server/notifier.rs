@@ -3,11 +3,11 @@
 use alloc::vec::Vec;
 
 use kvs_process::message::subscriptions::{Message, Notice, NoticeNumber};
-use kvs_process::op::Key;
+use kvs_process::model::{ChangePosition, Key, Queued, SubscriptionId};
 use kvs_process::process::{Context, NodeId, Protocol};
 use serde::Serialize;
 
-use crate::storage::smr::{ChangePosition, KVStoreSMR, Queued, SubscriptionId};
+use crate::storage::smr::KVStoreSMR;
 
 /// Notifies the subscribers of one replica.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]

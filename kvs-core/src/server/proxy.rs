@@ -9,16 +9,15 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
+use kvs_process::data::SortedMap;
 use kvs_process::message::{Message, sharding};
-use kvs_process::op::{ClientId, RequestId};
+use kvs_process::model::{ClientId, Request, RequestId};
 use kvs_process::process::{Context, Inspect, NodeId, Process};
-use kvs_process::request::Request;
 use kvs_process::routing::hash::HashOf;
 use kvs_process::routing::map::ShardMap;
 use kvs_process::routing::view::View;
-use kvs_process::sorted::SortedMap;
 use kvs_process::status::{ServerRole, ServerStatus};
-use kvs_process::zoo::Shards;
+use kvs_process::store::Shards;
 use serde::Serialize;
 
 /// A server that stores nothing, and routes the requests of all clients.

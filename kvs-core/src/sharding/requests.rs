@@ -2,11 +2,10 @@
 
 use alloc::sync::Arc;
 
-use kvs_process::component::sharding::Misrouted;
-use kvs_process::op::{KVSOperation, Key, RequestId};
+use kvs_process::model::{KVSOperation, Key, Request, RequestId};
 use kvs_process::process::NodeId;
-use kvs_process::request::Request;
 use kvs_process::routing::view::View;
+use kvs_process::store::component::sharding::Misrouted;
 
 use super::{COMING, Cx, FORWARDED, Forwarded, HostState, Message, Ownership, Sharding, UNFENCED, WRONG_SHARD};
 

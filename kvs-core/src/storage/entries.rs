@@ -1,11 +1,9 @@
-use kvs_process::machine::StateMachine;
 use kvs_process::message::sharding::Parcel;
-use kvs_process::op::{KVSOperation, KVSResponse, Key};
+use kvs_process::model::{KVSOperation, KVSResponse, Key, Replica, StateMachine};
 use kvs_process::status::StorageRef;
 use serde::Serialize;
 
 use super::{KVSCore, LatticeKVSCore};
-use crate::crdt::Replica;
 
 /// The keys and values of a server that executes requests as they arrive. They can move to another server, key by key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

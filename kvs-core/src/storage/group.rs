@@ -2,12 +2,12 @@
 
 use alloc::sync::Arc;
 
-use kvs_process::component::group::MoveRules;
-use kvs_process::op::{KVSOperation, Key};
+use kvs_process::data::SortedSet;
+use kvs_process::model::{KVSOperation, Key};
 use kvs_process::process::NodeId;
 use kvs_process::routing::map::ShardMap;
 use kvs_process::routing::view::{Shard, ShardName, View};
-use kvs_process::sorted::SortedSet;
+use kvs_process::store::component::group::MoveRules;
 use serde::{Deserialize, Serialize};
 
 /// The keys that a group of replicas owns, and those that move to or from it. A part of the

@@ -3,16 +3,13 @@ use alloc::vec::Vec;
 use core::sync::atomic::AtomicU64;
 use core::sync::atomic::Ordering::Relaxed;
 
-use kvs_process::command::KVStoreError;
-use kvs_process::component::values::Timestamps;
-use kvs_process::crdt::Clocks;
-use kvs_process::op::{KVSOperation, Key, Value};
-use kvs_process::sorted::{SortedMap, SortedSet};
+use kvs_process::data::{SortedMap, SortedSet};
+use kvs_process::model::{Clocks, HybridTimestamp, KVSOperation, KVStoreError, Key, Merge, Replica, Stored, Value};
 use kvs_process::status::MergedValues;
+use kvs_process::store::component::values::{Timestamps, Values};
 use serde::Serialize;
 
-use crate::crdt::{self, Replica, Stored, Values};
-use crate::lattice::{HybridTimestamp, Merge};
+use crate::crdt;
 
 /// The state of a key with its digest, which is computed when it is first needed. In a store at rest, replicas compare
 /// digests far more often than a state changes; under load, states change more often.

@@ -1,16 +1,17 @@
 use alloc::boxed::Box;
 use alloc::sync::Arc;
 
-use kvs_process::machine::{KeyValue, MachineState, Snapshot};
-use kvs_process::op::{ClientId, KVSOperation, KVSResponse, RequestId};
-use kvs_process::request::{Request, Response, Seen, Write};
-use kvs_process::sorted::SortedMap;
+use kvs_process::data::SortedMap;
+use kvs_process::model::{
+    ClientId, KVSOperation, KVSResponse, KVStoreError, KeyValue, MachineState, Request, RequestId, Response, Seen,
+    Snapshot, Write,
+};
 use kvs_process::status::StorageRef;
 use kvs_process::time::Time;
 use serde::{Deserialize, Serialize};
 
 use super::group::{Group, GroupSnapshot};
-use super::smr::{self, KVStoreError};
+use super::smr;
 use super::transactions::Records;
 
 /// The client table: the last response to each client. It lets a retried request take effect only once.

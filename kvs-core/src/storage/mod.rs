@@ -15,5 +15,5 @@ pub use group::{Group, GroupSnapshot};
 pub use lattice_core::LatticeKVSCore;
 pub use machine::{Known, Machine, MachineSnapshot, Sessions};
 
-/// The name of [`KeyValue`](kvs_process::machine::KeyValue) in the original KVS Zoo.
-pub type KVSCore = kvs_process::machine::KeyValue;
+/// The name of [`KeyValue`](kvs_process::model::KeyValue) in the original KVS Zoo.
+pub type KVSCore = kvs_process::model::KeyValue;

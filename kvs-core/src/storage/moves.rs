@@ -14,8 +14,7 @@
 use alloc::sync::Arc;
 
 use kvs_process::data::to_bytes;
-use kvs_process::machine::Snapshot;
-use kvs_process::op::{KVSOperation, KVSResponse, KeyMove, MoveStep};
+use kvs_process::model::{KVSOperation, KVSResponse, KeyMove, MoveStep, Snapshot};
 use kvs_process::routing::view::{ShardName, View};
 use serde::de::DeserializeOwned;
 

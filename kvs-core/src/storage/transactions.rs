@@ -6,14 +6,11 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use kvs_process::chunked::ChunkedMap;
-use kvs_process::component::transactions::{Isolation, TransactionOptions};
-use kvs_process::data::Random;
-use kvs_process::machine::{Snapshot, StateMachine};
-use kvs_process::op::{KVSOperation, KVSResponse, Key, Value};
-use kvs_process::sorted::{SortedMap, SortedSet};
-use kvs_process::transaction::{Action, Answer, Lock, Mutation, ShardCommand, Timestamp, TransactionOp};
-use kvs_process::version::{Version, Versioned};
+use kvs_process::data::{ChunkedMap, SortedMap, SortedSet};
+use kvs_process::model::transaction::{Action, Answer, Lock, Mutation, ShardCommand, Timestamp, TransactionOp};
+use kvs_process::model::{KVSOperation, KVSResponse, Key, Snapshot, StateMachine, Value, Version, Versioned};
+use kvs_process::random::Random;
+use kvs_process::store::component::transactions::{Isolation, TransactionOptions};
 use serde::{Deserialize, Serialize};
 
 /// The versions of a key, and its lock.

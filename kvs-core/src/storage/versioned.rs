@@ -1,15 +1,13 @@
 //! A store of versioned values: an engine, and the mapping of its errors to client responses.
 
-use kvs_process::command::KVStoreError;
-use kvs_process::component::versioned::VersionedOptions;
-use kvs_process::op::{KVSResponse, Key, Value};
-use kvs_process::sorted::SortedMap;
-use kvs_process::version::{Version, Versioned};
+use kvs_process::data::SortedMap;
+use kvs_process::disk::StorageFault;
+use kvs_process::model::{KVSResponse, KVStoreError, Key, Value, Version, Versioned};
+use kvs_process::store::component::versioned::VersionedOptions;
 use serde::Serialize;
 
 use super::engine::{
-    CustomEngine, Engine, ExpectedVersion, Files, Incarnation, KeyRange, Storage as _, StorageError, StorageFault,
-    admit_put,
+    CustomEngine, Engine, ExpectedVersion, Files, Incarnation, KeyRange, Storage as _, StorageError, admit_put,
 };
 
 /// The server of versioned values, on top of any engine.

@@ -1,10 +1,10 @@
 //! Shards of replicas that gossip, with values that carry their dependencies.
 
-use kvs_process::component::sharding::{Misrouted, ShardingOptions};
+use kvs_process::store::component::sharding::{Misrouted, ShardingOptions};
+use kvs_process::store::component::values::Values;
+use kvs_process::store::{Architecture, Figure, Shards, StorageOptions, Store, StoreInfo};
 use kvs_process::time::Span;
-use kvs_process::zoo::{Architecture, Figure, Shards, StorageOptions, Store, StoreInfo};
 
-use crate::crdt::Values;
 use crate::gossip::GossipConfig;
 
 const INFO: StoreInfo = StoreInfo {

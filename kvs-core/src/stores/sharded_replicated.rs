@@ -1,6 +1,6 @@
 //! Shards, each stored by replicas that gossip.
 
-use kvs_process::zoo::{Shards, Store, StoreInfo};
+use kvs_process::store::{Shards, Store, StoreInfo};
 
 const INFO: StoreInfo = StoreInfo {
     title: "Sharded + replicated",

@@ -1,7 +1,6 @@
 //! The operations that prove an anomaly.
 
-use kvs_process::op::Outcome;
-use kvs_process::request::Write;
+use kvs_process::model::{Outcome, Write};
 use kvs_sim::Operation;
 use kvs_sim::check::AnomalyKind;
 

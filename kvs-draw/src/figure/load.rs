@@ -1,6 +1,6 @@
 //! The load over time: new requests, retries and replies above, and the queue of each server below.
 
-use kvs_process::op::Key;
+use kvs_process::model::Key;
 use kvs_process::process::NodeId;
 use kvs_process::time::Time;
 use kvs_sim::Input;

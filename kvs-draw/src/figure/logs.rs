@@ -2,10 +2,10 @@
 
 use std::ops::RangeInclusive;
 
-use kvs_process::log::LogCommand;
 use kvs_process::process::NodeId;
+use kvs_process::replication::LogCommand;
 use kvs_process::status::{EntryState, LogEntry, ServerRole, StatusSnapshot, Term};
-use kvs_process::zoo::Role;
+use kvs_process::store::Role;
 use kvs_sim::world::World;
 use kvs_sim::{Links, Operation};
 

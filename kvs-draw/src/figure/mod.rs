@@ -21,13 +21,12 @@ mod votes;
 
 use canvas::Canvas;
 pub use diagram::{Axis, Circle, Controls, Cursor, Moves, Stop, Tone, is_plain};
-use kvs_process::op::Outcome;
+use kvs_process::model::Outcome;
 use kvs_process::process::NodeId;
 use kvs_process::status::LogEntry;
+use kvs_process::store::{Architecture, Figure};
 use kvs_process::time::Time;
-use kvs_process::zoo::Architecture;
 use kvs_sim::Operation;
-pub use kvs_sim::schedule::Figure;
 use kvs_sim::schedule::Front;
 use kvs_sim::world::World;
 

@@ -1,7 +1,7 @@
 //! The versions of one key: a row for each replica, with a card for each version that it has held. A vector clock is a
 //! row of stacks, with a block for each write.
 
-use kvs_process::clock::VectorClock;
+use kvs_process::model::VectorClock;
 use kvs_process::process::NodeId;
 
 use super::canvas::{Canvas, LINE, MARGIN, MIDDLE, START, breadth};

@@ -1,11 +1,12 @@
 //! Rounds of votes: a row for each voter, a column for each round, and the majority outlined. Two outlines that
 //! share a row are two quorums that overlap.
 
-use kvs_process::process::{NodeId, RoundId, RoundStep};
+use kvs_process::message::{RoundId, RoundStep};
+use kvs_process::process::NodeId;
 use kvs_process::status::{Ballot, Term};
-use kvs_process::zoo::Role;
+use kvs_process::store::Role;
+use kvs_process::store::invariant::Loss;
 use kvs_sim::TraceEvent;
-use kvs_sim::world::Loss;
 
 use super::canvas::{Canvas, LINE, MARGIN, START, breadth};
 use super::{Figure, Run, count, culprit, hue, outcome_words};

@@ -1,8 +1,8 @@
 //! A history as bars, and the rules for an order of them.
 
 use kvs_check::{Budget, Verdict};
-use kvs_process::op::{KVSOperation, Outcome};
-use kvs_process::zoo::Guarantee;
+use kvs_process::model::{KVSOperation, Outcome};
+use kvs_process::store::Guarantee;
 use kvs_sim::check::Judge;
 use kvs_sim::schedule::Order;
 use kvs_sim::{HistoryEvent, Operation};

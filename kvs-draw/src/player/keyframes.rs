@@ -2,9 +2,10 @@
 
 use kvs_process::message::Message;
 use kvs_process::process::SourceLine;
+use kvs_process::store::invariant::WorldEvent;
 use kvs_process::time::Time;
 use kvs_sim::check::LiveCheck;
-use kvs_sim::world::{Moment, Observer, WorldEvent};
+use kvs_sim::world::{Moment, Observer};
 use kvs_sim::{Input, Recording, Refusal, Replay};
 
 use super::past::RequestCounts;

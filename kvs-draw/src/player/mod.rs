@@ -19,10 +19,9 @@ use std::cell::{Ref, RefCell};
 
 pub use claims::Standard;
 use kvs_process::client::Client;
-use kvs_process::node::Node;
 use kvs_process::process::NodeId;
+use kvs_process::store::{Architecture, Names, Node, OptionError};
 use kvs_process::time::{Span, Time};
-use kvs_process::zoo::{Architecture, Names, OptionError};
 use kvs_sim::check::{Anomaly, AnomalyKind, Run};
 use kvs_sim::world::{Moment, World};
 use kvs_sim::{Input, Operation, RecentHistory, Recording, Refusal, Sim, TraceEntry};

@@ -1,9 +1,8 @@
 //! Tells the messages that a reader should follow from the routine ones, such as heartbeats.
 
-use kvs_process::message::Message;
-use kvs_process::op::{ClientId, Key, RequestId, Value};
-use kvs_process::process::{Color, NodeId, Routine};
-use kvs_process::request::Write;
+use kvs_process::message::{Color, Message, Routine};
+use kvs_process::model::{ClientId, Key, RequestId, Value, Write};
+use kvs_process::process::NodeId;
 use kvs_process::time::{Span, Time};
 use kvs_sim::TraceEvent;
 use kvs_sim::world::{Envelope, MessageStatus};

@@ -3,15 +3,15 @@
 use std::cell::{Ref, RefCell};
 
 use kvs_process::client::RETRIED;
-use kvs_process::clock::VectorClock;
-use kvs_process::crdt::Stored;
 use kvs_process::message::Message;
-use kvs_process::node::Node;
+use kvs_process::model::{Stored, VectorClock};
 use kvs_process::process::{NodeId, Server};
 use kvs_process::status::{Field, StatusSnapshot, StorageRef};
+use kvs_process::store::Node;
+use kvs_process::store::invariant::WorldEvent;
 use kvs_process::time::{Span, Time};
 use kvs_sim::check::Anomaly;
-use kvs_sim::world::{Observer, World, WorldEvent};
+use kvs_sim::world::{Observer, World};
 use kvs_sim::{Recording, Replay};
 
 use super::keyframes::{Keyframes, Present};

@@ -1,8 +1,9 @@
 //! The part of a run's trace and history that is kept. It ends at or after the present.
 
 use kvs_process::process::SourceLine;
+use kvs_process::store::invariant::WorldEvent;
 use kvs_process::time::Time;
-use kvs_sim::world::{Observer, WorldEvent};
+use kvs_sim::world::Observer;
 use kvs_sim::{Input, RecentHistory, Trace, TraceEntry};
 
 /// With more entries than this, the first quarter is dropped.

@@ -5,10 +5,10 @@ mod still;
 
 use std::rc::Rc;
 
-use kvs_process::op::{KVSOperation, Key};
+use kvs_process::model::{KVSOperation, Key};
 use kvs_process::process::NodeId;
+use kvs_process::store::Architecture;
 use kvs_process::time::Time;
-use kvs_process::zoo::Architecture;
 use kvs_sim::check::play_lines;
 use kvs_sim::puzzle::{Puzzle, requests_of};
 use kvs_sim::schedule::{Control, Front, LineError, Problem, QuizAnswer, RunLimits, Schedule, Statement, Task};

@@ -1,10 +1,11 @@
 //! The playback speed of a scene: slow around events that matter, fast during long waits.
 
 use kvs_process::process::{NodeId, Server};
+use kvs_process::store::invariant::{Loss, WorldEvent};
 use kvs_process::time::{Span, Time};
 use kvs_sim::Replay;
 use kvs_sim::schedule::ScheduleOutcome;
-use kvs_sim::world::{Loss, Observer, WorldEvent};
+use kvs_sim::world::Observer;
 
 /// How many times slower than real time the events that matter are shown.
 const SLOWDOWN: f64 = 20.0;

@@ -4,12 +4,13 @@ use std::slice;
 use std::str::FromStr;
 
 use kvs_process::process::NodeId;
+use kvs_process::store::Figure;
 use kvs_process::time::Time;
 use kvs_sim::puzzle::{Attempt, Turn};
 
 use super::{Effect, Part, Passage, Script, Text};
 use crate::board::Board;
-use crate::figure::{self, Figure, View};
+use crate::figure::{self, View};
 use crate::markup::{Element, element, number};
 use crate::player::Player;
 use crate::stage::{self, Direction, Interaction, Stage};

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use kvs_process::message::Call;
-use kvs_process::op::{KVSOperation, Key, Value};
+use kvs_process::model::transaction::TransactionOp;
+use kvs_process::model::{KVSOperation, Key, Value};
 use kvs_process::process::NodeId;
-use kvs_process::transaction::TransactionOp;
 use kvs_sim::Input;
 
 use crate::player::Player;

@@ -4,7 +4,7 @@
 use std::f64::consts::{FRAC_PI_2, PI, TAU};
 
 use kvs_process::process::NodeId;
-use kvs_process::zoo::{Architecture, Role};
+use kvs_process::store::{Architecture, Role};
 
 use crate::geometry::{Area, Point, point};
 

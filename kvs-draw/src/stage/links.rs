@@ -1,8 +1,8 @@
 //! Draws the links between nodes.
 
+use kvs_process::data::SortedSet;
 use kvs_process::process::NodeId;
-use kvs_process::sorted::SortedSet;
-use kvs_process::zoo::Role;
+use kvs_process::store::Role;
 use kvs_sim::TraceEvent;
 
 use super::layout::is_chain;

@@ -3,13 +3,14 @@
 
 use std::borrow::Cow;
 
-use kvs_process::message::Message;
-use kvs_process::op::{KVSResponse, Key};
-use kvs_process::process::{Color, NodeId};
-use kvs_process::sorted::SortedMap;
+use kvs_process::data::SortedMap;
+use kvs_process::message::{Color, Message};
+use kvs_process::model::{KVSResponse, Key};
+use kvs_process::process::NodeId;
+use kvs_process::store::invariant::{Loss, Sequence};
 use kvs_process::time::{Span, Time};
 use kvs_sim::TraceEvent;
-use kvs_sim::world::{Envelope, Loss, MessageStatus, Sequence};
+use kvs_sim::world::{Envelope, MessageStatus};
 
 use super::links::CUT_AT;
 use super::shapes::{button, circle, group, line, path, rect, step, width_of};

@@ -20,7 +20,7 @@ mod words;
 
 pub use direction::{Button, Direction};
 use kvs_process::process::NodeId;
-use kvs_process::zoo::Architecture;
+use kvs_process::store::Architecture;
 use kvs_sim::world::World;
 use layout::Layout;
 pub use messages::{MESSAGES_MAX, kind_of};

@@ -1,7 +1,7 @@
 //! Draws clients as people: a colored figure, a bubble with the last reply, and buttons.
 
 use kvs_process::client::Client;
-use kvs_process::op::{KVSOperation, KVSResponse, Outcome, Value};
+use kvs_process::model::{KVSOperation, KVSResponse, Outcome, Value};
 use kvs_sim::Operation;
 use kvs_sim::check::AnomalyKind;
 

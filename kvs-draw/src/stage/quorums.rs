@@ -1,7 +1,8 @@
 //! Outlines the servers that have answered the last write, and those that have answered the last read.
 
-use kvs_process::op::Key;
-use kvs_process::process::{Color, NodeId};
+use kvs_process::message::Color;
+use kvs_process::model::Key;
+use kvs_process::process::NodeId;
 use kvs_sim::{Operation, TraceEvent};
 
 use super::Stage;

@@ -2,9 +2,9 @@
 
 use std::f64::consts::{FRAC_PI_2, TAU};
 
-use kvs_process::log::LogCommand;
-use kvs_process::op::Key;
+use kvs_process::model::Key;
 use kvs_process::process::NodeId;
+use kvs_process::replication::LogCommand;
 use kvs_process::status::{EntryState, ServerRole, StatusSnapshot, Term};
 
 use super::shapes::{button, circle, group, line, path, rect, room_in, size_for, step, text, width_of};

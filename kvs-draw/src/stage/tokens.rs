@@ -1,9 +1,7 @@
 //! Tokens: a value in its writer's color, in a server or on a link.
 
-use kvs_process::op::{KVSOperation, KVSResponse, Key, Value};
+use kvs_process::model::{KVSOperation, KVSResponse, Key, Value, Version, Write};
 use kvs_process::process::NodeId;
-use kvs_process::request::Write;
-use kvs_process::version::Version;
 
 use super::Stage;
 use super::shapes::{rect, room_in, size_for, text, width_of};

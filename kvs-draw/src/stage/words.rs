@@ -2,7 +2,7 @@
 
 use kvs_process::process::{NodeId, Server};
 use kvs_process::status::{EntryState, LogEntry, ShardStatus, StatusSnapshot};
-use kvs_process::zoo::Architecture;
+use kvs_process::store::Architecture;
 
 use crate::disk_view;
 use crate::player::{Player, term_or_activity};
@@ -95,7 +95,7 @@ fn entry(LogEntry { index, command, term, state }: &LogEntry) -> String {
 
 #[cfg(test)]
 mod tests {
-    use kvs_process::log::LogCommand;
+    use kvs_process::replication::LogCommand;
     use kvs_process::status::{Ballot, ServerRole, ServerStatus, Term};
 
     use super::*;

@@ -8,11 +8,11 @@ use core::fmt::Debug;
 use core::marker::PhantomData;
 
 use kvs_process::data::{Data, to_bytes};
-use kvs_process::options::{OptionSpec, Options};
-use kvs_process::process::{PeerMessage, Process, Timer};
-use kvs_process::rules::SafetyRule;
+use kvs_process::message::{PeerMessage, Timer};
+use kvs_process::options::{OptionSpec, Options, SafetyRule};
+use kvs_process::process::Process;
 use kvs_process::status::{ServerStatus, ServerValues};
-use kvs_process::zoo::{AnyProtocol, ProcessOptions, Servers};
+use kvs_process::store::{AnyProtocol, ProcessOptions, Servers};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 

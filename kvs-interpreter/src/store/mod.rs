@@ -17,11 +17,11 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::fmt;
 
-use kvs_process::invariant::{ClusterView, InvariantList};
-use kvs_process::machine::KeyValue;
+use kvs_process::model::KeyValue;
 use kvs_process::options::{OptionSpec, OptionValue, Options};
 use kvs_process::process::{NodeId, Server};
-use kvs_process::zoo::{
+use kvs_process::store::invariant::{ClusterView, InvariantList};
+use kvs_process::store::{
     AnyProtocol, Architecture, Claim, OptionError, Part, Properties, Store, StoreInfo, StoreProtocol, Survives,
 };
 
@@ -60,7 +60,7 @@ pub fn complete(text: &str, offset: usize) -> Vec<Completion> {
 
 /// Returns a store that can also run a changed text of its listing.
 ///
-/// The store's protocol must be [`Servers`](kvs_process::zoo::Servers) of the listing's process.
+/// The store's protocol must be [`Servers`](kvs_process::store::Servers) of the listing's process.
 pub fn editable(store: &Store, listing: &'static Listing) -> Store {
     let mut defaults = store.architecture();
     defaults.protocol = AnyProtocol::new(Editable { original: defaults.protocol, listing, program: None });

@@ -9,13 +9,13 @@ use core::fmt;
 use core::ops::Range;
 
 use kvs_process::data::to_bytes;
-use kvs_process::invariant::{self, Checked, ClusterView, Facts, Invariant, violated, violated_at};
-use kvs_process::op::KVSResponse;
+use kvs_process::message::{Label, PeerMessage, Timer};
+use kvs_process::model::{KVSResponse, Request};
 use kvs_process::options::{OptionSpec, OptionValue, Options};
-use kvs_process::process::{Context, Label, NodeId, PeerMessage, Process, Server, Timer};
-use kvs_process::request::Request;
+use kvs_process::process::{Context, NodeId, Process, Server};
 use kvs_process::status::{ServerStatus, ServerValues};
-use kvs_process::zoo::AnyProtocol;
+use kvs_process::store::AnyProtocol;
+use kvs_process::store::invariant::{self, Checked, ClusterView, Facts, Invariant, violated, violated_at};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::compiled::{Compiled, State};

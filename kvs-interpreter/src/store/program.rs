@@ -5,7 +5,7 @@ use core::fmt;
 use core::ops::Range;
 use core::sync::atomic::{AtomicU32, Ordering};
 
-use kvs_process::zoo::{AnyProtocol, Architecture};
+use kvs_process::store::{AnyProtocol, Architecture};
 
 use super::Editable;
 use super::record::StepId;

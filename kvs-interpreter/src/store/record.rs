@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 use core::slice;
 
 use kvs_process::process::{NodeId, Server};
-use kvs_process::zoo::Names;
+use kvs_process::store::Names;
 use serde::{Deserialize, Serialize};
 
 use super::difference::{self, Difference};

@@ -6,9 +6,9 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::data::Data;
+use kvs_process::options::SafetyRule;
 use kvs_process::process::Process;
-use kvs_process::rules::SafetyRule;
-use kvs_process::zoo::ProcessOptions;
+use kvs_process::store::ProcessOptions;
 use once_cell::race::OnceBox;
 use serde::Serialize;
 use serde::de::DeserializeOwned;

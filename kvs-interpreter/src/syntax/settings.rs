@@ -13,7 +13,7 @@ use super::{Definition, ExprKind, Field, Type, Variant};
 use crate::error::Result;
 use crate::value::Tag;
 
-/// The most rules of a [`RuleSet`](kvs_process::rules::RuleSet).
+/// The most rules of a [`RuleSet`](kvs_process::options::RuleSet).
 const RULES_MAX: Tag = 64;
 
 /// A rule or an option, as it is written.

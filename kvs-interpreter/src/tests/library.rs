@@ -3,11 +3,9 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 use std::{iter, mem};
 
-use kvs_process::clock::{Dot, ReplicaId, VectorClock};
-use kvs_process::command::KVStoreError;
-use kvs_process::machine::{KeyValue, StateMachine};
-use kvs_process::merge::Merge;
-use kvs_process::op::{KVSOperation, KVSResponse, Key, Value};
+use kvs_process::model::{
+    Dot, KVSOperation, KVSResponse, KVStoreError, Key, KeyValue, Merge, ReplicaId, StateMachine, Value, VectorClock,
+};
 use kvs_process::process::NodeId;
 use kvs_process::time::{Instant, Span, Time};
 

@@ -4,7 +4,7 @@ use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 use core::mem::take;
 
-use kvs_process::zoo::Names;
+use kvs_process::store::Names;
 
 use super::{Collection, View};
 use crate::layout::Layout;

@@ -4,8 +4,7 @@ use alloc::string::{String, ToString};
 use core::fmt::{self, Debug, Write};
 use core::time::Duration;
 
-use kvs_process::clock::ReplicaId;
-use kvs_process::op::{KVSOperation, RequestId, Value};
+use kvs_process::model::{KVSOperation, ReplicaId, RequestId, Value};
 use kvs_process::process::NodeId;
 use kvs_process::status::Ballot;
 use kvs_process::time::Span;

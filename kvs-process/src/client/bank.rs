@@ -7,10 +7,9 @@ use alloc::vec::Vec;
 use serde::Serialize;
 
 use super::{Call, Client, Traffic};
-use crate::op::{KVSOperation, Key, Outcome, Value};
+use crate::model::transaction::TransactionOp;
+use crate::model::{KVSOperation, Key, Outcome, Request, Value};
 use crate::process::Context;
-use crate::request::Request;
-use crate::transaction::TransactionOp;
 
 /// The maximum number of accounts that one transaction reads.
 const READ_AT_ONCE: u32 = 16;

@@ -22,17 +22,14 @@ use alloc::sync::Arc;
 use serde::Serialize;
 
 use super::{Client, SentRequest};
-use crate::choice::Probability;
 use crate::client::ClientTimer;
 use crate::client::packet_loss::PacketLossWrapper;
-use crate::command::KVStoreError;
+use crate::data::SortedMap;
 use crate::message::ClerkMessage;
-use crate::op::{KVSOperation, KVSResponse, Key, Outcome};
+use crate::model::{KVSOperation, KVSResponse, KVStoreError, Key, Outcome, Request, Response, Version, Versioned};
 use crate::options::{CLIENTS, SAFETY, choices, options};
 use crate::process::{Context, Mark, NodeId};
-use crate::request::{Request, Response};
-use crate::sorted::SortedMap;
-use crate::version::{Version, Versioned};
+use crate::random::Probability;
 
 options! {
     /// Options of a clerk.

@@ -28,21 +28,19 @@ use transaction::{Coordinator, Next};
 pub use self::packet_loss::PacketLossWrapper;
 pub use self::subscriber::Subscription;
 pub use self::timestamps::{RESERVED, TimestampServer};
-use crate::clock::VectorClock;
-use crate::command::KVStoreError;
-use crate::component::transactions::TransactionOptions;
-use crate::merge::Merge;
-use crate::message::{Call, ClerkMessage, Fill, Message, Return, Traffic, sharding};
-use crate::op::{ClientId, KVSOperation, KVSResponse, Kept, Key, Outcome, RequestId, Value};
+use crate::data::SortedMap;
+use crate::message::{Call, ClerkMessage, Fill, Label, Message, Return, Timer, Traffic, sharding};
+use crate::model::transaction::{Answer, TransactionOp};
+use crate::model::{
+    ClientId, KVSOperation, KVSResponse, KVStoreError, Kept, Key, Merge, Outcome, Request, RequestId, Response, Seen,
+    Value, VectorClock, Workload, numbered_key,
+};
 use crate::options::{CLIENTS, Condition, Needs, choices, options};
-use crate::process::{Context, Detached, Event, Host, Label, Mark, NodeId, Protocol, Timer};
-use crate::request::{Request, Response, Seen};
+use crate::process::{Context, Detached, Event, Host, Mark, NodeId, Protocol};
 use crate::routing::Router;
 use crate::routing::view::View;
-use crate::sorted::SortedMap;
+use crate::store::component::transactions::TransactionOptions;
 use crate::time::Span;
-use crate::transaction::{Answer, TransactionOp};
-use crate::workload::{Workload, numbered_key};
 
 const CAUSAL_VALUES: &[Condition] = &[Condition::Is("values", "causal")];
 

@@ -6,12 +6,12 @@ use alloc::vec::Vec;
 use serde::Serialize;
 
 use super::{Call, Client, ClientEvent, ClientTimer};
-use crate::choice::{Choose, Purpose, Stream};
+use crate::data::SortedMap;
 use crate::message;
 use crate::message::open_traffic::{Message, OpenTraffic};
-use crate::op::{ClientId, KVSOperation, Value};
+use crate::model::{ClientId, KVSOperation, Value};
 use crate::process::{Context, Effect, Event, NodeId};
-use crate::sorted::SortedMap;
+use crate::random::{Choose, Purpose, Stream};
 use crate::time::{Instant, Span};
 
 /// The open requests of a node. Each is in a session of its own, as if it came from another client.

@@ -1,8 +1,8 @@
 //! Message loss at the endpoints: a client drops its request before sending it, or a server drops its response after
 //! executing the request.
 
-use crate::choice::Probability;
 use crate::process::{Context, Protocol};
+use crate::random::Probability;
 
 /// Drops messages before they reach the network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

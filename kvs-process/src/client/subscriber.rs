@@ -8,8 +8,7 @@ use serde::Serialize;
 
 use super::{Client, ClientTimer};
 use crate::message::subscriptions::{Message, Notice, NoticeNumber, Noticed, Watch};
-use crate::notification::{ChangePosition, Queued};
-use crate::op::Key;
+use crate::model::{ChangePosition, Key, Queued};
 use crate::process::{Context, NodeId};
 
 /// A subscription of a client, and the notices received for it.

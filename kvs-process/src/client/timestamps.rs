@@ -2,13 +2,12 @@
 
 use serde::Serialize;
 
-use crate::component::transactions::Rule;
 use crate::disk::journal::Journal;
-use crate::op::{KVSOperation, KVSResponse};
+use crate::model::transaction::{Answer, Timestamp, TransactionOp};
+use crate::model::{KVSOperation, KVSResponse, Request};
 use crate::process::{Context, Inspect, Mark, NodeId, Process};
-use crate::request::Request;
 use crate::status::{Activity, ServerRole, ServerStatus};
-use crate::transaction::{Answer, Timestamp, TransactionOp};
+use crate::store::component::transactions::Rule;
 
 /// The timestamp server has written a higher bound to disk.
 pub const RESERVED: Mark = Mark("reserves the next timestamps on disk");
@@ -72,11 +71,11 @@ mod tests {
     use alloc::vec::Vec;
 
     use super::*;
-    use crate::choice::{Purpose, Stream};
     use crate::disk::{CrashFate, Disk, Honesty};
     use crate::message::Message;
-    use crate::op::{ClientId, RequestId};
+    use crate::model::{ClientId, RequestId};
     use crate::process::{Clocks, Event, Host, Server};
+    use crate::random::{Purpose, Stream};
     use crate::time::{Instant, Time};
 
     /// Random runs are too short to use up what one write reserves.

@@ -14,14 +14,12 @@ use alloc::vec::Vec;
 
 use serde::Serialize;
 
-use crate::command::KVStoreError;
-use crate::component::transactions::{Isolation, TimestampSource, TransactionOptions};
-use crate::op::{KVSOperation, KVSResponse, Key, Outcome, RequestId};
+use crate::data::{SortedMap, SortedSet};
+use crate::model::transaction::{Action, Answer, Lock, Mutation, ShardCommand, Timestamp, TransactionOp};
+use crate::model::{KVSOperation, KVSResponse, KVStoreError, Key, Outcome, RequestId, Version};
 use crate::process::NodeId;
-use crate::sorted::{SortedMap, SortedSet};
+use crate::store::component::transactions::{Isolation, TimestampSource, TransactionOptions};
 use crate::time::Instant;
-use crate::transaction::{Action, Answer, Lock, Mutation, ShardCommand, Timestamp, TransactionOp};
-use crate::version::Version;
 
 /// What a client does next.
 pub(super) enum Next {

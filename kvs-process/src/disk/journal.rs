@@ -195,8 +195,8 @@ fn read<S: DeserializeOwned, R: DeserializeOwned, const WORDS: usize>(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::choice::{Choose, Purpose, Stream};
     use crate::disk::{CrashFate, FileDamage, Honesty};
+    use crate::random::{Choose, Purpose, Stream};
 
     struct Fixed(Vec<u32>);
     impl Choose for Fixed {

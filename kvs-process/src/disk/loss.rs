@@ -12,7 +12,7 @@ use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 
 use super::{Disk, DiskWrite, StorageFault};
-use crate::sorted::SortedMap;
+use crate::data::SortedMap;
 
 /// The end of a file at its last sync.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

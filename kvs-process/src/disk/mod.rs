@@ -26,9 +26,9 @@ pub use fault::StorageFault;
 pub use loss::{FileDamage, SyncedEnd};
 use serde::{Deserialize, Serialize};
 
-use crate::choice::Choose;
+use crate::data::{SortedMap, SortedSet};
 use crate::options::choices;
-use crate::sorted::{SortedMap, SortedSet};
+use crate::random::Choose;
 
 /// The number of a write on its disk, from 1; 0 means before the first write.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

@@ -8,8 +8,8 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 use super::{Disk, DiskWrite, Honesty, Sync};
-use crate::choice::Choose;
-use crate::sorted::SortedMap;
+use crate::data::SortedMap;
+use crate::random::Choose;
 
 /// Identifies a file content, numbered in order of creation.
 type ContentId = usize;

@@ -1,5 +1,5 @@
 use super::*;
-use crate::choice::Odometer;
+use crate::random::Odometer;
 
 struct Always(u32);
 impl Choose for Always {

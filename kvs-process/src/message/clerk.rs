@@ -3,7 +3,7 @@ use alloc::sync::Arc;
 use serde::{Deserialize, Serialize};
 use strum::IntoStaticStr;
 
-use crate::request::{Request, Response};
+use crate::model::{Request, Response};
 
 /// The messages between clerks and servers.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr)]

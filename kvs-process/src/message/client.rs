@@ -4,10 +4,10 @@ use core::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::choice::Probability;
+use crate::model::{KVSOperation, Outcome, RequestId};
 use crate::node_id::NodeId;
-use crate::op::{KVSOperation, Outcome, RequestId};
 use crate::options::OptionValue;
+use crate::random::Probability;
 use crate::time::Span;
 
 /// A user's order to a client: run an operation.

@@ -4,8 +4,7 @@ use alloc::vec::Vec;
 use core::fmt::{self, Debug, Display, Write as _};
 
 use super::{Color, MessageKind, RoundId, RoundStep, Routine};
-use crate::op::{Key, Value};
-use crate::request::Write;
+use crate::model::{Key, Value, Write};
 
 /// The description of a message or a timer, for figures, reports and schedules. `Display` writes its words.
 pub struct Label<'a> {

@@ -27,9 +27,8 @@ use serde::{Deserialize, Serialize};
 use strum::IntoStaticStr;
 pub use subscriptions::{Notice, Noticed, Watch};
 
+use crate::model::{KVSResponse, Request, RequestId, Response, Seen, Write};
 use crate::node_id::NodeId;
-use crate::op::{KVSResponse, RequestId};
-use crate::request::{Request, Response, Seen, Write};
 
 /// A message between nodes, or between a node and the user.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr)]

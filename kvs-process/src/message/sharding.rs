@@ -9,10 +9,7 @@ use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantNames};
 
 use super::{Label, Payload};
-use crate::clock::{CausalVersion, Dependencies};
-use crate::crdt::Stored;
-use crate::op::{Key, RequestId, Value};
-use crate::request::{Request, Write};
+use crate::model::{CausalVersion, Dependencies, Key, Request, RequestId, Stored, Value, Write};
 use crate::routing::view::{ShardName, View};
 use crate::time::Span;
 

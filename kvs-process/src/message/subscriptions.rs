@@ -10,9 +10,8 @@ use core::fmt;
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantNames};
 
+use crate::model::{Cause, ChangeNotification, ChangePosition, Key, Queued};
 use crate::node_id::NodeId;
-use crate::notification::{Cause, ChangeNotification, ChangePosition, Queued};
-use crate::op::Key;
 
 /// A user's order to a client: subscribe to changes, or unsubscribe.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

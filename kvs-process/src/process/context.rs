@@ -7,14 +7,11 @@ use serde::de::DeserializeOwned;
 
 use super::saved::Saved;
 use super::{Effect, Host, Leaves, Mark, NodeId, PeerMessage, Process, Protocol, SourceLine, Timer};
-use crate::command::KVStoreError;
 use crate::data::{decode, fail, to_bytes};
 use crate::disk::{Disk, StorageFault};
-use crate::machine::{KeyValue, StateMachine, to_answer};
 use crate::message::{Codec, Message};
-use crate::op::{KVSResponse, RequestId};
-use crate::options::OptionSpec;
-use crate::rules::SafetyRule;
+use crate::model::{KVSResponse, KVStoreError, KeyValue, RequestId, StateMachine, to_answer};
+use crate::options::{OptionSpec, SafetyRule};
 use crate::time::{Instant, Span, Time};
 
 /// A node refuses to start: its disk is damaged, and without the lost part it could break its promises.
@@ -215,7 +212,7 @@ impl<P: Protocol<M>, M> Context<'_, P, M> {
         self.request(Effect::Mark { mark, subject, line: SourceLine::caller() });
     }
 
-    /// Applies a safety rule of [`rules!`](crate::rules!). Returns `applies` if the rule is on.
+    /// Applies a safety rule of [`rules!`](crate::options!). Returns `applies` if the rule is on.
     ///
     /// Returns false if the rule is switched off. If it `applies`, the step then leaves the rule's mark, once, so that
     /// the event log and explanations show where the rule was missing. Pass `true` to guard a statement.

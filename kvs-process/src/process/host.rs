@@ -6,8 +6,8 @@ use core::fmt;
 use core::panic::Location;
 
 use super::{Mark, Message, NodeId, Timer};
-use crate::choice::Choose;
 use crate::disk::{Disk, StorageFault, WriteNumber};
+use crate::random::Choose;
 use crate::time::{Instant, Span, Time};
 
 /// All that the simulator or a real process provides for one step of a node.

@@ -24,33 +24,32 @@ pub use server::{Server, fields};
 #[cfg(feature = "std")]
 pub use shared_disk::SharedDisk;
 
-use crate::machine::{KeyValue, StateMachine};
 pub use crate::mark::Mark;
-use crate::message::Message;
-pub use crate::message::{
-    Color, Label, MessageKind, Payload, PeerMessage, PlainMessage, RoundId, RoundStep, Routine, Timer, TimerName,
+use crate::message::{
+    Color, Label, Message, MessageKind, Payload, PeerMessage, PlainMessage, RoundId, RoundStep, Routine, Timer,
+    TimerName,
 };
+use crate::model::{KeyValue, Request, StateMachine};
 pub use crate::node_id::NodeId;
-use crate::request::Request;
 use crate::status::{ServerStatus, ServerValues};
 
 /// One value of this type is the state of one server.
 pub trait Process<M: StateMachine = KeyValue>: Sized + Debug + Send + Sync + 'static {
-    /// The messages between servers. [`Servers::new`](crate::zoo::Servers::new) needs them to be
-    /// [`Data`](crate::data::Data), and the process to be `Clone`; [`Servers::minimal`](crate::zoo::Servers::minimal)
+    /// The messages between servers. [`Servers::new`](crate::store::Servers::new) needs them to be
+    /// [`Data`](crate::data::Data), and the process to be `Clone`; [`Servers::minimal`](crate::store::Servers::minimal)
     /// needs neither.
     type Message: PlainMessage;
     /// The names of timers; `()` if there is at most one.
     type Timer: TimerName;
     /// The settings that steps read with [`Context::options`]: a struct of [`options!`](crate::options!), a
-    /// [`RuleSet`](crate::rules::RuleSet), or `()`.
+    /// [`RuleSet`](crate::options::RuleSet), or `()`.
     type Options: Send + Sync + 'static;
 
     /// Starts the server, for the first time or after a crash.
     fn boot(cx: &mut Context<'_, Self, M>) -> Self;
 
     /// Handles a client's request. [Reply](Context::reply) now, in a later step, or never. Only a protocol
-    /// [without clients](crate::zoo::Servers::without_clients) can leave this out.
+    /// [without clients](crate::store::Servers::without_clients) can leave this out.
     fn on_request(&mut self, request: Request<M::Command>, cx: &mut Context<'_, Self, M>) {
         cx.refuse(request.id);
     }

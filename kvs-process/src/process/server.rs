@@ -14,13 +14,11 @@ use serde::{Serialize, Serializer};
 use super::saved::Saved;
 use super::steps::Steps;
 use super::{Context, Effect, Event, Host, Inspect, Leaves, NodeId, Process, SourceLine, Timer};
-use crate::data::{Data, fail};
-use crate::machine::{KeyValue, StateMachine, from_request};
+use crate::data::{Data, SortedSet, fail};
 use crate::message::{Codec, Message, sharding};
-use crate::op::{KVSResponse, Key, RequestId, Value};
+use crate::model::{KVSResponse, Key, KeyValue, RequestId, StateMachine, Value, from_request};
 use crate::options::OptionSpec;
 use crate::routing::map::ShardMap;
-use crate::sorted::SortedSet;
 use crate::status::{ServerStatus, ServerValues, ShardStatus, StorageRef};
 
 /// The optional capabilities of a process `P`.

@@ -5,8 +5,8 @@ use alloc::vec::Vec;
 use core::slice;
 
 use super::{Clocks, Event, Host, NodeId};
-use crate::choice::Choose;
 use crate::disk::Disk;
+use crate::random::Choose;
 
 /// All that a process has got from its host since its boot.
 #[derive(Clone)]

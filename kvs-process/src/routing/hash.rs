@@ -1,7 +1,7 @@
 //! The hash function that places keys and virtual nodes. It must never change: servers and clients of different builds
 //! must agree on it.
 
-use crate::op::Key;
+use crate::model::Key;
 use crate::options::choices;
 
 choices! {

@@ -7,10 +7,10 @@ use serde::Serialize;
 use super::hash::{HashOf, position_of};
 use super::ring::{RingOptions, RingRouter};
 use super::view::{Shard, ShardName, View};
+use crate::data::SortedSet;
+use crate::model::Key;
 use crate::node_id::NodeId;
-use crate::op::Key;
 use crate::options::choices;
-use crate::sorted::SortedSet;
 
 choices! {
     /// How keys are assigned to shards.

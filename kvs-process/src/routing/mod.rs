@@ -16,12 +16,10 @@ use serde::Serialize;
 use self::hash::HashOf;
 use self::map::ShardMap;
 use self::view::{Shard, ShardName, View};
-use crate::custom::Part;
+use crate::data::{Part, SortedMap};
+use crate::model::{KVSOperation, Key, Request, RequestId};
 use crate::node_id::NodeId;
-use crate::op::{KVSOperation, Key, RequestId};
 use crate::options::choices;
-use crate::request::Request;
-use crate::sorted::SortedMap;
 
 choices! {
     /// How a client picks a server of a shard, unless the user names one.

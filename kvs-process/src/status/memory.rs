@@ -1,9 +1,9 @@
-//! The contents of a server's memory and files, for the figure [`Disk`](crate::zoo::Figure::Disk).
+//! The contents of a server's memory and files, for the figure [`Disk`](crate::store::Figure::Disk).
 
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use crate::op::{KVSOperation, Key, RequestId, Value};
+use crate::model::{KVSOperation, Key, RequestId, Value};
 
 /// Decodes the file with this name and these bytes, which may end anywhere.
 pub type DecodeFile = fn(&str, &[u8]) -> Vec<Record>;

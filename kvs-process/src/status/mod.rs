@@ -16,12 +16,9 @@ use strum::IntoStaticStr;
 pub use self::field::{Field, FieldValue};
 pub use self::memory::{DecodeFile, Lookup, Memory, Record};
 pub use self::storage::{MergedValues, StorageRef};
-use crate::clock::VectorClock;
-use crate::log::{LogCommand, Members};
+use crate::model::{KVSOperation, Key, Request, RequestId, Seen, SubscriptionId, Value, VectorClock};
 use crate::node_id::NodeId;
-use crate::notification::SubscriptionId;
-use crate::op::{KVSOperation, Key, RequestId, Value};
-use crate::request::{Request, Seen};
+use crate::replication::{LogCommand, Members};
 use crate::routing::map::ShardMap;
 use crate::routing::view::ShardName;
 use crate::time::{Span, Time};
@@ -29,7 +26,7 @@ use crate::time::{Span, Time};
 /// A server's part in its protocol. Each part is optional: a process fills in those that it has.
 ///
 /// ```
-/// # use kvs_process::op::{KVSOperation, RequestId};
+/// # use kvs_process::model::{KVSOperation, RequestId};
 /// # use kvs_process::status::{LogEntry, ServerRole, ServerStatus};
 /// # struct Entry { term: u32, id: RequestId, op: KVSOperation }
 /// # struct Server { term: u32, log: Vec<Entry>, applied: usize }
@@ -55,7 +52,7 @@ pub struct ServerStatus<'a> {
     /// The index of the entry that the server will execute next. Earlier ones may be in a snapshot, and not in `log`.
     pub next_to_apply: u64,
     /// Whether servers may disagree by design about who leads a term or what is executed, as after a failover without
-    /// consensus. The [standard invariants](crate::invariant::ConsensusInvariants) then don't apply.
+    /// consensus. The [standard invariants](crate::store::invariant::ConsensusInvariants) then don't apply.
     pub may_diverge: bool,
     /// For a candidate: the votes received and the votes needed.
     pub votes: Option<(u32, u32)>,
@@ -134,7 +131,7 @@ impl<'a> ServerStatus<'a> {
         Self { fields: Some(Box::new(fields)), ..self }
     }
 
-    /// Adds what the figure [`Disk`](crate::zoo::Figure::Disk) shows as the server's memory, in place of its values.
+    /// Adds what the figure [`Disk`](crate::store::Figure::Disk) shows as the server's memory, in place of its values.
     #[must_use]
     pub fn with_memory(self, memory: impl FnOnce() -> Memory + 'a) -> Self {
         Self { memory: Some(Box::new(memory)), ..self }

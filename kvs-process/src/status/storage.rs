@@ -7,12 +7,8 @@ use alloc::vec::Vec;
 use core::any::Any;
 use core::fmt::Debug;
 
-use crate::clock::VectorClock;
-use crate::crdt::Stored;
-use crate::machine::{AnyMachine, StateMachine};
-use crate::op::{KVSOperation, KVSResponse, Kept, Key};
-use crate::sorted::SortedMap;
-use crate::version::Versioned;
+use crate::data::SortedMap;
+use crate::model::{AnyMachine, KVSOperation, KVSResponse, Kept, Key, StateMachine, Stored, VectorClock, Versioned};
 
 /// The values of a replica that merges them with those of others.
 pub trait MergedValues: Any + Debug {
@@ -30,7 +26,7 @@ pub trait MergedValues: Any + Debug {
 /// What a server stores, for reading.
 #[derive(Clone, Copy, Debug)]
 pub enum StorageRef<'a> {
-    /// A state machine, such as [`KeyValue`](crate::machine::KeyValue).
+    /// A state machine, such as [`KeyValue`](crate::model::KeyValue).
     Machine(&'a dyn AnyMachine),
     /// Values that replicas merge.
     Lattice(&'a dyn MergedValues),

@@ -6,9 +6,9 @@
 use alloc::vec::Vec;
 
 use kvs_check::{Budget, Verdict};
-use kvs_process::component::smr::Eviction;
+use kvs_process::store::component::smr::Eviction;
+use kvs_process::store::{Guarantee, Names};
 use kvs_process::time::Time;
-use kvs_process::zoo::{Guarantee, Names};
 use serde::{Deserialize, Serialize};
 
 use super::{Judge, Run, isolation, replicas};

@@ -4,7 +4,7 @@ use kvs_check::linearizable::NotLinearizable;
 use kvs_check::model::StoreOp;
 use kvs_check::store::{Semantics, StoreHistory};
 use kvs_check::{Budget, Verdict};
-use kvs_process::op::{KVSOperation, Outcome};
+use kvs_process::model::{KVSOperation, Outcome};
 
 use super::run::Run;
 use super::translation::{answered, called};

@@ -9,8 +9,8 @@ use kvs_check::transactions::{
     CommitStatus, CycleStep, Dependency, IsolationAnomaly, IsolationLevel, MicroOp, Phenomenon, Transaction, check,
 };
 use kvs_check::{Budget, Verdict};
-use kvs_process::op::{Key, Value};
-use kvs_process::zoo::{Architecture, Guarantee, Names};
+use kvs_process::model::{Key, Value};
+use kvs_process::store::{Architecture, Guarantee, Names};
 
 use super::observed::{Access, ObservedTransaction, transactions};
 use super::proof::Proof;

@@ -8,14 +8,12 @@ use kvs_check::causal::{Notion, SessionGuarantee};
 use kvs_check::store::Semantics;
 use kvs_check::transactions::IsolationLevel;
 use kvs_check::{Budget, Undecided, Verdict};
-use kvs_process::component::smr::Eviction;
-use kvs_process::fault::Fault;
-use kvs_process::op::KVSOperation;
-use kvs_process::request::Request;
+use kvs_process::data::SortedSet;
+use kvs_process::model::{KVSOperation, Request};
 use kvs_process::routing::map::ShardMap;
-use kvs_process::sorted::SortedSet;
+use kvs_process::store::component::smr::Eviction;
+use kvs_process::store::{Architecture, Claim, Fault, Guarantee, Names, Role};
 use kvs_process::time::{Span, Time};
-use kvs_process::zoo::{Architecture, Claim, Guarantee, Names, Role};
 
 use super::history::RunHistory;
 use super::mistake::Mistake;

@@ -3,7 +3,7 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use kvs_process::op::{KVSResponse, Outcome, Value};
+use kvs_process::model::{KVSResponse, Outcome, Value};
 use kvs_process::time::{Span, Time};
 
 use super::proof::Proof;

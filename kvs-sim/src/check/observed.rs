@@ -3,11 +3,11 @@
 use alloc::vec::Vec;
 
 use kvs_check::transactions::CommitStatus;
-use kvs_process::op::{KVSOperation, KVSResponse, Key, Outcome, Value};
+use kvs_process::data::SortedMap;
+use kvs_process::model::transaction::{Timestamp, TransactionOp};
+use kvs_process::model::{KVSOperation, KVSResponse, Key, Outcome, Value};
 use kvs_process::process::NodeId;
-use kvs_process::sorted::SortedMap;
 use kvs_process::time::Time;
-use kvs_process::transaction::{Timestamp, TransactionOp};
 
 use crate::{History, HistoryEvent, Operation};
 

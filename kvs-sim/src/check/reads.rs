@@ -6,8 +6,8 @@
 use alloc::vec::Vec;
 
 use kvs_check::{Undecided, Verdict};
-use kvs_process::choice::Probability;
-use kvs_process::op::{KVSOperation, Key, Outcome, Value};
+use kvs_process::model::{KVSOperation, Key, Outcome, Value};
+use kvs_process::random::Probability;
 use kvs_process::time::{Span, Time};
 
 use super::{Proof, Run};

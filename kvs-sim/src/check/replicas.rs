@@ -4,21 +4,19 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 use kvs_check::{Undecided, Verdict};
-use kvs_process::choice::Odometer;
-use kvs_process::component::values::Values;
-use kvs_process::component::versioned::VersionedOptions;
-use kvs_process::crdt::Stored;
+use kvs_process::data::SortedSet;
 use kvs_process::disk::Disk;
 use kvs_process::message::sharding::RESEND as HANDOFF_RESEND;
 use kvs_process::message::{Message, sharding};
-use kvs_process::op::{KVSOperation, Key, Outcome, Value};
+use kvs_process::model::{KVSOperation, Key, Outcome, Stored, Value, Write};
 use kvs_process::process::{Clocks, Event, Host, NodeId, Server};
-use kvs_process::request::Write;
+use kvs_process::random::Odometer;
 use kvs_process::routing::view::Shard;
-use kvs_process::sorted::SortedSet;
 use kvs_process::status::{MergedValues, ServerRole, ServerStatus, ShardStatus, StorageRef};
+use kvs_process::store::component::values::Values;
+use kvs_process::store::component::versioned::VersionedOptions;
+use kvs_process::store::{Architecture, Names, Properties, StorageOptions};
 use kvs_process::time::{Span, Time};
-use kvs_process::zoo::{Architecture, Names, Properties, StorageOptions};
 
 use super::Run;
 use crate::world::World;

@@ -2,10 +2,9 @@
 
 use alloc::vec::Vec;
 
-use kvs_process::op::{KVSOperation, Keyless, Outcome, Value};
-use kvs_process::sorted::SortedSet;
+use kvs_process::data::SortedSet;
+use kvs_process::model::{KVSOperation, Keyless, Outcome, Value, Workload};
 use kvs_process::time::Time;
-use kvs_process::workload::Workload;
 
 use super::mistake::{Mistake, MistakeKind, SPREADING, answered, spreading_began};
 use crate::world::{MessageStatus, Moment, World};

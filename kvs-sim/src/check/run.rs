@@ -2,13 +2,12 @@
 
 use alloc::vec::Vec;
 
-use kvs_process::fault::Fault;
-use kvs_process::op::Key;
+use kvs_process::data::{SortedMap, SortedSet};
+use kvs_process::model::Key;
 use kvs_process::process::NodeId;
 use kvs_process::routing::map::ShardMap;
-use kvs_process::sorted::{SortedMap, SortedSet};
+use kvs_process::store::{Architecture, Fault, Role};
 use kvs_process::time::{Span, Time, go_alike};
-use kvs_process::zoo::{Architecture, Role};
 
 use super::invariants::is_stuck;
 use crate::edit::Rerun;

@@ -8,12 +8,12 @@ use kvs_check::model::{StoreModel, StoreOp};
 use kvs_check::numbers::{Numbers, number};
 use kvs_check::sequential::SequentialConsistency;
 use kvs_check::{Budget, Verdict};
-use kvs_process::component::smr::Eviction;
-use kvs_process::component::values::Values;
-use kvs_process::op::{ClientId, KVSOperation, KVSResponse, Key, Outcome, Value};
+use kvs_process::data::SortedMap;
+use kvs_process::model::{ClientId, KVSOperation, KVSResponse, Key, Outcome, Value};
 use kvs_process::routing::map::ShardMap;
-use kvs_process::sorted::SortedMap;
-use kvs_process::zoo::{Architecture, StorageOptions};
+use kvs_process::store::component::smr::Eviction;
+use kvs_process::store::component::values::Values;
+use kvs_process::store::{Architecture, StorageOptions};
 
 use super::proof::Proof;
 use super::translation::{answered, called};

@@ -6,9 +6,9 @@ use alloc::vec::Vec;
 
 use kvs_check::linearizable::memo::fingerprint;
 use kvs_check::model::{Access, Id, Modification, Observed, StoreOp};
-use kvs_process::command::{BatchData, BatchResult, KVStoreError};
-use kvs_process::op::{BatchOperation, Commands, KVSResponse, Kept, Key, OperationOf, Value};
-use kvs_process::version::Version;
+use kvs_process::model::{
+    BatchData, BatchOperation, BatchResult, Commands, KVSResponse, KVStoreError, Kept, Key, OperationOf, Value, Version,
+};
 
 /// Returns the ID of a key or a value. It is a fingerprint: the probability that two different texts have the same one
 /// is about 2⁻⁶⁴.

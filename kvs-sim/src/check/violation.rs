@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 use core::fmt;
 
 use kvs_process::process::NodeId;
-use kvs_process::zoo::Guarantee;
+use kvs_process::store::Guarantee;
 
 use super::Proof;
 

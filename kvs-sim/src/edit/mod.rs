@@ -12,8 +12,8 @@ mod traffic;
 
 use alloc::vec::Vec;
 
+use kvs_process::store::{Architecture, Names};
 use kvs_process::time::{Span, Time};
-use kvs_process::zoo::{Architecture, Names};
 
 pub use self::paced::PacedScript;
 pub(crate) use self::paced::{Cue, PacedStep, paced_script, play_paced};

@@ -9,12 +9,13 @@ use alloc::vec::Vec;
 use kvs_process::message::Message;
 use kvs_process::process::NodeId;
 use kvs_process::status::Term;
+use kvs_process::store::Architecture;
+use kvs_process::store::invariant::WorldEvent;
 use kvs_process::time::{Span, Time};
-use kvs_process::zoo::Architecture;
 use serde::{Deserialize, Serialize};
 
 use super::{Rerun, Step, renumber_pattern, renumbered, script};
-use crate::world::{Moment, Observer, World, WorldEvent};
+use crate::world::{Moment, Observer, World};
 use crate::{Fate, Input, Operation, Pattern, Recording};
 
 /// The requests and faults of a run, in a form that outlasts changes to the store's code. It names a message by its

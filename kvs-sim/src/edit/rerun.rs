@@ -6,14 +6,15 @@
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
-use kvs_process::op::{ClientId, Outcome};
+use kvs_process::data::SortedMap;
+use kvs_process::model::{ClientId, Outcome};
 use kvs_process::process::NodeId;
 use kvs_process::routing::view::View;
-use kvs_process::sorted::SortedMap;
+use kvs_process::store::invariant::Sequence;
 use kvs_process::time::{Span, Time};
 use serde::{Deserialize, Serialize};
 
-use crate::world::{MessageStatus, Moment, Observer, Sequence, World};
+use crate::world::{MessageStatus, Moment, Observer, World};
 use crate::{Fate, HistoryEvent, Input, Operation, Pattern, Recording, Runner};
 
 /// An input, with what is needed to repeat it in a run that has diverged.

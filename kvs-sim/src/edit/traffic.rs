@@ -4,15 +4,15 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::client::ClientTimer;
+use kvs_process::data::SortedMap;
 use kvs_process::message::{Call, Message};
-use kvs_process::op::RequestId;
+use kvs_process::model::{Request, RequestId};
 use kvs_process::process::NodeId;
-use kvs_process::request::Request;
-use kvs_process::sorted::SortedMap;
+use kvs_process::store::invariant::WorldEvent;
 use kvs_process::time::Time;
 
 use super::is_open;
-use crate::world::{Moment, Observer, WorldEvent};
+use crate::world::{Moment, Observer};
 use crate::{Input, Recording, Replay, Runner};
 
 /// Returns a run up to an instant, with calls in place of random traffic.
@@ -99,8 +99,8 @@ impl Observer for TrafficRequest {
 
 #[cfg(test)]
 mod tests {
-    use kvs_process::op::KVSOperation;
-    use kvs_process::transaction::TransactionOp;
+    use kvs_process::model::KVSOperation;
+    use kvs_process::model::transaction::TransactionOp;
 
     use super::*;
     use crate::schedule::Schedule;

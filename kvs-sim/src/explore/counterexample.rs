@@ -3,10 +3,10 @@
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
-use kvs_process::op::Outcome;
-use kvs_process::sorted::SortedSet;
+use kvs_process::data::SortedSet;
+use kvs_process::model::Outcome;
+use kvs_process::store::{Guarantee, Names};
 use kvs_process::time::Time;
-use kvs_process::zoo::{Guarantee, Names};
 
 use super::{RunCheck, first_found};
 use crate::check::explain::Explanation;

@@ -3,8 +3,8 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use kvs_process::invariant::ConsensusCounts;
 use kvs_process::options::Kind;
+use kvs_process::store::invariant::ConsensusCounts;
 use serde::{Deserialize, Serialize};
 
 use super::RunCheck;

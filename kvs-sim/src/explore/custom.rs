@@ -1,14 +1,13 @@
-//! The checks of values and state machines [that a user has written](kvs_process::custom).
+//! The checks of values and state machines [that a user has written](kvs_process::data).
 
 use alloc::boxed::Box;
 use alloc::sync::Arc;
 
 use kvs_check::Verdict;
-use kvs_process::choice::Choose;
-use kvs_process::custom::Part;
-use kvs_process::data::Random;
-use kvs_process::op::KVSOperation;
-use kvs_process::zoo::{Architecture, Guarantee, Specification};
+use kvs_process::data::Part;
+use kvs_process::model::KVSOperation;
+use kvs_process::random::{Choose, Random};
+use kvs_process::store::{Architecture, Guarantee, Specification};
 
 use crate::Runner;
 use crate::check::{Proof, Violation};

@@ -2,8 +2,8 @@
 
 use alloc::string::String;
 
+use kvs_process::store::Names;
 use kvs_process::time::Span;
-use kvs_process::zoo::Names;
 
 use crate::Runner;
 use crate::check::Violation;

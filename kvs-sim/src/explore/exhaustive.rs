@@ -20,17 +20,18 @@ use core::iter;
 
 use kvs_check::Budget;
 use kvs_check::linearizable::memo::{Memo, fingerprint};
-use kvs_process::choice::Probability;
 use kvs_process::message::Call;
 use kvs_process::process::NodeId;
+use kvs_process::random::Probability;
+use kvs_process::store::Architecture;
+use kvs_process::store::invariant::Sequence;
 use kvs_process::time::Span;
-use kvs_process::zoo::Architecture;
 use serde::Serialize;
 
 use super::Counterexample;
 use crate::check::invariants::Invariants;
 use crate::check::{Judge, Run, Violation};
-use crate::world::{MessageStatus, Moment, Sequence, World};
+use crate::world::{MessageStatus, Moment, World};
 use crate::{Fate, History, Input, Operation, Recording, Sim};
 
 /// A state space: states and the choices that lead from one to the next.

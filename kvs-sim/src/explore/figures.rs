@@ -4,14 +4,15 @@ use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 
 use kvs_check::Budget;
-use kvs_process::op::{KVSOperation, Key, Outcome, Value};
+use kvs_process::data::SortedMap;
+use kvs_process::model::{KVSOperation, Key, Outcome, Value};
 use kvs_process::process::NodeId;
-use kvs_process::sorted::SortedMap;
+use kvs_process::store::invariant::WorldEvent;
 use kvs_process::time::{Span, Time};
 
 use super::served::{PATIENCE, Share, served};
 use crate::check::{Judge, Judgement, Run, states};
-use crate::world::{Observer, WorldEvent};
+use crate::world::Observer;
 use crate::{Ended, History, Input, Operation, Recording, Runner};
 
 /// The measurements of a run.

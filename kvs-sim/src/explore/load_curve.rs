@@ -7,11 +7,10 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 use kvs_process::client::ClientOptions;
-use kvs_process::environment::LoadOptions;
 use kvs_process::message::OpenTraffic;
 use kvs_process::process::NodeId;
+use kvs_process::store::{Architecture, LoadOptions};
 use kvs_process::time::{Span, Time};
-use kvs_process::zoo::Architecture;
 
 use super::figures::Percentiles;
 use crate::world::Moment;

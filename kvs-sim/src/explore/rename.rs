@@ -5,7 +5,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::message::Call;
-use kvs_process::op::{KVSOperation, Key, Value};
+use kvs_process::model::{KVSOperation, Key, Value};
 
 use super::{Counterexample, RunCheck, first_found};
 use crate::{Input, Recording};

@@ -3,14 +3,15 @@
 use alloc::boxed::Box;
 
 use kvs_check::{Budget, Verdict};
+use kvs_process::store::invariant::WorldEvent;
+use kvs_process::store::{Architecture, Guarantee};
 use kvs_process::time::Time;
-use kvs_process::zoo::{Architecture, Guarantee};
 
 use super::endless::EventRate;
 use super::{Counterexample, CustomCheck, custom};
 use crate::check::invariants::Invariants;
 use crate::check::{Judge, PANIC, Proof, Property, Run, Violation, have_caught_up};
-use crate::world::{Observer, WorldEvent};
+use crate::world::Observer;
 use crate::{HistoryEvent, Recording, Runner};
 
 /// Up to this many calls and returns, transactions are judged after every return.

@@ -7,14 +7,13 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use kvs_process::choice::{Choose, Probability, Purpose, Stream};
-use kvs_process::environment::LinkOptions;
+use kvs_process::data::SortedSet;
 use kvs_process::message::Call;
-use kvs_process::op::{KVSOperation, Key, Value};
+use kvs_process::model::{KVSOperation, Key, Value};
 use kvs_process::process::NodeId;
-use kvs_process::sorted::SortedSet;
+use kvs_process::random::{Choose, Probability, Purpose, Stream};
+use kvs_process::store::{Architecture, LinkOptions, Sites};
 use kvs_process::time::{Span, Time};
-use kvs_process::zoo::{Architecture, Sites};
 
 use super::FaultScenario;
 use crate::world::Moment;

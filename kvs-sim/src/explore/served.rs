@@ -3,10 +3,10 @@
 use alloc::vec::Vec;
 use core::fmt;
 
-use kvs_process::op::Outcome;
+use kvs_process::model::Outcome;
 use kvs_process::process::NodeId;
+use kvs_process::store::Architecture;
 use kvs_process::time::{Span, Time};
-use kvs_process::zoo::Architecture;
 
 use crate::{History, Input, Links, Recording};
 

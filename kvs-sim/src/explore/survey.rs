@@ -11,8 +11,8 @@ use alloc::vec::Vec;
 
 use kvs_check::{Budget, Verdict};
 use kvs_process::message::Traffic;
+use kvs_process::store::{Architecture, Guarantee};
 use kvs_process::time::{Span, Time};
-use kvs_process::zoo::{Architecture, Guarantee};
 
 pub use super::{FaultScenario, Share};
 use super::{Figures, ScenarioRun};

@@ -2,10 +2,10 @@
 
 use alloc::string::String;
 
-use kvs_process::choice::Probability;
-use kvs_process::fault::{Fault, Faults};
-use kvs_process::op::{KVSOperation, Outcome};
+use kvs_process::model::{KVSOperation, Outcome};
+use kvs_process::random::Probability;
 use kvs_process::status::EntryState;
+use kvs_process::store::{Fault, Faults};
 use serde::{Deserialize, Serialize};
 
 use super::random::reliable_links;

@@ -2,11 +2,11 @@
 
 use alloc::vec::Vec;
 
-use kvs_process::choice::{Choose, Purpose, Stream};
 use kvs_process::message::Call;
-use kvs_process::op::KVSOperation;
+use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
-use kvs_process::zoo::Guarantee;
+use kvs_process::random::{Choose, Purpose, Stream};
+use kvs_process::store::Guarantee;
 
 use super::reduce::Reducer;
 use super::{Action, Fit, Move, Play, needed_moves};

@@ -15,12 +15,13 @@ use alloc::vec::Vec;
 pub use harm::in_story;
 use kvs_check::{Budget, Verdict};
 use kvs_process::client::Client;
+use kvs_process::data::SortedMap;
 use kvs_process::message::RoundId;
 use kvs_process::process::NodeId;
-use kvs_process::sorted::SortedMap;
 use kvs_process::status::Term;
+use kvs_process::store::invariant::Sequence;
+use kvs_process::store::{Architecture, Guarantee};
 use kvs_process::time::Time;
-use kvs_process::zoo::{Architecture, Guarantee};
 pub use reduce::{needed_moves, reduce};
 use serde::{Deserialize, Serialize};
 pub use vary::variation;
@@ -29,7 +30,7 @@ use xxhash_rust::xxh64::xxh64;
 use crate::check::{Judge, Run};
 use crate::manual::waiting;
 use crate::schedule::Observations;
-use crate::world::{Envelope, Observer, Sequence, World};
+use crate::world::{Envelope, Observer, World};
 use crate::{Fate, Input, ManualNetwork, Runner};
 
 /// A move of a run.

@@ -2,10 +2,9 @@
 
 use alloc::vec::Vec;
 
-use kvs_process::fault::Fault;
 use kvs_process::message::Call;
 use kvs_process::process::NodeId;
-use kvs_process::zoo::{Architecture, Guarantee};
+use kvs_process::store::{Architecture, Fault, Guarantee};
 
 use super::convert::Converted;
 use super::{Action, Fit, Move, Play};

@@ -3,8 +3,8 @@
 
 use alloc::vec::Vec;
 
-use kvs_process::choice::{Choose, Stream};
 use kvs_process::process::NodeId;
+use kvs_process::random::{Choose, Stream};
 
 use super::harm::{Request, pick, send};
 use super::{Action, MessageName, Play};

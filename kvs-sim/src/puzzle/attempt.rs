@@ -3,7 +3,7 @@
 use alloc::rc::Rc;
 use alloc::vec::Vec;
 
-use kvs_process::zoo::Architecture;
+use kvs_process::store::Architecture;
 
 use super::{Hint, Offer, Puzzle, WaitingMessage};
 use crate::Fate;

@@ -14,9 +14,9 @@ use alloc::vec::Vec;
 
 pub use attempt::{Attempt, Turn};
 pub use hint::Hint;
-use kvs_process::op::{KVSOperation, Key};
+use kvs_process::model::{KVSOperation, Key};
 use kvs_process::process::NodeId;
-use kvs_process::zoo::{Architecture, Names};
+use kvs_process::store::{Architecture, Names};
 pub use offers::{Offer, WaitingMessage};
 
 use crate::Input;

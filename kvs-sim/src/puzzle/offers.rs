@@ -6,11 +6,12 @@ use alloc::vec::Vec;
 use kvs_process::message::Call;
 use kvs_process::process::NodeId;
 use kvs_process::status::Term;
+use kvs_process::store::invariant::Sequence;
 
 use super::Puzzle;
 use crate::moves::{Action, MessageName, Play, Sent};
 use crate::schedule::{Allowed, Button, Statement};
-use crate::world::{Envelope, Sequence};
+use crate::world::Envelope;
 use crate::{Fate, Input};
 
 /// A button: a timer or a reboot of a server, or a request of a person.

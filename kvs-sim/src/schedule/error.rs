@@ -1,7 +1,7 @@
 use alloc::string::String;
 
-use kvs_process::op::TooLong;
-use kvs_process::zoo::OptionError;
+use kvs_process::model::TooLong;
+use kvs_process::store::OptionError;
 
 /// Why a text is not a valid schedule.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -3,9 +3,9 @@
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
-use kvs_process::environment::LinkOptions;
 use kvs_process::message::PacketLoss;
-use kvs_process::zoo::OptionValue;
+use kvs_process::options::OptionValue;
+use kvs_process::store::LinkOptions;
 
 use super::run::movable;
 use super::{Line, Schedule, Statement};

@@ -5,9 +5,9 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::fmt;
 
+use kvs_process::data::quotes::in_quotes;
 use kvs_process::process::NodeId;
-use kvs_process::quotes::in_quotes;
-use kvs_process::zoo::Guarantee;
+use kvs_process::store::Guarantee;
 
 use super::{Figure, LatticeScene, Statement};
 use crate::ManualNetwork;

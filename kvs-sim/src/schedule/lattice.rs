@@ -4,7 +4,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::fmt;
 
-use kvs_process::quotes::in_quotes;
+use kvs_process::data::quotes::in_quotes;
 
 /// A scene whose listing is a value that merges. Its moves are updates and merges, and it has no statements.
 #[derive(Clone, Debug, PartialEq, Eq)]

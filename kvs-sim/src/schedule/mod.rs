@@ -13,7 +13,7 @@
 //! assert_eq!(schedule.run(&mut ()).failure, None);
 //! ```
 //!
-//! [`options`](kvs_process::catalog::options()) lists the options of all stores, and
+//! [`options`](kvs_process::store::catalog::options()) lists the options of all stores, and
 //! [`check::play`](crate::check::play) computes the verdicts.
 #![doc = include_str!("language.md")]
 
@@ -36,15 +36,13 @@ pub use error::{ParseError, ParseProblem};
 pub use front::{
     Allowed, Button, Carry, Control, Dial, Excerpt, Front, Hole, Idea, Listing, Order, QuizAnswer, Setting, Task,
 };
-use kvs_process::choice::Probability;
 use kvs_process::message::Call;
-use kvs_process::op::{Key, Value};
+use kvs_process::model::{Key, Value, Version, Versioned};
 use kvs_process::process::NodeId;
+use kvs_process::random::Probability;
 use kvs_process::routing::view::Shard;
+use kvs_process::store::{Architecture, Figure, Guarantee, Names};
 use kvs_process::time::{Span, Time};
-use kvs_process::version::{Version, Versioned};
-pub use kvs_process::zoo::Figure;
-use kvs_process::zoo::{Architecture, Guarantee, Names};
 pub use run::{
     ExpectedVerdict, Interpreter, LineError, Observations, Present, Problem, RunLimits, ScheduleOutcome, Shown, Words,
 };

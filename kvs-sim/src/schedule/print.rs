@@ -4,12 +4,13 @@ use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 use core::fmt;
 
+use kvs_process::data::quotes::{in_quotes, quoted};
 use kvs_process::message::OpenTraffic;
-use kvs_process::op::ShownValues;
+use kvs_process::model::ShownValues;
+use kvs_process::options::OptionValue;
 use kvs_process::process::NodeId;
-use kvs_process::quotes::{in_quotes, quoted};
+use kvs_process::store::Names;
 use kvs_process::time::Span;
-use kvs_process::zoo::{Names, OptionValue};
 
 use super::tokens::fate_word;
 use super::{

@@ -4,7 +4,7 @@ use alloc::borrow::{Cow, ToOwned};
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use kvs_process::quotes::{SIGNS, in_quotes, word_length};
+use kvs_process::data::quotes::{SIGNS, in_quotes, word_length};
 
 use super::{ParseError, ParseProblem};
 use crate::Fate;

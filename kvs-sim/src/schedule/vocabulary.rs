@@ -3,9 +3,8 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use kvs_process::message::Message;
-use kvs_process::process::MessageKind;
-use kvs_process::zoo::Architecture;
+use kvs_process::message::{Message, MessageKind};
+use kvs_process::store::Architecture;
 
 /// The words of a statement about messages that can't be the kind of a message.
 pub(super) const PATTERN_WORDS: [&str; 4] = ["all", "from", "next", "to"];

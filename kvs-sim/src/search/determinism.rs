@@ -3,8 +3,8 @@
 use alloc::string::String;
 
 use kvs_process::process::NodeId;
+use kvs_process::store::{Guarantee, Names};
 use kvs_process::time::Time;
-use kvs_process::zoo::{Guarantee, Names};
 
 use crate::check::{PANIC, Property};
 use crate::explore::{Counterexample, Hunt, RandomRun, RunCheck, first_found};

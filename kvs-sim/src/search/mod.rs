@@ -19,15 +19,16 @@ use alloc::boxed::Box;
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use kvs_process::fault::Fault;
-use kvs_process::zoo::{Architecture, Guarantee};
+use kvs_process::store::{Architecture, Fault, Guarantee};
 
 pub use self::determinism::{check_determinism, check_repeatable};
 use self::driver::Outcome;
 pub use self::driver::{Batch, Driver, SeedResult};
 pub use self::summary::{Replayed, Summary, Untested, setting};
 #[cfg(feature = "std")]
-pub use self::threads::{Limits, parse_time};
+pub use self::threads::Limits;
+#[cfg(feature = "std")]
+pub use self::threads::parse_time;
 use crate::check::Property;
 use crate::explore::{Counterexample, Hunt, Phase, Shrinking, Tally, Target, shrink};
 use crate::story::Story;

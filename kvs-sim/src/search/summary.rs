@@ -4,9 +4,8 @@ use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 use core::fmt;
 
-use kvs_process::fault::Fault;
 use kvs_process::process::Server;
-use kvs_process::zoo::{Architecture, Claim, Guarantee};
+use kvs_process::store::{Architecture, Claim, Fault, Guarantee};
 
 use crate::explore::{Coverage, Hunt, Tally, Target};
 use crate::{Recording, Runner};

@@ -7,7 +7,7 @@ use std::sync::{Mutex, PoisonError};
 use std::time::Instant;
 use std::{env, thread};
 
-use kvs_process::guard::{SEED, catch, protect, warn};
+use kvs_process::store::guard::{SEED, catch, protect, warn};
 
 use super::driver::Outcome;
 use super::{Driver, Progress, Search, SeedResult, Verdict};

@@ -8,12 +8,12 @@ mod tighten;
 
 use alloc::vec::Vec;
 
-use kvs_process::choice::Probability;
+use kvs_process::data::SortedSet;
 use kvs_process::message::Call;
-use kvs_process::op::Key;
+use kvs_process::model::Key;
 use kvs_process::process::NodeId;
+use kvs_process::random::Probability;
 use kvs_process::routing::view::View;
-use kvs_process::sorted::SortedSet;
 use kvs_process::time::{Span, Time};
 
 use self::tighten::Tightening;

@@ -5,8 +5,8 @@
 
 use alloc::vec::Vec;
 
-use kvs_process::choice::{Choose, Purpose, Stream};
-use kvs_process::environment::LinkOptions;
+use kvs_process::random::{Choose, Purpose, Stream};
+use kvs_process::store::LinkOptions;
 use kvs_process::time::{Span, Time};
 
 use super::Fails;

@@ -3,12 +3,11 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::environment::LinkOptions;
 use kvs_process::message::{Call, Fill, Message, OpenTraffic, Traffic, open_traffic, sharding};
-use kvs_process::op::KVSOperation;
+use kvs_process::model::{KVSOperation, Request};
 use kvs_process::process::{NodeId, Server};
-use kvs_process::request::Request;
 use kvs_process::routing::view::{View, ViewError};
+use kvs_process::store::LinkOptions;
 use kvs_process::time::Span;
 
 use super::{Hit, MessageRule, Sim};

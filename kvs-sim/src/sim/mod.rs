@@ -8,10 +8,11 @@ use alloc::vec::Vec;
 use kvs_process::message::{PacketLoss, sharding};
 use kvs_process::process::{NodeId, SourceLine};
 use kvs_process::routing::view::{ShardName, View, ViewError};
+use kvs_process::store::invariant::{Sequence, WorldEvent};
+use kvs_process::store::{Architecture, StorageOptions};
 use kvs_process::time::Time;
-use kvs_process::zoo::{Architecture, StorageOptions};
 
-use crate::world::{Moment, Observer, Sequence, World, WorldEvent};
+use crate::world::{Moment, Observer, World};
 use crate::{Input, Pattern, Refusal};
 
 /// A rule for messages that are sent from now on: hold every matching message, or drop the next one.

@@ -3,22 +3,21 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use kvs_process::command::KVStoreError;
+use kvs_process::data::{SortedMap, SortedSet};
 use kvs_process::disk::WriteNumber;
 use kvs_process::message::Message;
-use kvs_process::op::{KVSResponse, Outcome, RequestId};
+use kvs_process::model::{KVSResponse, KVStoreError, Outcome, RequestId, Response};
 use kvs_process::process::{DAMAGED, Mark, NodeId, SourceLine};
-use kvs_process::request::Response;
-use kvs_process::sorted::{SortedMap, SortedSet};
+use kvs_process::store::invariant::Sequence;
+use kvs_process::store::{Architecture, Names};
 use kvs_process::time::Time;
-use kvs_process::zoo::{Architecture, Names};
 
 use super::messages::{Cause, Messages, Origin};
 use super::repeats::{Routine, stretches, without_digits};
 use super::servers::{Servers, abridged, field_name};
 use crate::explore::Counterexample;
 use crate::words::{list, time};
-use crate::world::{MessageStatus, Moment, Sequence, World};
+use crate::world::{MessageStatus, Moment, World};
 use crate::{Fate, Input, Links, Operation, Runner, Trace, TraceEntry, TraceEvent, describe, describe_input};
 
 /// A run whose time stands still is told only up to so many events of one instant, or messages in flight.

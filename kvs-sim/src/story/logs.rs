@@ -3,7 +3,7 @@
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
-use kvs_process::log::LogCommand;
+use kvs_process::replication::LogCommand;
 use kvs_process::status::{EntryState, LogEntry};
 
 use super::messages::term_words;

@@ -2,15 +2,15 @@
 
 use alloc::string::{String, ToString};
 
-use kvs_process::message::{Message, sharding};
-use kvs_process::process::{NodeId, Timer};
-use kvs_process::sorted::{SortedMap, SortedSet};
+use kvs_process::data::{SortedMap, SortedSet};
+use kvs_process::message::{Message, Timer, sharding};
+use kvs_process::process::NodeId;
 use kvs_process::status::Term;
+use kvs_process::store::Names;
+use kvs_process::store::invariant::Sequence;
 use kvs_process::time::Time;
-use kvs_process::zoo::Names;
 
 use crate::words::time;
-use crate::world::Sequence;
 
 /// The content of a message is told only if it is not longer than this.
 pub(super) const CONTENT_MAX: usize = 100;

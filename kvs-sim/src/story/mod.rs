@@ -23,8 +23,8 @@ use alloc::vec::Vec;
 use core::fmt;
 
 use kvs_process::process::{NodeId, SourceLine};
+use kvs_process::store::Names;
 use kvs_process::time::Time;
-use kvs_process::zoo::Names;
 use serde::{Deserialize, Serialize};
 
 use self::facts::{Collected, Fact, Kind};

@@ -5,12 +5,12 @@ use alloc::vec::Vec;
 
 use kvs_process::client::{GAVE_UP, RETRIED};
 use kvs_process::message::Message;
-use kvs_process::op::{KVSOperation, Outcome};
+use kvs_process::model::{KVSOperation, Outcome};
 use kvs_process::options::OptionSpec;
 use kvs_process::process::{Mark, NodeId, SourceLine};
 use kvs_process::status::{Field, FieldValue, LogEntry, StatusSnapshot, Term};
+use kvs_process::store::Names;
 use kvs_process::time::Time;
-use kvs_process::zoo::Names;
 
 use super::change::{Change, Verb, series};
 use super::messages::{CONTENT_MAX, in_full, term_words};

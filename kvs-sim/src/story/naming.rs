@@ -4,8 +4,8 @@ use alloc::borrow::ToOwned;
 use alloc::collections::BTreeSet;
 use alloc::string::String;
 
-use kvs_process::op::Key;
-use kvs_process::zoo::Names;
+use kvs_process::model::Key;
+use kvs_process::store::Names;
 
 use crate::{Input, Recording};
 

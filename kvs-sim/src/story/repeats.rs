@@ -4,7 +4,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::ops::Range;
 
-use kvs_process::sorted::SortedMap;
+use kvs_process::data::SortedMap;
 
 /// An event repeats if it happens this many times. A second time is often the cause of a failure.
 const TIMES_MIN: usize = 3;

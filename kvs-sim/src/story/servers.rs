@@ -4,10 +4,9 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::cell::Cell;
 
-use kvs_process::node::Node;
 use kvs_process::process::{NodeId, Server, fields};
 use kvs_process::status::{EntryState, LogEntry, ServerRole, StorageRef, Term};
-use kvs_process::zoo::{Architecture, Names};
+use kvs_process::store::{Architecture, Names, Node};
 
 use super::facts::Kind;
 use super::logs::{self, Entries};

@@ -3,11 +3,10 @@
 //! A message takes effect, and the messages that it causes are sent, when the node has finished its work. Timers wait
 //! as well, but take no time. Without [`LoadOptions`], nothing ever waits.
 
-use kvs_process::environment::LoadOptions;
 use kvs_process::message::Message;
-use kvs_process::node::Work;
-use kvs_process::op::KVSOperation;
+use kvs_process::model::KVSOperation;
 use kvs_process::process::{Event, NodeId};
+use kvs_process::store::{LoadOptions, Work};
 use kvs_process::time::Span;
 
 use super::{Due, Envelope, Loss, NodeSlot, Observer, Sequence, World, WorldEvent};
@@ -113,11 +112,10 @@ mod tests {
     use alloc::string::String;
     use alloc::vec::Vec;
 
-    use kvs_process::choice::{Probability, Purpose, Stream};
-    use kvs_process::environment::{DiskOptions, LinkOptions};
-    use kvs_process::op::{ClientId, KVSOperation, Key, RequestId};
+    use kvs_process::model::{ClientId, KVSOperation, Key, Request, RequestId};
     use kvs_process::process::{Context, Process};
-    use kvs_process::request::Request;
+    use kvs_process::random::{Probability, Purpose, Stream};
+    use kvs_process::store::{DiskOptions, LinkOptions};
     use kvs_process::time::Time;
 
     use super::*;

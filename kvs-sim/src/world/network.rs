@@ -2,10 +2,10 @@
 
 use alloc::collections::VecDeque;
 
-use kvs_process::choice::{Choose, Stream};
-use kvs_process::environment::LinkOptions;
+use kvs_process::data::{SortedMap, SortedSet};
 use kvs_process::process::NodeId;
-use kvs_process::sorted::{SortedMap, SortedSet};
+use kvs_process::random::{Choose, Stream};
+use kvs_process::store::LinkOptions;
 use kvs_process::time::{Span, Time};
 
 use super::Sequence;

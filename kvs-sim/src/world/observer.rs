@@ -1,7 +1,7 @@
 //! The trait for observing the events of a world.
 
-use kvs_process::invariant::WorldEvent;
 use kvs_process::process::SourceLine;
+use kvs_process::store::invariant::WorldEvent;
 use kvs_process::time::Time;
 
 /// Receives the events of a world. `()` ignores them.

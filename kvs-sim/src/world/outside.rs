@@ -2,11 +2,11 @@
 
 use alloc::sync::Arc;
 
-use kvs_process::choice::{Purpose, Stream};
 use kvs_process::disk::FileDamage;
-use kvs_process::environment::LinkOptions;
-use kvs_process::message::Message;
-use kvs_process::process::{Event, NodeId, Timer};
+use kvs_process::message::{Message, Timer};
+use kvs_process::process::{Event, NodeId};
+use kvs_process::random::{Purpose, Stream};
+use kvs_process::store::LinkOptions;
 
 use super::{DiskWork, Due, Envelope, Loss, Observer, Sequence, World, WorldEvent};
 

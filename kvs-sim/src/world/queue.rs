@@ -7,7 +7,7 @@ use alloc::collections::BinaryHeap;
 use alloc::vec::Vec;
 use core::cmp::Reverse;
 
-use kvs_process::invariant::Sequence;
+use kvs_process::store::invariant::Sequence;
 use kvs_process::time::Time;
 
 /// A handle of a queued event, valid until the event leaves the queue.

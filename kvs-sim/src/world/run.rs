@@ -2,7 +2,8 @@
 
 use alloc::sync::Arc;
 
-use kvs_process::process::{Effect, Event, Host, Leaves, NodeId, Timer};
+use kvs_process::message::Timer;
+use kvs_process::process::{Effect, Event, Host, Leaves, NodeId};
 use kvs_process::time::{Span, Time};
 
 use super::{DiskWork, Due, Envelope, Loss, Moment, NodeSlot, Observer, ParkedMessage, Sequence, World, WorldEvent};

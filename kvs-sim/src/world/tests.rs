@@ -1,6 +1,6 @@
 use kvs_process::message::Fill;
+use kvs_process::model::Request;
 use kvs_process::process::{Context, Process, Server};
-use kvs_process::request::Request;
 
 use super::*;
 
@@ -160,7 +160,7 @@ impl Process for Relay {
 
 #[test]
 fn fifo_link_keeps_the_order_whatever_is_done_to_it() {
-    use kvs_process::choice::Choose;
+    use kvs_process::random::Choose;
 
     let (sender, receiver) = (NodeId(0), NodeId(1));
     let links = LinkOptions { fifo: true, ..LinkOptions::default() };

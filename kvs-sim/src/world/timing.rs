@@ -7,8 +7,8 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::choice::Stream;
 use kvs_process::process::NodeId;
+use kvs_process::random::Stream;
 use kvs_process::time::Time;
 
 use super::World;

@@ -1,6 +1,6 @@
 //! Checks an explanation against its run, and replays its remedy as any recording is replayed.
 
-use kvs_core::op::Outcome;
+use kvs_process::model::Outcome;
 use kvs_sim::check::AnomalyKind;
 use kvs_sim::check::explain::{Change, Contradiction, Ending, Experiment, Explanation, HopRole, Remedy, is_small};
 use kvs_sim::{Operation, Runner, Trace, TraceEvent};

@@ -11,9 +11,9 @@ use std::sync::Arc;
 
 use kvs_core::catalog;
 use kvs_core::catalog::options;
-use kvs_core::op::{KVSOperation, Value};
-use kvs_core::process::NodeId;
-use kvs_core::time::Time;
+use kvs_process::model::{KVSOperation, Value};
+use kvs_process::process::NodeId;
+use kvs_process::time::Time;
 use kvs_sim::check::explain::{Explanation, Remedy, is_small};
 use kvs_sim::explore::{Counterexample, shrink_anomaly};
 use kvs_sim::schedule::{Schedule, ScheduleOutcome};

@@ -3,14 +3,14 @@
 
 use std::sync::Arc;
 
-use kvs_core::choice::{Choose, Probability, Purpose, Stream};
-use kvs_core::environment::LinkOptions;
-use kvs_core::message::{Call, OpenTraffic, Traffic};
-use kvs_core::op::{BatchOperation, KVSOperation, Key, Value};
-use kvs_core::process::NodeId;
-use kvs_core::time::{Span, Time};
-use kvs_core::transaction::TransactionOp;
-use kvs_core::zoo::{Architecture, Kind, Store};
+use kvs_process::message::{Call, OpenTraffic, Traffic};
+use kvs_process::model::transaction::TransactionOp;
+use kvs_process::model::{BatchOperation, KVSOperation, Key, Value};
+use kvs_process::options::Kind;
+use kvs_process::process::NodeId;
+use kvs_process::random::{Choose, Probability, Purpose, Stream};
+use kvs_process::store::{Architecture, LinkOptions, Store};
+use kvs_process::time::{Span, Time};
 use kvs_sim::check::{Anomaly, LiveCheck};
 use kvs_sim::{Fate, Input, Links, Pattern, Recording, Replay};
 

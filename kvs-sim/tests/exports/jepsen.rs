@@ -5,17 +5,17 @@ use std::sync::Arc;
 
 use kvs_check::{Budget, Verdict, foreign};
 use kvs_core::catalog;
-use kvs_core::command::{BatchData, BatchResult, KVStoreError};
-use kvs_core::lattice::VectorClock;
-use kvs_core::message::{Message, Return};
-use kvs_core::op::{BatchOperation, ClientId, KVSOperation, KVSResponse, Key, Outcome, RequestId, Value};
-use kvs_core::process::NodeId;
-use kvs_core::request::Request;
-use kvs_core::time::Time;
-use kvs_core::version::{Generation, Version};
-use kvs_core::zoo::{Architecture, Guarantee};
+use kvs_process::message::{Message, Return};
+use kvs_process::model::{
+    BatchData, BatchOperation, BatchResult, ClientId, Generation, KVSOperation, KVSResponse, KVStoreError, Key,
+    Outcome, Request, RequestId, Value, VectorClock, Version,
+};
+use kvs_process::process::NodeId;
+use kvs_process::store::invariant::WorldEvent;
+use kvs_process::store::{Architecture, Guarantee};
+use kvs_process::time::Time;
 use kvs_sim::explore::{Hunt, RandomRun};
-use kvs_sim::world::{Moment, Observer, World, WorldEvent};
+use kvs_sim::world::{Moment, Observer, World};
 use kvs_sim::{History, Input, Operation, Replay, check, export};
 
 use super::{lines, runs, written};

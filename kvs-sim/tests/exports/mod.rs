@@ -2,7 +2,7 @@
 
 mod jepsen;
 
-use kvs_core::time::Time;
+use kvs_process::time::Time;
 use kvs_sim::{History, Recording};
 
 use crate::support::parse_schedule;

@@ -15,7 +15,7 @@ mod smr;
 mod transactions;
 mod versioned;
 
-use kvs_core::fault::{Fault, Faults};
+use kvs_process::store::{Fault, Faults};
 use kvs_sim::check::play;
 use kvs_sim::explore::{Counterexample, Hunt, Style, first_violation};
 use kvs_sim::schedule::Schedule;

@@ -7,8 +7,8 @@ use std::path::Path;
 
 use kvs_core::catalog;
 use kvs_core::catalog::options;
-use kvs_core::fault::Fault;
-use kvs_core::zoo::{Kind, Role};
+use kvs_process::options::Kind;
+use kvs_process::store::{Fault, Role};
 
 use super::{RUNS, run};
 use crate::rig::Coverage;

@@ -8,8 +8,8 @@ mod coverage;
 
 use std::sync::OnceLock;
 
-use kvs_core::fault::Fault;
-use kvs_core::process::Mark;
+use kvs_process::process::Mark;
+use kvs_process::store::Fault;
 use kvs_sim::explore::{RequestMix, Style};
 
 use crate::effort::effort;
@@ -349,17 +349,17 @@ fn assert_seen(coverage: &Coverage, marks: &[Mark]) {
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn local_keeps_its_invariants() {
-    use kvs_core::client::{GAVE_UP, RETRIED};
     use kvs_core::server::{OUTDATED, RECOVERED, REPEATED};
+    use kvs_process::client::{GAVE_UP, RETRIED};
     assert_seen(run("Single server"), &[REPEATED, OUTDATED, RECOVERED, RETRIED, GAVE_UP]);
 }
 
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn replicated_keeps_its_invariants() {
-    use kvs_core::client::{GAVE_UP, RETRIED};
     use kvs_core::gossip::{AWAKENED, COOLED, DIFFERENCE_FOUND, DROPPED};
     use kvs_core::server::REPEATED;
+    use kvs_process::client::{GAVE_UP, RETRIED};
     let coverage = run("Gossip replication");
     assert_seen(coverage, &[AWAKENED, COOLED, DIFFERENCE_FOUND, DROPPED, REPEATED, RETRIED, GAVE_UP]);
     assert!(coverage.siblings, "no read returned siblings");
@@ -368,9 +368,9 @@ fn replicated_keeps_its_invariants() {
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn sharded_keeps_its_invariants() {
-    use kvs_core::client::REROUTED;
     use kvs_core::server::{RECOVERED, REPEATED};
     use kvs_core::sharding::{COMING, FORWARDED, HANDED_OVER, INSTALLED, WRONG_SHARD};
+    use kvs_process::client::REROUTED;
     let marks = [COMING, FORWARDED, HANDED_OVER, INSTALLED, WRONG_SHARD, RECOVERED, REPEATED, REROUTED];
     assert_seen(run("Sharded"), &marks);
 }
@@ -378,10 +378,10 @@ fn sharded_keeps_its_invariants() {
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn sharded_raft_keeps_its_invariants() {
-    use kvs_core::client::{REDIRECTED, REROUTED};
     use kvs_core::server::REPEATED;
     use kvs_core::sharding::{HANDED_OVER, INSTALLED, WRONG_SHARD};
     use kvs_core::stores::raft::{COMPACTED, ELECTED};
+    use kvs_process::client::{REDIRECTED, REROUTED};
     let marks = [ELECTED, COMPACTED, HANDED_OVER, INSTALLED, WRONG_SHARD, REDIRECTED, REPEATED, REROUTED];
     assert_seen(run("Sharded Raft"), &marks);
     run("Sharded Raft, one server in each shard");
@@ -397,8 +397,8 @@ fn sharded_rabia_keeps_its_invariants() {
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn sharded_paxos_keeps_its_invariants() {
-    use kvs_core::client::REROUTED;
     use kvs_core::sharding::{HANDED_OVER, INSTALLED, WRONG_SHARD};
+    use kvs_process::client::REROUTED;
     assert_seen(run("Sharded Multi-Paxos"), &[HANDED_OVER, INSTALLED, WRONG_SHARD, REROUTED]);
     run("Transactions over Multi-Paxos");
 }
@@ -420,7 +420,7 @@ fn transactions_over_primaries_keep_their_invariants() {
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn transactions_keep_their_invariants() {
-    assert_seen(run("Transactions"), &[kvs_core::client::RESERVED]);
+    assert_seen(run("Transactions"), &[kvs_process::client::RESERVED]);
     run("Transactions, serializable");
 }
 
@@ -452,12 +452,12 @@ fn sharded_causal_keeps_its_invariants() {
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn raft_keeps_its_invariants() {
-    use kvs_core::client::REDIRECTED;
     use kvs_core::server::REPEATED;
     use kvs_core::stores::raft::{
         ALREADY_THERE, CATCHES_UP, COMPACTED, DEPOSED, ELECTED, INSTALLED, JOINS, LEADER_HEARD, LEAVES, MISSING,
         NOT_YET_COMMITTED, OLD_TERM, OUTDATED_LOG, OVERWRITTEN, READ_WAITS, REFUSED_VOTE, RETIRED,
     };
+    use kvs_process::client::REDIRECTED;
     let votes = [ELECTED, NOT_YET_COMMITTED, DEPOSED, REFUSED_VOTE, OUTDATED_LOG, LEADER_HEARD, OLD_TERM];
     let entries = [MISSING, OVERWRITTEN, COMPACTED, INSTALLED, READ_WAITS, ALREADY_THERE, REPEATED, REDIRECTED];
     let members = [JOINS, CATCHES_UP, LEAVES, RETIRED];
@@ -467,11 +467,11 @@ fn raft_keeps_its_invariants() {
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn smr_keeps_its_invariants() {
-    use kvs_core::client::RETRIED;
     use kvs_core::server::REPEATED;
     use kvs_core::stores::rabia::{
         ADOPTED, CAUGHT_UP, COMPACTED, FORFEITED, PUSHED_BACK, RESUMED, STRAGGLER_TOLD, TOSSED,
     };
+    use kvs_process::client::RETRIED;
     let slots = [ADOPTED, FORFEITED, PUSHED_BACK, TOSSED, REPEATED, RETRIED];
     assert_seen(run("Rabia"), &[&slots[..], &[CAUGHT_UP, COMPACTED, RESUMED, STRAGGLER_TOLD]].concat());
 }
@@ -508,9 +508,9 @@ fn primary_backup_with_leases_keeps_its_invariants() {
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn abd_keeps_its_invariants() {
-    use kvs_core::client::{GAVE_UP, RETRIED};
     use kvs_core::server::{OUTDATED, RECOVERED};
     use kvs_core::stores::abd::{HAS_NEWER, KEEPS_TAG, WRITES_BACK};
+    use kvs_process::client::{GAVE_UP, RETRIED};
     assert_seen(run("ABD registers"), &[HAS_NEWER, KEEPS_TAG, WRITES_BACK, GAVE_UP, OUTDATED, RECOVERED, RETRIED]);
 }
 
@@ -531,12 +531,12 @@ fn linearizable_keeps_its_invariants() {
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn versioned_keeps_its_invariants() {
-    use kvs_core::client::{
+    use kvs_core::server::RECOVERED;
+    use kvs_core::stores::versioned::{ANSWER_DROPPED, COPY_DROPPED};
+    use kvs_process::client::{
         COPIES_POSSIBLE, FIRST_COPY, GAVE_UP, IN_ANOTHER_LIFE, MAY_HAVE_ARRIVED, MAY_STILL_ARRIVE, NEVER_LEFT,
         NEVER_THERE, RETRIED,
     };
-    use kvs_core::server::RECOVERED;
-    use kvs_core::stores::versioned::{ANSWER_DROPPED, COPY_DROPPED};
     let sent = [NEVER_LEFT, ANSWER_DROPPED, COPY_DROPPED, RETRIED, GAVE_UP, RECOVERED];
     let concluded = [COPIES_POSSIBLE, FIRST_COPY, IN_ANOTHER_LIFE, MAY_HAVE_ARRIVED, MAY_STILL_ARRIVE, NEVER_THERE];
     assert_seen(run("Versioned"), &[&sent[..], &concluded[..]].concat());

@@ -1,7 +1,8 @@
 //! Draws options from their declarations, so that random runs use a new option without a change to the tests.
 
-use kvs_core::time::Span;
-use kvs_core::zoo::{Architecture, Kind, OptionError, OptionSpec, OptionValue};
+use kvs_process::options::{Kind, OptionSpec, OptionValue};
+use kvs_process::store::{Architecture, OptionError};
+use kvs_process::time::Span;
 
 use super::Luck;
 

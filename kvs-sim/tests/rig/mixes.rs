@@ -1,7 +1,6 @@
 //! Mixes of faults that the default search lacks: damaged disks, large stores, and timeouts that are too short.
 
-use kvs_core::fault::Fault;
-use kvs_core::zoo::Architecture;
+use kvs_process::store::{Architecture, Fault};
 use kvs_sim::explore::{Hunt, RequestMix, Style};
 
 /// The size and the timing of the store in a run, and what is checked.

@@ -8,18 +8,19 @@ use std::collections::BTreeSet;
 
 use kvs_check::Budget;
 use kvs_core::catalog;
-use kvs_core::choice::{Choose, Purpose, Stream};
-use kvs_core::crdt::Values;
-use kvs_core::fault::Fault;
-use kvs_core::message::Call;
-use kvs_core::op::{KVSOperation, Key, Outcome, Value};
-use kvs_core::process::NodeId;
-use kvs_core::time::Time;
-use kvs_core::zoo::{Architecture, Kind, Role, StorageOptions};
+use kvs_process::message::Call;
+use kvs_process::model::{KVSOperation, Key, Outcome, Value};
+use kvs_process::options::Kind;
+use kvs_process::process::NodeId;
+use kvs_process::random::{Choose, Purpose, Stream};
+use kvs_process::store::component::values::Values;
+use kvs_process::store::invariant::WorldEvent;
+use kvs_process::store::{Architecture, Fault, Role, StorageOptions};
+use kvs_process::time::Time;
 use kvs_sim::check::{Judge, Run, Violation, is_stuck, settling_time};
 use kvs_sim::explore::{Counterexample, Hunt, RandomRun, RequestMix, has_long_timeouts};
 use kvs_sim::schedule::Schedule;
-use kvs_sim::world::{Observer, WorldEvent};
+use kvs_sim::world::Observer;
 use kvs_sim::{Input, Links, Runner};
 pub(crate) use mixes::Mix;
 
@@ -79,8 +80,8 @@ impl Coverage {
 
 impl Observer for Coverage {
     fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
-        use kvs_core::message::Message;
-        use kvs_core::op::KVSResponse;
+        use kvs_process::message::Message;
+        use kvs_process::model::KVSResponse;
         match event {
             WorldEvent::Marked { mark, .. } => {
                 self.marks.insert(mark.0);

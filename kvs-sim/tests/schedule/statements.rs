@@ -1,7 +1,7 @@
 //! The meaning of statements.
 
-use kvs_core::time::Time;
-use kvs_core::zoo::Guarantee;
+use kvs_process::store::Guarantee;
+use kvs_process::time::Time;
 use kvs_sim::schedule::Words;
 use kvs_sim::{Fate, Input, Recording};
 
@@ -159,12 +159,12 @@ fn repairs_do_not_count_as_faults() {
     let run = parse_schedule(text).expect("a valid schedule").run(&mut ());
     assert_eq!(run.failure, None);
     let kinds: Vec<_> = run.recording.inputs().iter().filter_map(|(_, input)| input.fault()).collect();
-    use kvs_core::fault::Fault::{
+    use kvs_process::store::Fault::{
         BadLinks, Crash, CutLink, Delay, Duplicate, EarlyTimer, Loss, Partition, Pause, Skew, Wipe,
     };
     assert_eq!(kinds[..8], [Partition, Partition, Crash, Wipe, Pause, Skew, Loss, Delay]);
     assert_eq!(kinds[8..], [BadLinks, EarlyTimer, Duplicate, Delay, Delay, Loss]);
-    let [first, second] = [0, 1].map(kvs_core::process::NodeId);
+    let [first, second] = [0, 1].map(kvs_process::process::NodeId);
     assert_eq!(Input::Cut(kvs_sim::Links::pair(first, second)).fault(), Some(CutLink));
 }
 

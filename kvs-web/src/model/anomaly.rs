@@ -4,9 +4,9 @@
 //! the steps. Of a very long run, the page says only what kind of anomaly it is until the worker answers. A run with
 //! many inputs gets no steps: the worker shrinks it, and the page offers the small run.
 
-use kvs_core::time::Time;
 use kvs_draw::player::Player;
 use kvs_draw::stage::Spotlight;
+use kvs_process::time::Time;
 use kvs_sim::check::explain::{Explanation, HopRole};
 use kvs_sim::check::{Anomaly, AnomalyKind};
 use kvs_sim::explore::{Counterexample, shrink_anomaly};

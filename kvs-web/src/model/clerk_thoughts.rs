@@ -1,15 +1,14 @@
 //! Explains a clerk's reasoning (clerk: the client library of MIT 6.5840): why it retries, and why it does or doesn't
 //! know the outcome.
 
-use kvs_core::client::{
+use kvs_draw::player::Player;
+use kvs_process::client::{
     COPIES_POSSIBLE, FIRST_COPY, IN_ANOTHER_LIFE, MAY_HAVE_ARRIVED, MAY_STILL_ARRIVE, NEVER_LEFT, NEVER_THERE,
     OVERWRITES, PUT_ON_TOP, RETRIED, TAKEN_FOR_SUCCESS,
 };
-use kvs_core::message::Message;
-use kvs_core::op::{KVSOperation, KVSResponse, Outcome};
-use kvs_core::process::Mark;
-use kvs_core::version::Version;
-use kvs_draw::player::Player;
+use kvs_process::message::Message;
+use kvs_process::model::{KVSOperation, KVSResponse, Outcome, Version};
+use kvs_process::process::Mark;
 use kvs_sim::{Operation, TraceEntry, TraceEvent};
 
 /// Explains the client's reasoning about an operation at the present. None if there is nothing to explain, or if the

@@ -2,12 +2,12 @@
 
 use std::fmt::Write;
 
-use kvs_core::process::{NodeId, SourceLine};
-use kvs_core::time::Time;
-use kvs_core::zoo::OptionValue;
 use kvs_draw::figure::is_plain;
 use kvs_draw::player::{Player, is_periodic};
-use kvs_sim::world::Sequence;
+use kvs_process::options::OptionValue;
+use kvs_process::process::{NodeId, SourceLine};
+use kvs_process::store::invariant::Sequence;
+use kvs_process::time::Time;
 use kvs_sim::{Replay, Trace, TraceEntry, TraceEvent, describe};
 
 use super::guide::GuidedPlayer;

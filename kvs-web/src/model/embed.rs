@@ -3,10 +3,10 @@
 use std::rc::Rc;
 
 use kvs_core::catalog;
-use kvs_core::time::Time;
-use kvs_core::zoo::{Architecture, DistinctOptions, OptionError, parse_span};
 use kvs_draw::command::Speed;
-use kvs_draw::figure::Figure;
+use kvs_process::options::parse_span;
+use kvs_process::store::{Architecture, DistinctOptions, Figure, OptionError};
+use kvs_process::time::Time;
 use kvs_sim::Recording;
 use kvs_sim::schedule::{ParseError, Schedule};
 
@@ -273,7 +273,7 @@ fn head(text: &str) -> String {
     lines[..end].join("\n")
 }
 
-fn named_store(name: &str) -> Result<&'static kvs_core::zoo::Store, EmbedError> {
+fn named_store(name: &str) -> Result<&'static kvs_process::store::Store, EmbedError> {
     catalog::find(name).ok_or_else(|| EmbedError::Store(short(name)))
 }
 

@@ -3,12 +3,11 @@
 
 use std::rc::Rc;
 
-use kvs_core::time::{Span, Time};
-use kvs_core::zoo::Architecture;
 use kvs_draw::command::Command;
-use kvs_draw::figure::Figure;
 use kvs_draw::player::{Changes, CommandError, Player, Standard};
 use kvs_draw::stage::Direction;
+use kvs_process::store::{Architecture, Figure};
+use kvs_process::time::{Span, Time};
 use kvs_sim::Recording;
 use kvs_sim::schedule::{Line, Schedule, Statement};
 use kvs_sim::world::Moment;

@@ -1,7 +1,7 @@
 //! Shows any serializable state as a tree of texts, and marks what the last step changed.
 
-use kvs_core::quotes::quoted;
-use kvs_core::zoo::Names;
+use kvs_process::data::quotes::quoted;
+use kvs_process::store::Names;
 use serde::Serialize;
 
 use crate::model::content::{Content, Fields, content};
@@ -115,9 +115,9 @@ fn collection(label: String, children: Vec<Tree>) -> Tree {
 fn number_words(label: &str, number: i128, names: &Names) -> String {
     match label {
         "node" | "server" | "to" | "from" | "began at" => u32::try_from(number)
-            .map_or_else(|_| number.to_string(), |node| names.name(kvs_core::process::NodeId(node)).into()),
+            .map_or_else(|_| number.to_string(), |node| names.name(kvs_process::process::NodeId(node)).into()),
         "time" | "last time" | "every" => u64::try_from(number)
-            .map_or_else(|_| number.to_string(), |us| kvs_core::time::Time::from_us(us).to_string()),
+            .map_or_else(|_| number.to_string(), |us| kvs_process::time::Time::from_us(us).to_string()),
         _ => number.to_string(),
     }
 }
@@ -176,13 +176,13 @@ mod tests {
     use std::sync::Arc;
 
     use kvs_core::catalog;
-    use kvs_core::message::Call;
-    use kvs_core::op::{KVSOperation, Key, Value};
-    use kvs_core::process::NodeId;
-    use kvs_core::sorted::SortedMap;
-    use kvs_core::time::Time;
     use kvs_draw::command::Command;
     use kvs_draw::player::Player;
+    use kvs_process::data::SortedMap;
+    use kvs_process::message::Call;
+    use kvs_process::model::{KVSOperation, Key, Value};
+    use kvs_process::process::NodeId;
+    use kvs_process::time::Time;
     use kvs_sim::{Input, Recording};
 
     use super::*;

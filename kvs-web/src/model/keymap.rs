@@ -90,7 +90,7 @@ impl KeyAction {
             Self::TogglePlay => Command::TogglePlay,
             Self::StepForward => Command::StepForward,
             Self::StepBack => Command::StepBack,
-            Self::ToStart => Command::Seek(kvs_core::time::Time::ZERO),
+            Self::ToStart => Command::Seek(kvs_process::time::Time::ZERO),
             Self::Undo => Command::Undo,
             Self::Redo => Command::Redo,
             _ => return None,

@@ -32,11 +32,11 @@ pub mod workbench;
 pub mod workshop;
 pub mod zoo;
 
-use kvs_core::op::Outcome;
+use kvs_process::model::Outcome;
 use kvs_sim::Operation;
 
 /// Sets the list of stores for a program that shows them as the page does: with plain names, such as Alice and Berlin.
-pub fn install(stores: Vec<kvs_core::zoo::Store>) -> Result<(), kvs_core::catalog::InstallError> {
+pub fn install(stores: Vec<kvs_process::store::Store>) -> Result<(), kvs_core::catalog::InstallError> {
     kvs_core::catalog::install(stores.into_iter().map(|store| store.with_plain_names()).collect())
 }
 

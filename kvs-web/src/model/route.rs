@@ -94,7 +94,7 @@ impl Route {
 
 #[cfg(test)]
 mod tests {
-    use kvs_core::time::Time;
+    use kvs_process::time::Time;
     use proptest::prelude::*;
 
     use super::*;

@@ -10,9 +10,9 @@ use std::fmt::Write;
 
 use base64ct::{Base64UrlUnpadded, Encoding};
 use kvs_core::catalog;
-use kvs_core::time::{Span, Time};
-use kvs_core::zoo::{DistinctOptions, GivenNames, OptionError, Store, parse_span};
-use kvs_draw::figure::Figure;
+use kvs_process::options::parse_span;
+use kvs_process::store::{DistinctOptions, Figure, GivenNames, OptionError, Store};
+use kvs_process::time::{Span, Time};
 use kvs_sim::world::Moment;
 use kvs_sim::{Input, Recording, Sim};
 use serde::Serialize;
@@ -282,11 +282,11 @@ fn unpack(bytes: &[u8]) -> Result<Vec<(Moment, Input)>, ShareError> {
 mod tests {
     use std::sync::Arc;
 
-    use kvs_core::message::{Call, Traffic};
-    use kvs_core::op::{KVSOperation, Key, Value};
-    use kvs_core::process::NodeId;
     use kvs_draw::player::Player;
-    use kvs_sim::world::Sequence;
+    use kvs_process::message::{Call, Traffic};
+    use kvs_process::model::{KVSOperation, Key, Value};
+    use kvs_process::process::NodeId;
+    use kvs_process::store::invariant::Sequence;
     use kvs_sim::{Fate, Links, Pattern};
     use proptest::prelude::*;
 

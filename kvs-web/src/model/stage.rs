@@ -1,9 +1,9 @@
 //! The parts of the stage that take clicks.
 
-use kvs_core::process::NodeId;
 use kvs_draw::player::Player;
 use kvs_draw::stage::Direction;
-use kvs_sim::world::Sequence;
+use kvs_process::process::NodeId;
+use kvs_process::store::invariant::Sequence;
 use kvs_sim::{Input, Links};
 use serde::{Deserialize, Serialize};
 

@@ -1,7 +1,7 @@
 //! Selects the entries of the trace for the log panel, for text export, and for screen readers.
 
-use kvs_core::time::Time;
 use kvs_draw::player::Player;
+use kvs_process::time::Time;
 use kvs_sim::{TraceEntry, TraceEvent, describe};
 
 use crate::model::sentence;
@@ -145,8 +145,8 @@ impl Announcer {
 
 #[cfg(test)]
 mod tests {
-    use kvs_core::time::Time;
     use kvs_draw::command::Command;
+    use kvs_process::time::Time;
     use kvs_sim::Recording;
     use kvs_sim::schedule::Schedule;
 

@@ -10,13 +10,13 @@ use std::rc::{Rc, Weak};
 
 use js_sys::{Function, Object, Reflect};
 use kvs_core::catalog;
-use kvs_core::time::{Span, Time};
 use kvs_draw::board::Board;
 use kvs_draw::command::{Command, Speed};
 use kvs_draw::figure::{View, to_svg};
 use kvs_draw::player::{Changes, CommandError, Player, script};
 use kvs_draw::scene::{Moments, Still};
 use kvs_draw::stage;
+use kvs_process::time::{Span, Time};
 use kvs_sim::puzzle::Attempt;
 use serde::Serialize;
 use wasm_bindgen::prelude::*;

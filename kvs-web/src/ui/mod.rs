@@ -25,7 +25,7 @@ pub mod saved;
 pub mod shared_player;
 pub mod worker;
 
-use kvs_core::zoo::Store;
+use kvs_process::store::Store;
 
 /// Starts the program with this list of stores, and shows the playground if this is its own page. In a chapter, in a
 /// worker and in Node.js, nothing more happens until JavaScript calls in.

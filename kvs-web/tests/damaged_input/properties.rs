@@ -3,10 +3,10 @@
 use kvs_check::Budget;
 use kvs_check::foreign::{CheckOptions, Reader};
 use kvs_core::catalog;
-use kvs_core::time::{Span, Time};
-use kvs_core::zoo::Architecture;
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
+use kvs_process::store::Architecture;
+use kvs_process::time::{Span, Time};
 use kvs_sim::schedule::{Line, Schedule, Statement};
 use kvs_sim::{Input, Sim};
 use kvs_web::model::share;

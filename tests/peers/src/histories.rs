@@ -1,6 +1,6 @@
 //! Generates histories of a simulated register that are linearizable, or almost.
 
-use kvs_core::choice::{Choose, Purpose, Stream};
+use kvs_process::random::{Choose, Purpose, Stream};
 
 /// An operation of a client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -3,7 +3,9 @@
 
 use kvs_zoo::prelude::*;
 
-use super::library::{self as noraft, Action, LogEntries, LogEntry as Kind, LogPosition, Message, Role};
+use super::library::{
+    Action, LogEntries, LogEntry as Kind, LogPosition, Message, Role, {self as noraft},
+};
 use crate::noraft::KINDS;
 
 // ANCHOR: state

@@ -1,6 +1,6 @@
 //! Stage 5: clients send a request again.
 
-use kvs_process::op::{KVSResponse, Value};
+use kvs_process::model::{KVSResponse, Value};
 use kvs_sim::search::Search;
 
 use crate::common::random_crashes;

@@ -3,7 +3,7 @@
 //! They name no term and no index, and repeat a round until it has had its effect. So a leader may begin with a no-op,
 //! send few entries at a time, and answer a mismatch at once or with its next heartbeat.
 
-use kvs_process::op::KVSOperation;
+use kvs_process::model::KVSOperation;
 use kvs_process::status::{LogEntry, Term};
 use kvs_process::time::Span;
 

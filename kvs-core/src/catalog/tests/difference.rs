@@ -1,5 +1,4 @@
-use kvs_process::fault::Fault;
-use kvs_process::zoo::{Architecture, ClaimChange, Guarantee};
+use kvs_process::store::{Architecture, ClaimChange, Fault, Guarantee};
 
 use crate::catalog;
 

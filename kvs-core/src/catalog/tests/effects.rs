@@ -1,6 +1,7 @@
 use alloc::string::{String, ToString};
 
-use kvs_process::zoo::{Architecture, Condition, DistinctOptions};
+use kvs_process::options::Condition;
+use kvs_process::store::{Architecture, DistinctOptions};
 
 use crate::catalog::{self, options};
 

@@ -22,7 +22,7 @@ fn every_store_is_found_by_its_names() {
 #[test]
 fn a_list_needs_a_store_and_distinct_names() {
     assert_eq!(install(Vec::new()), Err(InstallError::Empty));
-    let other = Store::new(kvs_process::zoo::StoreInfo::named("Gossip"), stores::local::store().architecture());
+    let other = Store::new(kvs_process::store::StoreInfo::named("Gossip"), stores::local::store().architecture());
     assert_eq!(install([built_in(), vec![other]].concat()), Err(InstallError::SameName("Gossip")));
 }
 

@@ -1,7 +1,7 @@
 use alloc::vec::Vec;
 
 use kvs_process::process::NodeId;
-use kvs_process::zoo::{GivenNames, Names};
+use kvs_process::store::{GivenNames, Names};
 
 #[test]
 fn ids_are_replaced_only_where_they_name_a_node() {

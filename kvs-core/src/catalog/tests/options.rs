@@ -1,8 +1,8 @@
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
-use kvs_process::options::Kind;
-use kvs_process::zoo::{Architecture, DistinctOptions, OptionSpec, OptionValue};
+use kvs_process::options::{Kind, OptionSpec, OptionValue};
+use kvs_process::store::{Architecture, DistinctOptions};
 
 use crate::catalog;
 

@@ -3,23 +3,20 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::disk::Disk;
+use kvs_process::data::SortedMap;
 use kvs_process::disk::journal::Journal;
-use kvs_process::machine::StateMachine;
-use kvs_process::op::{KVSOperation, Key, RequestId};
+use kvs_process::disk::{Disk, StorageFault};
+use kvs_process::model::{
+    HybridTimestamp, KVSOperation, Key, Request, RequestId, Response, Seen, StateMachine, Stored,
+};
 use kvs_process::process::{Context, NodeId};
-use kvs_process::request::{Request, Response, Seen};
-use kvs_process::sorted::SortedMap;
 use serde::{Deserialize, Serialize};
 
 use super::DirectServer;
-use crate::crdt::Stored;
 use crate::gossip::Dormant;
-use crate::lattice::HybridTimestamp;
 use crate::server::RECOVERED;
 use crate::sharding;
 use crate::sharding::Forwarded;
-use crate::storage::engine::StorageFault;
 use crate::storage::{Entries, KVSCore, LatticeKVSCore, Sessions};
 
 const CHECKPOINT_AFTER_RECORDS: u32 = 64;

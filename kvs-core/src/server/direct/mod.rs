@@ -14,18 +14,18 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::time::Duration;
 
-use kvs_process::command::KVStoreError;
-use kvs_process::component::server::{
+use kvs_process::data::SortedMap;
+use kvs_process::disk::journal::Journal;
+use kvs_process::message::{Label, Message, sharding};
+use kvs_process::model::{
+    ClientId, Clocks, KVSOperation, KVSResponse, KVStoreError, Keyless, Replica, ReplicaId, Request, Response, Stored,
+    VectorClock,
+};
+use kvs_process::process::{Context, Event, Inspect, Mark, NodeId, Process};
+use kvs_process::status::{ServerStatus, ServerValues};
+use kvs_process::store::component::server::{
     CONFIRMED_EARLY, KEPT_APART, Pipeline, READ_SNAPSHOT, ReplicatedInto, ServerOptions, ServerRule,
 };
-use kvs_process::crdt::Clocks;
-use kvs_process::disk::journal::Journal;
-use kvs_process::message::Message;
-use kvs_process::op::{ClientId, KVSOperation, KVSResponse, Keyless};
-use kvs_process::process::{Context, Event, Inspect, Label, Mark, NodeId, Process};
-use kvs_process::request::{Request, Response};
-use kvs_process::sorted::SortedMap;
-use kvs_process::status::{ServerStatus, ServerValues};
 use kvs_process::time::Span;
 use serde::Serialize;
 
@@ -33,12 +33,10 @@ use self::durable::{Checkpoint, Record};
 pub use self::visibility::HELD_BACK;
 use self::visibility::Visibility;
 use super::{OUTDATED, REPEATED};
-use crate::crdt::{Replica, Stored};
+use crate::gossip;
 use crate::gossip::EpidemicGossip;
-use crate::lattice::{ReplicaId, VectorClock};
 use crate::sharding::{Admission, Forwarded, HostState, Sharding};
 use crate::storage::{Entries, Known, LatticeKVSCore, Sessions};
-use crate::{gossip, sharding};
 
 /// A request waits until the replica has the updates that the client's session has seen.
 pub const PARKED: Mark = Mark("request waits: its client has seen updates that this replica lacks");

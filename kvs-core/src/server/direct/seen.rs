@@ -3,15 +3,12 @@
 
 use alloc::sync::Arc;
 
-use kvs_process::component::server::ServerRule;
-use kvs_process::op::{KVSOperation, Key};
+use kvs_process::model::{Dependencies, HybridTimestamp, KVSOperation, Key, Merge, Request, Seen, Stored, VectorClock};
 use kvs_process::process::Context;
-use kvs_process::request::{Request, Seen};
+use kvs_process::store::component::server::ServerRule;
 
 use super::DirectServer;
-use crate::crdt::Stored;
 use crate::gossip;
-use crate::lattice::{Dependencies, HybridTimestamp, Merge, VectorClock};
 use crate::sharding::Ownership;
 use crate::storage::Entries;
 

@@ -18,18 +18,16 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::component::server::ServerRule;
+use kvs_process::data::SortedMap;
 use kvs_process::message::sharding::{Inventory, Message, RESEND, Timer};
-use kvs_process::op::Key;
+use kvs_process::model::{CausalVersion, Dependencies, Key, Merge, Seen, Stored};
 use kvs_process::process::{Context, Mark, NodeId};
-use kvs_process::request::Seen;
-use kvs_process::sorted::SortedMap;
 use kvs_process::status::StorageRef;
+use kvs_process::store::component::server::ServerRule;
 use serde::Serialize;
 
 use super::DirectServer;
-use crate::crdt::{Causal, Stored};
-use crate::lattice::{CausalVersion, Dependencies, Merge};
+use crate::crdt::Causal;
 use crate::storage::{Entries, LatticeKVSCore};
 
 /// A replica has stored a write that it doesn't show yet.

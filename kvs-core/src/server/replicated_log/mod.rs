@@ -8,12 +8,10 @@ mod mover;
 
 use alloc::sync::Arc;
 
-use kvs_process::command::KVStoreError;
-use kvs_process::message::Message;
-use kvs_process::op::{ClientId, KVSOperation, KVSResponse, RequestId};
-use kvs_process::process::{Context, Event, Inspect, Label, NodeId, Process};
-use kvs_process::request::Request;
-use kvs_process::sorted::SortedMap;
+use kvs_process::data::SortedMap;
+use kvs_process::message::{Label, Message, sharding};
+use kvs_process::model::{ClientId, KVSOperation, KVSResponse, KVStoreError, Request, RequestId};
+use kvs_process::process::{Context, Event, Inspect, NodeId, Process};
 use kvs_process::status::{ServerStatus, ServerValues, ShardStatus};
 use serde::Serialize;
 
@@ -21,7 +19,7 @@ use self::mover::Mover;
 use super::notifier::Notifier;
 use super::{OUTDATED, REPEATED};
 use crate::consensus::{Agreement, Progress, ReplicaContext, Reply, Unasked};
-use crate::sharding;
+use crate::sharding::WRONG_SHARD;
 use crate::storage::{Known, Machine};
 
 /// A server that executes requests in an agreed order. A crash loses everything but what the protocol keeps on disk.
@@ -213,7 +211,7 @@ impl<A: Agreement> ReplicatedLog<A> {
                     return;
                 };
                 let view = group.map().view().clone();
-                cx.mark(sharding::WRONG_SHARD, u64::from(response.id.sequence));
+                cx.mark(WRONG_SHARD, u64::from(response.id.sequence));
                 (response.id, sharding::Message::WrongShard { id: response.id, epoch: view.epoch, hint: view }.into())
             }
             Reply::Answer(response, _) => (response.id, Message::Response(response)),

@@ -6,17 +6,16 @@
 
 use alloc::sync::Arc;
 
-use kvs_process::component::group::MoveRule;
-use kvs_process::message::Message;
-use kvs_process::op::{ClientId, KVSOperation, KVSResponse, RequestId};
+use kvs_process::message::{Message, sharding};
+use kvs_process::model::{ClientId, KVSOperation, KVSResponse, Request, RequestId, Response, Seen};
 use kvs_process::process::{Context, NodeId};
-use kvs_process::request::{Request, Response, Seen};
 use kvs_process::routing::view::{ShardName, View};
+use kvs_process::store::component::group::MoveRule;
 use serde::Serialize;
 
 use super::{LogTimer, ReplicatedLog};
 use crate::consensus::{Agreement, Progress};
-use crate::sharding;
+use crate::sharding::{HANDED_OVER, INSTALLED};
 use crate::storage::{Group, Machine};
 
 /// A server's progress in moving keys. A crash may erase it, because the machine knows which steps remain.
@@ -71,8 +70,8 @@ impl<A: Agreement> ReplicatedLog<A> {
         }
         let (epoch, is_settled, leaving) = (group.epoch(), group.is_settled(), group.leaving().len());
         match self.mover.seen.replace((epoch, leaving)) {
-            Some((before, _)) if before < epoch => cx.mark(sharding::INSTALLED, u64::from(epoch)),
-            Some((_, before)) if before > leaving => cx.mark(sharding::HANDED_OVER, u64::from(epoch)),
+            Some((before, _)) if before < epoch => cx.mark(INSTALLED, u64::from(epoch)),
+            Some((_, before)) if before > leaving => cx.mark(HANDED_OVER, u64::from(epoch)),
             _ => {}
         }
         let next =

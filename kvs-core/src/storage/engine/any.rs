@@ -1,9 +1,9 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::component::engine::EngineOptions;
-use kvs_process::custom::Part;
-use kvs_process::op::Key;
+use kvs_process::data::Part;
+use kvs_process::model::Key;
+use kvs_process::store::component::engine::EngineOptions;
 use serde::Serialize;
 
 use super::{

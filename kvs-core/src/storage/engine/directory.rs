@@ -1,7 +1,7 @@
 //! A real directory, for programs that use an engine natively.
 //!
 //! ```no_run
-//! use kvs_core::op::{Key, Value};
+//! use kvs_process::model::{Key, Value};
 //! use kvs_core::storage::engine::{Database, EmbeddedDbOptions, EngineOptions, ExpectedVersion, StorageError};
 //!
 //! let options = EngineOptions::Embedded(EmbeddedDbOptions::default());
@@ -23,7 +23,7 @@ use std::io::{ErrorKind, Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 
 use kvs_process::disk::SyncedEnd;
-use kvs_process::op::{Key, Value};
+use kvs_process::model::{Key, Value};
 
 use super::folder::{Folder, LOCK};
 use super::ledger::{Entry, LEDGER, Ledger, NEW_LEDGER};

@@ -15,10 +15,10 @@ use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::component::engine::EmbeddedDbOptions;
+use kvs_process::data::SortedMap;
 use kvs_process::disk::frame::{HEAD, LogEnd, UNREADABLE, frame, read_log, sealed, take_frame};
-use kvs_process::op::Key;
-use kvs_process::sorted::SortedMap;
+use kvs_process::model::Key;
+use kvs_process::store::component::engine::EmbeddedDbOptions;
 use serde::{Deserialize, Serialize};
 
 use super::plan::{BatchEffect, Plan};

@@ -2,7 +2,7 @@
 
 use alloc::vec::Vec;
 
-use kvs_process::op::Key;
+use kvs_process::model::Key;
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh64::xxh64;
 

@@ -11,8 +11,8 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use kvs_process::component::engine::{FlatFileMode, FlatFileOptions, LineFormat};
-use kvs_process::op::Key;
+use kvs_process::model::Key;
+use kvs_process::store::component::engine::{FlatFileMode, FlatFileOptions, LineFormat};
 use serde::{Deserialize, Serialize};
 
 use super::plan::{BatchEffect, Plan};

@@ -14,8 +14,8 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use kvs_process::component::engine::LineFormat;
-use kvs_process::op::{Key, Value};
+use kvs_process::model::{Key, Value};
+use kvs_process::store::component::engine::LineFormat;
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh64::xxh64;
 

@@ -2,8 +2,8 @@
 
 use alloc::vec::Vec;
 
-use kvs_process::op::Key;
-use kvs_process::sorted::SortedMap;
+use kvs_process::data::SortedMap;
+use kvs_process::model::Key;
 use serde::{Deserialize, Serialize};
 
 use super::plan::{BatchEffect, Plan};
@@ -71,7 +71,7 @@ impl Storage for InMemoryStorage {
 #[cfg(test)]
 mod tests {
     use kvs_process::disk::{Disk, Honesty};
-    use kvs_process::op::Value;
+    use kvs_process::model::Value;
 
     use super::*;
     use crate::storage::engine::{Change, ExpectedVersion};

@@ -6,8 +6,8 @@
 //! or those of a real directory.
 //!
 //! ```
-//! use kvs_core::disk::{Disk, Honesty};
-//! use kvs_core::op::{Key, Value};
+//! use kvs_process::disk::{Disk, Honesty};
+//! use kvs_process::model::{Key, Value};
 //! use kvs_core::storage::engine::{ExpectedVersion, InMemoryStorage, Incarnation, Storage, StorageError, Version};
 //!
 //! let mut disk = Disk::new(Honesty::Honest);
@@ -18,7 +18,7 @@
 //! assert_eq!(first, Version::new(1));
 //! let again = store.put(&mut disk, &key, &value, ExpectedVersion::ABSENT);
 //! assert_eq!(again, Err(StorageError::KeyAlreadyExists));
-//! # Ok::<(), kvs_core::op::TooLong>(())
+//! # Ok::<(), kvs_process::model::TooLong>(())
 //! ```
 
 mod any;
@@ -46,14 +46,18 @@ use core::fmt::Write as _;
 
 pub use any::{CustomEngine, Engine, OpenEngine};
 #[cfg(feature = "std")]
-pub use directory::{Database, Directory};
+pub use directory::Database;
+#[cfg(feature = "std")]
+pub use directory::Directory;
 pub use embedded::EmbeddedDbStorage;
 pub use error::StorageError;
 pub use files::Files;
 pub use flat_file::{FlatFileStorage, REPLACEMENT, STORE, unreadable_bytes};
-pub use kvs_process::component::engine::{EmbeddedDbOptions, EngineOptions, FlatFileMode, FlatFileOptions, LineFormat};
-pub use kvs_process::disk::StorageFault;
-use kvs_process::op::{Key, Value};
+use kvs_process::disk::StorageFault;
+use kvs_process::model::{Key, Value};
+use kvs_process::store::component::engine::{
+    EmbeddedDbOptions, EngineOptions, FlatFileMode, FlatFileOptions, LineFormat,
+};
 pub use memory::InMemoryStorage;
 pub use plan::{BatchEffect, Plan};
 pub use range::KeyRange;

@@ -2,8 +2,8 @@
 
 use alloc::vec::Vec;
 
-use kvs_process::op::Key;
-use kvs_process::sorted::SortedMap;
+use kvs_process::data::SortedMap;
+use kvs_process::model::Key;
 use serde::{Deserialize, Serialize};
 
 use super::version::{admit_delete, admit_put};

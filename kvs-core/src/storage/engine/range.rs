@@ -1,6 +1,6 @@
 use core::ops::{Bound, RangeBounds as _};
 
-use kvs_process::op::Key;
+use kvs_process::model::Key;
 use serde::{Deserialize, Serialize};
 
 /// A range of keys.

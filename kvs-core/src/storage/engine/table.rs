@@ -12,7 +12,7 @@ use core::ops::Bound;
 
 use kvs_process::data::to_bytes;
 use kvs_process::disk::frame::{framed, take_body, take_frame};
-use kvs_process::op::{Key, Value};
+use kvs_process::model::{Key, Value};
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh64::xxh64;
 

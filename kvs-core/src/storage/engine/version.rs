@@ -1,6 +1,6 @@
 //! Versions: the version that a change expects, and the rule that admits or refuses the change.
 
-pub use kvs_process::version::{Generation, Version, Versioned};
+pub use kvs_process::model::{Generation, Version, Versioned};
 use serde::{Deserialize, Serialize};
 
 use super::StorageError;

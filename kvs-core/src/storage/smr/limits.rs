@@ -1,10 +1,9 @@
 //! The limits of a store, and its eviction order. Memory use is computed by a formula, not measured, so that all
 //! replicas refuse the same writes.
 
-use kvs_process::command::KVStoreError;
-use kvs_process::component::smr::{Eviction, KVStoreConfig};
-use kvs_process::op::{Key, Value};
-use kvs_process::sorted::SortedSet;
+use kvs_process::data::SortedSet;
+use kvs_process::model::{KVStoreError, Key, Value};
+use kvs_process::store::component::smr::{Eviction, KVStoreConfig};
 use kvs_process::time::Time;
 
 use super::state::{KVStoreState, ValueEntry};

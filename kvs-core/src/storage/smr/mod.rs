@@ -6,9 +6,9 @@
 //! use is computed by a formula.
 //!
 //! ```
-//! use kvs_core::op::{Key, Value};
+//! use kvs_process::model::{Key, Value};
 //! use kvs_core::storage::smr::{Queued, BatchData, BatchOperation, BatchResult, KVStoreConfig, KVStoreSMR};
-//! use kvs_core::time::{Span, Time};
+//! use kvs_process::time::{Span, Time};
 //!
 //! let mut store = KVStoreSMR::new_with_notifications(KVStoreConfig::default());
 //! let changes = store.subscribe_to_changes(None).expect("there are notifications");
@@ -23,7 +23,7 @@
 //! // The value expires when a slot with a later time begins.
 //! store.begin_slot(2, Time::from_us(3_000_000), Time::ZERO);
 //! assert_eq!(store.apply(&BatchOperation::Size), BatchResult::success(0));
-//! # Ok::<(), kvs_core::op::TooLong>(())
+//! # Ok::<(), kvs_process::model::TooLong>(())
 //! ```
 
 mod limits;
@@ -33,12 +33,11 @@ mod snapshot;
 mod state;
 mod store;
 
-pub use kvs_process::command::{BatchData, BatchResult, KVStoreError};
-pub use kvs_process::component::smr::{Batches, Dates, Eviction, Expiry, KVStoreConfig, Touch};
-pub use kvs_process::notification::{
-    Cause, ChangeNotification, ChangePosition, PublishedChange, Queued, SubscriptionId,
+use kvs_process::model::{
+    BatchData, BatchOperation, BatchResult, Cause, ChangeNotification, ChangePosition, KVStoreError, PublishedChange,
+    Queued, SubscriptionId,
 };
-pub use kvs_process::op::BatchOperation;
+use kvs_process::store::component::smr::{Batches, Dates, Eviction, Expiry, KVStoreConfig, Touch};
 
 pub use self::limits::{ENTRY_OVERHEAD, room};
 pub use self::notifications::NotificationBus;

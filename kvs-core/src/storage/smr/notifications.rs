@@ -7,8 +7,8 @@
 use alloc::collections::VecDeque;
 use alloc::sync::Arc;
 
-use kvs_process::notification::{ChangePosition, PublishedChange, Queued, SubscriptionId};
-use kvs_process::sorted::SortedMap;
+use kvs_process::data::SortedMap;
+use kvs_process::model::{ChangePosition, PublishedChange, Queued, SubscriptionId};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -3,16 +3,16 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::command::{BatchData, BatchResult, KVStoreError};
-use kvs_process::component::smr::{Batches, Dates, Expiry, Touch};
-use kvs_process::data::Random;
-use kvs_process::machine::{self, KeyValue, StateMachine};
-use kvs_process::op::{BatchOperation, KVSOperation, KVSResponse, Kept, Key, Value};
+use kvs_process::model::{
+    self, BatchData, BatchOperation, BatchResult, KVSOperation, KVSResponse, KVStoreError, Kept, Key, KeyValue,
+    StateMachine, Value, VectorClock,
+};
+use kvs_process::random::Random;
+use kvs_process::store::component::smr::{Batches, Dates, Expiry, Touch};
 use kvs_process::time::Time;
 
 use super::snapshot::{self, Snapshot, SnapshotError};
 use super::store::KVStoreSMR;
-use crate::lattice::VectorClock;
 
 impl StateMachine for KVStoreSMR {
     type Command = KVSOperation;
@@ -82,11 +82,11 @@ impl StateMachine for KVStoreSMR {
     }
 
     /// Leaves out the subscriptions and the metrics, which belong to one replica.
-    fn snapshot(&self) -> machine::Snapshot {
-        machine::Snapshot::of(Snapshot { state: self.state.clone(), is_compressed: self.config.snapshot_compression })
+    fn snapshot(&self) -> model::Snapshot {
+        model::Snapshot::of(Snapshot { state: self.state.clone(), is_compressed: self.config.snapshot_compression })
     }
 
-    fn restore(&mut self, snapshot: &machine::Snapshot) -> Option<()> {
+    fn restore(&mut self, snapshot: &model::Snapshot) -> Option<()> {
         self.set_state(snapshot.to::<Snapshot>()?.state);
         Some(())
     }

@@ -1,5 +1,5 @@
-use kvs_process::op::{Key, Value};
-use kvs_process::sorted::SortedMap;
+use kvs_process::data::SortedMap;
+use kvs_process::model::{Key, Value};
 use kvs_process::time::Time;
 use serde::{Deserialize, Serialize};
 

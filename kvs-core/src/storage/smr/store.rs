@@ -3,10 +3,11 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::command::{BatchData, BatchResult, KVStoreError};
-use kvs_process::component::smr::{Dates, Eviction, Expiry, KVStoreConfig, Touch};
-use kvs_process::notification::{Cause, ChangeNotification, ChangePosition, PublishedChange, Queued, SubscriptionId};
-use kvs_process::op::{BatchOperation, Commands, Key, OperationOf, Value};
+use kvs_process::model::{
+    BatchData, BatchOperation, BatchResult, Cause, ChangeNotification, ChangePosition, Commands, KVStoreError, Key,
+    OperationOf, PublishedChange, Queued, SubscriptionId, Value,
+};
+use kvs_process::store::component::smr::{Dates, Eviction, Expiry, KVStoreConfig, Touch};
 use kvs_process::time::{Span, Time};
 use serde::{Deserialize, Serialize};
 

@@ -8,11 +8,10 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::invariant::{Checked, ClusterView, Facts, Invariant, Step, WorldEvent, check, violated};
-use kvs_process::op::{KVSOperation, Key, RequestId, Value};
+use kvs_process::data::SortedMap;
+use kvs_process::model::{KVSOperation, Key, Request, RequestId, Response, Value};
 use kvs_process::process::{NodeId, Server};
-use kvs_process::request::{Request, Response};
-use kvs_process::sorted::SortedMap;
+use kvs_process::store::invariant::{Checked, ClusterView, Facts, Invariant, Step, WorldEvent, check, violated};
 
 use super::{Abd, Message, Options, Register, RegisterList, Round, Tag};
 

@@ -2,9 +2,9 @@ use alloc::string::String;
 use alloc::sync::Arc;
 use core::fmt;
 
-use kvs_process::op::{Key, RequestId, Value};
-use kvs_process::process::{Color, Label, MessageKind, NodeId, Payload, RoundId, RoundStep};
-use kvs_process::request::Write;
+use kvs_process::message::{Color, Label, MessageKind, Payload, RoundId, RoundStep};
+use kvs_process::model::{Key, RequestId, Value, Write};
+use kvs_process::process::NodeId;
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantNames};
 

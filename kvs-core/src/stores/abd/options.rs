@@ -1,6 +1,5 @@
-use kvs_process::options::{LIMITS, Limits, ORDER, SAFETY, options};
-use kvs_process::quorum::majority;
-use kvs_process::rules::{RuleSet, rules};
+use kvs_process::options::{LIMITS, Limits, ORDER, RuleSet, SAFETY, options, rules};
+use kvs_process::replication::majority;
 use kvs_process::time::Span;
 
 options! {

@@ -3,9 +3,8 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use kvs_process::machine::StateMachine;
-use kvs_process::op::{ClientId, KVSOperation, Key, RequestId};
-use kvs_process::sorted::SortedMap;
+use kvs_process::data::SortedMap;
+use kvs_process::model::{ClientId, KVSOperation, Key, RequestId, StateMachine};
 use serde::{Deserialize, Serialize};
 
 use super::{Register, RegisterList, Tag};

@@ -2,13 +2,12 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::client::ClientOptions;
-use kvs_process::fault::Fault;
-use kvs_process::invariant::InvariantList;
 use kvs_process::process::{NodeId, Server};
 use kvs_process::routing::Retries;
-use kvs_process::zoo::{
-    Architecture, Claim, Figure, Guarantee, OptionError, Part, Properties, Role, Store, StoreInfo, StoreProtocol,
-    Survives, check,
+use kvs_process::store::invariant::InvariantList;
+use kvs_process::store::{
+    Architecture, Claim, Fault, Figure, Guarantee, OptionError, Part, Properties, Role, Store, StoreInfo,
+    StoreProtocol, Survives, check,
 };
 use strum::VariantNames;
 

@@ -9,16 +9,14 @@ use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::component::server::ServerOptions;
+use kvs_process::data::SortedMap;
 use kvs_process::disk::Disk;
-use kvs_process::invariant::{Checked, Facts, Invariant, Step, WorldEvent, check, violated};
 use kvs_process::message::Message;
-use kvs_process::op::{ClientId, KVSOperation, KVSResponse, Key, RequestId, Value};
+use kvs_process::model::{ClientId, KVSOperation, KVSResponse, Key, Request, RequestId, Response, Value, VectorClock};
 use kvs_process::process::{NodeId, Server};
-use kvs_process::request::{Request, Response};
-use kvs_process::sorted::SortedMap;
+use kvs_process::store::component::server::ServerOptions;
+use kvs_process::store::invariant::{Checked, Facts, Invariant, Step, WorldEvent, check, violated};
 
-use crate::lattice::VectorClock;
 use crate::server::DirectServer;
 use crate::storage::{KVSCore, Sessions};
 use crate::stores::shared_invariants::shown;

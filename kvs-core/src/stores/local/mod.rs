@@ -5,12 +5,11 @@ mod invariants;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::fault::Fault;
-use kvs_process::invariant::InvariantList;
 use kvs_process::options::Options;
 use kvs_process::process::{NodeId, Server};
-use kvs_process::zoo::{
-    Architecture, Claim, Figure, Guarantee, Part, Properties, Store, StoreInfo, StoreProtocol, Survives,
+use kvs_process::store::invariant::InvariantList;
+use kvs_process::store::{
+    Architecture, Claim, Fault, Figure, Guarantee, Part, Properties, Store, StoreInfo, StoreProtocol, Survives,
 };
 
 use self::invariants::LocalInvariants;

@@ -1,17 +1,17 @@
 use alloc::boxed::Box;
 use alloc::sync::Arc;
 
+use kvs_process::data::SortedMap;
 use kvs_process::disk::journal::Journal;
-use kvs_process::op::RequestId;
-use kvs_process::process::{Context, Inspect, Label, Mark, NodeId, Process};
-use kvs_process::request::Request;
-use kvs_process::sorted::SortedMap;
+use kvs_process::message::Label;
+use kvs_process::model::{Request, RequestId};
+use kvs_process::process::{Context, Inspect, Mark, NodeId, Process};
+use kvs_process::replication::ReadMode;
 use kvs_process::status::{EntryState, LogEntry, ServerRole, ServerStatus};
 use kvs_process::time::Instant;
 use serde::{Deserialize, Serialize};
 
 use super::{Ballot, Instance, LogValue, Message, P2a, PaxosConfig, Rule, Timer};
-use crate::consensus::ReadMode;
 
 /// A request was rejected: the acceptor has promised a higher ballot.
 pub const STALE_BALLOT: Mark = Mark("rejected: promised a higher ballot");

@@ -3,13 +3,15 @@
 use alloc::boxed::Box;
 use alloc::sync::Arc;
 
-use kvs_process::process::{Event, Label, Leaves, NodeId, Process, Protocol};
-use kvs_process::request::Request;
+use kvs_process::message::Label;
+use kvs_process::model::Request;
+use kvs_process::process::{Event, Leaves, NodeId, Process, Protocol};
+use kvs_process::replication::ReadMode;
 use kvs_process::status::{ServerRole, ServerStatus};
 use serde::Serialize;
 
 use super::{Acceptor, Instance, Message, Proposer, Proxy, Replica, Timer};
-use crate::consensus::{Agreement, Progress, ReadMode, ReplicaContext};
+use crate::consensus::{Agreement, Progress, ReplicaContext};
 
 /// The proxy, proposer, acceptor and replica of one server. They share its disk, and crash together.
 ///

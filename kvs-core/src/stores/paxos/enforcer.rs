@@ -1,8 +1,8 @@
-use kvs_process::sorted::SortedMap;
+use kvs_process::data::SortedMap;
+use kvs_process::replication::LogCommand;
 use serde::Serialize;
 
 use super::GapBuffer;
-use crate::consensus::LogCommand;
 
 /// Puts commands into slot order: holds back commands that arrive early, and drops duplicates.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]

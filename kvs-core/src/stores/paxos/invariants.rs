@@ -15,19 +15,18 @@ use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::ops::Range;
 
-use kvs_process::invariant::{
+use kvs_process::data::{SortedMap, SortedSet};
+use kvs_process::model::RequestId;
+use kvs_process::process::{NodeId, Server};
+use kvs_process::replication::{LogCommand, ReadMode};
+use kvs_process::store::invariant::{
     Checked, ClusterView, Facts, Invariant, Loss, PreviousStates, Step, WorldEvent, check, violated, violated_at,
 };
-use kvs_process::node::Node;
-use kvs_process::op::RequestId;
-use kvs_process::process::{NodeId, Server};
-use kvs_process::sorted::{SortedMap, SortedSet};
+use kvs_process::store::{Architecture, Node, Role};
 use kvs_process::time::Instant;
-use kvs_process::zoo::{Architecture, Role};
 
 use super::leader::Leader;
 use super::{Acceptor, AllRoles, Ballot, Message, P2a, PaxosConfig, Proposer, Replica};
-use crate::consensus::{LogCommand, ReadMode};
 use crate::server::{ReplicatedLog, first_group};
 use crate::stores::shared_invariants::{LogProtocol, Reference, after_power_loss, agreement};
 

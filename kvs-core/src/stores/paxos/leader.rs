@@ -5,17 +5,15 @@ use alloc::collections::VecDeque;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::op::{RequestId, Sender};
+use kvs_process::data::SortedMap;
+use kvs_process::model::{Request, RequestId, Sender};
 use kvs_process::process::{Context, Mark, NodeId};
-use kvs_process::quorum::Votes;
-use kvs_process::request::Request;
-use kvs_process::sorted::SortedMap;
+use kvs_process::replication::{LogCommand, ReadMode, Votes};
 use kvs_process::status::{EntryState, LogEntry};
 use kvs_process::time::{Instant, Span};
 use serde::Serialize;
 
 use super::{Ballot, Cluster, Message, P2a, PaxosConfig, Proposer, Rule, Timer, TruncatesAt};
-use crate::consensus::{LogCommand, ReadMode};
 
 /// A new leader fills a gap: a slot for which no acceptor has reported a command.
 pub const FILLED: Mark = Mark("fills a gap with a no-op");

@@ -2,14 +2,13 @@ use alloc::string::String;
 use alloc::sync::Arc;
 use core::fmt;
 
-use kvs_process::op::RequestId;
-use kvs_process::process::{Color, Label, MessageKind, Payload, RoundId, RoundStep, Routine};
-use kvs_process::request::{Request, Write};
+use kvs_process::message::{Color, Label, MessageKind, Payload, RoundId, RoundStep, Routine};
+use kvs_process::model::{Request, RequestId, Write};
+use kvs_process::replication::LogCommand;
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantNames};
 
 use super::{Ballot, P2a};
-use crate::consensus::LogCommand;
 use crate::storage::MachineSnapshot;
 
 /// A command that an acceptor has accepted for a slot.

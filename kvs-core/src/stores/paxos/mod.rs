@@ -35,7 +35,8 @@ pub use acceptor::{Acceptor, LEASED, LOST_VOTES, STALE_BALLOT};
 pub use all_roles::AllRoles;
 pub use enforcer::SlotOrderEnforcer;
 use kvs_process::process::NodeId;
-pub use kvs_process::status::Ballot;
+use kvs_process::replication::LogCommand;
+use kvs_process::status::Ballot;
 use kvs_process::time::Span;
 pub use leader::{FILLED, NO_LEASE, QUEUED, STALE_VOTE};
 pub use message::{LogValue, Message, Timer};
@@ -46,7 +47,6 @@ pub use replica::{ASKED, BEHIND, CAUGHT_UP, CHECKPOINT, LOST_SNAPSHOT, Replica};
 use serde::{Deserialize, Serialize};
 
 pub use self::store::store;
-use crate::consensus::LogCommand;
 
 /// The options and the members of an instance, which each of its roles boots with.
 #[derive(Debug)]

@@ -1,13 +1,11 @@
 use alloc::sync::Arc;
 
-use kvs_process::component::reads::READS;
-use kvs_process::options::{CLUSTER, Condition, LIMITS, Limits, Needs, ORDER, SAFETY, choices, options};
+use kvs_process::options::{
+    CLUSTER, Condition, LIMITS, Limits, Needs, ORDER, RuleSet, SAFETY, choices, options, rules,
+};
 use kvs_process::process::{Mark, NodeId};
-use kvs_process::quorum::Counted;
-use kvs_process::rules::{RuleSet, rules};
+use kvs_process::replication::{Counted, READS, ReadMode};
 use kvs_process::time::Span;
-
-use crate::consensus::ReadMode;
 
 const LEASES: &[Condition] = &[Condition::Is("reads", "lease")];
 const SEPARATE: &[Condition] = &[Condition::Is("roles", "separate")];

@@ -2,18 +2,18 @@ use alloc::boxed::Box;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
+use kvs_process::data::SortedMap;
 use kvs_process::disk::journal::Journal;
-use kvs_process::process::{Context, Inspect, Label, Mark, NodeId, Process};
-use kvs_process::quorum::Votes;
-use kvs_process::request::Request;
-use kvs_process::sorted::SortedMap;
+use kvs_process::message::Label;
+use kvs_process::model::Request;
+use kvs_process::process::{Context, Inspect, Mark, NodeId, Process};
+use kvs_process::replication::{LogCommand, ReadMode, Votes};
 use kvs_process::status::{ServerRole, ServerStatus};
 use kvs_process::time::Span;
 use serde::Serialize;
 
 use super::leader::Leader;
 use super::{Adopts, Ballot, Cluster, Instance, LogValue, Message, PaxosConfig, Reproposes, Rule, Timer};
-use crate::consensus::{LogCommand, ReadMode};
 
 /// A proposer becomes leader.
 pub const LEADS: Mark = Mark("becomes leader: a majority of acceptors promised");

@@ -1,17 +1,15 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::message::Message as Common;
-use kvs_process::op::{RequestId, Sender};
-use kvs_process::process::{Context, Inspect, Label, NodeId, Process};
-use kvs_process::request::Request;
-use kvs_process::sorted::SortedMap;
+use kvs_process::data::SortedMap;
+use kvs_process::message::{Label, Message as Common, sharding};
+use kvs_process::model::{Request, RequestId, Sender};
+use kvs_process::process::{Context, Inspect, NodeId, Process};
+use kvs_process::replication::ReadMode;
 use kvs_process::status::{ServerRole, ServerStatus};
 use serde::Serialize;
 
 use super::{Ballot, Cluster, Instance, Message, PaxosConfig, Timer};
-use crate::consensus::ReadMode;
-use crate::sharding;
 use crate::storage::{Known, Machine};
 
 /// The proxy: takes requests from clients, finds the leader, and returns the first reply. Keeps no state on disk.

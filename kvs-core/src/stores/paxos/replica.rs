@@ -2,19 +2,19 @@ use alloc::boxed::Box;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::component::reads::READ_ALONE;
+use kvs_process::data::SortedMap;
 use kvs_process::disk::Disk;
 use kvs_process::disk::journal::Journal;
-use kvs_process::op::Sender;
-use kvs_process::process::{Event, Label, Mark, NodeId, Protocol};
-use kvs_process::request::Request;
-use kvs_process::sorted::SortedMap;
+use kvs_process::message::Label;
+use kvs_process::model::{Request, Sender};
+use kvs_process::process::{Event, Mark, NodeId, Protocol};
+use kvs_process::replication::{LogCommand, READ_ALONE, ReadMode};
 use kvs_process::status::{EntryState, LogEntry, ServerRole, ServerStatus};
 use serde::{Deserialize, Serialize};
 
 use super::options::LOST_ORDER;
 use super::{Ballot, Cluster, GapBuffer, Message, PaxosConfig, Rule, SlotOrderEnforcer, Timer};
-use crate::consensus::{Agreement, LogCommand, Progress, ReadMode, ReplicaContext, Unasked};
+use crate::consensus::{Agreement, Progress, ReplicaContext, Unasked};
 use crate::storage::MachineSnapshot;
 
 /// A replica lacks chosen slots and asks for them.

@@ -2,12 +2,12 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::client::ClientOptions;
-use kvs_process::invariant::InvariantList;
 use kvs_process::process::{NodeId, Server};
-use kvs_process::time::Span;
-use kvs_process::zoo::{
+use kvs_process::store::invariant::InvariantList;
+use kvs_process::store::{
     Architecture, Claim, Figure, OptionError, Part, Properties, Role, Store, StoreInfo, StoreProtocol, Survives, check,
 };
+use kvs_process::time::Span;
 use strum::VariantNames;
 
 use super::invariants::PaxosInvariants;

@@ -2,8 +2,8 @@
 
 use alloc::sync::Arc;
 
+use kvs_process::model::Request;
 use kvs_process::process::NodeId;
-use kvs_process::request::Request;
 
 use super::options::JOINED_WITHOUT_STATE;
 use super::{Cx, GAP, INSTALLED, Message, PrimaryBackup};

@@ -24,9 +24,8 @@
 
 use alloc::sync::Arc;
 
-use kvs_process::op::KVSOperation;
+use kvs_process::model::{KVSOperation, Request};
 use kvs_process::process::{Mark, NodeId};
-use kvs_process::request::Request;
 use kvs_process::status::ServerRole;
 
 use super::{Cx, Message, PrimaryBackup, REPEATED};

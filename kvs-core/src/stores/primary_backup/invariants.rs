@@ -16,14 +16,13 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::ops::Range;
 
-use kvs_process::invariant::{
+use kvs_process::data::{SortedMap, SortedSet};
+use kvs_process::model::{ClientId, KVSOperation, Request, RequestId, Response};
+use kvs_process::process::{NodeId, Server};
+use kvs_process::store::Architecture;
+use kvs_process::store::invariant::{
     Checked, ClusterView, Facts, Invariant, PreviousStates, Step, check, violated, violated_at,
 };
-use kvs_process::op::{ClientId, KVSOperation, RequestId};
-use kvs_process::process::{NodeId, Server};
-use kvs_process::request::{Request, Response};
-use kvs_process::sorted::{SortedMap, SortedSet};
-use kvs_process::zoo::Architecture;
 
 use super::{Form, Member, Options, PrimaryBackup, Reads, ViewService};
 use crate::server::ReplicatedLog;

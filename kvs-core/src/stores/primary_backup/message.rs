@@ -2,8 +2,8 @@ use alloc::string::String;
 use alloc::sync::Arc;
 use core::fmt;
 
-use kvs_process::process::{Color, Label, MessageKind, Payload, Routine};
-use kvs_process::request::{Request, Write};
+use kvs_process::message::{Color, Label, MessageKind, Payload, Routine};
+use kvs_process::model::{Request, Write};
 use kvs_process::time::Instant;
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantNames};

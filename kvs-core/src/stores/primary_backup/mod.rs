@@ -47,12 +47,13 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 pub use chain::FINISHED;
-use kvs_process::command::KVStoreError;
+use kvs_process::data::SortedMap;
 use kvs_process::disk::journal::Journal;
-use kvs_process::process::{Event, Label, Mark, NodeId, Protocol};
-use kvs_process::request::{Request, Response};
+use kvs_process::message::Label;
+use kvs_process::model::{KVStoreError, Request, Response};
+use kvs_process::process::{Event, Mark, NodeId, Protocol};
+use kvs_process::replication::LogCommand;
 use kvs_process::routing::view::View;
-use kvs_process::sorted::SortedMap;
 use kvs_process::status::{EntryState, LogEntry, ServerRole, ServerStatus, StatusSnapshot, Term};
 use kvs_process::time::Instant;
 pub use lease::{LEASED, NO_LEASE};
@@ -63,7 +64,7 @@ pub use view::{Member, PrimaryView};
 pub use view_service::{STUCK, VIEW_CHANGED, ViewService};
 
 pub use self::store::store;
-use crate::consensus::{Agreement, LogCommand, Progress, ReplicaContext, Unasked};
+use crate::consensus::{Agreement, Progress, ReplicaContext, Unasked};
 use crate::storage::MachineSnapshot;
 
 /// The server enters a new view.

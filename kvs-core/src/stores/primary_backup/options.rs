@@ -1,8 +1,7 @@
 //! Options of primary-backup and chain replication.
 
-use kvs_process::options::{CLUSTER, Condition, LIMITS, Limits, Needs, SAFETY, choices, options};
+use kvs_process::options::{CLUSTER, Condition, LIMITS, Limits, Needs, RuleSet, SAFETY, choices, options, rules};
 use kvs_process::process::Mark;
-use kvs_process::rules::{RuleSet, rules};
 use kvs_process::time::Span;
 
 /// How often a server sends a ping to the view service, and a primary resends unacknowledged operations.

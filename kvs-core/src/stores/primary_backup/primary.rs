@@ -2,9 +2,8 @@
 
 use alloc::sync::Arc;
 
-use kvs_process::op::RequestId;
+use kvs_process::model::{Request, RequestId};
 use kvs_process::process::NodeId;
-use kvs_process::request::Request;
 
 use super::options::{PING_INTERVAL, READ_FROM_MEMORY};
 use super::{

@@ -2,13 +2,12 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::ops::Range;
 
-use kvs_process::fault::Fault;
-use kvs_process::invariant::{ClusterView, InvariantList};
 use kvs_process::process::{NodeId, Server};
 use kvs_process::routing::RoutingOptions;
-use kvs_process::zoo::{
-    Architecture, Claim, Guarantee, OptionError, Part, Properties, Role, Store, StoreInfo, StoreProtocol, Survives,
-    check,
+use kvs_process::store::invariant::{ClusterView, InvariantList};
+use kvs_process::store::{
+    Architecture, Claim, Fault, Guarantee, OptionError, Part, Properties, Role, Store, StoreInfo, StoreProtocol,
+    Survives, check,
 };
 use strum::VariantNames;
 

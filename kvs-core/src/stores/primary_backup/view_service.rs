@@ -3,10 +3,11 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
+use kvs_process::data::SortedMap;
 use kvs_process::disk::journal::Journal;
-use kvs_process::process::{Context, Inspect, Label, Mark, NodeId, Process};
-use kvs_process::request::Request;
-use kvs_process::sorted::SortedMap;
+use kvs_process::message::Label;
+use kvs_process::model::Request;
+use kvs_process::process::{Context, Inspect, Mark, NodeId, Process};
 use kvs_process::status::{Activity, ServerRole, ServerStatus};
 use kvs_process::time::Instant;
 use serde::{Deserialize, Serialize};

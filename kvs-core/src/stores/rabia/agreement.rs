@@ -3,13 +3,12 @@
 //!
 //! This module has no messages, clock or disk: it takes the messages received and returns the next one to send.
 
+use kvs_process::data::SortedMap;
 use kvs_process::process::NodeId;
-use kvs_process::quorum::majority;
-use kvs_process::sorted::SortedMap;
+use kvs_process::replication::{LogCommand, majority};
 use serde::{Deserialize, Serialize};
 
 use super::{AgreeOn, Coin, RabiaOptions, WithoutMajority, common_coin};
-use crate::consensus::LogCommand;
 
 /// The number from which all replicas compute the common coin.
 const COIN_SEED: u32 = 1;

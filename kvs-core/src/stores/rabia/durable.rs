@@ -2,8 +2,8 @@
 
 use alloc::vec::Vec;
 
-use kvs_process::quorum::majority;
-use kvs_process::sorted::SortedMap;
+use kvs_process::data::SortedMap;
+use kvs_process::replication::majority;
 use serde::{Deserialize, Serialize};
 
 use super::agreement::{Parameters, Said, SlotAgreement};

@@ -15,16 +15,15 @@
 
 use core::ops::Range;
 
-use kvs_process::invariant::{Checked, Facts, Invariant, Loss, Step, WorldEvent, check, violated};
-use kvs_process::op::{KVSOperation, RequestId};
+use kvs_process::data::SortedMap;
+use kvs_process::model::{KVSOperation, RequestId};
 use kvs_process::process::{NodeId, Server};
-use kvs_process::quorum::majority;
-use kvs_process::sorted::SortedMap;
-use kvs_process::zoo::Architecture;
+use kvs_process::replication::{LogCommand, majority};
+use kvs_process::store::Architecture;
+use kvs_process::store::invariant::{Checked, Facts, Invariant, Loss, Step, WorldEvent, check, violated};
 
 use super::agreement::Parameters;
 use super::{Message, Missed, Rabia, RabiaOptions, Rule};
-use crate::consensus::LogCommand;
 use crate::server::ReplicatedLog;
 use crate::stores::shared_invariants::{LogProtocol, agreement};
 

@@ -2,12 +2,12 @@ use alloc::string::String;
 use alloc::sync::Arc;
 use core::fmt;
 
-use kvs_process::process::{Color, Label, MessageKind, Payload};
-use kvs_process::request::Write;
+use kvs_process::message::{Color, Label, MessageKind, Payload};
+use kvs_process::model::Write;
+use kvs_process::replication::LogCommand;
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantNames};
 
-use crate::consensus::LogCommand;
 use crate::storage::MachineSnapshot;
 
 /// A message between replicas.

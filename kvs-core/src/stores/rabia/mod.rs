@@ -35,14 +35,13 @@ use alloc::boxed::Box;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::component::reads::{READ_ALONE, READS};
+use kvs_process::data::SortedMap;
 use kvs_process::disk::journal::Journal;
-use kvs_process::op::{KVSOperation, RequestId};
-use kvs_process::options::{LIMITS, Limits, Needs, ORDER, SAFETY, choices, options};
-use kvs_process::process::{Event, Label, Mark, NodeId, Protocol};
-use kvs_process::request::Request;
-use kvs_process::rules::{RuleSet, rules};
-use kvs_process::sorted::SortedMap;
+use kvs_process::message::Label;
+use kvs_process::model::{KVSOperation, Request, RequestId};
+use kvs_process::options::{LIMITS, Limits, Needs, ORDER, RuleSet, SAFETY, choices, options, rules};
+use kvs_process::process::{Event, Mark, NodeId, Protocol};
+use kvs_process::replication::{LogCommand, READ_ALONE, READS, ReadMode};
 use kvs_process::status::{Activity, EntryState, LogEntry, ServerRole, ServerStatus};
 use kvs_process::time::Span;
 use serde::Serialize;
@@ -53,7 +52,7 @@ use self::durable::{Checkpoint, Record};
 pub use self::message::{Message, Missed, Timer};
 use self::pending::Pending;
 pub use self::store::store;
-use crate::consensus::{Agreement, LogCommand, Progress, ReadMode, ReplicaContext};
+use crate::consensus::{Agreement, Progress, ReplicaContext};
 
 /// How long a replica waits for more requests before it proposes a batch.
 const BATCH_WAIT: Span = Span::from_ms(20);

@@ -1,11 +1,11 @@
 use alloc::vec::Vec;
 
-use kvs_process::op::RequestId;
-use kvs_process::sorted::SortedMap;
+use kvs_process::data::SortedMap;
+use kvs_process::model::RequestId;
+use kvs_process::replication::LogCommand;
 use kvs_process::time::Time;
 use serde::Serialize;
 
-use crate::consensus::LogCommand;
 use crate::storage::{Known, Machine};
 
 /// The sort key of a waiting command: oldest request first, by the clients' clocks. All replicas use the same order, so

@@ -1,9 +1,11 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::invariant::InvariantList;
 use kvs_process::process::{NodeId, Server};
-use kvs_process::zoo::{
+use kvs_process::replication::ReadMode;
+use kvs_process::store::component::smr::KVStoreConfig;
+use kvs_process::store::invariant::InvariantList;
+use kvs_process::store::{
     Architecture, Claim, OptionError, Part, Properties, Role, StorageOptions, Store, StoreInfo, StoreProtocol,
     Survives, check,
 };
@@ -11,9 +13,7 @@ use strum::VariantNames;
 
 use super::invariants::RabiaInvariants;
 use super::{Rabia, RabiaOptions, Timer};
-use crate::consensus::ReadMode;
 use crate::server::replicated_log;
-use crate::storage::smr::KVStoreConfig;
 use crate::stores::shared_invariants::add_log_invariants;
 
 const INFO: StoreInfo = StoreInfo {

@@ -4,15 +4,14 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::disk::Disk;
 use kvs_process::disk::journal::Journal;
+use kvs_process::disk::{Disk, StorageFault};
 use kvs_process::process::NodeId;
 use serde::{Deserialize, Serialize};
 
 use super::log::{Entry, Log, Position};
 use super::{Cx, Raft, Rule};
 use crate::storage::MachineSnapshot;
-use crate::storage::engine::StorageFault;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Durable {

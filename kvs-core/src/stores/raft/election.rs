@@ -3,7 +3,7 @@
 use alloc::boxed::Box;
 
 use kvs_process::process::NodeId;
-use kvs_process::quorum::Votes;
+use kvs_process::replication::{LogCommand, ReadMode, Votes};
 use kvs_process::time::{Instant, Span};
 
 use super::log::Position;
@@ -12,7 +12,6 @@ use super::{
     Cx, DEPOSED, ELECTED, LEADER_HEARD, LOST_ENTRIES, Message, OLD_TERM, OUTDATED_LOG, REFUSED_VOTE, Raft, RaftRole,
     Rule, Timer,
 };
-use crate::consensus::{LogCommand, ReadMode};
 
 impl Raft {
     /// Starts the election timer with a random timeout, so that usually one server's timer fires before the others'.

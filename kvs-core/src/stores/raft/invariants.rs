@@ -1,5 +1,5 @@
 //! Invariants of Raft. The first two are from figure 3 of the paper; its other three are among the
-//! [standard ones](kvs_process::invariant::ConsensusInvariants).
+//! [standard ones](kvs_process::store::invariant::ConsensusInvariants).
 //!
 //! - **leader append-only**: a leader never changes or deletes entries of its own log.
 //! - **log matching**: logs with an entry of the same index and term are equal up to that entry.
@@ -22,17 +22,18 @@
 use alloc::vec::Vec;
 use core::ops::Range;
 
+use kvs_process::data::{SortedMap, SortedSet};
 use kvs_process::disk::Disk;
-use kvs_process::invariant::{
+use kvs_process::process::{NodeId, Server};
+use kvs_process::replication::{LogCommand, Members, ReadMode};
+use kvs_process::store::Architecture;
+use kvs_process::store::invariant::{
     Checked, ClusterView, Facts, Invariant, PreviousStates, Step, WorldEvent, check, violated, violated_at,
 };
-use kvs_process::process::{NodeId, Server};
-use kvs_process::sorted::{SortedMap, SortedSet};
-use kvs_process::zoo::Architecture;
 
 use super::log::Entry;
 use super::{Log, Message, Raft, RaftOptions};
-use crate::consensus::{LogCommand, Members, Progress, ReadMode};
+use crate::consensus::Progress;
 use crate::server::{ReplicatedLog, first_group};
 use crate::stores::shared_invariants::{LogProtocol, Reference, agreement};
 

@@ -3,10 +3,9 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::shared::Shared;
+use kvs_process::data::Shared;
+use kvs_process::replication::{LogCommand, Members};
 use serde::{Deserialize, Serialize};
-
-use crate::consensus::{LogCommand, Members};
 
 /// An index in a log, with the term of the entry there. To find the more up-to-date of two logs, compare their last
 /// positions: the later term wins, then the longer log. Section 5.4.1.

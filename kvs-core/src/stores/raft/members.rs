@@ -3,11 +3,11 @@
 use alloc::vec::Vec;
 
 use kvs_process::process::NodeId;
+use kvs_process::replication::{LogCommand, Members};
 use kvs_process::routing::view::View;
 
 use super::replication::FollowerProgress;
 use super::{CATCHES_UP, Cx, JOINS, LEAVES, RETIRED, Raft, RaftRole, Rule, Timer};
-use crate::consensus::{LogCommand, Members};
 
 impl Raft {
     /// Returns the current members by this server's log. A membership entry counts as soon as it is in the log, until

@@ -2,13 +2,13 @@ use alloc::string::String;
 use alloc::sync::Arc;
 use core::fmt;
 
-use kvs_process::process::{Color, Label, MessageKind, Payload, Routine};
-use kvs_process::request::Write;
+use kvs_process::message::{Color, Label, MessageKind, Payload, Routine};
+use kvs_process::model::Write;
+use kvs_process::replication::Members;
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantNames};
 
 use super::log::{Entry, Position};
-use crate::consensus::Members;
 use crate::storage::MachineSnapshot;
 
 /// A message between servers. Requests and replies are separate messages, unlike the remote procedure calls of figure

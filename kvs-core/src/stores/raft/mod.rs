@@ -10,8 +10,8 @@
 //! The store makes progress while a majority is up and connected, if messages are faster than election timeouts.
 //! Membership changes weaken none of this. Exceptions:
 //!
-//! - [`ReadMode::Lease`](crate::consensus::ReadMode::Lease) needs clocks that run at nearly the same speed.
-//! - [`ReadMode::Local`](crate::consensus::ReadMode::Local) can return stale values.
+//! - [`ReadMode::Lease`](kvs_process::replication::ReadMode::Lease) needs clocks that run at nearly the same speed.
+//! - [`ReadMode::Local`](kvs_process::replication::ReadMode::Local) can return stale values.
 //! - A lost disk voids the guarantee: a server that forgets its votes and its log can let two different entries be
 //!   committed at the same index.
 //!
@@ -191,9 +191,10 @@ use alloc::boxed::Box;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::process::{Event, Label, Mark, NodeId, Protocol};
-use kvs_process::quorum::Votes;
-use kvs_process::request::Request;
+use kvs_process::message::Label;
+use kvs_process::model::Request;
+use kvs_process::process::{Event, Mark, NodeId, Protocol};
+use kvs_process::replication::{Members, Votes};
 use kvs_process::routing::view::View;
 use kvs_process::status::{EntryState, Field, LogEntry, ServerRole, ServerStatus, Term};
 use kvs_process::time::Instant;
@@ -206,7 +207,7 @@ use self::durable::RaftJournal;
 use self::reads::WaitingRead;
 use self::replication::Leadership;
 pub use self::store::store;
-use crate::consensus::{Agreement, Members, Progress, ReplicaContext};
+use crate::consensus::{Agreement, Progress, ReplicaContext};
 use crate::storage::MachineSnapshot;
 
 /// A candidate received votes from a majority.

@@ -1,9 +1,6 @@
-use kvs_process::component::reads::READS;
-use kvs_process::options::{CLUSTER, Condition, LIMITS, Limits, Needs, ORDER, SAFETY, options};
-use kvs_process::rules::{RuleSet, rules};
+use kvs_process::options::{CLUSTER, Condition, LIMITS, Limits, Needs, ORDER, RuleSet, SAFETY, options, rules};
+use kvs_process::replication::{READS, ReadMode};
 use kvs_process::time::Span;
-
-use crate::consensus::ReadMode;
 
 const LEASES: &[Condition] = &[Condition::Is("reads", "lease")];
 const READ_ROUNDS: &[Condition] =

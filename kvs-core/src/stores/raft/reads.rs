@@ -2,13 +2,12 @@
 
 use alloc::sync::Arc;
 
-use kvs_process::component::reads::READ_ALONE;
-use kvs_process::request::Request;
+use kvs_process::model::Request;
+use kvs_process::replication::{LogCommand, READ_ALONE, ReadMode};
 use kvs_process::time::Instant;
 use serde::Serialize;
 
 use super::{ALREADY_THERE, Cx, READ_WAITS, Raft, RaftRole, Rule};
-use crate::consensus::{LogCommand, ReadMode};
 
 /// A read that waits until a majority has answered a heartbeat round.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

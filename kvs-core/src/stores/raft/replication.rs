@@ -4,9 +4,9 @@ use alloc::collections::VecDeque;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
+use kvs_process::data::SortedMap;
 use kvs_process::process::NodeId;
-use kvs_process::quorum::Votes;
-use kvs_process::sorted::SortedMap;
+use kvs_process::replication::{LogCommand, Members, Votes};
 use kvs_process::time::{Instant, Span};
 use serde::Serialize;
 
@@ -15,7 +15,6 @@ use super::{
     Appended, Cx, INSTALLED, MISSING, Message, NOT_YET_COMMITTED, OLD_TERM, OVERWRITTEN, Raft, RaftRole, Rule, Timer,
     WaitingRead,
 };
-use crate::consensus::{LogCommand, Members};
 use crate::storage::MachineSnapshot;
 
 /// A leader's knowledge of one follower. Figure 2, "volatile state on leaders".

@@ -1,10 +1,10 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::invariant::{ConsensusInvariants, InvariantList};
 use kvs_process::process::{NodeId, Server};
 use kvs_process::routing::RoutingOptions;
-use kvs_process::zoo::{
+use kvs_process::store::invariant::{ConsensusInvariants, InvariantList};
+use kvs_process::store::{
     Architecture, Claim, OptionError, Part, Properties, Store, StoreInfo, StoreProtocol, Survives, check,
 };
 use strum::VariantNames;

@@ -26,27 +26,28 @@ use alloc::vec::Vec;
 use core::any::Any;
 use core::fmt;
 
-use kvs_process::component::server::ServerOptions;
+use kvs_process::data::{SortedMap, SortedSet};
 use kvs_process::disk::WriteNumber;
-use kvs_process::invariant::{
+use kvs_process::message::Message;
+use kvs_process::message::sharding::Message as ShardingMessage;
+use kvs_process::model::{
+    CausalVersion, Dependencies, Dot, HybridTimestamp, KVSOperation, KVSResponse, Key, Keyless, ReplicaId, Request,
+    RequestId, Response, Stored, Value, VectorClock, check_laws, is_at_most,
+};
+use kvs_process::process::{NodeId, Server};
+use kvs_process::routing::view::Shard;
+use kvs_process::status::{MergedValues as _, StorageRef};
+use kvs_process::store::component::server::ServerOptions;
+use kvs_process::store::invariant::{
     Checked, ClusterView, Facts, Invariant, PreviousStates, Step, WorldEvent, check, violated, violated_at,
 };
-use kvs_process::message::Message;
-use kvs_process::op::{KVSOperation, KVSResponse, Key, Keyless, RequestId, Value};
-use kvs_process::process::{NodeId, Server};
-use kvs_process::request::{Request, Response};
-use kvs_process::routing::view::Shard;
-use kvs_process::sorted::{SortedMap, SortedSet};
-use kvs_process::status::{MergedValues as _, StorageRef};
 use kvs_process::time::Time;
 
-use crate::crdt::{Causal, DeathCertificate, LastWriteWins, Siblings, Stored, certificate_of};
+use crate::crdt::{Causal, DeathCertificate, LastWriteWins, Siblings, certificate_of};
 use crate::gossip::{Certificates, Delivery, Dormant, EpidemicGossip, GossipConfig, Rumors};
-use crate::lattice::{
-    CausalVersion, Dependencies, Dot, HybridTimestamp, ReplicaId, UpDownCounter, VectorClock, check_laws, is_at_most,
-};
+use crate::lattice::UpDownCounter;
 use crate::server::DirectServer;
-use crate::sharding::{Message as ShardingMessage, Ownership};
+use crate::sharding::Ownership;
 use crate::storage::LatticeKVSCore;
 use crate::stores::shared_invariants::sharding;
 

@@ -6,23 +6,21 @@ mod site_invariants;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::component::values::Timestamps;
-use kvs_process::fault::Fault;
-use kvs_process::invariant::InvariantList;
 use kvs_process::process::{NodeId, Server};
 use kvs_process::routing::RoutingOptions;
-use kvs_process::time::Span;
-use kvs_process::zoo::{
-    Architecture, Claim, Guarantee, Names, OptionError, Part, Properties, Role, StorageOptions, Store, StoreInfo,
-    StoreProtocol, Survives, check,
+use kvs_process::store::component::values::{Timestamps, Values};
+use kvs_process::store::invariant::InvariantList;
+use kvs_process::store::{
+    Architecture, Claim, Fault, Guarantee, Names, OptionError, Part, Properties, Role, StorageOptions, Store,
+    StoreInfo, StoreProtocol, Survives, check,
 };
+use kvs_process::time::Span;
 use strum::VariantNames;
 
 use self::invariants::GossipInvariants;
 use self::site_invariants::SiteInvariants;
 use super::sharded::invariants::ShardingInvariants;
 use super::shared_invariants::ClientTableInvariants;
-use crate::crdt::Values;
 use crate::gossip::{Delivery, GossipConfig, Timer};
 use crate::server::{checks_dependencies, direct_servers};
 

@@ -4,16 +4,15 @@
 //!   This holds until a server of the site crashes, or the shard map changes.
 //! - **writes become visible** (when quiet): no version is held back, unless a crash may have erased a dependency.
 
-use kvs_process::invariant::{
+use kvs_process::data::SortedSet;
+use kvs_process::message::{Message, sharding};
+use kvs_process::model::{CausalVersion, Key};
+use kvs_process::process::NodeId;
+use kvs_process::store::Architecture;
+use kvs_process::store::invariant::{
     Checked, ClusterView, Facts, Invariant, PreviousStates, Step, WorldEvent, violated, violated_at,
 };
-use kvs_process::message::{Message, sharding};
-use kvs_process::op::Key;
-use kvs_process::process::NodeId;
-use kvs_process::sorted::SortedSet;
-use kvs_process::zoo::Architecture;
 
-use crate::lattice::CausalVersion;
 use crate::server::DirectServer;
 use crate::storage::LatticeKVSCore;
 

@@ -17,19 +17,20 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::client::Client;
-use kvs_process::invariant::{
-    Checked, ClusterView, Facts, Invariant, PreviousStates, Step, WorldEvent, violated, violated_at,
-};
+use kvs_process::data::{SortedMap, SortedSet};
 use kvs_process::message::Message;
-use kvs_process::op::{ClientId, Key, RequestId};
+use kvs_process::message::sharding::Message as ShardingMessage;
+use kvs_process::model::{ClientId, Key, RequestId};
 use kvs_process::process::NodeId;
 use kvs_process::routing::map::{Placement, ShardMap};
 use kvs_process::routing::view::{ShardName, View};
-use kvs_process::sorted::{SortedMap, SortedSet};
-use kvs_process::zoo::{Architecture, Shards};
+use kvs_process::store::invariant::{
+    Checked, ClusterView, Facts, Invariant, PreviousStates, Step, WorldEvent, violated, violated_at,
+};
+use kvs_process::store::{Architecture, Shards};
 
 use crate::gossip;
-use crate::sharding::{Message as ShardingMessage, Ownership, Sharding, digest};
+use crate::sharding::{Ownership, Sharding, digest};
 use crate::storage::Sessions;
 use crate::stores::shared_invariants::{sessions, sharding};
 

@@ -2,7 +2,7 @@
 
 pub(super) mod invariants;
 
-use kvs_process::zoo::{Shards, Store, StoreInfo};
+use kvs_process::store::{Shards, Store, StoreInfo};
 
 const INFO: StoreInfo = StoreInfo {
     title: "Sharded",

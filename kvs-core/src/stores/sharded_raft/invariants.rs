@@ -8,18 +8,17 @@
 
 use alloc::sync::Arc;
 
-use kvs_process::invariant::{
-    Checked, ClusterView, Facts, Invariant, PreviousStates, Step, WorldEvent, check, violated, violated_at,
-};
-use kvs_process::message::Message;
-use kvs_process::op::{Key, RequestId};
+use kvs_process::data::{SortedMap, SortedSet};
+use kvs_process::message::{Message, sharding};
+use kvs_process::model::{Key, RequestId};
 use kvs_process::process::{NodeId, Server};
 use kvs_process::routing::view::ShardName;
-use kvs_process::sorted::{SortedMap, SortedSet};
-use kvs_process::zoo::Architecture;
+use kvs_process::store::Architecture;
+use kvs_process::store::invariant::{
+    Checked, ClusterView, Facts, Invariant, PreviousStates, Step, WorldEvent, check, violated, violated_at,
+};
 
 use crate::server::ReplicatedLog;
-use crate::sharding;
 use crate::storage::transactions::Records;
 use crate::storage::{Group, Sessions};
 use crate::stores::shared_invariants::{Decided, LogProtocol};

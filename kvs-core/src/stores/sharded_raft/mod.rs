@@ -3,7 +3,7 @@
 pub(super) mod invariants;
 
 use kvs_process::options::{Setting, choices, option};
-use kvs_process::zoo::{AnyProtocol, ProtocolChoice, Shards, Store, StoreInfo};
+use kvs_process::store::{AnyProtocol, ProtocolChoice, Shards, Store, StoreInfo};
 
 use super::paxos::PaxosConfig;
 use super::primary_backup::{self, Form};

@@ -4,7 +4,7 @@
 
 use alloc::sync::Arc;
 
-use kvs_process::invariant::{Checked, Invariant, PreviousStates, Step, violated};
+use kvs_process::store::invariant::{Checked, Invariant, PreviousStates, Step, violated};
 
 use super::{LogProtocol, sessions};
 use crate::storage::Sessions;

@@ -11,19 +11,18 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::ops::Range;
 
-use kvs_process::invariant::{
+use kvs_process::data::SortedMap;
+use kvs_process::message::Message;
+use kvs_process::model::{KVSOperation, Request, RequestId, Response};
+use kvs_process::process::{NodeId, Server};
+use kvs_process::replication::ReadMode;
+use kvs_process::store::Architecture;
+use kvs_process::store::invariant::{
     Checked, ClusterView, Facts, Invariant, PreviousStates, Step, WorldEvent, check, violated, violated_at,
 };
-use kvs_process::message::Message;
-use kvs_process::op::{KVSOperation, RequestId};
-use kvs_process::process::{NodeId, Server};
-use kvs_process::request::{Request, Response};
-use kvs_process::sorted::SortedMap;
 use kvs_process::time::Time;
-use kvs_process::zoo::Architecture;
 
 use super::LogProtocol;
-use crate::consensus::ReadMode;
 use crate::storage::MachineSnapshot;
 
 #[derive(Clone)]

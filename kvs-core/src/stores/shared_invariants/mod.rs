@@ -12,13 +12,13 @@ use core::fmt::Display;
 use core::ops::Range;
 
 pub(super) use client_table::ClientTableInvariants;
-use kvs_process::choice::Odometer;
+use kvs_process::data::SortedMap;
 use kvs_process::disk::{CrashFate, Disk};
-use kvs_process::invariant::{ClusterView, Invariant, InvariantList};
-use kvs_process::op::Key;
+use kvs_process::model::Key;
 use kvs_process::process::{NodeId, Server};
-use kvs_process::sorted::SortedMap;
-use kvs_process::zoo::Architecture;
+use kvs_process::random::Odometer;
+use kvs_process::store::Architecture;
+use kvs_process::store::invariant::{ClusterView, Invariant, InvariantList};
 use log::LogInvariants;
 use notices::NoticeInvariants;
 pub(super) use reference::Reference;

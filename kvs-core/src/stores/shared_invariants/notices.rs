@@ -5,13 +5,11 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::invariant::{Checked, ClusterView, Facts, Invariant, WorldEvent, check, violated_at};
+use kvs_process::data::SortedMap;
 use kvs_process::message::{Message, Notice, Noticed};
-use kvs_process::op::Key;
+use kvs_process::model::{ChangePosition, Key, PublishedChange, Queued};
 use kvs_process::process::NodeId;
-use kvs_process::sorted::SortedMap;
-
-use crate::storage::smr::{ChangePosition, PublishedChange, Queued};
+use kvs_process::store::invariant::{Checked, ClusterView, Facts, Invariant, WorldEvent, check, violated_at};
 
 #[derive(Clone, Default)]
 pub(super) struct NoticeInvariants {
@@ -82,10 +80,9 @@ impl NoticeInvariants {
 
 #[cfg(test)]
 mod tests {
-    use kvs_process::op::Value;
+    use kvs_process::model::{Cause, ChangeNotification, Value};
 
     use super::*;
-    use crate::storage::smr::{Cause, ChangeNotification};
 
     fn notification(slot: u64, value: &str) -> Noticed {
         let (key, value) = (Key::new("k").expect("short"), Value::new(value).expect("short"));

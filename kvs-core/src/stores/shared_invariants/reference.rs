@@ -4,11 +4,11 @@
 
 use alloc::vec::Vec;
 
-use kvs_process::invariant::{Checked, check};
-use kvs_process::machine::MachineState;
+use kvs_process::model::MachineState;
 use kvs_process::process::Server;
+use kvs_process::replication::LogCommand;
+use kvs_process::store::invariant::{Checked, check};
 
-use crate::consensus::LogCommand;
 use crate::storage::{Group, KVSCore, Machine};
 
 #[derive(Clone)]

@@ -15,16 +15,15 @@
 
 use alloc::sync::Arc;
 
-use kvs_process::component::transactions::Isolation;
-use kvs_process::invariant::{
+use kvs_process::data::{SortedMap, SortedSet};
+use kvs_process::message::Message;
+use kvs_process::model::transaction::{Action, Answer, Mutation, ShardCommand, Timestamp, TransactionOp};
+use kvs_process::model::{KVSOperation, KVSResponse, Key, Request, RequestId, Response};
+use kvs_process::process::NodeId;
+use kvs_process::store::component::transactions::Isolation;
+use kvs_process::store::invariant::{
     Checked, ClusterView, Facts, Invariant, PreviousStates, Step, WorldEvent, check, violated, violated_at,
 };
-use kvs_process::message::Message;
-use kvs_process::op::{KVSOperation, KVSResponse, Key, RequestId};
-use kvs_process::process::NodeId;
-use kvs_process::request::{Request, Response};
-use kvs_process::sorted::{SortedMap, SortedSet};
-use kvs_process::transaction::{Action, Answer, Mutation, ShardCommand, Timestamp, TransactionOp};
 
 use crate::storage::transactions::Records;
 use crate::stores::shared_invariants::LogProtocol;

@@ -2,8 +2,8 @@
 
 pub(super) mod invariants;
 
-use kvs_process::component::transactions::TransactionOptions;
-use kvs_process::zoo::{Architecture, Shards, StorageOptions, Store, StoreInfo};
+use kvs_process::store::component::transactions::TransactionOptions;
+use kvs_process::store::{Architecture, Shards, StorageOptions, Store, StoreInfo};
 
 const INFO: StoreInfo = StoreInfo {
     protocols: Some(&super::sharded_raft::ORDERING),

@@ -14,16 +14,15 @@ use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::command::KVStoreError;
-use kvs_process::component::versioned::VersionedOptions;
-use kvs_process::invariant::{Checked, ClusterView, Facts, Invariant, WorldEvent, check, violated, violated_at};
+use kvs_process::data::SortedMap;
 use kvs_process::message::Message;
-use kvs_process::op::{KVSOperation, KVSResponse, Key, Outcome};
+use kvs_process::model::{
+    KVSOperation, KVSResponse, KVStoreError, Key, Outcome, Request, Response, Version, Versioned,
+};
 use kvs_process::process::{NodeId, Server};
-use kvs_process::request::{Request, Response};
-use kvs_process::sorted::SortedMap;
 use kvs_process::status::StorageRef;
-use kvs_process::version::{Version, Versioned};
+use kvs_process::store::component::versioned::VersionedOptions;
+use kvs_process::store::invariant::{Checked, ClusterView, Facts, Invariant, WorldEvent, check, violated, violated_at};
 
 use crate::storage::versioned::KeyValueServer;
 use crate::stores::shared_invariants::{after_power_loss, shown};

@@ -7,13 +7,12 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::client::{ClerkOptions, ClientOptions};
-use kvs_process::component::versioned::VersionedOptions;
-use kvs_process::fault::Fault;
-use kvs_process::invariant::InvariantList;
 use kvs_process::options::Options;
 use kvs_process::process::{NodeId, Server};
-use kvs_process::zoo::{
-    Architecture, Claim, Guarantee, Part, Properties, StorageOptions, Store, StoreInfo, StoreProtocol, Survives,
+use kvs_process::store::component::versioned::VersionedOptions;
+use kvs_process::store::invariant::InvariantList;
+use kvs_process::store::{
+    Architecture, Claim, Fault, Guarantee, Part, Properties, StorageOptions, Store, StoreInfo, StoreProtocol, Survives,
 };
 
 use self::invariants::VersionedInvariants;

@@ -4,16 +4,12 @@ use alloc::collections::VecDeque;
 use alloc::sync::Arc;
 
 use kvs_process::client::PacketLossWrapper;
-use kvs_process::command::KVStoreError;
-use kvs_process::component::versioned::{Insert, Rule, VersionedOptions};
-use kvs_process::custom::Part;
-use kvs_process::key::Sender;
-use kvs_process::message::{ClerkMessage, Message};
-use kvs_process::op::{KVSOperation, KVSResponse};
-use kvs_process::process::{Context, Inspect, Label, Mark, NodeId, Process};
-use kvs_process::request::{Request, Response, Seen};
-use kvs_process::sorted::SortedMap;
+use kvs_process::data::{Part, SortedMap};
+use kvs_process::message::{ClerkMessage, Label, Message};
+use kvs_process::model::{KVSOperation, KVSResponse, KVStoreError, Request, Response, Seen, Sender};
+use kvs_process::process::{Context, Inspect, Mark, NodeId, Process};
 use kvs_process::status::{ServerValues, StorageRef};
+use kvs_process::store::component::versioned::{Insert, Rule, VersionedOptions};
 use kvs_process::time::Span;
 use serde::Serialize;
 

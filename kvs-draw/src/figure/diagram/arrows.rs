@@ -1,7 +1,8 @@
 //! Draws the messages of a run in real time as arrows between the rows, and labels them.
 
-use kvs_process::process::{Color, NodeId};
-use kvs_sim::world::Loss;
+use kvs_process::message::Color;
+use kvs_process::process::NodeId;
+use kvs_process::store::invariant::Loss;
 
 use super::events::{self, Bar, Flight};
 use super::lines::has_band;

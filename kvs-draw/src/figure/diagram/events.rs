@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use kvs_process::client::{REDIRECTED, RETRIED};
-use kvs_process::message::Message;
-use kvs_process::process::{Mark, NodeId, Routine};
-use kvs_process::request::Response;
+use kvs_process::message::{Message, Routine};
+use kvs_process::model::Response;
+use kvs_process::process::{Mark, NodeId};
+use kvs_process::store::Architecture;
+use kvs_process::store::invariant::{Loss, Sequence};
 use kvs_process::time::Time;
-use kvs_process::zoo::Architecture;
-use kvs_sim::world::{Loss, Sequence};
 use kvs_sim::{Fate, Input, Operation, TraceEntry, TraceEvent};
 
 use crate::figure::canvas::breadth;

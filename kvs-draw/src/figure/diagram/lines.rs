@@ -3,9 +3,9 @@
 
 use std::cmp::Reverse;
 
-use kvs_process::log::LogCommand;
-use kvs_process::op::KVSOperation;
+use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
+use kvs_process::replication::LogCommand;
 use kvs_process::status::{FieldValue, LogEntry, StatusSnapshot};
 use kvs_sim::story::{field_words, token_words};
 

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 
 use kvs_process::disk::Disk;
-use kvs_process::op::{KVSOperation, RequestId};
+use kvs_process::model::{KVSOperation, RequestId};
 use kvs_process::process::NodeId;
 use kvs_process::status::{DecodeFile, Lookup, Memory, Record};
 use kvs_sim::world::World;

@@ -3,9 +3,9 @@
 
 mod steps;
 
-use kvs_process::op::{KVSOperation, Key};
+use kvs_process::model::transaction::{Mutation, TransactionOp};
+use kvs_process::model::{KVSOperation, Key};
 use kvs_process::process::NodeId;
-use kvs_process::transaction::{Mutation, TransactionOp};
 use kvs_sim::Input;
 use steps::{Kind, Step};
 

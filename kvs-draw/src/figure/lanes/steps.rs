@@ -1,10 +1,9 @@
 //! Reads the steps of transactions from the trace, and finds the dependencies between them.
 
 use kvs_process::message::Message;
-use kvs_process::op::{KVSOperation, KVSResponse, Key, Outcome, ShownValues};
+use kvs_process::model::transaction::{Action, Answer, Mutation, ShardCommand, Timestamp, TransactionOp};
+use kvs_process::model::{KVSOperation, KVSResponse, Key, Outcome, Request, ShownValues};
 use kvs_process::process::NodeId;
-use kvs_process::request::Request;
-use kvs_process::transaction::{Action, Answer, Mutation, ShardCommand, Timestamp, TransactionOp};
 use kvs_sim::{Input, Links, Operation, TraceEvent};
 
 use crate::figure::{RECENT, Run, culprit, outcome_words};

@@ -5,9 +5,8 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::{fmt, slice};
 
-use kvs_process::op::{self, Key};
-use kvs_process::process::{Color, Label, MessageKind, Payload, Routine};
-use kvs_process::request::Write;
+use kvs_process::message::{Color, Label, MessageKind, Payload, Routine};
+use kvs_process::model::{self, Key, Write};
 use serde::Deserialize;
 
 use super::{Description, Entry, TEXT_MAX, intern, intern_in};
@@ -29,7 +28,7 @@ struct Written {
     is_deed: bool,
     brief: Option<String>,
     look: Option<(String, Color, String, Routine)>,
-    writes: Vec<(Key, op::Value)>,
+    writes: Vec<(Key, model::Value)>,
 }
 
 struct OwnLabel {

@@ -1,4 +1,4 @@
-//! The store that the file's function `server` composes. It acts as [`Servers`](kvs_process::zoo::Servers) does.
+//! The store that the file's function `server` composes. It acts as [`Servers`](kvs_process::store::Servers) does.
 
 use alloc::string::{String, ToString};
 use alloc::sync::Arc;
@@ -6,14 +6,15 @@ use alloc::vec::Vec;
 use core::fmt;
 use core::ops::Range;
 
-use kvs_process::fault::Fault;
-use kvs_process::invariant::{Checked, ClusterView, ConsensusInvariants, Facts, Invariant, InvariantList, violated};
-use kvs_process::machine::KeyValue;
+use kvs_process::model::KeyValue;
 use kvs_process::options::{OptionSpec, OptionValue, Options};
 use kvs_process::process::{NodeId, Server};
 use kvs_process::routing::RoutingOptions;
-use kvs_process::zoo::{
-    Architecture, Claim, Guarantee, OptionError, Part, Properties, Store, StoreInfo, StoreProtocol, Survives,
+use kvs_process::store::invariant::{
+    Checked, ClusterView, ConsensusInvariants, Facts, Invariant, InvariantList, violated,
+};
+use kvs_process::store::{
+    Architecture, Claim, Fault, Guarantee, OptionError, Part, Properties, Store, StoreInfo, StoreProtocol, Survives,
 };
 use serde::Deserialize;
 

@@ -4,9 +4,8 @@ use alloc::boxed::Box;
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use kvs_process::options::{OptionSpec, OptionValue, Options, option};
+use kvs_process::options::{OptionSpec, OptionValue, Options, option, switch};
 use kvs_process::process::Mark;
-use kvs_process::rules::switch;
 use kvs_process::time::Span;
 
 use super::Description;

@@ -6,7 +6,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::fmt;
 
-use kvs_process::op::{self, KVSOperation, Key, RequestId};
+use kvs_process::model::{self, KVSOperation, Key, RequestId};
 use kvs_process::process::NodeId;
 use kvs_process::status::{Field, FieldValue, LogEntry, ServerRole, ServerStatus, ServerValues, Term};
 use kvs_process::time::Span;
@@ -85,8 +85,8 @@ impl From<Content> for FieldValue {
 #[derive(Deserialize)]
 enum Values {
     Hidden,
-    Pairs(Vec<(Key, op::Value)>),
-    Siblings(Vec<(Key, op::Value)>),
+    Pairs(Vec<(Key, model::Value)>),
+    Siblings(Vec<(Key, model::Value)>),
 }
 
 /// A state, and the results of the functions that describe it. They run with the step, so that a panic fails the run.

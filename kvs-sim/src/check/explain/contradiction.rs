@@ -4,11 +4,10 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 use kvs_check::transactions::Phenomenon;
-use kvs_process::op::{KVSOperation, Key, Value};
+use kvs_process::model::{KVSOperation, Key, Value, Write};
 use kvs_process::process::NodeId;
-use kvs_process::request::Write;
+use kvs_process::store::{Guarantee, Names};
 use kvs_process::time::Time;
-use kvs_process::zoo::{Guarantee, Names};
 
 use crate::check::{Anomaly, AnomalyKind, Mistake, Run, answered, isolation, replicas};
 use crate::edit::is_open;

@@ -5,9 +5,9 @@ use alloc::vec::Vec;
 
 use kvs_check::transactions::Phenomenon;
 use kvs_check::{Budget, Verdict};
-use kvs_process::op::{KVSResponse, Outcome};
+use kvs_process::model::{KVSResponse, Outcome};
+use kvs_process::store::{Architecture, Names};
 use kvs_process::time::{Span, Time};
-use kvs_process::zoo::{Architecture, Names};
 
 use super::contradiction::{found, signs};
 use super::record::Record;

@@ -20,11 +20,11 @@ use alloc::vec::Vec;
 
 pub use contradiction::{Contradiction, KnownBy};
 use kvs_check::Budget;
-use kvs_process::fault::Fault;
-use kvs_process::op::Outcome;
-use kvs_process::sorted::SortedSet;
+use kvs_process::data::SortedSet;
+use kvs_process::model::Outcome;
+use kvs_process::options::{OptionSpec, OptionValue};
+use kvs_process::store::{Architecture, Fault, Guarantee, Names, StoreInfo};
 use kvs_process::time::Time;
-use kvs_process::zoo::{Architecture, Guarantee, Names, OptionSpec, OptionValue, StoreInfo};
 pub use path::{Hop, HopRole};
 
 use self::experiments::Lab;

@@ -2,11 +2,11 @@
 
 use alloc::vec::Vec;
 
-use kvs_process::message::Message;
-use kvs_process::op::RequestId;
-use kvs_process::process::{NodeId, Payload};
-use kvs_process::request::Write;
-use kvs_process::sorted::SortedSet;
+use kvs_process::data::SortedSet;
+use kvs_process::message::{Message, Payload};
+use kvs_process::model::{RequestId, Write};
+use kvs_process::process::NodeId;
+use kvs_process::store::invariant::WorldEvent;
 use kvs_process::time::Time;
 use serde::{Deserialize, Serialize};
 
@@ -15,7 +15,7 @@ use super::contradiction::{shown, write_of};
 use super::record::{Record, Transit};
 use crate::Runner;
 use crate::check::{Anomaly, AnomalyKind};
-use crate::world::{Observer, WorldEvent};
+use crate::world::Observer;
 
 /// A message, sent or missing, on the way from the client that wrote to the client that got the wrong answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -3,17 +3,17 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
+use kvs_process::data::SortedMap;
 use kvs_process::message::Message;
-use kvs_process::op::{Key, RequestId};
+use kvs_process::model::{Key, RequestId, Response};
 use kvs_process::process::NodeId;
-use kvs_process::request::Response;
-use kvs_process::sorted::SortedMap;
+use kvs_process::store::Architecture;
+use kvs_process::store::invariant::{Sequence, WorldEvent};
 use kvs_process::time::{Span, Time};
-use kvs_process::zoo::Architecture;
 
 use crate::check::{Anomaly, AnomalyKind, replicas};
 use crate::edit::{Rerun, Step};
-use crate::world::{Observer, Sequence, Timing, WorldEvent};
+use crate::world::{Observer, Timing};
 use crate::{Operation, Recording};
 
 /// A run up to an anomaly.

@@ -7,8 +7,8 @@
 use alloc::string::ToString;
 use alloc::vec::Vec;
 
-use kvs_process::catalog;
-use kvs_process::zoo::{Architecture, ClaimChange, CustomParts, Guarantee, Kind, OptionSpec, OptionValue};
+use kvs_process::options::{Kind, OptionSpec, OptionValue};
+use kvs_process::store::{Architecture, ClaimChange, CustomParts, Guarantee, catalog};
 
 use super::experiments::{Lab, SEEDS};
 use super::{Change, Ending, Experiment, Remedy, claim};

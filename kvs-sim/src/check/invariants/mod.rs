@@ -1,22 +1,23 @@
-//! Runs [invariants](kvs_process::invariant): those of the store's protocol, and those that hold for all stores.
+//! Runs [invariants](kvs_process::store::invariant): those of the store's protocol, and those that hold for all stores.
 
 mod requests;
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::invariant::{Checked, ConsensusCounts, Facts, InvariantList, Step, Violated, violated};
+use kvs_process::data::SortedMap;
 use kvs_process::message::{ClerkMessage, Message};
-use kvs_process::op::{KVSOperation, Outcome, RequestId};
+use kvs_process::model::{KVSOperation, Outcome, RequestId, Response};
 use kvs_process::process::NodeId;
-use kvs_process::request::Response;
-use kvs_process::sorted::SortedMap;
+use kvs_process::store::invariant::{
+    Checked, ConsensusCounts, Facts, InvariantList, Step, Violated, WorldEvent, violated,
+};
+use kvs_process::store::{Architecture, Role};
 use kvs_process::time::Time;
-use kvs_process::zoo::{Architecture, Role};
 
 use super::Violation;
 use super::replicas::catching_up_time;
-use crate::world::{Observer, World, WorldEvent};
+use crate::world::{Observer, World};
 
 /// Whether a store has stopped by design, because no server that may lead has the state any more.
 pub fn is_stuck(architecture: &Architecture, world: &World) -> bool {

@@ -8,14 +8,15 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::command::{BatchData, BatchResult, KVStoreError};
-use kvs_process::invariant::{Checked, Facts, Invariant, WorldEvent, check, violated};
+use kvs_process::data::SortedSet;
 use kvs_process::message::{Message, Return};
-use kvs_process::op::{BatchOperation, KVSOperation, KVSResponse, Key, Keyless, Outcome, RequestId, Value};
+use kvs_process::model::{
+    BatchData, BatchOperation, BatchResult, KVSOperation, KVSResponse, KVStoreError, Key, Keyless, Outcome, Request,
+    RequestId, Response, Value,
+};
 use kvs_process::process::NodeId;
-use kvs_process::request::{Request, Response};
-use kvs_process::sorted::SortedSet;
-use kvs_process::zoo::{Architecture, Guarantee, StorageOptions};
+use kvs_process::store::invariant::{Checked, Facts, Invariant, WorldEvent, check, violated};
+use kvs_process::store::{Architecture, Guarantee, StorageOptions};
 
 #[derive(Clone, Default)]
 pub(super) struct RequestInvariants {

@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 use kvs_check::linearizable::Linearizability;
 use kvs_check::model::{Access, Modification, Observed, StoreModel, StoreOp};
 use kvs_check::{Budget, Verdict};
-use kvs_process::op::ClientId;
+use kvs_process::model::ClientId;
 
 /// The budget for checking one answer.
 const ANSWER: Budget = Budget { steps: 20_000, configurations: 20_000 };

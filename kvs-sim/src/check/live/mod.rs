@@ -13,15 +13,14 @@ use core::ops::Bound;
 
 use key::{ClientOutcome, KeyContradiction, KeyHistory};
 use kvs_check::model::{Access, Modification, Observed, StoreOp};
-use kvs_process::component::smr::Eviction;
-use kvs_process::component::values::Values;
+use kvs_process::data::{SortedMap, SortedSet};
 use kvs_process::message::Message;
-use kvs_process::op::{BatchOperation, ClientId, KVSOperation, Key, Outcome, RequestId, Value};
-use kvs_process::request::Request;
-use kvs_process::sorted::{SortedMap, SortedSet};
+use kvs_process::model::{BatchOperation, ClientId, KVSOperation, Key, Outcome, Request, RequestId, Value, Workload};
+use kvs_process::store::component::smr::Eviction;
+use kvs_process::store::component::values::Values;
+use kvs_process::store::invariant::WorldEvent;
+use kvs_process::store::{Architecture, Guarantee, Names, StorageOptions};
 use kvs_process::time::Time;
-use kvs_process::workload::Workload;
-use kvs_process::zoo::{Architecture, Guarantee, Names, StorageOptions};
 
 use super::anomaly::{Anomaly, AnomalyKind};
 use super::mistake::Mistake;
@@ -29,7 +28,7 @@ use super::replies::is_excused;
 use super::run::Run;
 use super::translation::{answered, called, id};
 use super::{isolation, replicas};
-use crate::world::{Moment, Observer, World, WorldEvent};
+use crate::world::{Moment, Observer, World};
 use crate::{History, HistoryEvent, Input};
 
 /// Watches a run and reports wrong answers and lost writes as soon as they happen.

@@ -8,10 +8,11 @@ use alloc::vec::Vec;
 
 use kvs_process::message::Message;
 use kvs_process::process::NodeId;
+use kvs_process::store::invariant::{Sequence, WorldEvent};
 use kvs_process::time::Time;
 
 use super::Random;
-use crate::world::{Observer, Sequence, WorldEvent};
+use crate::world::Observer;
 
 /// A message that has just been sent.
 #[derive(Clone, Copy)]

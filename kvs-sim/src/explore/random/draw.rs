@@ -2,18 +2,14 @@
 
 use alloc::vec::Vec;
 
-use kvs_process::choice::{Choose, Probability, Purpose, Stream};
 use kvs_process::client::Client;
-use kvs_process::environment::LinkOptions;
-use kvs_process::fault::Fault;
 use kvs_process::message::{Call, OpenTraffic, PacketLoss, Watch as Subscription};
-use kvs_process::op::{BatchOperation, KVSOperation, Key, Value};
+use kvs_process::model::transaction::TransactionOp;
+use kvs_process::model::{BatchOperation, KVSOperation, Key, Value, Version, numbered_key};
 use kvs_process::process::NodeId;
+use kvs_process::random::{Choose, Probability, Purpose, Stream};
+use kvs_process::store::{Claim, Fault, Guarantee, LinkOptions};
 use kvs_process::time::Span;
-use kvs_process::transaction::TransactionOp;
-use kvs_process::version::Version;
-use kvs_process::workload::numbered_key;
-use kvs_process::zoo::{Claim, Guarantee};
 
 use super::{RandomRun, RequestMix, Style};
 use crate::explore::custom;

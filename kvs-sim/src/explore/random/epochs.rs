@@ -7,13 +7,12 @@
 
 use alloc::vec::Vec;
 
-use kvs_process::choice::Probability;
 use kvs_process::client::Client;
-use kvs_process::environment::LinkOptions;
-use kvs_process::fault::{Fault, Faults};
 use kvs_process::message::Call;
-use kvs_process::op::KVSOperation;
+use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
+use kvs_process::random::Probability;
+use kvs_process::store::{Fault, Faults, LinkOptions};
 use kvs_process::time::Span;
 
 use super::RandomRun;

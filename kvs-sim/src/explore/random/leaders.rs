@@ -2,9 +2,9 @@
 
 use alloc::vec::Vec;
 
-use kvs_process::fault::Fault;
 use kvs_process::process::NodeId;
 use kvs_process::status::Term;
+use kvs_process::store::Fault;
 use kvs_process::time::Span;
 
 use super::RandomRun;

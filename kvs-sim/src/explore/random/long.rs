@@ -1,11 +1,10 @@
 //! Long runs. Faults make requests time out, so other runs end before a log is compacted or a table is full.
 
-use kvs_process::fault::Fault;
 use kvs_process::message::Call;
-use kvs_process::op::KVSOperation;
+use kvs_process::model::{KVSOperation, numbered_key};
 use kvs_process::process::NodeId;
+use kvs_process::store::Fault;
 use kvs_process::time::Span;
-use kvs_process::workload::numbered_key;
 
 use super::RandomRun;
 use crate::Input;

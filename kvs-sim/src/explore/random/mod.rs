@@ -19,13 +19,12 @@ mod varied;
 
 use alloc::vec::Vec;
 
-use kvs_process::fault::{Fault, Faults};
 use kvs_process::message::Traffic;
+use kvs_process::model::numbered_key;
 use kvs_process::options::OptionSpec;
 use kvs_process::process::NodeId;
+use kvs_process::store::{Architecture, Fault, Faults, Guarantee};
 use kvs_process::time::{Span, Time};
-use kvs_process::workload::numbered_key;
-use kvs_process::zoo::{Architecture, Guarantee};
 
 pub(super) use self::draw::Random;
 pub(super) use self::leaders::Leader;

@@ -5,16 +5,17 @@
 
 use alloc::vec::Vec;
 
-use kvs_process::choice::{Choose, Purpose, Stream};
-use kvs_process::fault::{Fault, Faults};
+use kvs_process::data::SortedSet;
 use kvs_process::message::Call;
-use kvs_process::op::{KVSOperation as Op, Key};
+use kvs_process::model::{KVSOperation as Op, Key};
 use kvs_process::process::NodeId;
-use kvs_process::sorted::SortedSet;
+use kvs_process::random::{Choose, Purpose, Stream};
+use kvs_process::store::invariant::Sequence;
+use kvs_process::store::{Fault, Faults};
 
 use super::RandomRun;
 use crate::check::Violation;
-use crate::world::{MessageStatus, Sequence};
+use crate::world::MessageStatus;
 use crate::{Fate, Input, Links};
 
 const ROUNDS: u32 = 3;

@@ -2,16 +2,13 @@
 
 use alloc::vec::Vec;
 
-use kvs_process::choice::Probability;
-use kvs_process::environment::LinkOptions;
-use kvs_process::fault::Fault;
 use kvs_process::message::Call;
-use kvs_process::op::{KVSOperation, Outcome};
+use kvs_process::model::transaction::TransactionOp;
+use kvs_process::model::{KVSOperation, Outcome, numbered_key};
 use kvs_process::process::NodeId;
+use kvs_process::random::Probability;
+use kvs_process::store::{Architecture, Fault, Guarantee, LinkOptions};
 use kvs_process::time::Span;
-use kvs_process::transaction::TransactionOp;
-use kvs_process::workload::numbered_key;
-use kvs_process::zoo::{Architecture, Guarantee};
 
 use super::RandomRun;
 use crate::check::{RECOVERY, Run, SPREADING, Violation, catching_up_time, is_stuck};

@@ -3,12 +3,11 @@
 use alloc::vec::Vec;
 
 use kvs_process::disk::FileDamage;
-use kvs_process::fault::Fault;
 use kvs_process::message::Call;
-use kvs_process::op::KVSOperation;
+use kvs_process::model::transaction::TransactionOp;
+use kvs_process::model::{KVSOperation, numbered_key};
 use kvs_process::process::NodeId;
-use kvs_process::transaction::TransactionOp;
-use kvs_process::workload::numbered_key;
+use kvs_process::store::Fault;
 
 use super::RandomRun;
 use crate::Input;

@@ -1,7 +1,7 @@
 //! The styles of random run. No single one finds every mistake, so the seeds of a search take turns among them.
 
-use kvs_process::fault::{Fault, Faults};
 use kvs_process::routing::RoutingOptions;
+use kvs_process::store::{Fault, Faults};
 
 use super::{Hunt, Random, RequestMix};
 use crate::Runner;

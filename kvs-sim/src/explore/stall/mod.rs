@@ -9,7 +9,7 @@ mod site;
 mod trial;
 mod victims;
 
-use kvs_process::zoo::{Architecture, Survives};
+use kvs_process::store::{Architecture, Survives};
 
 use self::trial::{End, Trial};
 use self::victims::Victims;

@@ -3,16 +3,17 @@
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
+use kvs_process::data::{SortedMap, SortedSet};
 use kvs_process::process::NodeId;
-use kvs_process::sorted::{SortedMap, SortedSet};
+use kvs_process::store::Names;
+use kvs_process::store::invariant::WorldEvent;
 use kvs_process::time::{Span, Time};
-use kvs_process::zoo::Names;
 
 use super::trial::{FirstReply, STABLE, Stall, Trial};
 use crate::check::{Property, Violation};
 use crate::explore::Counterexample;
 use crate::words::list;
-use crate::world::{Observer, World, WorldEvent};
+use crate::world::{Observer, World};
 use crate::{Operation, Runner};
 
 /// The last part of a stall, which the report describes. What servers do only once is over by then.

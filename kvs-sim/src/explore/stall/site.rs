@@ -1,10 +1,10 @@
 //! Finds the sites that must serve their clients alone, in a store that survives
-//! [the loss of all others](kvs_process::zoo::Survives::AllButOwnSite).
+//! [the loss of all others](kvs_process::store::Survives::AllButOwnSite).
 
 use alloc::vec::Vec;
 
 use kvs_process::process::NodeId;
-use kvs_process::zoo::Sites;
+use kvs_process::store::Sites;
 
 use crate::{Input, Links, Runner};
 

@@ -8,17 +8,15 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::ops::Range;
 
-use kvs_process::choice::{Purpose, Stream};
 use kvs_process::client::Client;
-use kvs_process::command::KVStoreError;
-use kvs_process::fault::Fault;
 use kvs_process::message::Call;
-use kvs_process::op::{KVSOperation, Key, Outcome, Value};
+use kvs_process::model::transaction::TransactionOp;
+use kvs_process::model::{KVSOperation, KVStoreError, Key, Outcome, Value};
 use kvs_process::process::NodeId;
+use kvs_process::random::{Purpose, Stream};
 use kvs_process::routing::RoutingOptions;
+use kvs_process::store::{Fault, Guarantee};
 use kvs_process::time::{Span, Time};
-use kvs_process::transaction::TransactionOp;
-use kvs_process::zoo::Guarantee;
 
 use super::EVENTS_MAX;
 use super::site::HealthySite;

@@ -2,10 +2,9 @@
 
 use alloc::vec::Vec;
 
-use kvs_process::fault::{Fault, Faults};
 use kvs_process::message::PacketLoss;
 use kvs_process::process::NodeId;
-use kvs_process::zoo::{Architecture, Survives};
+use kvs_process::store::{Architecture, Fault, Faults, Survives};
 
 use super::site::HealthySite;
 use crate::explore::random::{Leader, Random, releases, reliable_links, repairs_of};

@@ -3,7 +3,7 @@
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
-use kvs_process::zoo::Kind;
+use kvs_process::options::Kind;
 
 use super::super::tokens::{Token, tokens};
 use super::super::{Button, Control, Dial, Setting, Statement};

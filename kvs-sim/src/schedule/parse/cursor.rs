@@ -4,11 +4,11 @@ use alloc::borrow::ToOwned;
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use kvs_process::catalog;
-use kvs_process::op::{Key, Value};
+use kvs_process::model::{Key, Value};
+use kvs_process::options::parse_span;
 use kvs_process::process::NodeId;
+use kvs_process::store::{Architecture, DistinctOptions, Names, catalog};
 use kvs_process::time::Span;
-use kvs_process::zoo::{Architecture, DistinctOptions, Names, parse_span};
 
 use super::super::Schedule;
 use super::super::tokens::Token;

@@ -2,9 +2,8 @@
 
 use alloc::vec::Vec;
 
-use kvs_process::op::Value;
-use kvs_process::version::Versioned;
-use kvs_process::zoo::Guarantee;
+use kvs_process::model::{Value, Versioned};
+use kvs_process::store::Guarantee;
 
 use super::super::tokens::Token;
 use super::super::{Expected, Statement};

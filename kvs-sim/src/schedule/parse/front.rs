@@ -3,7 +3,7 @@
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
-use kvs_process::zoo::{GivenNames, Guarantee};
+use kvs_process::store::{GivenNames, Guarantee};
 
 use super::super::{Allowed, Carry, Excerpt, Figure, Front, Hole, Idea, Listing, Order, QuizAnswer, Statement};
 use super::ParseProblem;

@@ -10,8 +10,7 @@ mod statements;
 
 use alloc::string::String;
 
-use kvs_process::catalog;
-use kvs_process::zoo::{Architecture, Names, OptionError, Store};
+use kvs_process::store::{Architecture, Names, OptionError, Store, catalog};
 
 use self::cursor::Cursor;
 use super::tokens::{Token, tokens};

@@ -5,11 +5,10 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::message::Call;
-use kvs_process::op::{BatchOperation, KVSOperation, Key, Keyless, Value};
+use kvs_process::model::transaction::TransactionOp;
+use kvs_process::model::{BatchOperation, KVSOperation, Key, Keyless, Value, Version};
 use kvs_process::process::NodeId;
 use kvs_process::time::Span;
-use kvs_process::transaction::TransactionOp;
-use kvs_process::version::Version;
 
 use super::super::Statement;
 use super::super::tokens::Token;

@@ -5,16 +5,14 @@ use alloc::string::{String, ToString};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::catalog;
 use kvs_process::disk::FileDamage;
-use kvs_process::environment::LinkOptions;
 use kvs_process::message::{OpenTraffic, Traffic, Watch};
-use kvs_process::op::Key;
-use kvs_process::options::Options;
+use kvs_process::model::Key;
+use kvs_process::options::{Kind, OptionValue, Options, parse_span};
 use kvs_process::process::NodeId;
 use kvs_process::routing::view::{Shard, ShardName};
+use kvs_process::store::{DistinctOptions, LinkOptions, catalog};
 use kvs_process::time::{Span, Time};
-use kvs_process::zoo::{DistinctOptions, Kind, OptionValue, parse_span};
 
 use super::super::tokens::{Token, fate};
 use super::super::vocabulary::{PATTERN_WORDS, kind_names, timer_names};

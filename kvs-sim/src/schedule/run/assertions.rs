@@ -3,20 +3,22 @@
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
-use kvs_process::command::{BatchData, BatchResult, KVStoreError};
+use kvs_process::data::{SortedMap, SortedSet};
 use kvs_process::message::Message;
-use kvs_process::op::{BatchOperation, KVSOperation, KVSResponse, Key, Outcome, ShownValues, Value};
+use kvs_process::model::{
+    BatchData, BatchOperation, BatchResult, KVSOperation, KVSResponse, KVStoreError, Key, Outcome, ShownValues, Value,
+};
 use kvs_process::process::{Mark, NodeId};
 use kvs_process::routing::view::ShardName;
-use kvs_process::sorted::{SortedMap, SortedSet};
 use kvs_process::status::{ServerRole, StorageRef};
+use kvs_process::store::invariant::WorldEvent;
+use kvs_process::store::{Architecture, Names};
 use kvs_process::time::Time;
-use kvs_process::zoo::{Architecture, Names};
 
 use super::super::print::outcome;
 use super::super::{Expected, Statement};
 use super::Problem;
-use crate::world::{Observer, World, WorldEvent};
+use crate::world::{Observer, World};
 use crate::{Operation, TraceEntry, TraceEvent};
 
 /// The past events that expectations refer to.

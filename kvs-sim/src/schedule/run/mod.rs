@@ -9,19 +9,19 @@ use alloc::vec::Vec;
 
 pub use assertions::{Observations, Present};
 use assertions::{agrees, ended, expect, is_idle};
-use kvs_process::environment::LinkOptions;
 use kvs_process::message::PacketLoss;
 use kvs_process::process::NodeId;
 use kvs_process::routing::view::View;
+use kvs_process::store::invariant::Sequence;
+use kvs_process::store::{Architecture, LinkOptions, Names};
 use kvs_process::time::{Span, Time};
-use kvs_process::zoo::{Architecture, Names};
 pub use outcome::{ExpectedVerdict, LineError, Problem, ScheduleOutcome, Shown, Words};
 
 use super::parse::set_link_options;
 use super::print::outcome;
 use super::vocabulary::{kind_names, message_kinds};
 use super::{Expected, Line, Schedule, Statement, Task, print};
-use crate::world::{MessageStatus, Moment, Observer, Sequence, World};
+use crate::world::{MessageStatus, Moment, Observer, World};
 use crate::{Fate, Input, Links, ManualNetwork, Pattern, Recording, Refusal, Runner};
 
 const SETTLE_MAX: Span = Span::from_secs(120);

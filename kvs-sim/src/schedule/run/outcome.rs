@@ -3,8 +3,8 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
+use kvs_process::store::{Guarantee, OptionError};
 use kvs_process::time::{Span, Time};
-use kvs_process::zoo::{Guarantee, OptionError};
 
 use super::super::QuizAnswer;
 use crate::{History, Recording, Refusal};

@@ -3,8 +3,8 @@
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use kvs_core::catalog;
-use kvs_core::zoo::{Architecture, Store, StoreInfo};
 use kvs_interpreter::{Error, LatticeListing, Program};
+use kvs_process::store::{Architecture, Store, StoreInfo};
 use kvs_sim::schedule::Schedule;
 use serde::{Deserialize, Serialize};
 

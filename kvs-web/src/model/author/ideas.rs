@@ -2,8 +2,8 @@
 
 use std::iter::zip;
 
-use kvs_core::zoo::Architecture;
 use kvs_interpreter::{Lattice, Program};
+use kvs_process::store::Architecture;
 use kvs_sim::explore::{Hunt, RandomRun};
 use kvs_sim::{Recording, Runner};
 

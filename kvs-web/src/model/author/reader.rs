@@ -3,8 +3,8 @@
 use std::rc::Rc;
 use std::slice;
 
-use kvs_core::process::NodeId;
 use kvs_draw::command::Command;
+use kvs_process::process::NodeId;
 use kvs_sim::puzzle::Attempt;
 use kvs_sim::schedule::{Button, Control, Line, Statement, Task};
 use kvs_sim::{Input, Links};
@@ -194,7 +194,7 @@ impl Reader {
 }
 
 fn is_idle(reader: &Reader, client: NodeId) -> bool {
-    reader.run.player.world().node(client).as_client().is_some_and(kvs_core::client::Client::is_idle)
+    reader.run.player.world().node(client).as_client().is_some_and(kvs_process::client::Client::is_idle)
 }
 
 fn is_on_stage(input: &Input) -> bool {

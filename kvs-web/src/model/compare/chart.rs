@@ -1,6 +1,6 @@
 //! The numbers, words and shapes of the charts that show a measure over time.
 
-use kvs_core::time::{Span, Time};
+use kvs_process::time::{Span, Time};
 use kvs_sim::explore::{Measure, Sample};
 
 use super::figures::span_words;

@@ -1,8 +1,8 @@
 //! Formats the figures of a run, which are shown below its picture.
 
 use kvs_check::Verdict;
-use kvs_core::time::Span;
-use kvs_core::zoo::Guarantee;
+use kvs_process::store::Guarantee;
+use kvs_process::time::Span;
 use kvs_sim::check::Judgement;
 use kvs_sim::explore::{Figures, Share};
 

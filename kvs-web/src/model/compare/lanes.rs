@@ -1,8 +1,8 @@
 //! Several runs that share one clock.
 
-use kvs_core::time::{Span, Time};
 use kvs_draw::command::{Command, Speed};
 use kvs_draw::player::Player;
+use kvs_process::time::{Span, Time};
 use kvs_sim::Recording;
 use kvs_sim::explore::Figures;
 

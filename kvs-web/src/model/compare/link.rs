@@ -7,8 +7,9 @@
 use std::fmt::Write;
 
 use kvs_core::catalog;
-use kvs_core::time::Time;
-use kvs_core::zoo::{Architecture, DistinctOptions, Kind, OptionError, OptionSpec, OptionValue, Store, parse_span};
+use kvs_process::options::{Kind, OptionSpec, OptionValue, parse_span};
+use kvs_process::store::{Architecture, DistinctOptions, OptionError, Store};
+use kvs_process::time::Time;
 use kvs_sim::Recording;
 use kvs_sim::explore::{FaultScenario, ScenarioRun};
 

@@ -1,6 +1,6 @@
 //! Places each store in the chart: by its guarantee, and by the clients that it serves during a partition.
 
-use kvs_core::zoo::{Guarantee, Store};
+use kvs_process::store::{Guarantee, Store};
 
 /// The rows. A store is in the first one that has a guarantee that it claims.
 pub const ROWS: [(&str, &[Guarantee]); 4] = [

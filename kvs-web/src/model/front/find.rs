@@ -1,7 +1,7 @@
 //! Finds stores and guarantees. The book has a search of its own.
 
 use kvs_core::catalog::stores;
-use kvs_core::zoo::Guarantee;
+use kvs_process::store::Guarantee;
 
 const FOUND_MAX: usize = 9;
 

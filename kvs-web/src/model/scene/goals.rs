@@ -1,9 +1,9 @@
 //! Judges the goals of a task on the present of a run. It follows the run, and never replays it.
 
 use kvs_check::{Budget, Verdict};
-use kvs_core::time::{Span, Time};
-use kvs_core::zoo::Guarantee;
 use kvs_draw::player::Player;
+use kvs_process::store::Guarantee;
+use kvs_process::time::{Span, Time};
 use kvs_sim::check::Judge;
 use kvs_sim::schedule::{Observations, Present, Statement};
 

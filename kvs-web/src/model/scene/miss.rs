@@ -1,10 +1,10 @@
 //! Explains why the reader's run doesn't meet a goal of the task.
 
-use kvs_core::op::{KVSResponse, Outcome, Value};
-use kvs_core::process::NodeId;
-use kvs_core::time::Time;
-use kvs_core::zoo::Guarantee;
 use kvs_draw::player::Player;
+use kvs_process::model::{KVSResponse, Outcome, Value};
+use kvs_process::process::NodeId;
+use kvs_process::store::Guarantee;
+use kvs_process::time::Time;
 use kvs_sim::schedule::{Expected, Statement};
 
 const CONFIRMED: &str = "a confirmation";

@@ -1,6 +1,6 @@
 //! The parts of a frame that share its room. On a phone, only one of them is in front.
 
-use kvs_draw::figure::Figure;
+use kvs_process::store::Figure;
 use kvs_sim::schedule::Statement;
 
 use super::{Phase, Scene};

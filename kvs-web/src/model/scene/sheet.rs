@@ -1,8 +1,7 @@
 //! A puzzle or a failure of the search, with its captions.
 
-use kvs_core::zoo::Names;
 use kvs_draw::board::Board;
-use kvs_draw::figure::Figure;
+use kvs_process::store::{Figure, Names};
 use kvs_sim::Recording;
 use kvs_sim::puzzle::{Attempt, Hint, Turn};
 use kvs_sim::schedule::Front;

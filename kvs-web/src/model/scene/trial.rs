@@ -3,7 +3,8 @@
 
 use std::rc::Rc;
 
-use kvs_core::zoo::{Architecture, OptionError, OptionSpec, OptionValue};
+use kvs_process::options::{OptionSpec, OptionValue};
+use kvs_process::store::{Architecture, OptionError};
 use kvs_sim::puzzle::Turn;
 
 use super::{Script, Sheet};

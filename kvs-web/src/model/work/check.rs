@@ -1,11 +1,10 @@
 //! Judges the guarantees of a run repeatedly while the user plays it.
 
 use kvs_check::{Budget, Undecided, Verdict};
-use kvs_core::fault::Fault;
-use kvs_core::sorted::SortedSet;
-use kvs_core::time::Time;
-use kvs_core::zoo::{Claim, Guarantee};
 use kvs_draw::player::Player;
+use kvs_process::data::SortedSet;
+use kvs_process::store::{Claim, Fault, Guarantee};
+use kvs_process::time::Time;
 use kvs_sim::check::{Judge, Run};
 use kvs_sim::world::Moment;
 use kvs_sim::{History, Recording, Runner, check};

@@ -1,6 +1,6 @@
 //! The job that measures load curves: how long replies of a store take at rising rates of requests.
 
-use kvs_core::time::Span;
+use kvs_process::time::Span;
 use kvs_sim::explore::load_curve::{Capacity, LoadPoint, PERCENT, capacity, measure, with_service_times};
 use serde::{Deserialize, Serialize};
 

@@ -1,12 +1,11 @@
 //! Searches for a run that breaks a guarantee, and shrinks it.
 
-use kvs_core::fault::Fault;
-use kvs_core::op::KVSOperation;
-use kvs_core::process::NodeId;
-use kvs_core::time::{Span, Time};
-use kvs_core::zoo::{Architecture, Guarantee};
 use kvs_draw::player::violations;
 use kvs_draw::scene::Script;
+use kvs_process::model::KVSOperation;
+use kvs_process::process::NodeId;
+use kvs_process::store::{Architecture, Fault, Guarantee};
+use kvs_process::time::{Span, Time};
 use kvs_sim::check::{Anomaly, AnomalyKind};
 use kvs_sim::explore::{Counterexample, with_plain_data};
 use kvs_sim::moves::{Move, Play, in_story, reduce};

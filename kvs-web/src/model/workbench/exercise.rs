@@ -6,9 +6,9 @@ use std::slice;
 
 use diffy::{DiffOptions, Line, Patch};
 use kvs_core::catalog;
-use kvs_core::zoo::Architecture;
 use kvs_draw::scene::Script;
 use kvs_interpreter::{LatticeListing, Listing, without_switches};
+use kvs_process::store::Architecture;
 use kvs_sim::schedule::{self, Excerpt, Hole, Idea};
 use serde::{Deserialize, Serialize};
 

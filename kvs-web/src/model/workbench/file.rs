@@ -1,7 +1,7 @@
 //! The tests of a whole file: the search for a run that breaks its claims, or a test of a lab.
 
-use kvs_core::zoo::Names;
 use kvs_labs::{Failure, Lab, Test};
+use kvs_process::store::Names;
 use kvs_sim::explore::{Counterexample, shrink, with_plain_data};
 use kvs_sim::moves::reduce;
 use kvs_sim::search::Search;

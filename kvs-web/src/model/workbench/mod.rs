@@ -19,9 +19,9 @@ use std::mem;
 use std::ops::{Deref, DerefMut};
 
 use kvs_core::catalog;
-use kvs_core::zoo::Architecture;
 use kvs_draw::scene::Script;
 use kvs_interpreter::Error;
+use kvs_process::store::Architecture;
 use kvs_sim::schedule::Idea;
 
 pub use self::bench::{Bench, Test};

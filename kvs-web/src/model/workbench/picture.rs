@@ -1,8 +1,9 @@
 //! Draws a run of the reader's code. That replays it, so a worker does it.
 
-use kvs_core::time::Time;
-use kvs_draw::figure::{self, Circle, Cursor, Figure, Moves, Stop, Tone, View};
+use kvs_draw::figure::{self, Circle, Cursor, Moves, Stop, Tone, View};
 use kvs_draw::player::Player;
+use kvs_process::store::Figure;
+use kvs_process::time::Time;
 use kvs_sim::{Recording, Runner};
 use serde::{Deserialize, Serialize};
 

@@ -3,11 +3,11 @@
 use std::cmp::Reverse;
 use std::iter::zip;
 
-use kvs_core::process::NodeId;
-use kvs_core::time::{Span, Time};
-use kvs_core::zoo::Names;
 use kvs_draw::figure::{Stop, duration};
 use kvs_interpreter::{DIFFERENCE, Error, LineValues, PANIC, Program, StepId, StepRecord, last_step};
+use kvs_process::process::NodeId;
+use kvs_process::store::Names;
+use kvs_process::time::{Span, Time};
 use kvs_sim::check::Property;
 use kvs_sim::explore::{Counterexample, Tally, first_violation, stall_after};
 use kvs_sim::moves::Play;

@@ -8,10 +8,10 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use kvs_core::catalog;
-use kvs_core::choice::{Purpose, Stream};
-use kvs_core::zoo::Architecture;
 use kvs_draw::scene::Script;
 use kvs_interpreter::{DIFFERENCE, ERROR, Error, PANIC, Program, has_differed};
+use kvs_process::random::{Purpose, Stream};
+use kvs_process::store::Architecture;
 use kvs_sim::check::Property;
 use kvs_sim::edit::with_options;
 use kvs_sim::explore::{Counterexample, Tally, Target, first_violation, shrink, stall_after, with_plain_data};

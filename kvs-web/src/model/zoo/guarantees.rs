@@ -1,10 +1,9 @@
 //! The guarantees that a store gives, those that it lacks, and the run that shows a lack.
 
-use kvs_core::component::values::Values;
-use kvs_core::fault::Fault;
-use kvs_core::routing::RoutingOptions;
-use kvs_core::time::Time;
-use kvs_core::zoo::{Architecture, Claim, Guarantee, StorageOptions, Survives};
+use kvs_process::routing::RoutingOptions;
+use kvs_process::store::component::values::Values;
+use kvs_process::store::{Architecture, Claim, Fault, Guarantee, StorageOptions, Survives};
+use kvs_process::time::Time;
 use kvs_sim::Recording;
 use kvs_sim::explore::Hunt;
 

@@ -11,10 +11,10 @@ pub mod parts;
 mod program;
 pub mod retell;
 
-use kvs_core::op::Value;
-use kvs_core::zoo::StorageOptions;
 use kvs_draw::keyspace::holders;
 use kvs_draw::player::Player;
+use kvs_process::model::Value;
+use kvs_process::store::StorageOptions;
 
 /// The five stores of the KVS Zoo that this project is named after: their names here, and their titles there.
 pub const PRESETS: [(&str, &str); 5] = [

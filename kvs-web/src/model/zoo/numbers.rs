@@ -1,9 +1,9 @@
 //! The numbers of a run, and those of the same story in the store before.
 
-use kvs_core::op::{KVSOperation, Outcome};
-use kvs_core::time::Time;
-use kvs_core::zoo::Architecture;
 use kvs_draw::player::Player;
+use kvs_process::model::{KVSOperation, Outcome};
+use kvs_process::store::Architecture;
+use kvs_process::time::Time;
 use kvs_sim::{Operation, Recording, Runner};
 
 use super::retell::retold;

@@ -4,11 +4,11 @@
 //! and the run is the reader's from there on. The lines after it are for tests: they check what the caption says.
 
 use kvs_core::catalog;
-use kvs_core::message::Call;
-use kvs_core::op::KVSOperation;
-use kvs_core::process::NodeId;
-use kvs_core::zoo::{Architecture, StorageOptions};
 use kvs_draw::stage::{Button, Direction};
+use kvs_process::message::Call;
+use kvs_process::model::KVSOperation;
+use kvs_process::process::NodeId;
+use kvs_process::store::{Architecture, StorageOptions};
 use kvs_sim::check::play_within;
 use kvs_sim::schedule::{Front, RunLimits, Schedule, Statement};
 use kvs_sim::{Input, Recording};

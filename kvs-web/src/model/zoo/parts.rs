@@ -3,10 +3,10 @@
 //! A link has to name the store, so each type is a store of the catalog with some options.
 
 use kvs_core::catalog;
-use kvs_core::component::values::Values;
-use kvs_core::options::Setting as _;
-use kvs_core::routing::RoutingOptions;
-use kvs_core::zoo::{Architecture, Kind, OptionValue, StorageOptions};
+use kvs_process::options::{Kind, OptionValue, Setting as _};
+use kvs_process::routing::RoutingOptions;
+use kvs_process::store::component::values::Values;
+use kvs_process::store::{Architecture, StorageOptions};
 
 use crate::model::sentence;
 

@@ -1,7 +1,7 @@
 //! Writes a store as a Rust program. `book/code/tests/zoo.rs` compiles these, and compares them with the page.
 
 use kvs_core::catalog;
-use kvs_core::zoo::{Architecture, Shards, StorageOptions};
+use kvs_process::store::{Architecture, Shards, StorageOptions};
 
 use super::parts::{BROKEN_MERGES, SIBLINGS, Slot, StoreType, ValueType};
 

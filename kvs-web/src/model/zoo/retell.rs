@@ -4,11 +4,10 @@
 //! ones in Tokyo, and so on. So a wall around Tokyo stays there, however many servers Tokyo has.
 
 use kvs_core::catalog;
-use kvs_core::message::Call;
-use kvs_core::op::{KVSOperation, Key, Keyless, Value};
-use kvs_core::process::NodeId;
-use kvs_core::workload::Workload;
-use kvs_core::zoo::{Architecture, Names, Role};
+use kvs_process::message::Call;
+use kvs_process::model::{KVSOperation, Key, Keyless, Value, Workload};
+use kvs_process::process::NodeId;
+use kvs_process::store::{Architecture, Names, Role};
 use kvs_sim::edit::renumbered;
 use kvs_sim::{Input, Links, Recording, Sim};
 

@@ -1,8 +1,8 @@
 //! The layout of a run without a scene in a chapter. Panels that don't fit beside text are collapsed.
 
-use kvs_core::time::Time;
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
+use kvs_process::time::Time;
 use yew::prelude::*;
 
 use super::turns::PanelGroup;

@@ -3,12 +3,13 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use kvs_core::process::NodeId;
-use kvs_core::time::Time;
 use kvs_draw::command::Command;
-use kvs_draw::figure::{Axis, Figure, View, draw, draw_time_bar};
+use kvs_draw::figure::{Axis, View, draw, draw_time_bar};
 use kvs_draw::{Selection, markup};
-use kvs_sim::world::Sequence;
+use kvs_process::process::NodeId;
+use kvs_process::store::Figure;
+use kvs_process::store::invariant::Sequence;
+use kvs_process::time::Time;
 use wasm_bindgen::JsCast;
 use web_sys::Element;
 use yew::prelude::*;

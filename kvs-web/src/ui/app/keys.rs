@@ -1,8 +1,8 @@
 //! The keyboard: which keys the run handles, what they do, and where the focus is.
 
-use kvs_core::process::NodeId;
 use kvs_draw::Selection;
 use kvs_draw::command::Command;
+use kvs_process::process::NodeId;
 use wasm_bindgen::JsCast;
 use web_sys::Element;
 use yew::prelude::*;

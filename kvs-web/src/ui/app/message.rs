@@ -2,12 +2,12 @@
 
 use std::rc::Rc;
 
-use kvs_core::process::NodeId;
 use kvs_draw::Selection;
 use kvs_draw::command::Command;
-use kvs_draw::figure::Figure;
 use kvs_draw::player::Changes;
 use kvs_draw::player::script::Lit;
+use kvs_process::process::NodeId;
+use kvs_process::store::Figure;
 use yew::AttrValue;
 
 use super::{Drawer, Gesture};

@@ -2,7 +2,7 @@
 //! explanations, drawers, and the guarantees or a figure.
 
 use kvs_draw::command::Command;
-use kvs_draw::figure::Figure;
+use kvs_process::store::Figure;
 use yew::prelude::*;
 
 use super::turns::PanelGroup;

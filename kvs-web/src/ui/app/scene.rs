@@ -1,8 +1,8 @@
 //! The frame of a scene: its text and buttons, the stage, the controls, and the answers or the green line.
 
-use kvs_core::zoo::Kind;
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
+use kvs_process::options::Kind;
 use kvs_sim::puzzle::Turn;
 use kvs_sim::schedule::{Button, Control, Setting, Statement};
 use yew::prelude::*;

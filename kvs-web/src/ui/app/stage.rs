@@ -1,13 +1,13 @@
 //! The stage of a run, shared by all layouts: its elements, and what pointers and keys do on it.
 
-use kvs_core::process::NodeId;
 use kvs_draw::Selection;
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
 use kvs_draw::player::script::Lit;
 use kvs_draw::stage::{Interaction, Point, Segment, Stage};
+use kvs_process::process::NodeId;
+use kvs_process::store::invariant::Sequence;
 use kvs_sim::Input;
-use kvs_sim::world::Sequence;
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{Element, Event};
 use yew::prelude::*;

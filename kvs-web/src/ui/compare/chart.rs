@@ -1,6 +1,6 @@
 //! Charts that show a measure over time, with one strip per run.
 
-use kvs_core::time::{Span, Time};
+use kvs_process::time::{Span, Time};
 use kvs_sim::explore::Measure;
 use yew::prelude::*;
 

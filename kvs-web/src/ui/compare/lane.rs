@@ -1,7 +1,7 @@
 //! Shows one run of a comparison: its small picture and its figures.
 
-use kvs_core::time::Time;
 use kvs_draw::stage::{Direction, Interaction, Stage};
+use kvs_process::time::Time;
 use wasm_bindgen::JsValue;
 use yew::prelude::*;
 

@@ -4,8 +4,8 @@ use std::rc::Rc;
 
 use gloo_timers::callback::Timeout;
 use kvs_core::catalog;
-use kvs_core::time::Time;
 use kvs_draw::command::Speed;
+use kvs_process::time::Time;
 use kvs_sim::explore::{FaultScenario, survey};
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use kvs_core::time::Span;
+use kvs_process::time::Span;
 use web_sys::{HtmlDialogElement, HtmlElement};
 use yew::prelude::*;
 

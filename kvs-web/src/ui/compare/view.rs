@@ -5,8 +5,8 @@ use std::rc::Rc;
 
 use gloo_events::{EventListener, EventListenerOptions};
 use gloo_timers::callback::Timeout;
-use kvs_core::time::Time;
 use kvs_draw::command::Speed;
+use kvs_process::time::Time;
 use kvs_sim::explore::{FaultPeriod, Measure};
 use wasm_bindgen::JsCast;
 use web_sys::Element;

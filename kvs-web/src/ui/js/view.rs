@@ -1,8 +1,8 @@
 //! Serializes the state of a run for scripts.
 
 use kvs_check::{Budget, Verdict};
-use kvs_core::process::NodeId;
 use kvs_draw::player::{Changes, Player};
+use kvs_process::process::NodeId;
 use kvs_sim::check::Judge;
 use kvs_sim::describe;
 use kvs_sim::world::MessageStatus;

@@ -3,8 +3,8 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use kvs_core::zoo::Architecture;
 use kvs_draw::player::Player;
+use kvs_process::store::Architecture;
 use kvs_sim::check::Judge;
 use yew::prelude::*;
 

@@ -1,12 +1,12 @@
 use std::sync::Arc;
 
-use kvs_core::client::Subscription;
-use kvs_core::message::{Call, Watch};
-use kvs_core::op::{KVSOperation, Key, Value};
-use kvs_core::process::NodeId;
-use kvs_core::zoo::parse_span;
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
+use kvs_process::client::Subscription;
+use kvs_process::message::{Call, Watch};
+use kvs_process::model::{KVSOperation, Key, Value};
+use kvs_process::options::parse_span;
+use kvs_process::process::NodeId;
 use kvs_sim::Input;
 use kvs_sim::schedule::{Schedule, Statement};
 use yew::prelude::*;

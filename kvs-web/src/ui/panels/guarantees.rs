@@ -1,8 +1,8 @@
 use std::rc::Rc;
 
-use kvs_core::fault::Fault;
-use kvs_core::sorted::SortedSet;
 use kvs_draw::player::Player;
+use kvs_process::data::SortedSet;
+use kvs_process::store::Fault;
 use yew::prelude::*;
 
 use super::term::term;

@@ -1,5 +1,5 @@
-use kvs_core::message::Message;
-use kvs_core::zoo::Architecture;
+use kvs_process::message::Message;
+use kvs_process::store::Architecture;
 use yew::prelude::*;
 
 use super::dialog::Dialog;

@@ -1,12 +1,13 @@
-use kvs_core::node::Node;
-use kvs_core::op::{KVSResponse, Key, ShownValues};
-use kvs_core::process::{NodeId, Server};
-use kvs_core::sorted::{SortedMap, SortedSet};
-use kvs_core::zoo::OptionValue;
 use kvs_draw::Selection;
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
-use kvs_sim::world::{MessageStatus, Sequence};
+use kvs_process::data::{SortedMap, SortedSet};
+use kvs_process::model::{KVSResponse, Key, ShownValues};
+use kvs_process::options::OptionValue;
+use kvs_process::process::{NodeId, Server};
+use kvs_process::store::Node;
+use kvs_process::store::invariant::Sequence;
+use kvs_sim::world::MessageStatus;
 use kvs_sim::{Fate, Input, Links};
 use yew::prelude::*;
 

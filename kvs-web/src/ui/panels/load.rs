@@ -1,8 +1,8 @@
 //! The load curve: how long replies take at rising rates.
 
-use kvs_core::time::Time;
-use kvs_core::zoo::Architecture;
 use kvs_draw::colors::hue;
+use kvs_process::store::Architecture;
+use kvs_process::time::Time;
 use kvs_sim::Recording;
 use yew::prelude::*;
 

@@ -1,7 +1,7 @@
-use kvs_core::choice::Probability;
-use kvs_core::message::PacketLoss;
-use kvs_core::zoo::OptionValue;
 use kvs_draw::command::Command;
+use kvs_process::message::PacketLoss;
+use kvs_process::options::OptionValue;
+use kvs_process::random::Probability;
 use kvs_sim::Input;
 use yew::prelude::*;
 

@@ -1,8 +1,8 @@
 //! The inspector's summary of a server in the Rabia store.
 
-use kvs_core::process::NodeId;
 use kvs_core::storage::smr::KVStoreSMR;
 use kvs_draw::player::Player;
+use kvs_process::process::NodeId;
 use yew::prelude::*;
 
 /// Returns the size, log position, metrics and subscribers of a server's store. Empty for nodes of other stores.

@@ -1,17 +1,15 @@
 use std::sync::Arc;
 
-use kvs_core::client::Client;
-use kvs_core::message::{Call, Traffic};
-use kvs_core::op::{KVSOperation, Key, Keyless, Outcome, TooLong, Value};
-use kvs_core::process::NodeId;
-use kvs_core::sorted::SortedSet;
-use kvs_core::time::Span;
-use kvs_core::transaction::TransactionOp;
-use kvs_core::version::Version;
-use kvs_core::workload::Workload;
 use kvs_draw::Selection;
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
+use kvs_process::client::Client;
+use kvs_process::data::SortedSet;
+use kvs_process::message::{Call, Traffic};
+use kvs_process::model::transaction::TransactionOp;
+use kvs_process::model::{KVSOperation, Key, Keyless, Outcome, TooLong, Value, Version, Workload};
+use kvs_process::process::NodeId;
+use kvs_process::time::Span;
 use kvs_sim::{Input, Operation};
 use yew::prelude::*;
 
@@ -294,7 +292,7 @@ fn several_keys(text: &str) -> Option<KVSOperation> {
 }
 
 fn default_target(player: &Player, index: u32) -> String {
-    use kvs_core::routing::RoutingOptions;
+    use kvs_process::routing::RoutingOptions;
     let architecture = player.architecture();
     if architecture.sharding.is_some() && architecture.proxy().is_none() {
         return "the key's owner".into();

@@ -1,5 +1,6 @@
-use kvs_core::zoo::{Architecture, Kind, OptionSpec, OptionValue};
 use kvs_draw::command::Command;
+use kvs_process::options::{Kind, OptionSpec, OptionValue};
+use kvs_process::store::Architecture;
 use yew::prelude::*;
 
 use super::{open_list, value_of};

@@ -2,8 +2,7 @@
 
 use std::rc::Rc;
 
-use kvs_core::fault::Fault;
-use kvs_core::zoo::{Architecture, Claim, Guarantee};
+use kvs_process::store::{Architecture, Claim, Fault, Guarantee};
 use yew::prelude::*;
 
 use super::emphasis::with_terms;

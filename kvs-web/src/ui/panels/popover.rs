@@ -1,11 +1,12 @@
-use kvs_core::process::NodeId;
-use kvs_core::time::Span;
-use kvs_core::zoo::GivenNames;
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
 use kvs_draw::stage::Point;
 use kvs_draw::{Selection, disk_view};
-use kvs_sim::world::{MessageStatus, Sequence};
+use kvs_process::process::NodeId;
+use kvs_process::store::GivenNames;
+use kvs_process::store::invariant::Sequence;
+use kvs_process::time::Span;
+use kvs_sim::world::MessageStatus;
 use kvs_sim::{Fate, Input, Links};
 use web_sys::HtmlElement;
 use yew::prelude::*;

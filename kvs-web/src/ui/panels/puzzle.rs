@@ -1,8 +1,8 @@
 //! The frame around a puzzle or a failure: its texts, its verbs, and the people with their buttons.
 
 use gloo_timers::callback::Timeout;
-use kvs_core::zoo::Names;
 use kvs_draw::colors::hue_of_client;
+use kvs_process::store::Names;
 use kvs_sim::puzzle::{Attempt, Hint, Offer, Turn};
 use yew::prelude::*;
 

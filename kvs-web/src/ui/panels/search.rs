@@ -1,8 +1,8 @@
 use std::cell::RefCell;
 
-use kvs_core::time::Time;
-use kvs_core::zoo::{Architecture, Guarantee};
 use kvs_draw::command::Command;
+use kvs_process::store::{Architecture, Guarantee};
+use kvs_process::time::Time;
 use kvs_sim::Recording;
 use kvs_sim::explore::Hunt;
 use kvs_sim::schedule::Front;

@@ -1,8 +1,8 @@
 //! The choice of a store: the presets, and the type `KVSServer<V, Storage, Router>` with a menu for each part.
 
 use kvs_core::catalog;
-use kvs_core::zoo::{Architecture, Store};
 use kvs_draw::command::Command;
+use kvs_process::store::{Architecture, Store};
 use yew::prelude::*;
 
 use super::clipboard::use_copied;

@@ -2,7 +2,8 @@
 
 use kvs_draw::Selection;
 use kvs_draw::stage::{MESSAGES_MAX, kind_of};
-use kvs_sim::world::{MessageStatus, Sequence};
+use kvs_process::store::invariant::Sequence;
+use kvs_sim::world::MessageStatus;
 use yew::prelude::*;
 
 use crate::ui::focus::InputDevice;

@@ -1,5 +1,5 @@
-use kvs_core::time::Time;
 use kvs_draw::command::{Command, Speed};
+use kvs_process::time::Time;
 use yew::prelude::*;
 
 use super::value_of;

@@ -2,9 +2,9 @@
 
 use std::rc::Rc;
 
-use kvs_core::zoo::Guarantee;
 use kvs_draw::player::Player;
 use kvs_draw::stage::has_siblings;
+use kvs_process::store::Guarantee;
 use kvs_sim::check::AnomalyKind;
 use yew::prelude::*;
 

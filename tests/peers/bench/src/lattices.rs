@@ -3,8 +3,9 @@
 use std::ops::Range;
 
 use crdts::{CvRDT, Dot, VClock};
-use kvs_core::lattice::{Merge as _, ReplicaId, SetUnion, VectorClock};
-use kvs_core::process::NodeId;
+use kvs_core::lattice::SetUnion;
+use kvs_process::model::{Merge as _, ReplicaId, VectorClock};
+use kvs_process::process::NodeId;
 use lattices::Merge as _;
 use lattices::set_union::SetUnionBTreeSet;
 

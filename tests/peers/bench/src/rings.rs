@@ -1,9 +1,9 @@
 //! Finds the owners of keys on a hash ring.
 
 use hashring::HashRing;
-use kvs_core::op::Key;
-use kvs_core::routing::hash::{HashOf, position_of};
-use kvs_core::routing::ring::{RingOptions, RingRouter};
+use kvs_process::model::Key;
+use kvs_process::routing::hash::{HashOf, position_of};
+use kvs_process::routing::ring::{RingOptions, RingRouter};
 
 use crate::table::Row;
 use crate::timing::{compare, processor_time};

@@ -1,9 +1,9 @@
 //! Another model checker finds the same number of states in a small cluster as our search.
 
 use kvs_core::catalog;
-use kvs_core::message::Call;
-use kvs_core::op::{KVSOperation, Key, Value};
-use kvs_core::process::NodeId;
+use kvs_process::message::Call;
+use kvs_process::model::{KVSOperation, Key, Value};
+use kvs_process::process::NodeId;
 use kvs_sim::explore::exhaustive::{Bounds, State, explore, standing_still};
 
 use crate::models::{Core, Verdict, theirs};

@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
 
 use kvs_core::lattice::{
-    DomPair, GrowOnlyCounter, MapUnion, MapUnionWithTombstones, Max, Merge, Min, Pair, ReplicaId, SetUnion,
-    UpDownCounter, VectorClock, check_laws,
+    DomPair, GrowOnlyCounter, MapUnion, MapUnionWithTombstones, Max, Min, Pair, SetUnion, UpDownCounter,
 };
-use kvs_core::process::NodeId;
+use kvs_process::model::{Merge, ReplicaId, VectorClock, check_laws};
+use kvs_process::process::NodeId;
 use lattices::Merge as _;
 use proptest::collection::{btree_map, btree_set, vec};
 use proptest::prelude::*;

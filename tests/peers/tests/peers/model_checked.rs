@@ -8,10 +8,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
-use kvs_core::quorum::Counted;
-use kvs_core::rules::RuleSet;
 use kvs_core::stores::paxos::{Adopts, PaxosConfig, Rule};
 use kvs_core::stores::rabia::{self, AgreeOn, Coin, RabiaOptions, WithoutMajority};
+use kvs_process::options::RuleSet;
+use kvs_process::replication::Counted;
 
 use crate::models::paxos::{Agreeing, Chosen, Decided, FaultBudget};
 use crate::models::rabia::Slot;

@@ -2,11 +2,11 @@
 
 use kvs_process::disk::{Disk, Honesty};
 use kvs_process::process::Event;
+use kvs_process::replication::LogCommand;
 use kvs_process::routing::view::{Shard, ShardName, View};
 
 use super::super::*;
 use super::{Bench, at, entries};
-use crate::consensus::LogCommand;
 use crate::consensus::test_host::{ME, THIRD, YOU, put};
 
 impl Bench {

@@ -5,13 +5,13 @@ mod members;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::machine::Snapshot;
-use kvs_process::op::KVSOperation;
+use kvs_process::model::{KVSOperation, Snapshot};
+use kvs_process::replication::{LogCommand, ReadMode};
 use kvs_process::time::Span;
 
 use super::*;
+use crate::consensus::Reply;
 use crate::consensus::test_host::{ME, THIRD, TestHost, YOU, get, put, request};
-use crate::consensus::{LogCommand, ReadMode, Reply};
 
 /// One of three servers, with its machine and its disk.
 struct Bench {

@@ -7,11 +7,10 @@ mod rules;
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use kvs_process::fault::Fault;
-use kvs_process::op::{KVSOperation, Key, Value};
+use kvs_process::data::SortedSet;
+use kvs_process::model::{KVSOperation, Key, Value};
 use kvs_process::process::NodeId;
-use kvs_process::sorted::SortedSet;
-use kvs_process::zoo::Guarantee;
+use kvs_process::store::{Fault, Guarantee};
 
 use super::{Contradiction, Explanation};
 use crate::words::list;

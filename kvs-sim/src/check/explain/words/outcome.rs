@@ -4,9 +4,9 @@ use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
 use kvs_check::transactions::Phenomenon;
-use kvs_process::op::Key;
+use kvs_process::model::Key;
+use kvs_process::store::Guarantee;
 use kvs_process::time::Span;
-use kvs_process::zoo::Guarantee;
 
 use super::values;
 use crate::check::explain::contradiction::{earlier_read, found, knew, shows, write_of};

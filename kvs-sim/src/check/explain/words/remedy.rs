@@ -3,8 +3,8 @@
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
-use kvs_process::op::{KVSOperation, Outcome};
-use kvs_process::zoo::{Kind, OptionSpec, OptionValue};
+use kvs_process::model::{KVSOperation, Outcome};
+use kvs_process::options::{Kind, OptionSpec, OptionValue};
 
 use super::{conditions, term, values};
 use crate::check::explain::contradiction::write_of;

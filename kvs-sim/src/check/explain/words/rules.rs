@@ -5,10 +5,9 @@
 use alloc::string::String;
 
 use kvs_check::transactions::Phenomenon;
-use kvs_process::component::values::{Timestamps, Values};
-use kvs_process::fault::Fault;
-use kvs_process::op::KVSOperation;
-use kvs_process::zoo::{Role, StorageOptions};
+use kvs_process::model::KVSOperation;
+use kvs_process::store::component::values::{Timestamps, Values};
+use kvs_process::store::{Fault, Role, StorageOptions};
 
 use crate::check::explain::{Contradiction, Explanation, HopRole};
 use crate::{Input, Runner};

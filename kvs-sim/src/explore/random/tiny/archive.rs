@@ -2,7 +2,7 @@
 
 use alloc::vec::Vec;
 
-use kvs_process::sorted::SortedMap;
+use kvs_process::data::SortedMap;
 
 use crate::explore::Random;
 

@@ -14,10 +14,10 @@ mod shape;
 use alloc::vec::Vec;
 
 use kvs_process::client::Client;
-use kvs_process::fault::Fault;
 use kvs_process::message::Call;
-use kvs_process::op::KVSOperation;
+use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
+use kvs_process::store::Fault;
 
 use self::archive::{Archive, Cost};
 use self::network::{Delays, HeldMessages, LastStep};

@@ -3,14 +3,14 @@
 use alloc::borrow::Cow;
 use alloc::vec::Vec;
 
-use kvs_process::fault::{Fault, Faults};
 use kvs_process::process::NodeId;
+use kvs_process::store::invariant::{Sequence, WorldEvent};
+use kvs_process::store::{Architecture, Fault, Faults};
 use kvs_process::time::Time;
-use kvs_process::zoo::Architecture;
 
 use crate::check::Violation;
 use crate::explore::{Random, RandomRun};
-use crate::world::{Observer, Sequence, WorldEvent};
+use crate::world::Observer;
 use crate::{Fate, Input};
 
 /// A message that was sent.

@@ -6,7 +6,7 @@
 use alloc::rc::Rc;
 use alloc::vec::Vec;
 
-use kvs_process::op::{KVSOperation, KVSResponse, Outcome};
+use kvs_process::model::{KVSOperation, KVSResponse, Outcome};
 use kvs_process::process::NodeId;
 use kvs_process::status::{EntryState, FieldValue, LogEntry, Term};
 use xxhash_rust::xxh64::xxh64;

@@ -6,8 +6,8 @@ use std::iter::zip;
 use std::ops::Range;
 use std::rc::Rc;
 
-use kvs_core::zoo::{Architecture, Names};
 use kvs_interpreter::{Error, Lattice, Operation, State};
+use kvs_process::store::{Architecture, Names};
 use kvs_sim::schedule::{Check, LatticeScene};
 use serde::{Deserialize, Serialize};
 

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
-use kvs_core::choice::{Choose, Purpose, Stream};
 use kvs_interpreter::Error;
+use kvs_process::random::{Choose, Purpose, Stream};
 use kvs_sim::schedule::Check;
 use serde::{Deserialize, Serialize};
 

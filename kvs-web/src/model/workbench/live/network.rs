@@ -1,10 +1,10 @@
 //! A reader's program as a puzzle: the reader is the network, and any violation wins.
 
-use kvs_core::message::Call;
-use kvs_core::op::{KVSOperation, Key, Value};
-use kvs_core::zoo::Names;
 use kvs_draw::board::Board;
 use kvs_draw::markup::Element;
+use kvs_process::message::Call;
+use kvs_process::model::{KVSOperation, Key, Value};
+use kvs_process::store::Names;
 use kvs_sim::ManualNetwork;
 use kvs_sim::explore::first_violation;
 use kvs_sim::moves::{Move, Play};

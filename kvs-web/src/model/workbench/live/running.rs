@@ -2,11 +2,11 @@
 
 use std::iter;
 
-use kvs_core::time::{Span, Time};
 use kvs_draw::command::Command;
 use kvs_draw::markup::Element;
 use kvs_draw::player::{Player, Standard, script};
 use kvs_draw::stage::{Direction, Interaction, Stage};
+use kvs_process::time::{Span, Time};
 use kvs_sim::explore::{Counterexample, RunCheck};
 use kvs_sim::{Fate, Input, Recording, Runner};
 

@@ -4,8 +4,8 @@ mod files;
 mod lab;
 mod verdict;
 
-use kvs_core::zoo::Names;
 use kvs_interpreter::LineValues;
+use kvs_process::store::Names;
 use yew::prelude::*;
 
 use self::files::{Change, with_shelf};

@@ -9,8 +9,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use kvs_book::noraft::v0_4;
 use kvs_book::raft::{Rule, server};
-use kvs_core::rules::SafetyRule;
 use kvs_libraries::raft_rs;
+use kvs_process::options::SafetyRule;
 use kvs_zoo::{Guarantee, Hunt, Seed, hunt};
 use stateright::{Checker, CheckerBuilder, Model, UniformChooser};
 

@@ -8,7 +8,7 @@ use std::iter::zip;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use kvs_book::raft::Rule;
-use kvs_core::rules::SafetyRule;
+use kvs_process::options::SafetyRule;
 use stateright::{Model, Property};
 
 const SERVERS: usize = 3;

@@ -10,7 +10,7 @@ use std::{env, thread};
 
 use kvs_cli::client::{Client, Witness, connect};
 use kvs_cli::cluster::{Cluster, Settings};
-use kvs_core::op::{KVSOperation, KVSResponse, Key, Outcome, Value};
+use kvs_process::model::{KVSOperation, KVSResponse, Key, Outcome, Value};
 use tempfile::TempDir;
 
 use crate::table::{Figures, Row};

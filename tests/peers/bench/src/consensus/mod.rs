@@ -8,10 +8,9 @@ mod theirs;
 
 use std::sync::Arc;
 
-use kvs_core::op::{ClientId, KVSOperation, KVSResponse, Key, RequestId, Value};
-use kvs_core::process::NodeId;
-use kvs_core::request::{Request, Response};
-use kvs_core::time::Time;
+use kvs_process::model::{ClientId, KVSOperation, KVSResponse, Key, Request, RequestId, Response, Value};
+use kvs_process::process::NodeId;
+use kvs_process::time::Time;
 
 use crate::table::{Figures, Row};
 use crate::timing::{compare, processor_time};

@@ -4,12 +4,12 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use kvs_core::catalog;
-use kvs_core::choice::{Purpose, Stream};
-use kvs_core::disk::{Disk, Honesty};
-use kvs_core::message::Message;
-use kvs_core::node::Node;
-use kvs_core::process::{Clocks, Effect, Event, Host, NodeId, Timer};
-use kvs_core::request::{Request, Response};
+use kvs_process::disk::{Disk, Honesty};
+use kvs_process::message::{Message, Timer};
+use kvs_process::model::{Request, Response};
+use kvs_process::process::{Clocks, Effect, Event, Host, NodeId};
+use kvs_process::random::{Purpose, Stream};
+use kvs_process::store::Node;
 
 use super::{SERVERS, SNAPSHOT_EVERY, Store};
 

@@ -3,9 +3,8 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use kvs_core::machine::MachineState;
-use kvs_core::request::{Request, Response};
 use kvs_core::storage::{KVSCore, Machine};
+use kvs_process::model::{MachineState, Request, Response};
 use raft::eraftpb::{ConfState, Entry, Message};
 use raft::storage::MemStorage;
 use raft::{Config, RawNode};

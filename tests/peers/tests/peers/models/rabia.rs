@@ -6,12 +6,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use kvs_core::consensus::LogCommand;
-use kvs_core::op::{ClientId, KVSOperation, Key, RequestId, Value};
-use kvs_core::process::NodeId;
-use kvs_core::request::Request;
 use kvs_core::stores::rabia::agreement::{Awaited, Parameters, Said, SlotAgreement, Turn};
 use kvs_core::stores::rabia::{Coin, RabiaOptions, Rule, WithoutMajority};
+use kvs_process::model::{ClientId, KVSOperation, Key, Request, RequestId, Value};
+use kvs_process::process::NodeId;
+use kvs_process::replication::LogCommand;
 use kvs_sim::explore::exhaustive::{Space, fingerprint_of};
 
 use super::Core;

@@ -3,13 +3,14 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, RwLock};
 
-use kvs_core::choice::Choose;
-use kvs_core::disk::{CrashFate, Disk, Honesty};
-use kvs_core::message;
-use kvs_core::node::Node;
-use kvs_core::process::{self, Clocks, Effect, Event, Host, NodeId, PeerMessage, Process, Server};
-use kvs_core::stores::paxos::{Acceptor, Ballot, Cluster, Message, P2a, PaxosConfig, Proposer, Timer};
-use kvs_core::zoo::Architecture;
+use kvs_core::stores::paxos::{Acceptor, Cluster, Message, P2a, PaxosConfig, Proposer, Timer};
+use kvs_process::disk::{CrashFate, Disk, Honesty};
+use kvs_process::message;
+use kvs_process::message::PeerMessage;
+use kvs_process::process::{self, Clocks, Effect, Event, Host, NodeId, Process, Server};
+use kvs_process::random::Choose;
+use kvs_process::status::Ballot;
+use kvs_process::store::{Architecture, Node};
 use kvs_sim::explore::exhaustive::fingerprint_of;
 
 use super::names::{Mentions, mentions};

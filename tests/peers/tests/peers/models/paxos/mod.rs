@@ -12,9 +12,9 @@ mod seen;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use kvs_core::consensus::LogCommand;
-use kvs_core::process::NodeId;
 use kvs_core::stores::paxos::{Adopts, Message, PaxosConfig};
+use kvs_process::process::NodeId;
+use kvs_process::replication::LogCommand;
 use kvs_sim::explore::exhaustive::{Space, fingerprint_of};
 use member::{Envelope, Kind, Member, Step, StepEvent, Steps};
 use names::Mentions;

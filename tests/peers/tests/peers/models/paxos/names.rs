@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use kvs_core::process::NodeId;
+use kvs_process::process::NodeId;
 use kvs_sim::explore::exhaustive::fingerprint_of;
 use serde::Serialize;
 use serde_json::Value;

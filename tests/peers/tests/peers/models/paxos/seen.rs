@@ -3,9 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use kvs_core::consensus::LogCommand;
-use kvs_core::process::NodeId;
-use kvs_core::stores::paxos::{Ballot, Message, P2a};
+use kvs_core::stores::paxos::{Message, P2a};
+use kvs_process::process::NodeId;
+use kvs_process::replication::LogCommand;
+use kvs_process::status::Ballot;
 use kvs_sim::explore::exhaustive::fingerprint_of;
 
 /// The proposals, votes and decisions so far.

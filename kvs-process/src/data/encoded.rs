@@ -1,0 +1,76 @@
+//! Parts of a store that a user has written in Rust, with their types erased.
+//!
+//! The crate `kvs-zoo` adapts the traits that users implement to those of
+//! [`CustomParts`](crate::store::CustomParts). Their data travels through messages and journals as [`Encoded`]. So
+//! servers, protocols and the simulator are compiled once, and run a user's parts and the built-in ones with the same
+//! code.
+
+use alloc::sync::Arc;
+use core::fmt;
+use core::ops::Deref;
+
+use serde::{Deserialize, Serialize, Serializer};
+
+/// A value of a user's type.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct Encoded {
+    /// The value. Only the user's part can decode it.
+    pub bytes: Arc<[u8]>,
+    /// The value for people to read.
+    pub text: Arc<str>,
+}
+
+impl fmt::Display for Encoded {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.text)
+    }
+}
+
+/// A user's part. Copies share it, and only they are equal.
+pub struct Part<T: ?Sized>(pub Arc<T>);
+
+impl<T: ?Sized> Part<T> {
+    /// Returns the part for changes. If copies share it, replaces it with a duplicate first.
+    #[expect(clippy::expect_used, reason = "the contract of `duplicate`")]
+    pub fn make_mut(&mut self, duplicate: fn(&T) -> Arc<T>) -> &mut T {
+        if Arc::get_mut(&mut self.0).is_none() {
+            self.0 = duplicate(&self.0);
+        }
+        Arc::get_mut(&mut self.0).expect("a duplicate is not shared")
+    }
+}
+
+impl<T: ?Sized> Deref for Part<T> {
+    type Target = T;
+
+    fn deref(&self) -> &T {
+        &self.0
+    }
+}
+
+impl<T: ?Sized> Clone for Part<T> {
+    fn clone(&self) -> Self {
+        Self(self.0.clone())
+    }
+}
+
+impl<T: ?Sized> PartialEq for Part<T> {
+    fn eq(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.0, &other.0)
+    }
+}
+
+impl<T: ?Sized> Eq for Part<T> {}
+
+impl<T: ?Sized> fmt::Debug for Part<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Part")
+    }
+}
+
+/// Shows nothing of the part.
+impl<T: ?Sized> Serialize for Part<T> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_unit()
+    }
+}

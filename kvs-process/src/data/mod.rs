@@ -1,0 +1,90 @@
+//! Plain data: the trait [`Data`] that a user's types need, its encoding, and values whose type is erased.
+//!
+//! [`SortedMap`], [`SortedSet`] and [`ChunkedMap`] are the collections of nodes. They are cheap to copy, and their order
+//! is the same in every run.
+
+mod chunked;
+mod encoded;
+mod erased;
+pub mod quotes;
+mod shared;
+mod sorted;
+
+use alloc::string::String;
+use alloc::vec::Vec;
+use core::any::type_name;
+use core::fmt::Debug;
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+pub use self::chunked::ChunkedMap;
+pub use self::encoded::{Encoded, Part};
+pub use self::erased::{AnyData, Erased};
+pub use self::shared::Shared;
+pub use self::sorted::{Iter, MapEntry, SortedMap, SortedSet};
+
+/// How the message of a panic in [`fail`] begins.
+pub const BROKEN_CONTRACT: &str = "broken contract: ";
+
+/// Ends the present step, because a user's type has broken the contract of its trait. The run fails with this reason.
+///
+/// # Panics
+///
+/// Always panics. A [`Guard`](crate::store::Guard) catches it.
+#[expect(clippy::panic, clippy::needless_pass_by_value, reason = "callers make the reason for this call")]
+pub fn fail(reason: String) -> ! {
+    panic!("{BROKEN_CONTRACT}{reason}")
+}
+
+/// Plain data that can travel in messages and lie on disks.
+///
+/// Don't implement it. A type has it after `#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]`.
+///
+/// Failures show data as `Debug` prints it. The encoding is that of [postcard](https://docs.rs/postcard), which
+/// supports neither `#[serde(untagged)]` nor `#[serde(flatten)]`. Use `BTreeMap` and `BTreeSet`: the order of a
+/// `HashMap` differs from run to run.
+pub trait Data: Clone + Debug + PartialEq + Serialize + DeserializeOwned + Send + Sync + 'static {}
+
+impl<T: Clone + Debug + PartialEq + Serialize + DeserializeOwned + Send + Sync + 'static> Data for T {}
+
+/// Encodes a value. Fails the run if its type can't be encoded.
+pub fn to_bytes<T: Serialize>(value: &T) -> Vec<u8> {
+    postcard::to_allocvec(value).unwrap_or_else(|why| fail(format!("can't encode a `{}`: {why}", type_name::<T>())))
+}
+
+/// Decodes a value. Fails the run if the bytes are of another type.
+pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> T {
+    let name = type_name::<T>();
+    match postcard::take_from_bytes(bytes) {
+        Ok((value, [])) => value,
+        Ok(_) => fail(format!("can't decode a `{name}`: the value was saved with another, longer type")),
+        Err(why) => fail(format!("can't decode a `{name}`: {why}")),
+    }
+}
+
+/// Encodes a value, together with its `Debug` text. Fails the run if the bytes can't be decoded again: their receiver
+/// would only refuse them.
+pub fn encode<T: Data>(value: &T) -> Encoded {
+    let bytes = to_bytes(value);
+    decode::<T>(&bytes);
+    Encoded { bytes: bytes.into(), text: format!("{value:?}").into() }
+}
+
+impl Encoded {
+    /// Decodes a value that another node has sent. None if the bytes are of another type.
+    pub fn to<T: DeserializeOwned>(&self) -> Option<T> {
+        postcard::from_bytes(&self.bytes).ok()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    #[should_panic(expected = "can't decode a `u32`: the value was saved with another, longer type")]
+    fn the_beginning_of_another_type_is_not_decoded() {
+        decode::<u32>(&to_bytes(&(3_u32, Some(1_u32))));
+    }
+}

@@ -1,0 +1,110 @@
+//! The changes of a store of which subscribers are notified.
+
+use alloc::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use crate::model::{Key, Value};
+
+/// A change of the store.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ChangeNotification {
+    /// A value was written. It may equal the old one.
+    KeySet {
+        /// The key.
+        key: Key,
+        /// The value.
+        value: Value,
+        /// The previous value.
+        old_value: Option<Value>,
+    },
+    /// A key was deleted.
+    KeyDeleted {
+        /// The key.
+        key: Key,
+        /// The previous value.
+        old_value: Value,
+    },
+    /// All keys were deleted.
+    StoreCleared {
+        /// The number of deleted keys.
+        key_count: u64,
+    },
+}
+
+impl ChangeNotification {
+    /// Whether the change affects keys with this prefix. Clearing the store affects every prefix.
+    pub fn is_about(&self, prefix: &str) -> bool {
+        match self {
+            Self::KeySet { key, .. } | Self::KeyDeleted { key, .. } => key.as_str().starts_with(prefix),
+            Self::StoreCleared { .. } => true,
+        }
+    }
+}
+
+/// The cause of a change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Cause {
+    /// A client's command.
+    Client,
+    /// The entry expired.
+    Ttl,
+    /// The entry was evicted.
+    Evict,
+}
+
+/// The position of a change in the order of all changes. It is the same at all replicas.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct ChangePosition {
+    /// The slot.
+    pub slot: u64,
+    /// The index of the change in its slot, from 0.
+    pub i: u32,
+}
+
+impl ChangePosition {
+    /// Returns the next position in the same slot.
+    #[must_use]
+    pub fn next(self) -> Self {
+        Self { i: self.i.saturating_add(1), ..self }
+    }
+
+    /// Whether there can be positions between `after` and this one.
+    pub fn is_beyond(self, after: Self) -> bool {
+        after.next() < self
+    }
+}
+
+/// A change with its position and cause.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PublishedChange {
+    /// The position.
+    pub position: ChangePosition,
+    /// The cause.
+    pub cause: Cause,
+    /// The change.
+    pub change: ChangeNotification,
+}
+
+/// One item of a subscriber's queue.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Queued {
+    /// A change.
+    Change(Arc<PublishedChange>),
+    /// The subscriber was too slow, and changes were dropped.
+    Lagged {
+        /// The number of dropped changes.
+        n: u64,
+    },
+    /// The replica installed a snapshot and does not know the changes up to this slot. The subscriber must read the
+    /// store again.
+    Resync {
+        /// The slot of the snapshot.
+        slot: u64,
+    },
+}
+
+/// Identifies a subscription at one replica.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct SubscriptionId(pub u64);

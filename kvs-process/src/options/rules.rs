@@ -1,0 +1,238 @@
+//! Safety rules that can be switched off, to see what breaks without them.
+//!
+//! [`rules!`](crate::options!) declares them, a [`RuleSet`] makes them options of a store, and the protocol applies them
+//! with [`Context::rule`](crate::process::Context::rule).
+
+use alloc::vec::Vec;
+use core::marker::PhantomData;
+
+use serde::{Deserialize, Serialize};
+
+use crate::mark::Mark;
+use crate::options::{OptionSpec, OptionValue, Options, SAFETY};
+
+/// Declares an enum of safety rules, which a protocol applies with [`Context::rule`](crate::process::Context::rule).
+///
+/// The doc comment of a rule is the help that users see. Its three texts are:
+///
+/// 1. the name of its switch in links, schedules and `KVSServer::option`;
+/// 2. the label of the switch on the page;
+/// 3. its mark: what a node has done where the rule would have acted, in the past tense. Event logs and explanations
+///    put it after the node's name.
+///
+/// [`.saying(…)`](OptionSpec::saying) and [`.only_with(…)`](OptionSpec::only_with) may follow them. A [`RuleSet`] of
+/// the enum must be among the store's options.
+///
+/// ```
+/// # use kvs_process::process::{Context, NodeId, Process};
+/// # use kvs_process::model::Request;
+/// # use kvs_process::options::{rules, RuleSet};
+/// rules! {
+///     enum Rule {
+///         /// On: a server votes for one candidate. Off: two leaders can be elected.
+///         VoteOnce = ("vote-once", "One vote", "voted for a second candidate"),
+///         /// On: a vote is on disk before it is sent. Off: a crash can undo it.
+///         SyncFirst = ("sync-first", "Sync before voting", "sent a vote before it was on disk"),
+///     }
+/// }
+///
+/// #[derive(Clone, Debug)]
+/// struct Voter { voted_for: Option<NodeId> }
+///
+/// impl Process for Voter {
+///     type Options = RuleSet<Rule>;
+/// #   type Message = ();
+/// #   type Timer = ();
+/// #   fn boot(cx: &mut Context<'_, Self>) -> Self { Self { voted_for: cx.load() } }
+/// #   fn on_request(&mut self, _: Request, _: &mut Context<'_, Self>) {}
+///
+///     fn on_message(&mut self, candidate: NodeId, _: (), cx: &mut Context<'_, Self>) {
+///         if cx.rule(Rule::VoteOnce, self.voted_for.is_some_and(|voted| voted != candidate)) {
+///             return;
+///         }
+///         self.voted_for = Some(candidate);
+///         cx.save(&candidate);
+///         if cx.rule(Rule::SyncFirst, true) {
+///             cx.durably().send(candidate, ());
+///         } else {
+///             cx.send(candidate, ());
+///         }
+///     }
+/// }
+/// ```
+#[macro_export]
+macro_rules! rules {
+    (
+        $(#[$meta:meta])*
+        $vis:vis enum $Name:ident {
+            $(
+                $(#[doc = $doc:literal])*
+                $Rule:ident = ($name:literal, $label:literal, $mark:literal $(,)?) $(.$method:ident($argument:expr))*,
+            )*
+        }
+    ) => {
+        $(#[$meta])*
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        $vis enum $Name {
+            $($(#[doc = $doc])* $Rule,)*
+        }
+
+        impl $crate::options::SafetyRule for $Name {
+            const OPTIONS: &'static [$crate::options::OptionSpec] =
+                &[$($crate::options::switch($name, $label, $mark, concat!($($doc),*))$(.$method($argument))*),*];
+
+            fn index(self) -> usize {
+                self as usize
+            }
+        }
+    };
+}
+
+#[doc(no_inline)]
+pub use rules;
+
+/// Creates the option of a rule, for [`rules!`].
+#[doc(hidden)]
+pub const fn switch(name: &'static str, label: &'static str, mark: &'static str, help: &'static str) -> OptionSpec {
+    SAFETY.named(name, label).marked(Mark(mark)).of_field::<bool>(help)
+}
+
+/// An enum of [`rules!`](crate::options!).
+pub trait SafetyRule: Copy + 'static {
+    /// The switch of each rule.
+    const OPTIONS: &'static [OptionSpec];
+
+    /// Returns the position of this rule in [`OPTIONS`](Self::OPTIONS).
+    fn index(self) -> usize;
+}
+
+/// The switches of the [`rules!`](crate::options!) `R`, of which there may be 64. By default, all are on.
+///
+/// It is either the options of a [`Process`](crate::process::Process), or a field in
+/// [`options!`](crate::options!): `#[options(RuleSet<Rule>)] pub rules: RuleSet<Rule> = RuleSet::default(),`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(transparent, bound = "")]
+pub struct RuleSet<R> {
+    /// One bit for each rule.
+    off: u64,
+    rules: PhantomData<R>,
+}
+
+impl<R: SafetyRule> RuleSet<R> {
+    /// Whether a rule is on. This leaves no mark: where the rule decides, a step asks
+    /// [its context](crate::process::Context::rule).
+    pub fn is_on(self, rule: R) -> bool {
+        self.off & (1 << rule.index()) == 0
+    }
+
+    /// Returns these switches with a rule on or off.
+    #[must_use]
+    pub fn with(self, rule: R, is_on: bool) -> Self {
+        self.with_index(rule.index(), is_on)
+    }
+
+    fn with_index(self, index: usize, is_on: bool) -> Self {
+        Self { off: if is_on { self.off & !(1 << index) } else { self.off | (1 << index) }, ..self }
+    }
+
+    fn index_of(option: &str) -> Option<usize> {
+        R::OPTIONS.iter().position(|rule| rule.name == option)
+    }
+}
+
+impl<R: SafetyRule> Default for RuleSet<R> {
+    fn default() -> Self {
+        const { assert!(R::OPTIONS.len() <= 64, "an enum has at most 64 rules") };
+        Self { off: 0, rules: PhantomData }
+    }
+}
+
+impl<R: SafetyRule> Options for RuleSet<R> {
+    fn specs(&self) -> Vec<&'static OptionSpec> {
+        R::OPTIONS.iter().collect()
+    }
+
+    fn get(&self, option: &str) -> Option<OptionValue> {
+        Some(OptionValue::Switch(self.off & (1 << Self::index_of(option)?) == 0))
+    }
+
+    fn set(&mut self, option: &str, value: OptionValue) {
+        if let (Some(index), OptionValue::Switch(is_on)) = (Self::index_of(option), value) {
+            *self = self.with_index(index, is_on);
+        }
+    }
+}
+
+/// Returns the rules that are switched off in these options.
+pub fn switched_off(options: &dyn Options) -> Vec<&'static OptionSpec> {
+    let mut rules = options.specs();
+    rules.retain(|rule| rule.mark.is_some() && options.get(rule.name) == Some(OptionValue::Switch(false)));
+    rules
+}
+
+#[cfg(test)]
+mod tests {
+    use alloc::sync::Arc;
+
+    use super::*;
+    use crate::disk::{Disk, Honesty};
+    use crate::model::Request;
+    use crate::process::{Clocks, Context, Effect, Event, Host, NodeId, Process};
+    use crate::random::{Purpose, Stream};
+    use crate::store::{Architecture, Servers};
+
+    rules! {
+        enum Rule {
+            /// The first rule.
+            First = ("first", "First", "broke the first rule"),
+            /// The second rule.
+            Second = ("second", "Second", "broke the second rule"),
+        }
+    }
+
+    /// Keeps the results of its calls.
+    #[derive(Clone, Debug)]
+    struct Asker([bool; 4]);
+
+    impl Process for Asker {
+        type Message = ();
+        type Timer = ();
+        type Options = RuleSet<Rule>;
+
+        fn boot(cx: &mut Context<'_, Self>) -> Self {
+            let calls = [(Rule::First, true), (Rule::First, false), (Rule::Second, true), (Rule::First, true)];
+            Self(calls.map(|(rule, applies)| cx.rule(rule, applies)))
+        }
+
+        fn on_request(&mut self, _: Request, _: &mut Context<'_, Self>) {}
+
+        fn on_message(&mut self, _: NodeId, (): (), _: &mut Context<'_, Self>) {}
+    }
+
+    /// Returns the results of the calls, and the rules that the marks name.
+    fn boot(store: &Architecture) -> ([bool; 4], Vec<&'static str>) {
+        let (mut node, mut effects) = (store.build().remove(0), Vec::new());
+        let (disk, choices) = (&mut Arc::new(Disk::new(Honesty::Honest)), &mut Stream::new(1, Purpose::Workload));
+        let clocks = Clocks::default();
+        node.step(Event::Boot, Host { me: NodeId(0), incarnation: 0, clocks, effects: &mut effects, disk, choices });
+        effects.retain(|effect| !matches!(effect, Effect::RuleApplied(_)));
+        let rule = |effect: &Effect| match effect {
+            Effect::Mark { mark, .. } => store.rule_of(*mark).unwrap().name,
+            _ => panic!("{effect:?} is no mark"),
+        };
+        (node.get::<Asker>().unwrap().0, effects.iter().map(rule).collect())
+    }
+
+    #[test]
+    fn a_rule_that_is_off_is_false_and_leaves_one_mark() {
+        let mut store = Architecture::without_retries(Servers::<Asker>::new());
+        let (first, value) = store.options().find(|(option, _)| option.name == "first").unwrap();
+        assert_eq!((first.group, first.help, value), ("Safety", "The first rule.", OptionValue::Switch(true)));
+        assert_eq!(boot(&store), ([true, false, true, true], vec![]));
+        store.set("first", "off").unwrap();
+        assert_eq!(boot(&store), ([false, false, true, false], vec!["first"]));
+        store.set("first", "on").unwrap();
+        store.set("second", "off").unwrap();
+        assert_eq!(boot(&store), ([true, false, false, true], vec!["second"]));
+    }
+}

@@ -1,0 +1,69 @@
+use alloc::string::{String, ToString};
+use alloc::sync::Arc;
+use core::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::members::Members;
+use crate::model::{Request, Write};
+
+/// The content of one slot of the sequence.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum LogCommand {
+    /// No operation. Fills a slot so that later ones can be executed.
+    Noop,
+    /// One client request.
+    Op(Arc<Request>),
+    /// Several requests, executed in order.
+    Batch(Arc<[Arc<Request>]>),
+    /// A new set of voting members. Only Raft uses this.
+    Members(Members),
+    /// A command of a user's type, as text. Only a status has it.
+    Custom(Arc<str>),
+}
+
+impl LogCommand {
+    /// Returns the requests in the command, in order.
+    pub fn requests(&self) -> &[Arc<Request>] {
+        match self {
+            Self::Noop | Self::Members(_) | Self::Custom(_) => &[],
+            Self::Op(request) => core::slice::from_ref(request),
+            Self::Batch(requests) => requests,
+        }
+    }
+
+    /// Whether the command contains this write.
+    pub fn carries(&self, write: &Write) -> bool {
+        write.is_among(self.requests())
+    }
+
+    /// Returns the command as text for a narrow place: `x=1` for a put.
+    pub fn brief(&self) -> String {
+        match self.requests() {
+            [only] => only.op.brief(),
+            _ => self.to_string(),
+        }
+    }
+
+    /// Makes a command from requests; a no-op if there are none.
+    pub fn of(requests: &[Arc<Request>]) -> Self {
+        match requests {
+            [] => Self::Noop,
+            [one] => Self::Op(one.clone()),
+            several => Self::Batch(several.into()),
+        }
+    }
+}
+
+impl fmt::Display for LogCommand {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Members(members) => return members.fmt(f),
+            Self::Custom(text) => return f.write_str(text),
+            Self::Noop | Self::Op(_) | Self::Batch(_) => {}
+        }
+        let Some((first, rest)) = self.requests().split_first() else { return f.write_str("no-op") };
+        write!(f, "{}", first.op)?;
+        rest.iter().try_for_each(|request| write!(f, "; {}", request.op))
+    }
+}

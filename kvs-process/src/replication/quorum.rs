@@ -1,0 +1,80 @@
+//! Majorities.
+
+use serde::{Deserialize, Serialize};
+
+use crate::data::SortedSet;
+use crate::node_id::NodeId;
+use crate::options::choices;
+
+/// Returns the size of the smallest majority of `n` nodes. Any two majorities share a node.
+pub const fn majority(n: u32) -> u32 {
+    n / 2 + 1
+}
+
+/// The votes for one candidate or proposal. A repeated vote does not count, except with [`Counted::Messages`].
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Votes {
+    voters: SortedSet<NodeId>,
+    repeated: u32,
+    counted: Counted,
+}
+
+choices! {
+    /// How votes are counted.
+    #[derive(Default)]
+    pub enum Counted {
+        /// Each voter counts once, however many messages it sends.
+        #[default]
+        Voters = ("voters", "Per acceptor"),
+        /// Each message counts, so a duplicated message is a second vote. Not safe.
+        Messages = ("messages", "Per message"),
+    }
+}
+
+impl Votes {
+    /// Creates an empty set of votes.
+    pub fn new(counted: Counted) -> Self {
+        Self { counted, ..Self::default() }
+    }
+
+    /// Adds a vote. Returns the number of votes so far.
+    pub fn add(&mut self, voter: NodeId) -> u32 {
+        let is_new = self.voters.insert(voter);
+        if !is_new && self.counted == Counted::Messages {
+            self.repeated += 1;
+        }
+        self.count()
+    }
+
+    /// Returns the number of votes.
+    #[expect(clippy::cast_possible_truncation, reason = "nodes are numbered by u32")]
+    pub fn count(&self) -> u32 {
+        self.voters.len() as u32 + self.repeated
+    }
+
+    /// Returns the nodes that have voted.
+    pub fn voters(&self) -> impl Iterator<Item = NodeId> + '_ {
+        self.voters.iter().copied()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn two_majorities_share_a_member() {
+        for n in 1..20 {
+            assert!(2 * majority(n) > n && 2 * (majority(n) - 1) <= n);
+        }
+    }
+
+    #[test]
+    fn duplicate_votes_count_once() {
+        let (one, other) = (NodeId(1), NodeId(2));
+        let mut votes = Votes::default();
+        assert_eq!([votes.add(one), votes.add(one), votes.add(other)], [1, 1, 2]);
+        let mut messages = Votes::new(Counted::Messages);
+        assert_eq!([messages.add(one), messages.add(one)], [1, 2]);
+    }
+}

@@ -1,0 +1,104 @@
+//! The options of the built-in servers.
+
+use super::values::Timestamps;
+use crate::mark::Mark;
+use crate::options::{CLUSTER, Condition, LIMITS, Limits, Needs, RuleSet, SAFETY, choices, options, rules};
+
+const JOURNAL: &[Condition] = &[Condition::Is("journal", "on")];
+
+/// The mark of a reply with `sync-before-reply=off`.
+pub const CONFIRMED_EARLY: Mark = Mark("confirmed a write before its disk had it");
+/// The mark of a merge with `replicated-into=second-store`.
+pub const KEPT_APART: Mark = Mark("put what another replica sent into a second store, which reads never use");
+/// The mark of a stale read with `pipeline=split`.
+pub const READ_SNAPSHOT: Mark = Mark("answered a read from an outdated snapshot");
+
+options! {
+    /// How a server handles retries, crashes and replicated values.
+    pub struct ServerOptions {
+        /// On: a server answers a repeated request from memory. Off: it executes the request again.
+        #[option(SAFETY.named("dedupe", "Deduplicate requests").needs(Needs::Unversioned))]
+        pub dedupe: bool = true,
+        /// On: a server writes each operation to disk. Off: a server that crashes loses all its data.
+        #[option(SAFETY.named("journal", "Journal").needs(Needs::Journal))]
+        pub journal: bool = false,
+        /// How many records its journal holds.
+        #[option(LIMITS.needs(Needs::Journal).only_with(JOURNAL))]
+        pub limits: Limits = Limits::Usual,
+        /// With a journal. On: a server replies when the write is on disk. Off: a crash can lose acknowledged writes.
+        #[option(SAFETY.named("sync-before-reply", "Sync before reply")
+            .marked(CONFIRMED_EARLY)
+            .needs(Needs::Journal)
+            .only_with(JOURNAL))]
+        pub sync_before_reply: bool = true,
+        /// Sequential: reads and writes run in order of arrival. Split: reads come from a snapshot, which can be stale.
+        #[option(SAFETY.named("pipeline", "Pipeline").marked(READ_SNAPSHOT).needs(Needs::SingleCopy))]
+        pub pipeline: Pipeline = Pipeline::Sequential,
+        /// Hybrid logical clock: a write is always later than what its client has seen. Wall clock: a replica with a
+        /// slow clock can lose acknowledged writes.
+        #[option(CLUSTER.named("timestamps", "Timestamps").needs(Needs::LastWriteWins))]
+        pub timestamps: Timestamps = Timestamps::Hybrid,
+        /// The safety rules.
+        #[options(RuleSet<ServerRule>)]
+        pub rules: RuleSet<ServerRule> = RuleSet::default(),
+        /// The store that answers reads; or a second store that reads never use.
+        #[option(SAFETY.named("replicated-into", "Store updates in").needs(Needs::MergedValues).marked(KEPT_APART))]
+        pub replicated_into: ReplicatedInto = ReplicatedInto::Store,
+    }
+}
+
+rules! {
+    /// The safety rules of servers that merge values.
+    pub enum ServerRule {
+        /// On: a replica that lost its memory numbers its writes under a new ID. Off: it reuses old version numbers.
+        NewIncarnation =
+            ("new-incarnation", "New ID after a crash", "numbered a write under its ID from before the crash")
+                .needs(Needs::MergedValues),
+        /// On: a write replaces the client's earlier write. Off: it replaces only what the client has read, so its
+        /// own earlier writes can stay, even after a deletion.
+        OwnWrites = ("own-writes", "Replace own writes", "let a write replace only what its client had read")
+            .needs(Needs::Siblings),
+        /// On: a read waits until the replica has everything that the client has seen. Off: a client that changes
+        /// sites can read older data than before.
+        WaitForCauses =
+            ("wait-for-causes", "Reads wait for updates", "did not wait for versions that the client had seen")
+                .needs(Needs::Dependencies),
+        /// On: a replica shows a write only when its site has the versions that the write depends on. Off: a client
+        /// can see the write first, and then wait for those until a partition heals.
+        CheckDependencies =
+            ("check-dependencies", "Check dependencies", "showed a write without checking for its dependencies")
+                .needs(Needs::Dependencies),
+        /// On: a read of a deleted key returns the version of the deletion. Off: clients don't remember deletions that
+        /// they have seen.
+        NameDeletions = ("name-deletions", "Versioned deletions", "left the version of a deletion out of its reply")
+            .needs(Needs::Dependencies),
+    }
+}
+
+impl ServerOptions {
+    /// Whether messages wait until the writes they depend on are durable.
+    pub fn syncs_first(&self) -> bool {
+        self.journal && self.sync_before_reply
+    }
+}
+
+choices! {
+    /// How a server executes reads and writes.
+    pub enum Pipeline {
+        /// In the order of arrival.
+        Sequential = ("sequential", "Sequential"),
+        /// Writes in the order of arrival. Reads are answered from a snapshot that is taken every 100 ms, so they can
+        /// be stale.
+        Split = ("split", "Split"),
+    }
+}
+
+choices! {
+    /// The store into which values from other replicas are merged.
+    pub enum ReplicatedInto {
+        /// The store that answers reads.
+        Store = ("store", "The store"),
+        /// A second store that is never read. Not safe: reads don't see replicated values.
+        SecondStore = ("second-store", "A second store"),
+    }
+}

@@ -1,0 +1,48 @@
+//! The places in a store where a user's parts can go.
+
+use alloc::boxed::Box;
+use alloc::string::String;
+use alloc::vec::Vec;
+use core::any::Any;
+
+use super::Guarantee;
+use crate::data::Part;
+use crate::model::{KVSOperation, MachineState, Stored};
+use crate::process::{Event, NodeId};
+use crate::random::Random;
+use crate::routing::CustomRouter;
+
+/// The parts of a store that a user has written. Each replaces the built-in part that the store's options name.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct CustomParts {
+    /// The initial value of the keys of replicas that gossip.
+    pub values: Option<Stored>,
+    /// The initial state of the machine of servers that agree on an order.
+    pub machine: Option<MachineState>,
+    /// The engine of a server of versioned values. Only that server knows its type.
+    pub engine: Option<Part<dyn Any + Send + Sync>>,
+    /// How clients choose a server.
+    pub router: Option<Part<dyn CustomRouter>>,
+    /// The requests and checks of these values or of this machine.
+    pub specification: Option<Part<Specification>>,
+    /// The options that the store's author has set. A search doesn't vary them.
+    pub fixed_options: Vec<String>,
+    /// Catches panics.
+    pub guard: Option<Part<dyn Guard>>,
+}
+
+/// How to test a store whose requests are not puts and gets.
+pub struct Specification {
+    /// Draws a request.
+    pub request: fn(&mut Random<'_>) -> KVSOperation,
+    /// The only guarantee that means something for these requests.
+    pub guarantee: Guarantee,
+    /// Creates the checks of a run. Only the simulator knows their type.
+    pub checks: Box<dyn Any + Send + Sync>,
+}
+
+/// Catches panics, which needs `std`.
+pub trait Guard: Send + Sync {
+    /// Calls `code` once: a step of this node, or else a check. Returns the message of its panic, if it panics.
+    fn catch(&self, step: Option<(NodeId, Event)>, code: &mut dyn FnMut()) -> Result<(), String>;
+}

@@ -1,0 +1,112 @@
+//! The options of a store's environment: its links, its disks, and how long its servers work on a message.
+
+use alloc::string::ToString;
+
+use crate::disk::{CrashFate, Disk, Honesty};
+use crate::options::{Condition, DISKS, LINKS, LOAD, Needs, OptionSpec, Options, SAFETY, options};
+use crate::random::Probability;
+use crate::time::Span;
+
+/// A view service keeps its view on disk, and each shard with an ordering has a log or a view service.
+const DISK_IN_USE: &[Condition] = &[Condition::Any(&[
+    Condition::Is("journal", "on"),
+    Condition::IsNot("engine", "memory"),
+    Condition::Is("views", "service"),
+    Condition::Has("ordering"),
+])];
+
+options! {
+    /// The options of a link.
+    #[derive(Copy)]
+    pub struct LinkOptions {
+        /// The shortest time that a message takes.
+        #[option(LINKS.named("latency-min", "Minimum latency").between(0, 10_000))]
+        pub latency_min: Span = Span::from_ms(20),
+        /// The longest time that a message takes.
+        #[option(LINKS.named("latency-max", "Maximum latency").between(0, 10_000))]
+        pub latency_max: Span = Span::from_ms(60),
+        /// How likely the network loses a message.
+        #[option(LINKS.named("loss", "Loss"))]
+        pub loss: Probability = Probability::NEVER,
+        /// How likely the network delivers a message twice.
+        #[option(LINKS.named("duplication", "Duplication"))]
+        pub duplication: Probability = Probability::NEVER,
+        /// On: each link delivers messages in the order in which they were sent.
+        // If not, a fast message can overtake a slow one. A message that waits for the disk is sent when it leaves.
+        #[option(LINKS.named("fifo", "Keep message order"))]
+        pub fifo: bool = false,
+    }
+}
+
+impl LinkOptions {
+    /// Whether all values are in the ranges of their options, and the minimum latency is not above the maximum. Options
+    /// in a link to the page can have any values.
+    pub fn is_valid(&self) -> bool {
+        let is_in_range = |spec: &OptionSpec| {
+            self.get(spec.name).is_some_and(|value| spec.kind.parse(&value.to_string()) == Some(value))
+        };
+        self.latency_min <= self.latency_max && self.specs().into_iter().all(is_in_range)
+    }
+}
+
+options! {
+    /// The options of all disks in a world.
+    #[derive(Copy)]
+    pub struct DiskOptions {
+        /// Reliable: a sync ends when the data is on disk. Ignored: the disk reports success at once, and a power cut
+        /// can lose the data.
+        #[option(DISKS.named("disk", "Disk sync").needs(Needs::Disk).only_with(DISK_IN_USE))]
+        pub honesty: Honesty = Honesty::Honest,
+        /// Dropped: all are lost. Kept: all survive. Torn: they survive up to a point, and the write there is
+        /// incomplete. Reordered: any of them can survive.
+        #[option(DISKS.named("crash-fate", "Unsynced writes after a crash")
+            .needs(Needs::Disk)
+            .only_with(DISK_IN_USE)
+            .varied(&["torn", "reordered"]))]
+        pub crash_fate: CrashFate = CrashFate::Dropped,
+        /// How long a sync takes.
+        #[option(DISKS.named("sync-latency", "Sync time").between(0, 10_000).needs(Needs::Disk).only_with(DISK_IN_USE))]
+        pub sync_latency: Span = Span::from_ms(8),
+        /// How long the disk takes to store writes without a sync. A write that arrives meanwhile waits for the next
+        /// round.
+        #[option(DISKS.named("write-back", "Write-back delay")
+            .between(1, 60_000)
+            .needs(Needs::Disk)
+            .only_with(DISK_IN_USE))]
+        pub write_back: Span = Span::from_secs(2),
+        /// On: a server notices records that can't be read any more. Off: it takes the first one for the end of its
+        /// data, and forgets the rest.
+        #[option(SAFETY.named("find-damage", "Notice damaged disks").needs(Needs::Disk).only_with(DISK_IN_USE))]
+        pub finds_damage: bool = true,
+    }
+}
+
+impl DiskOptions {
+    /// Creates an empty disk.
+    pub fn new_disk(&self) -> Disk {
+        Disk::new(self.honesty).ignoring_damage(!self.finds_damage)
+    }
+}
+
+options! {
+    /// How long servers work on messages, and how many can wait.
+    #[derive(Copy)]
+    pub struct LoadOptions {
+        /// How long a server works on a client's request. Meanwhile, other messages wait.
+        #[option(LOAD.named("request-time", "Time per request").between(0, 1_000))]
+        pub request_time: Span = Span::ZERO,
+        /// How long a server works on any other message.
+        #[option(LOAD.named("message-time", "Time per message").between(0, 1_000))]
+        pub message_time: Span = Span::ZERO,
+        /// How many messages and timers can wait before a server drops requests. 0: any number.
+        #[option(LOAD.named("queue-limit", "Queue limit").between(0, 100_000))]
+        pub queue_limit: u32 = 0,
+    }
+}
+
+impl LoadOptions {
+    /// Whether another request is dropped, if this number of events waits.
+    pub fn is_full(&self, waiting: usize) -> bool {
+        self.queue_limit > 0 && waiting >= self.queue_limit as usize
+    }
+}

@@ -1,0 +1,296 @@
+//! The options of all stores. The page's form, share links, schedules and examples use them by name.
+//!
+//! Each component declares its own ([`options!`](crate::options)). [`COMPONENTS`] says where an architecture keeps
+//! them.
+
+use alloc::string::{String, ToString};
+use alloc::vec::Vec;
+
+use super::{Architecture, OptionError, Shards, StorageOptions};
+use crate::client::ClientOptions;
+use crate::data::SortedMap;
+use crate::options::{CLUSTER, Needs, OptionSpec, OptionValue, Options, Setting, switched_off};
+use crate::process::Mark;
+use crate::routing::RoutingOptions;
+use crate::routing::map::Placement;
+use crate::store::component::engine::EngineOptions;
+use crate::store::component::sharding::ShardingOptions;
+use crate::store::component::values::Values;
+use crate::store::component::versioned::VersionedOptions;
+
+/// The place of a component's options in an architecture. None: the store does not have the component.
+pub(super) struct Component {
+    pub(super) get: fn(&Architecture) -> Option<&dyn Options>,
+    pub(super) get_mut: fn(&mut Architecture) -> Option<&mut dyn Options>,
+}
+
+/// Makes a [`Component`] from the field and the pattern that find its options.
+macro_rules! component {
+    ($field:ident: $pattern:pat => $found:expr) => {
+        Component {
+            get: |store| match &store.$field {
+                $pattern => Some($found),
+                _ => None,
+            },
+            get_mut: |store| match &mut store.$field {
+                $pattern => Some($found),
+                _ => None,
+            },
+        }
+    };
+}
+
+/// All components, in the order of the form.
+#[expect(unreachable_patterns, reason = "each store has servers, clients, links, disks and processors")]
+const COMPONENTS: &[Component] = &[
+    Component { get: |store| Some(store), get_mut: |store| Some(store) },
+    component!(sharding: Some(it) => it),
+    component!(sharding: Some(Shards { options, .. }) => options),
+    component!(sharding: Some(Shards { moves, .. }) => moves),
+    component!(sharding: Some(Shards { options: ShardingOptions { placement: Placement::Ring(it), .. }, .. }) => it),
+    Component { get: |store| Some(&*store.protocol), get_mut: |store| Some(&mut *store.protocol) },
+    component!(storage: StorageOptions::Smr(it) => it),
+    component!(storage: StorageOptions::Transactions(it) => it),
+    component!(storage: StorageOptions::Versioned(it) => it),
+    component!(storage: StorageOptions::Versioned(VersionedOptions { engine: EngineOptions::FlatFile(it), .. }) => it),
+    component!(storage: StorageOptions::Versioned(VersionedOptions { engine: EngineOptions::Embedded(it), .. }) => it),
+    component!(server: it => it),
+    component!(client: ClientOptions { clerk: Some(it), .. } => it),
+    component!(client: it => it),
+    component!(links: it => it),
+    component!(disks: it => it),
+    component!(load: it => it),
+];
+
+impl Architecture {
+    /// The options that don't belong to a component.
+    const OPTIONS: &[OptionSpec] = &[
+        CLUSTER
+            .named("replicas", "Replicas")
+            .between(1, 1_000)
+            .needs(Needs::SeveralCopies)
+            .of_field::<u32>("How many servers store a copy."),
+        CLUSTER.named("clients", "Clients").between(1, 8).of_field::<u32>("How many clients send requests."),
+        CLUSTER
+            .named("values", "Values")
+            .of_field::<Values>("What a replica stores for each key, and how it merges two values."),
+        CLUSTER.named("routing", "Routing").of_field::<RoutingOptions>("Which server a client contacts by default."),
+    ];
+
+    /// Returns the options that the store has, with their values.
+    pub fn options(&self) -> impl Iterator<Item = (&'static OptionSpec, OptionValue)> {
+        self.settings().map(|(_, option, value)| (option, value))
+    }
+
+    pub(super) fn settings(&self) -> impl Iterator<Item = (&'static Component, &'static OptionSpec, OptionValue)> {
+        COMPONENTS.iter().flat_map(move |component| {
+            let values = (component.get)(self);
+            let options = values.into_iter().flat_map(Options::specs).filter(move |option| self.has(option.needs));
+            options.filter_map(move |option| Some((component, option, values?.get(option.name)?)))
+        })
+    }
+
+    /// Returns the options of all its components, also those that don't apply to this store.
+    pub(crate) fn declared_options(&self) -> impl Iterator<Item = &'static OptionSpec> {
+        COMPONENTS.iter().filter_map(|component| (component.get)(self)).flat_map(Options::specs)
+    }
+
+    /// Returns the value of an option; None if the store does not have it.
+    pub fn option(&self, name: &str) -> Option<OptionValue> {
+        COMPONENTS.iter().filter_map(|component| (component.get)(self)).find_map(|options| {
+            let value = options.get(name)?;
+            options.specs().iter().any(|option| option.name == name && self.has(option.needs)).then_some(value)
+        })
+    }
+
+    /// Returns the option whose safety rule is switched off where a node leaves this mark. None for other marks.
+    pub fn rule_of(&self, mark: Mark) -> Option<&'static OptionSpec> {
+        self.options().map(|(option, _)| option).find(|option| option.mark == Some(mark))
+    }
+
+    /// Returns the safety rules that are switched off.
+    pub fn rules_off(&self) -> Vec<&'static OptionSpec> {
+        let mut rules = Vec::new();
+        for options in COMPONENTS.iter().filter_map(|component| (component.get)(self)) {
+            rules.extend(switched_off(options));
+        }
+        rules
+    }
+
+    /// Sets an option by name, from text. Options that lose their effect by this return to their defaults. On an error,
+    /// the architecture is unchanged.
+    pub fn set(&mut self, name: &str, text: &str) -> Result<(), OptionError> {
+        if name == super::GivenNames::OPTION {
+            self.names = text.parse()?;
+            return Ok(());
+        }
+        let own = self.settings().find(|(_, option, _)| option.name.eq_ignore_ascii_case(name));
+        let Some((component, option, before)) = own else { return Err(self.missing_option(name)) };
+        let value = option.kind.parse(text).ok_or_else(|| OptionError::BadValue {
+            name: option.name,
+            expected: option.kind.to_string(),
+            got: text.to_string(),
+        })?;
+        // Setting an engine again would reset its options.
+        if value != before {
+            let others = self.servers_without_copies();
+            let shown: Vec<_> = self.settings().map(|(component, option, _)| (component, option)).collect();
+            let defaults = self.defaults();
+            let effective: Vec<_> =
+                self.conditional_changes(&defaults).filter(|change| self.unmet(change.option).is_none()).collect();
+            if let Some(options) = (component.get_mut)(self) {
+                options.set(option.name, value);
+            }
+            if let Some(shards) = &self.sharding {
+                self.protocol.set_replicas(shards.replicas);
+            }
+            let replicas_and_others = (self.servers + self.servers_without_copies()).saturating_sub(others);
+            self.servers = self.servers_of_shards().or(self.properties().nodes).unwrap_or(replicas_and_others);
+            self.reset_hidden_options(&shown);
+            self.reset_without_effect(&effective);
+        }
+        Ok(())
+    }
+
+    /// Resets those of the options shown before that no longer apply, because the page would not show their values and
+    /// no link would keep them.
+    fn reset_hidden_options(&mut self, shown: &[(&Component, &OptionSpec)]) {
+        let defaults = self.with_defaults();
+        for (component, option) in shown {
+            if self.has(option.needs) {
+                continue;
+            }
+            let default = (component.get)(&defaults).and_then(|options| options.get(option.name));
+            if let (Some(options), Some(default)) = ((component.get_mut)(self), default) {
+                options.set(option.name, default);
+            }
+        }
+    }
+
+    /// Returns the store of the catalog, with the protocol that the shards of this one use.
+    pub(super) fn defaults(&self) -> Self {
+        let mut defaults = self.with_defaults();
+        if let Some(protocol) = self.info().protocols.and_then(|choice| (choice.protocol)(self.protocol.part().name)) {
+            defaults.protocol = protocol;
+        }
+        defaults
+    }
+
+    fn missing_option(&self, name: &str) -> OptionError {
+        OptionError::Unknown { name: name.to_string(), store: self.info().common_name() }
+    }
+
+    /// Whether the store has what an option needs.
+    fn has(&self, needs: Needs) -> bool {
+        if !self.properties().has_server_options {
+            return matches!(needs, Needs::Component | Needs::SeveralCopies | Needs::Disk);
+        }
+        let is_single = self.storage == StorageOptions::Core && !self.is_one_copy();
+        let is_versioned = self.versioned().is_some();
+        let has_journal = !self.is_one_copy() && !is_versioned;
+        match needs {
+            Needs::Component => true,
+            Needs::Groups => self.has_groups(),
+            Needs::NoGroups => !self.has_groups() && !self.has_fixed_shards(),
+            Needs::MovingKeys => !self.has_fixed_shards(),
+            Needs::SingleCopy => is_single,
+            Needs::SeveralCopies => !is_single && !is_versioned,
+            Needs::Journal => has_journal,
+            Needs::Disk => has_journal || self.is_one_copy() || is_versioned,
+            Needs::Unversioned => !is_versioned,
+            Needs::MergedValues => matches!(self.storage, StorageOptions::Lattice(_)),
+            Needs::LastWriteWins => self.storage == StorageOptions::Lattice(Values::Lww),
+            Needs::Siblings => self.storage == StorageOptions::Lattice(Values::MvRegister),
+            Needs::Dependencies => self.storage == StorageOptions::Lattice(Values::CausalWrapper),
+        }
+    }
+
+    /// Returns how many servers store no copy at first: the view service, the timestamp server and the spares.
+    fn servers_without_copies(&self) -> u32 {
+        u32::from(self.has_view_service() || self.timestamp_server().is_some()) + self.properties().spares.unwrap_or(0)
+    }
+
+    /// Returns the options that differ from the store's defaults, with their values.
+    pub fn changes(&self) -> impl Iterator<Item = (&'static OptionSpec, OptionValue)> {
+        self.changes_since(&self.with_defaults())
+    }
+
+    /// Returns the options that have other values than in another architecture.
+    pub fn changes_since<'a>(
+        &'a self,
+        other: &Self,
+    ) -> impl Iterator<Item = (&'static OptionSpec, OptionValue)> + use<'a> {
+        let before: Vec<_> = other.options().map(|(option, value)| (option.name, value)).collect();
+        self.options().filter(move |(option, value)| !before.contains(&(option.name, *value)))
+    }
+}
+
+impl Options for Architecture {
+    fn specs(&self) -> Vec<&'static OptionSpec> {
+        Self::OPTIONS.iter().chain(self.info().protocols.map(|choice| &choice.option)).collect()
+    }
+
+    fn get(&self, option: &str) -> Option<OptionValue> {
+        match option {
+            "replicas" if self.sharding.is_none() && self.properties().nodes.is_none() => {
+                Some(self.servers.saturating_sub(self.servers_without_copies()).to_value())
+            }
+            "clients" => Some(self.clients.to_value()),
+            "values" => match self.storage {
+                StorageOptions::Lattice(values) => Some(values.to_value()),
+                _ => None,
+            },
+            "routing" if self.has(Needs::SeveralCopies) || self.has_views() => Some(self.routing.to_value()),
+            _ => {
+                let choice = self.info().protocols.filter(|choice| choice.option.name == option);
+                choice.map(|_| OptionValue::Choice(self.protocol.part().name))
+            }
+        }
+    }
+
+    fn set(&mut self, option: &str, value: OptionValue) {
+        match (option, value) {
+            ("replicas", OptionValue::Count(replicas)) => self.servers = replicas + self.servers_without_copies(),
+            ("clients", OptionValue::Count(clients)) => self.clients = clients,
+            ("values", value) => self.storage = Values::from_value(value).map_or(self.storage, StorageOptions::Lattice),
+            ("routing", value) => self.routing = RoutingOptions::from_value(value).unwrap_or(self.routing),
+            (_, OptionValue::Choice(name)) => {
+                let choice = self.info().protocols.filter(|choice| choice.option.name == option);
+                if let Some(protocol) = choice.and_then(|choice| (choice.protocol)(name)) {
+                    self.protocol = protocol;
+                }
+            }
+            _ => {}
+        }
+    }
+}
+
+/// Names with their values, as parsed from a text. Each name may occur only once.
+#[derive(Clone, Debug, Default)]
+pub struct DistinctOptions(SortedMap<String, String>);
+
+impl DistinctOptions {
+    /// Adds the next name. Returns an error if the name occurred before, in upper or lower case.
+    pub fn take(&mut self, name: &str, value: &str) -> Result<(), OptionError> {
+        const CHARS_MAX: usize = 40;
+        let second: String = value.chars().take(CHARS_MAX).collect();
+        match self.0.insert(name.to_ascii_lowercase(), second.clone()) {
+            None => Ok(()),
+            Some(first) => Err(OptionError::Twice { name: name.chars().take(CHARS_MAX).collect(), first, second }),
+        }
+    }
+
+    /// Checks a store in which all these options were set: a later one may not have removed or changed an earlier one.
+    /// So the order of the options can decide whether they are refused, but never which store they give.
+    pub fn check_effects(&self, store: &Architecture) -> Result<(), OptionError> {
+        let mut options = self.0.iter().filter(|(name, _)| *name != super::GivenNames::OPTION);
+        options.try_for_each(|(name, text)| match store.options().find(|(option, _)| option.name == *name) {
+            None => Err(store.missing_option(name)),
+            Some((option, value)) if option.kind.parse(text) != Some(value) => {
+                store.check_effect(option)?;
+                Err(OptionError::Replaced { name: option.name, given: text.clone(), now: value.to_string() })
+            }
+            Some(_) => Ok(()),
+        })
+    }
+}

@@ -1,0 +1,47 @@
+use alloc::string::String;
+
+use crate::options::{CLUSTER, Needs, SAFETY, options};
+use crate::routing::hash::HashOf;
+use crate::store::component::group::MoveRules;
+use crate::store::component::sharding::ShardingOptions;
+
+options! {
+    /// The initial division of keys among servers.
+    pub struct Shards {
+        /// Into how many groups the keys are divided.
+        #[option(CLUSTER.named("shards", "Shards").between(1, 12))]
+        pub shards: u32 = 3,
+        /// How many servers store a copy.
+        #[option(CLUSTER.named("replicas", "Replicas").between(1, 1_000).needs(Needs::SeveralCopies))]
+        pub replicas: u32 = 1,
+        /// How many extra servers there are. They can join later.
+        // They form shards of their own, which are not in the first view.
+        #[option(CLUSTER.named("spares", "Spares").between(0, 4).needs(Needs::MovingKeys))]
+        pub spares: u32 = 1,
+        /// The bytes of a key, as servers do; or text with an end mark, as some libraries do. Then clients contact the
+        /// wrong shard.
+        #[option(SAFETY.named("client-hash", "Clients hash"))]
+        pub hashed: HashOf = HashOf::Bytes,
+        /// The options of sharded servers.
+        pub options: ShardingOptions = ShardingOptions::default(),
+        /// The rules for moving keys, if the servers of each shard agree on an order.
+        pub moves: MoveRules = MoveRules::default(),
+    }
+}
+
+impl Shards {
+    /// The number of replicas, including those of spare shards.
+    pub(super) fn servers(&self) -> u32 {
+        self.shards.saturating_add(self.spares).saturating_mul(self.replicas)
+    }
+
+    /// Returns the name of a shard, or the name that a spare shard gets when it joins.
+    pub(super) fn name(&self, shard: u32) -> String {
+        if self.replicas == 1 { format!("S{}", shard + 1) } else { shard_letter(shard).into() }
+    }
+}
+
+/// Returns the letter of a shard: `A`, `B`, `C`, ….
+pub(super) fn shard_letter(shard: u32) -> char {
+    ('A'..='Z').nth(shard as usize).unwrap_or('?')
+}
